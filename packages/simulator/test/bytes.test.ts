@@ -7,12 +7,12 @@ import { eventful } from './scenario.ts'
 
 const keyring = (): Keyring => new Keyring([new Uint8Array(32).fill(7)])
 
-describe('bytes', () => {
-  it('make the same run as messages by reference', () => {
+describe('encoding messages as bytes', () => {
+  it('gives the same run as passing them by reference', () => {
     expect(eventful({ seed: 3, bytes: true }).trace.hash()).toBe(eventful({ seed: 3 }).trace.hash())
   })
 
-  it('make the same run with label, encryption and compression', () => {
+  it('gives the same run with a label, encryption and compression', () => {
     const envelope = { label: 'blue', encryption: { keyring: keyring() }, compression: 'lzw' as const }
     const bytes = eventful({ seed: 3, bytes: true, envelope })
     const reference = eventful({ seed: 3, envelope })
@@ -20,7 +20,7 @@ describe('bytes', () => {
     expect(bytes.network.counts).toEqual(reference.network.counts)
   })
 
-  it('are as many as were counted', () => {
+  it('produces the number of bytes that the network counts', () => {
     const tuning = { ...lan, pushPull: { intervalMs: 0, nodes: 1 } }
     const envelope = { label: 'blue', compression: 'none' as const }
     const partCounts = new Set<number>()

@@ -7,8 +7,8 @@ function sorted(model: DelayModel, count = 100_000): number[] {
   return Array.from({ length: count }, () => model(random)).sort((a, b) => a - b)
 }
 
-describe('delays', () => {
-  it('are log-normal: median, 99th and, by symmetry of the logarithm, 1st percentile', () => {
+describe('delay models', () => {
+  it('logNormal matches its median and its 99th and 1st percentiles', () => {
     const drawn = sorted(logNormal({ medianMs: 0.25, p99Ms: 1 }))
     const at = (share: number): number => drawn[Math.floor(share * drawn.length)]!
     expect(at(0.5)).toBeCloseTo(0.25, 2)
@@ -20,7 +20,7 @@ describe('delays', () => {
     expect(drawn[0]).toBeGreaterThan(0)
   })
 
-  it('are fixed or uniform', () => {
+  it('fixed is constant, and uniform stays within its range', () => {
     expect(new Set(sorted(fixed(3), 10))).toEqual(new Set([3]))
     const drawn = sorted(uniform(2, 6))
     expect(drawn[0]).toBeGreaterThanOrEqual(2)

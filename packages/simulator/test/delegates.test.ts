@@ -48,7 +48,7 @@ function riding(size: number, tuning = brisk) {
 }
 
 describe('a delegate', () => {
-  it('is told user messages and states, with the member whose word it is', () => {
+  it('receives user messages and remote states with their source member', () => {
     const { cluster, riders } = riding(3)
     riders[0]!.host!.broadcast({ key: 'k', names: [], version: 1, class: 'local', payload: text('news') })
     cluster.run(500)
@@ -63,7 +63,7 @@ describe('a delegate', () => {
     expect(riders[0]!.heard.slice(before).length).toBeGreaterThanOrEqual(2)
   })
 
-  it('is told who is there', () => {
+  it('can list the live members through its host', () => {
     const { cluster, riders } = riding(3)
     expect(riders[0]!.host!.memberCount()).toBe(3)
     expect(riders[0]!.host!.memberNames()).toEqual(['node-00001', 'node-00002'])
@@ -72,7 +72,7 @@ describe('a delegate', () => {
     expect(riders[0]!.host!.memberNames()).toEqual(['node-00001'])
   })
 
-  it('is made anew for each process, also of whoever comes later', () => {
+  it('is created for each process, including those of members added later', () => {
     const { cluster, riders } = riding(2)
     cluster.add().join([cluster.nodes[0]!])
     cluster.nodes[1]!.restart({ incarnation: 'higher', address: 'same', seeds: [cluster.nodes[0]!] })
@@ -82,7 +82,7 @@ describe('a delegate', () => {
     expect(riders[1]!.heard).toEqual([])
   })
 
-  it('may refuse members, and merges, and tell of itself', async () => {
+  it('can veto members and merges, and supply its own metadata', async () => {
     const { cluster } = riding(2)
     const heard: string[] = []
     const strict: Delegate = {
@@ -104,7 +104,7 @@ describe('a delegate', () => {
 })
 
 describe('the system of a process', () => {
-  it('is late after a stall, goes by its own clock, and falls silent with it', () => {
+  it('fires timers late after a stall, follows the process clock, and stops with the process', () => {
     const { cluster, riders } = riding(2, lan)
     const [node] = cluster.nodes
     const { system } = riders[0]!.process
@@ -129,7 +129,7 @@ describe('the system of a process', () => {
     expect(system.wallNow()).toBe(Date.UTC(2026, 0, 1) + 3000)
   })
 
-  it('has chance that is the same each time', () => {
+  it('has a deterministic random source', () => {
     const draw = () => riding(2).riders.map(({ process }) => process.system.random())
     expect(draw()).toEqual(draw())
     expect(new Set(draw()).size).toBe(2)

@@ -15,7 +15,7 @@ describe('runs', () => {
     expect(new Set(hashes).size).toBe(3)
   })
 
-  it('are not changed by who watches', () => {
+  it('are not affected by observers', () => {
     let seen = 0
     const see = (): void => {
       seen++

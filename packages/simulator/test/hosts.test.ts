@@ -38,7 +38,7 @@ async function pair() {
 }
 
 describe('a process on a host', () => {
-  it('runs nothing during a pause, and then timers before what has arrived', async () => {
+  it('runs nothing during a pause, and then runs timers before pending I/O', async () => {
     const { world, host, server, client, serverLog, dial } = await pair()
     const { system } = server.options
     server.pause(1000)
@@ -81,7 +81,7 @@ describe('a process on a host', () => {
     expect(processes.isSurelyDead({ ...system.processes.self(), place: 'elsewhere' })).toBe(false)
   })
 
-  it('tells neither end of a dropped connection, and accepts new ones', async () => {
+  it('notifies neither end of a dropped connection, and accepts new ones', async () => {
     const { world, server, client, serverLog, clientLog, dial } = await pair()
     const stream = await dial()
     server.dropConnections()
@@ -95,7 +95,7 @@ describe('a process on a host', () => {
     expect([server.resources().connections, client.resources().connections]).toEqual([2, 1])
   })
 
-  it('cannot reach an address that its host rejects, and learns so at once, until it is allowed', async () => {
+  it('fails immediately to reach an address that its host rejects, until it is allowed', async () => {
     const { world, host, server, serverLog, clientLog, dial } = await pair()
     const { transport } = server.options
     const stream = await dial()
@@ -129,7 +129,7 @@ describe('a process on a host', () => {
     expect(() => host.jumpClock(Number.NaN)).toThrow(expect.objectContaining({ code: 'BAD_TIME' }))
   })
 
-  it('finds the files of the process before it, with the errors of a file system', async () => {
+  it("sees the previous process's files, and gets realistic file system errors", async () => {
     const { world, host, server } = await pair()
     const write = async ({ disk } = server.options.system): Promise<void> => {
       await disk.mkdir('/data')

@@ -45,7 +45,7 @@ describe('packets', () => {
     expect(recorder.packets.map(({ fate }) => fate)).toEqual(['sent', 'delivered'])
   })
 
-  it('are lost by chance, duplicated and held back, as often as was asked for, and are counted', () => {
+  it('are lost, duplicated and reordered at the configured rates, and are counted', () => {
     const { cluster, recorder, network, nodes } = formed(2, {
       loss: 0.3,
       duplicate: 0.2,
@@ -66,7 +66,7 @@ describe('packets', () => {
       expect(recorder.count(fate)).toBe(counts[fate])
   })
 
-  it('overtake those that are held back', () => {
+  it('overtake packets that are delayed for reordering', () => {
     const { cluster, recorder, nodes } = formed(2, { reorder: 0.3, reorderByMs: 50 })
     for (let number = 0; number < 50; number++) send(nodes[0]!, nodes[1]!, 1, Uint8Array.of(number))
     cluster.run(1000)
@@ -75,7 +75,7 @@ describe('packets', () => {
     expect(order).not.toEqual([...order].sort((a, b) => a - b))
   })
 
-  it('obey the rule of the pair before the sender, the receiver, and everybody', () => {
+  it("follow the pair's rule first, then the sender's, the receiver's, and the default", () => {
     const { cluster, network, nodes } = formed(4)
     const [a, b, c, d] = nodes as [SimNode, SimNode, SimNode, SimNode]
     network.setLoss('all', 'all', 1)
@@ -110,7 +110,7 @@ describe('packets', () => {
     expect(network.counts.delivered).toBe(before + 2)
   })
 
-  it('are cut one way, by partitions both ways, and not after that', () => {
+  it('are dropped one way by a cut and both ways by a partition, until it heals', () => {
     const { cluster, recorder, network, nodes } = formed(4)
     const [a, b, c, d] = nodes as [SimNode, SimNode, SimNode, SimNode]
     const fate = (from: SimNode, to: SimNode): string => {
@@ -136,7 +136,7 @@ describe('packets', () => {
     expect(network.counts.cut).toBeGreaterThan(6)
   })
 
-  it('that are under way are cut, too, and vanish where nobody is', () => {
+  it('in flight are dropped by a new cut, or if no process is listening', () => {
     const { cluster, recorder, network, nodes } = formed(2)
     const [a, b] = nodes as [SimNode, SimNode]
     send(a, b)
@@ -151,7 +151,7 @@ describe('packets', () => {
     expect(network.counts.nobody).toBe(1)
   })
 
-  it('wait for a member that stalls, up to a bound', () => {
+  it('are queued for a stalled member, up to a limit', () => {
     const { cluster, recorder, network, nodes } = formed(2, { receiveQueue: 10 })
     const [a, b] = nodes as [SimNode, SimNode]
     b.stall(100)

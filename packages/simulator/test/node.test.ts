@@ -24,7 +24,7 @@ const LONG_GOSSIPED_MS = 1000
 const view = (node: SimNode, other: SimNode): string | undefined => node.machine.member(other.name)?.status
 
 describe('a formed cluster', () => {
-  it('knows itself, says nothing about it, and stays so', () => {
+  it('starts with full membership, gossips nothing, and stays stable', () => {
     const { cluster, recorder, nodes } = formed(70)
     expect(nodes.map(({ machine }) => machine.memberCount())).toEqual(new Array(70).fill(70))
     cluster.run(3000)
@@ -37,7 +37,7 @@ describe('a formed cluster', () => {
     expect(nodes[69]!.machine.self).toMatchObject({ name: 'node-00069', incarnation: 1, address: '10.0.0.70:7946' })
   })
 
-  it('probes out of phase, each once an interval', () => {
+  it('staggers its probes, with one per member per interval', () => {
     const { cluster, recorder, nodes } = formed(40, lan)
     cluster.run(10_000)
     const pings = recorder.packets.filter(({ fate, from }) => fate === 'sent' && from === nodes[0])
@@ -46,14 +46,14 @@ describe('a formed cluster', () => {
     expect(new Set(firsts).size).toBeGreaterThan(35)
   })
 
-  it('is formed once, and first', () => {
+  it('can be formed only once, before any member is added', () => {
     const { cluster } = formed(2)
     expect(() => cluster.form(2)).toThrow(expect.objectContaining({ code: 'BAD_STATE' }))
   })
 })
 
 describe('a newcomer', () => {
-  it('knows itself alone until it joins, then everybody knows everybody', () => {
+  it('knows only itself until it joins, after which membership converges', () => {
     const { cluster, nodes } = formed(5)
     const late = cluster.add({ name: 'late', meta: Uint8Array.of(7), incarnation: 4 })
     expect(late.machine.memberCount()).toBe(1)
@@ -63,7 +63,7 @@ describe('a newcomer', () => {
     expect(nodes[4]!.machine.member('late')).toMatchObject({ incarnation: 4, meta: Uint8Array.of(7) })
   })
 
-  it('is known to whom gossip missed, and without push/pull, as soon as it pings it', () => {
+  it('becomes known through its ping to a member that gossip missed, without a push/pull', () => {
     const { cluster, nodes } = formed(8, { ...brisk, pushPull: { ...brisk.pushPull, intervalMs: 0 } })
     const missed = nodes[7]!
     cluster.network.setLoss('all', missed, 1)
@@ -76,7 +76,7 @@ describe('a newcomer', () => {
     expect(cluster.nodes.map(({ machine }) => machine.memberCount())).toEqual(new Array(9).fill(9))
   })
 
-  it('cannot have an address that somebody has', () => {
+  it('cannot use an address that is already in use', () => {
     const { cluster, nodes } = formed(2)
     const add = (address: string) => () => cluster.add({ address })
     expect(add(nodes[0]!.endpoint)).toThrow(expect.objectContaining({ code: 'BAD_OPTION' }))
@@ -87,7 +87,7 @@ describe('a newcomer', () => {
 })
 
 describe('a crash', () => {
-  it('is silent, and found out', () => {
+  it('sends no message, and is detected by the other members', () => {
     const { cluster, recorder, nodes } = formed(8)
     cluster.run(500)
     nodes[3]!.crash()
@@ -104,7 +104,7 @@ describe('a crash', () => {
 
   for (const incarnation of ['lower', 'same', 'higher'] as const)
     for (const address of ['same', 'new'] as const)
-      it(`and a restart with the ${incarnation} incarnation at the ${address} address are overcome`, () => {
+      it(`is recovered from by a restart with the ${incarnation} incarnation at the ${address} address`, () => {
         const { cluster, nodes } = formed(6, { ...brisk, deadNodeReclaimMs: 1000 })
         const [seed, , , target] = nodes as readonly SimNode[] as [SimNode, SimNode, SimNode, SimNode]
         target.updateMeta(Uint8Array.of(1))
@@ -127,7 +127,7 @@ describe('a crash', () => {
         }
       })
 
-  it('may be followed by a restart at once, of which the machine knows nothing', () => {
+  it('can be followed by an immediate restart with an empty member table', () => {
     const { cluster, recorder, nodes } = formed(4)
     nodes[1]!.restart({ incarnation: 'same', address: 'same' })
     expect(nodes[1]!.machine.memberCount()).toBe(1)
@@ -137,7 +137,7 @@ describe('a crash', () => {
 })
 
 describe('a leave', () => {
-  it('is taken back by whoever rejoins', () => {
+  it('is undone by a rejoin', () => {
     const { cluster, nodes } = formed(3)
     nodes[2]!.leave()
     cluster.run(1000)
@@ -148,7 +148,7 @@ describe('a leave', () => {
     expect(nodes[2]!.state).toBe('up')
   })
 
-  it('is told, answered for a while, and then quiet', () => {
+  it('is announced, and the member keeps responding until it is stopped', () => {
     const { cluster, recorder, nodes } = formed(6)
     nodes[2]!.leave()
     expect(nodes[2]!.state).toBe('left')
@@ -192,13 +192,13 @@ describe('a rolling restart', () => {
     return witnesses.size
   }
 
-  it('of one that leaves, and is back at another address at once, is no conflict to anybody', () => {
+  it('causes no name conflict when a member leaves and returns immediately at another address', () => {
     expect(Array.from({ length: 12 }, (_, seed) => deceived(seed + 1))).toEqual(new Array(12).fill(0))
   })
 })
 
 describe('a stall', () => {
-  it('makes timers late, and tells the machine by how much', () => {
+  it('delays timers, and reports the lag to the machine', () => {
     const { cluster, recorder, nodes } = formed(4)
     cluster.run(1000)
     nodes[0]!.stall(400)
@@ -215,7 +215,7 @@ describe('a stall', () => {
   })
 
   for (const policy of [improved, faithful])
-    it(`is followed by reading before judging${policy === improved ? '' : ', but not in memberlist'}`, () => {
+    it(`is followed by reading pending input before any suspicion${policy === improved ? '' : ', but not in memberlist'}`, () => {
       const { cluster, recorder, nodes } = formed(30, brisk, policy)
       const [node] = nodes as readonly SimNode[] as [SimNode]
       const isOwnPing = (): boolean => {
@@ -239,7 +239,7 @@ describe('a stall', () => {
       expect(asked.length > 0).toBe(policy === faithful)
     })
 
-  it('is as long as the longest, and ends with the process', () => {
+  it('lasts as long as the longest overlapping stall, and ends with the process', () => {
     const { cluster, recorder, nodes } = formed(3)
     nodes[0]!.stall(100)
     nodes[0]!.stall(300)
@@ -259,7 +259,7 @@ describe('a stall', () => {
     expect(recorder.lives.filter(({ what }) => what === 'resume').map(({ now }) => now)).toEqual([300, 550])
   })
 
-  it('holds the application up, too', () => {
+  it("also delays the application's inputs", () => {
     const { cluster, nodes } = formed(3)
     nodes[0]!.stall(100)
     nodes[0]!.updateMeta(Uint8Array.of(5))
@@ -271,7 +271,7 @@ describe('a stall', () => {
 })
 
 describe('a clock', () => {
-  it('that runs at another rate makes its timers come at that rate', () => {
+  it('that runs at another rate fires its timers at that rate', () => {
     // Disable the shared probe schedule, which follows the wall clock.
     const { cluster, recorder, nodes } = formed(20, lan, { ...improved, probeRota: false })
     nodes[0]!.setClockRate(2)
@@ -291,7 +291,7 @@ describe('a clock', () => {
     expect(nodes.flatMap((node) => recorder.of(node, 'lag'))).toEqual([])
   })
 
-  it('that is changed while a timer runs moves the timer', () => {
+  it('whose rate changes reschedules a pending timer', () => {
     const { cluster, recorder, nodes } = formed(2, {
       ...lan,
       probe: { ...lan.probe, intervalMs: 0 },

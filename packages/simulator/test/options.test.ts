@@ -57,11 +57,11 @@ it.each<[string, () => unknown, readonly string[]]>([
     ['address', 'tuning.probe'],
   ],
   ['the network of an application', () => new World().network({ loss: 5 }), []],
-])('of %s', (_, make, names) => {
+])('reports the invalid options for %s', (_, make, names) => {
   expect(make).toThrow(names.length > 0 ? badOption(...names) : /loss: must be/)
 })
 
-it('takes an option that is undefined for one that is not there', () => {
+it('treats an undefined option as omitted', () => {
   const trace = (options: object): string => {
     const cluster = new Cluster(options)
     cluster.form(3)
@@ -71,7 +71,7 @@ it('takes an option that is undefined for one that is not there', () => {
   expect(trace({ network: { delay: undefined, loss: undefined }, tuning: undefined })).toBe(trace({}))
 })
 
-it('finds a member however its address is written', () => {
+it('finds a member by its address in any notation', () => {
   const cluster = new Cluster()
   const first = cluster.add({ address: '[fd00:0::2]:7946' })
   const second = cluster.add()

@@ -181,7 +181,7 @@ function act({ table, model }: Pair, what: number, number: number, host: number,
 }
 
 describe('a table over a shared base', () => {
-  it('is like a plain one, whatever happens to it and to others', () => {
+  it('behaves like a plain table under random operations on it and on other tables', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
         const all = pairs()
@@ -202,7 +202,7 @@ describe('a table over a shared base', () => {
     )
   })
 
-  it('finds all news and nothing that is none', () => {
+  it('yields exactly the push/pull entries that could change it', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 80 }), (operations) => {
         const all = pairs()
@@ -227,7 +227,7 @@ describe('a table over a shared base', () => {
     )
   })
 
-  it('does not forget a suspicion when a piece of it is copied for another reason', () => {
+  it('keeps a suspicion when its chunk is copied for another change', () => {
     const { table } = pairs()[0]!
     table.setStatus(5, 'suspect', 1)
     table.states()
@@ -237,13 +237,13 @@ describe('a table over a shared base', () => {
     expect([...table.news(table.states())]).toEqual([])
   })
 
-  it('takes what is no table of this world as it is', () => {
+  it('passes through states that do not come from a table of this world', () => {
     const { table } = pairs()[0]!
     const states = [...pairs()[1]!.table.states()]
     expect([...table.news(states)]).toEqual(states)
   })
 
-  it('copies a piece for the first change of it alone', () => {
+  it('copies a chunk only on its first change', () => {
     const { table } = pairs()[0]!
     // A chunk is copied with its buffer.
     const copy = vi.spyOn(ArrayBuffer.prototype, 'slice')

@@ -35,7 +35,7 @@ const at = (recorder: Recorder, node: SimNode, kind: Input['kind']): number[] =>
   recorder.of(node, kind).map(({ now }) => now)
 
 describe('streams', () => {
-  it('cost a round trip to open, then half a one each way', () => {
+  it('take a round trip to open, then half a round trip in each direction', () => {
     const { cluster, recorder, a, b } = formed()
     a.join([b])
     cluster.run(100)
@@ -53,7 +53,7 @@ describe('streams', () => {
     expect(request!.input.from).toMatch(/^10\.0\.0\.1:(3[2-9]|[45]\d|60)\d{3}$/)
   })
 
-  it('are done when a message without an answer was read', () => {
+  it('complete when a message that expects no reply has been read', () => {
     const { cluster, recorder, a, b } = formed()
     reliably(a, b)
     cluster.run(100)
@@ -61,7 +61,7 @@ describe('streams', () => {
     expect(recorder.effects.some(({ node, effect }) => node === b && effect.kind === 'user-message')).toBe(true)
   })
 
-  it('are refused where nobody runs, after a round trip', () => {
+  it('are refused after a round trip if no process is listening', () => {
     const { cluster, recorder, a, b } = formed()
     b.crash()
     reliably(a, b)
@@ -71,7 +71,7 @@ describe('streams', () => {
     expect(cluster.network.counts).toMatchObject({ streamsRefused: 1, streamsOpened: 0 })
   })
 
-  it('are refused where the network says so, and only that way', () => {
+  it('are refused only in the direction that refuseStreams blocks', () => {
     const { cluster, recorder, network, a, b } = formed()
     network.refuseStreams(a, b)
     reliably(a, b)
@@ -85,7 +85,7 @@ describe('streams', () => {
     expect(recorder.fates(a, b)).toEqual(['refused', 'opened', 'answered'])
   })
 
-  it('stand and do not move when they are stalled; then time is up', () => {
+  it('carry no data while stalled, and then time out', () => {
     const { cluster, recorder, network, a, b } = formed()
     network.stallStreams(a, b)
     reliably(a, b)
@@ -96,7 +96,7 @@ describe('streams', () => {
     expect(network.counts).toMatchObject({ streamsStalled: 1, streamsFailed: 1 })
   })
 
-  it('go on when they are freed in time', () => {
+  it('resume if they are unblocked before the timeout', () => {
     const { cluster, recorder, network, a, b } = formed()
     network.stallStreams(a, b)
     reliably(a, b)
@@ -105,7 +105,7 @@ describe('streams', () => {
     expect(recorder.fates(a, b)).toEqual(['opened', 'stalled', 'answered'])
   })
 
-  it('wait where the way is cut, and say that nobody was reached when it stays so', () => {
+  it('wait on a cut link, and fail as not contacted if it stays cut', () => {
     const { cluster, recorder, network, a, b, c } = formed()
     network.cut(a, b)
     reliably(a, b)
@@ -119,7 +119,7 @@ describe('streams', () => {
     expect(network.counts).toMatchObject({ streamsCut: 2 })
   })
 
-  it('fail when only the way back is cut', () => {
+  it('fail when only the return path is cut', () => {
     const { cluster, recorder, network, a, b } = formed()
     a.join([b])
     cluster.world.schedule(2.5, () => network.cut(b, a))
@@ -128,7 +128,7 @@ describe('streams', () => {
     expect(recorder.of(a, 'stream-failed')).toMatchObject([{ now: 10_002, input: { contacted: true } }])
   })
 
-  it('are accepted for a member that stalls, and read when it runs again', () => {
+  it('are accepted for a stalled member, and read when it resumes', () => {
     const { cluster, recorder, a, b } = formed()
     b.stall(500)
     a.join([b])
@@ -137,7 +137,7 @@ describe('streams', () => {
     expect(at(recorder, a, 'stream-reply')).toEqual([501, 505])
   })
 
-  it('are reset when the other process ends before it has read the request, or is another one by then', () => {
+  it('are reset if the remote process ends or restarts before reading the request', () => {
     const { cluster, recorder, a, b } = formed()
     b.stall(500)
     a.join([b])
@@ -158,7 +158,7 @@ describe('streams', () => {
     ])
   })
 
-  it('that time out while their own process stalls fail late', () => {
+  it('that time out during a local stall fail when the process resumes', () => {
     const { cluster, recorder, network, a, b } = formed()
     network.stallStreams(a, b)
     reliably(a, b)

@@ -11,7 +11,7 @@ const hashOf = (numbers: readonly number[]): string => {
 }
 
 describe('a trace', () => {
-  it('shows every change of a number, and every change of order', () => {
+  it('changes with any change of a number or of the order', () => {
     fc.assert(
       fc.property(fc.array(fc.integer(), { minLength: 1, maxLength: 30 }), fc.nat(), fc.integer(), (all, at, other) => {
         const changed = [...all]
@@ -24,12 +24,12 @@ describe('a trace', () => {
     )
   })
 
-  it('shows every bit', () => {
+  it('depends on every input bit', () => {
     const hashes = Array.from({ length: 32 }, (_, bit) => hashOf([1 << bit, 5]))
     expect(new Set([...hashes, hashOf([0, 5])]).size).toBe(33)
   })
 
-  it('spreads neighbours over all of its digits', () => {
+  it('distributes adjacent inputs evenly over all hash digits', () => {
     const hashes = Array.from({ length: 20_000 }, (_, index) => hashOf([index]))
     expect(new Set(hashes).size).toBe(hashes.length)
     for (let place = 0; place < 16; place++) {
@@ -41,7 +41,7 @@ describe('a trace', () => {
     }
   })
 
-  it('tells times apart that differ in a tick, however late', () => {
+  it('distinguishes times that differ by one tick, even late in a run', () => {
     const at = (ticks: number): string => {
       const trace = new Trace()
       trace.begin(ticks, 0, 0)
@@ -63,12 +63,12 @@ describe('the trace of a cluster', () => {
   const differ = (...hashes: readonly string[]): void => expect(new Set(hashes).size).toBe(hashes.length)
   const nothing = (): void => {}
 
-  it('shows what members are called and announce, also when nobody says it', () => {
+  it('covers member names and metadata, even if they are never sent', () => {
     const nameOf = (index: number): string => `peer-0000${index}`
     differ(hash(nothing), hash(nothing, { nameOf }), hash(nothing, {}, 2))
   })
 
-  it('shows contents, not only how long they are', () => {
+  it('covers the content of messages, not only their length', () => {
     const say = (value: number) => Uint8Array.of(7, 7, 7, 7, value)
     differ(...[1, 2].map((value) => hash((node) => node.updateMeta(say(value)))))
     const send = (value: number, reliable: boolean) =>

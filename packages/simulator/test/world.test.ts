@@ -4,7 +4,7 @@ import { SimulatorError } from '../src/errors.ts'
 import { World } from '../src/world.ts'
 
 describe('a world', () => {
-  it('does things by time, and at equal times by order of asking', () => {
+  it('runs events by time, and simultaneous events in scheduling order', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(50), fc.boolean()), { maxLength: 200 }), (asked) => {
         const world = new World()
@@ -25,7 +25,7 @@ describe('a world', () => {
     )
   })
 
-  it('does in order what is asked for and called off while it runs', () => {
+  it('keeps the order when events are scheduled and cancelled during a run', () => {
     fc.assert(
       fc.property(fc.infiniteStream(fc.nat(30)), (draws) => {
         const next = (): number => draws.next().value as number
@@ -47,7 +47,7 @@ describe('a world', () => {
     )
   })
 
-  it('has called off nothing else when a place in its list is used again', () => {
+  it('does not cancel another event that has reused a slot', () => {
     const world = new World()
     let second = false
     const cancel = world.schedule(1, () => {})
@@ -60,7 +60,7 @@ describe('a world', () => {
     expect(second).toBe(true)
   })
 
-  it('runs up to an instant, and that included', () => {
+  it('runs up to and including the given time', () => {
     const world = new World()
     const done: string[] = []
     world.schedule(10, () => {
@@ -72,7 +72,7 @@ describe('a world', () => {
     expect(done).toEqual(['at', 'at once'])
   })
 
-  it('looks after io only when nothing more arrives at that instant', () => {
+  it('runs afterIo callbacks only after all other events at that instant', () => {
     const world = new World()
     const done: string[] = []
     world.schedule(1, () => {
@@ -98,7 +98,7 @@ describe('a world', () => {
     }
   })
 
-  it('keeps a delay too small for its clock to show, as the least it can', () => {
+  it('rounds a delay below its resolution up to one tick', () => {
     const world = new World()
     world.run(32_959.5)
     let calls = 0
@@ -112,7 +112,7 @@ describe('a world', () => {
     expect(calls).toBe(100)
   })
 
-  it('stops when something holds, or at the limit', () => {
+  it('stops when a condition holds, or at the limit', () => {
     const world = new World()
     let count = 0
     const tick = (): void => {
@@ -126,7 +126,7 @@ describe('a world', () => {
     expect(world.now).toBe(1000)
   })
 
-  it('draws the same numbers for the same labels, whatever else was drawn', () => {
+  it('draws the same numbers for the same labels, regardless of other draws', () => {
     const draw = (labels: readonly (string | number)[], before: number): number[] => {
       const world = new World({ seed: 5 })
       const other = world.random('other')
@@ -142,7 +142,7 @@ describe('a world', () => {
     expect(new World({ seed: 6 }).random('node', 1)()).not.toBe(new World({ seed: 5 }).random('node', 1)())
   })
 
-  it('draws evenly', () => {
+  it('draws uniformly distributed numbers', () => {
     const random = new World().random('even')
     const counts = new Array<number>(16).fill(0)
     for (let count = 0; count < 160_000; count++) counts[Math.floor(random() * 16)]!++
@@ -150,7 +150,7 @@ describe('a world', () => {
     for (const count of counts) expect(Math.abs(count - 10_000)).toBeLessThan(600)
   })
 
-  it('refuses delays that are no time, and to be run from inside', () => {
+  it('rejects invalid delays, and being run from inside an event', () => {
     const world = new World()
     const code = (run: () => void): string | undefined => {
       try {
@@ -172,7 +172,7 @@ describe('a world', () => {
 })
 
 describe('an application in a world', () => {
-  it('sees what promises lead to before the clock moves on', async () => {
+  it('settles promises before the clock advances', async () => {
     const world = new World()
     const pause = (ms: number): Promise<void> => new Promise((resolve) => void world.schedule(ms, resolve))
     const application = async (): Promise<number> => {
@@ -188,7 +188,7 @@ describe('an application in a world', () => {
     await expect(world.until(() => false, 50)).rejects.toMatchObject({ code: 'TIMED_OUT' })
   })
 
-  it('resolves the names it was given', async () => {
+  it('resolves the configured DNS names', async () => {
     const world = new World()
     world.names.set('members.internal', ['10.0.0.1'])
     const { resolver } = world.system('app')
@@ -197,7 +197,7 @@ describe('an application in a world', () => {
   })
 })
 
-describe('the end of time', () => {
+describe('virtual time limits:', () => {
   const never = new Promise<never>(() => {})
   const worldWithAnEvent = (): World => {
     const world = new World()
@@ -205,7 +205,7 @@ describe('the end of time', () => {
     return world
   }
 
-  it('is reached by whoever waits without a limit: nothing is left to happen', async () => {
+  it('a wait without a limit fails when no events remain', async () => {
     const world = worldWithAnEvent()
     expect(world.runUntil(() => false, Number.POSITIVE_INFINITY)).toBe(false)
     expect(world.now).toBe(20)
@@ -217,7 +217,7 @@ describe('the end of time', () => {
     expect(world.now).toBe(20)
   })
 
-  it('is no time to run until, and neither is what is no number', async () => {
+  it('run rejects an infinite or non-numeric time', async () => {
     const world = worldWithAnEvent()
     for (const ms of [Number.POSITIVE_INFINITY, Number.NaN, 1e300, '10' as never]) {
       expect(() => world.run(ms)).toThrow(expect.objectContaining({ code: 'BAD_TIME' }))
@@ -229,13 +229,13 @@ describe('the end of time', () => {
     expect(world.now).toBe(0)
   })
 
-  it('is as far away for whoever waits in vain as for whoever runs', async () => {
+  it('a wait that times out advances the clock as far as a run does', async () => {
     const world = worldWithAnEvent()
     await expect(world.until(() => false, 500)).rejects.toMatchObject({ code: 'TIMED_OUT' })
     expect(world.now).toBe(500)
   })
 
-  it('cannot be brought closer by an event, however its world is run', async () => {
+  it('an event cannot run its own world, even during advance() or until()', async () => {
     const world = new World()
     const inside: unknown[] = []
     const tryIt = (): void => {

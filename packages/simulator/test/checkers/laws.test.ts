@@ -27,15 +27,15 @@ const ended = (cluster: Cluster, laws: Laws, atMs: number) => {
 }
 const tested = (laws: Laws, name: string): number => laws.checkers.find((each) => each.name === name)!.evaluations
 
-describe('laws without a forecast', () => {
-  it('take a quiet cluster that was there before them', () => {
+describe('invariant checkers without a forecast', () => {
+  it('accept a quiet cluster that was formed before they were attached', () => {
     const cluster = formed()
     const laws = watched(cluster)
     expect(ended(cluster, laws, 120_000)).toEqual([])
     for (const name of ['precedence', 'probe-fairness', 'packet-budget']) expect(tested(laws, name)).toBeGreaterThan(0)
   })
 
-  it('take metadata that members had before anybody watched', () => {
+  it('accept metadata that members had before observation began', () => {
     const cluster = new Cluster()
     cluster.form(3, { meta: Uint8Array.of(1) })
     const newcomer = cluster.add({ meta: Uint8Array.of(2) })
@@ -47,7 +47,7 @@ describe('laws without a forecast', () => {
     expect(tested(laws, 'metadata-order')).toBeGreaterThan(0)
   })
 
-  it('see a request of founders that settles twice', () => {
+  it('report a request of a formed member that settles twice', () => {
     const cluster = formed()
     const laws = watched(cluster)
     const { machine } = cluster.nodes[0]!
@@ -58,7 +58,7 @@ describe('laws without a forecast', () => {
     expect(ended(cluster, laws, 60_000).map(({ checker }) => checker)).toContain('request-settlement')
   })
 
-  it('take faults that nobody announced: by hand', () => {
+  it('accept unannounced faults that are injected manually', () => {
     const cluster = formed()
     const laws = watched(cluster)
     cluster.run(2000)
@@ -70,7 +70,7 @@ describe('laws without a forecast', () => {
     expect(ended(cluster, laws, 60_000)).toEqual([])
   })
 
-  it('take faults that nobody announced: of a plan', () => {
+  it('accept unannounced faults from a plan', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const cluster = formed(seed)
       const laws = watched(cluster)
@@ -79,7 +79,7 @@ describe('laws without a forecast', () => {
     }
   })
 
-  it('take members that do what follows from what nobody saw', () => {
+  it('accept behaviour caused by inputs from before observation began', () => {
     for (let seed = 1; seed <= 10; seed++) {
       const cluster = formed(seed)
       apply(randomPlan(new World({ seed }).random('plan'), { nodes: 10, fromMs: 1000, untilMs: 30_000 }), cluster)
@@ -89,12 +89,12 @@ describe('laws without a forecast', () => {
   })
 })
 
-describe('laws with a forecast', () => {
+describe('invariant checkers with a forecast', () => {
   const crash: FaultPlan = [
     { kind: 'crash', node: 1, atMs: 1000, downMs: undefined, incarnation: 'same', address: 'same' },
   ]
 
-  it('test what is promised, too', () => {
+  it('also evaluate the liveness properties', () => {
     const cluster = formed()
     const laws = watched(cluster, new Forecast(crash, 500_000))
     apply(crash, cluster)
@@ -103,7 +103,7 @@ describe('laws with a forecast', () => {
       expect(tested(laws, name), name).toBeGreaterThan(0)
   })
 
-  it('take a run that ends before or after it was to', () => {
+  it('accept a run that ends earlier or later than planned', () => {
     for (const endsAtMs of [490_000, 510_000]) {
       const cluster = formed()
       const laws = watched(cluster, new Forecast([], 500_000))
@@ -111,7 +111,7 @@ describe('laws with a forecast', () => {
     }
   })
 
-  it('see that the forecast was wrong', () => {
+  it('report a crash that the forecast did not include', () => {
     const cluster = formed()
     const laws = watched(cluster, new Forecast([], 60_000))
     cluster.nodes[1]!.crash()

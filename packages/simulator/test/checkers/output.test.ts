@@ -39,7 +39,7 @@ const both =
 const user = (sizeBytes: number): Part => new Part({ type: 'user', payload: new Uint8Array(sizeBytes) })
 
 describe('control-items', () => {
-  it('takes one for each name, and sees one more', () => {
+  it('accepts one queued item per member, and reports one more', () => {
     const input = packet(alive('b', 1))
     expect(new History(controlItems).step({ input, at: 5, leaves: waiting(5) }).end()).toEqual([])
     expect(new History(controlItems).step({ input, at: 5, leaves: waiting(6) }).end()).toHaveLength(1)
@@ -57,11 +57,11 @@ describe('queue-endings', () => {
     return history.end()
   }
 
-  it('takes one ending', () => {
+  it('accepts an item that finishes once', () => {
     expect(ended(1)).toEqual([])
     expect(ended(1, true)).toEqual([])
   })
-  it('sees two, and none', () => {
+  it('reports an item that finishes twice or never', () => {
     expect(ended(2)).toHaveLength(1)
     expect(ended(0)).toHaveLength(1)
     expect(ended(0, true)).toHaveLength(1)
@@ -78,7 +78,7 @@ describe('transmissions', () => {
     return history.end()
   }
 
-  it('takes as many as the limit says, and sees one more', () => {
+  it('accepts transmissions up to the retransmit limit, and reports one more', () => {
     expect(sent(7)).toEqual([])
     expect(sent(8)).toHaveLength(1)
   })
@@ -94,17 +94,17 @@ describe('gossip-targets', () => {
   }
   const deadClaim = (name: string) => dead(name, 1, 'a')
 
-  it('takes three, the lately dead among them', () => {
+  it('accepts three targets, including a recently dead member', () => {
     expect(round('bcd')).toEqual([])
     expect(round('bcd', 'd')).toEqual([])
   })
-  it('sees too few, one twice, and oneself', () => {
+  it('reports too few targets, a duplicate target, and gossip to the sender itself', () => {
     expect(round('bc')).toHaveLength(1)
     expect(round('bc', 'd')).toHaveLength(1)
     expect(round('bcc')).toHaveLength(1)
     expect(round('abc')).toHaveLength(1)
   })
-  it('takes several packets to one member, and sees something twice, too much, and several with the switch off', () => {
+  it('accepts a burst to one member, but reports duplicate parts, oversized bursts, and bursts when they are disabled', () => {
     const burst = (parts: readonly Part[], gossipBursts = true) => {
       const history = new History(gossipTargets, { names: 'ab', policy: { gossipBursts } })
       const effects = parts.map((part) => sendParts('b', part))
@@ -118,7 +118,7 @@ describe('gossip-targets', () => {
     expect(burst(Array.from({ length: 256 }, () => user(1)))).toHaveLength(1)
     expect(burst([user(1300), part], false)).toHaveLength(1)
   })
-  it('sees one told who is dead for long', () => {
+  it('reports gossip to a long-dead member', () => {
     const history = new History(gossipTargets, { names: 'abcd' })
     const leaves = set('d', { status: 'dead', statusSinceMs: -40_000 })
     history.step({ input: packet(deadClaim('d')), at: 5, leaves })
@@ -131,11 +131,11 @@ describe('packet-budget', () => {
   const sent = (...parts: Part[]) =>
     new History(packetBudget).step({ input: deadline, at: 5, effects: [sendParts('b', ...parts)] }).end()
 
-  it('takes what fits exactly, and one user message that does not', () => {
+  it('accepts a packet that fits exactly, and a single oversized user message', () => {
     expect(sent(user(700), user(692))).toEqual([])
     expect(sent(user(3000))).toEqual([])
   })
-  it('sees a byte too many, a part twice, too many parts, none', () => {
+  it('reports a packet with one byte too many, a duplicate part, too many parts, or none', () => {
     expect(sent(user(700), user(693))).toHaveLength(1)
     const part = user(10)
     expect(sent(part, part)).toHaveLength(1)
@@ -145,7 +145,7 @@ describe('packet-budget', () => {
 })
 
 describe('news-queued', () => {
-  it('takes news that waits, and sees news that does not', () => {
+  it('accepts a change that is queued for gossip, and reports one that is not', () => {
     const step = { input: packet(alive('b', 2), dead('c', 1, 'd')), at: 5 }
     const changes = both(set('b', { incarnation: 2 }), set('c', { status: 'dead' }))
     expect(new History(newsQueued).step({ ...step, leaves: both(changes, waiting(2)) }).end()).toEqual([])
@@ -165,7 +165,7 @@ describe('event-grammar', () => {
     return history.end()
   }
 
-  it('takes lives in their order', () => {
+  it('accepts member events in a valid order', () => {
     expect(told('update', 'suspect', 'update', 'alive', 'leave', 'join', 'suspect', 'fail', 'reap', 'join')).toEqual([])
   })
   for (const types of [
@@ -177,18 +177,18 @@ describe('event-grammar', () => {
     ['suspect', 'suspect'],
     ['fail', 'reap', 'fail'],
   ] as const)
-    it(`sees ${types.join(', ')}`, () => expect(told(...types)).not.toEqual([]))
+    it(`reports the event sequence ${types.join(', ')}`, () => expect(told(...types)).not.toEqual([]))
 })
 
 describe('event-order', () => {
   const input = packet(dead('b', 1))
   const gone = set('b', { status: 'dead' })
 
-  it('takes an event that shows what is', () => {
+  it('accepts an event that matches the current record', () => {
     const effects = [event('fail', member('b', { status: 'dead' }))]
     expect(new History(eventOrder).step({ input, at: 5, effects, leaves: gone }).end()).toEqual([])
   })
-  it('sees one that shows something else, or another order', () => {
+  it('reports an event that contradicts the record or is out of order', () => {
     for (const effects of [
       [event('fail', member('b'))],
       [event('fail', member('b', { status: 'dead' })), event('join', member('b'))],
@@ -196,7 +196,7 @@ describe('event-order', () => {
     ])
       expect(new History(eventOrder).step({ input, at: 5, effects, leaves: gone }).end()).not.toEqual([])
   })
-  it('sees a change of status that nobody was told of', () =>
+  it('reports a status change without an event', () =>
     expect(new History(eventOrder).step({ input, at: 5, leaves: gone }).end()[0]?.what).toMatch(/without an event/))
 })
 
@@ -207,28 +207,28 @@ describe('request-settlement', () => {
     machine.deadline = { at, reason: 'api' }
   }
 
-  it('takes one that waits with a timer, and settles once', () => {
+  it('accepts a request that has a timer and settles once', () => {
     const history = new History(requestSettlement)
     history.step({ input: leave, at: 5, leaves: timer(5005) })
     expect(history.step({ input: deadline, at: 300, effects: [settle] }).end()).toEqual([])
   })
-  it('sees one without a timer', () =>
+  it('reports a pending request without a timer', () =>
     expect(new History(requestSettlement).step({ input: leave, at: 5, leaves: timer(5006) }).end()[0]?.what).toMatch(
       /by 5005/,
     ))
-  it('sees one settle twice, or never', () => {
+  it('reports a request that settles twice or never', () => {
     const history = new History(requestSettlement)
     history.step({ input: leave, at: 5, effects: [settle, settle] })
     expect(history.end()).toHaveLength(1)
     const never = new History(requestSettlement).step({ input: leave, at: 5, leaves: timer(5005) })
     expect(never.end()[0]?.what).toMatch(/never settled/)
   })
-  it('sees one wait when nobody is left', () => {
+  it('reports a request that waits although no other member remains', () => {
     const history = new History(requestSettlement, { names: 'ab' })
     history.step({ input: leave, at: 5, leaves: both(timer(5005), set('b', { status: 'dead' })) })
     expect(history.end()[0]?.what).toMatch(/no other member/)
   })
-  it('lets a departure wait for whom states are being exchanged with, and no longer', () => {
+  it('lets a leave wait for a push/pull in flight, but no longer', () => {
     const history = new History(requestSettlement, { names: 'ab' })
     const exchange = { kind: 'open-stream', exchange: 3, to: 'x', expectReply: true, timeoutMs: 9 } as const
     const message = { type: 'push-pull', join: true, nodes: [], userState: new Uint8Array(0) } as const
@@ -241,7 +241,7 @@ describe('request-settlement', () => {
 })
 
 describe('quiet-after-stop', () => {
-  it('takes silence, and sees a word or a timer', () => {
+  it('accepts inactivity after a stop, and reports an effect or a timer', () => {
     const stopped = () => new History(quietAfterStop).step({ input: { kind: 'stop' }, at: 5 })
     expect(
       stopped()
@@ -258,7 +258,7 @@ describe('quiet-after-stop', () => {
     }
     expect(new History(quietAfterStop).step({ input: { kind: 'stop' }, at: 5, leaves: timed }).end()).toHaveLength(1)
   })
-  it('sees a process that goes on after its crash', () => {
+  it('reports a process that receives input after its crash', () => {
     const history = new History(quietAfterStop)
     history.lifecycle(history.a, 'crash', 5)
     history.a.state = 'crashed'
@@ -272,8 +272,8 @@ describe('memory-bounds', () => {
   const learnt = (name: string) =>
     new History(memoryBounds).step({ input: packet(alive(name, 1)), at: 5, leaves: set(name, {}) }).end()
 
-  it('sees a name that nobody has', () => expect(learnt('x')[0]?.what).toMatch(/never existed/))
-  it('takes names of members, and sees a queue beyond its bound', () => {
+  it('reports a record for a name that never existed', () => expect(learnt('x')[0]?.what).toMatch(/never existed/))
+  it('accepts the names of real members, and reports a queue over its limit', () => {
     const run = (items: number) => {
       const history = new History(memoryBounds)
       history.a.machine.depths = { ...history.a.machine.depths, user: { items, bytes: items } }
@@ -287,7 +287,7 @@ describe('memory-bounds', () => {
 })
 
 describe('determinism', () => {
-  it('takes equal runs, and sees unequal ones', () => {
+  it('accepts identical runs, and reports differing ones', () => {
     expect(determinism(() => ({ hash: 'a', count: 1 }))).toBeUndefined()
     let runs = 0
     expect(determinism(() => ({ hash: 'a', count: ++runs }))?.checker).toBe('determinism')

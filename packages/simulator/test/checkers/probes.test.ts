@@ -58,18 +58,18 @@ const probe = (history: History, node: string, seqNo: number, at: number): Histo
   history.step({ input: deadline, due: 'probe-tick', at, effects: [send(node, ping(node, seqNo))] })
 
 describe('single-probe', () => {
-  it('takes one after the other', () => {
+  it('accepts consecutive probes', () => {
     const history = new History(singleProbe)
     probe(history, 'b', 1, 1000).step({ input: ack(1), at: 1001 })
     expect(probe(history, 'c', 2, 2000).end()).toEqual([])
   })
 
-  it('sees two at a time', () => {
+  it('reports two concurrent probes', () => {
     const history = probe(new History(singleProbe), 'b', 1, 1000)
     expect(probe(history, 'c', 2, 2000).end()[0]?.what).toMatch(/probes c while it still waits for b/)
   })
 
-  it('does not take what is pinged for another for a probe', () => {
+  it('does not count a relayed ping as a probe', () => {
     const history = probe(new History(singleProbe), 'b', 1, 1000)
     const request = packet({
       type: 'indirect-ping',
@@ -94,21 +94,21 @@ describe('probe-verdict', () => {
       .step({ input: deadline, due: 'probe-deadline', at, ...accused, leaves: set('b', { status: 'suspect' }) })
       .end()
 
-  it('takes one after the whole window', () =>
+  it('accepts a suspicion after the full probe deadline', () =>
     expect(verdict(probe(new History(probeVerdict), 'b', 1, 1000), 2000)).toEqual([]))
 
-  it('sees one too soon', () =>
+  it('reports a suspicion before the probe deadline', () =>
     expect(verdict(probe(new History(probeVerdict), 'b', 1, 1000), 1999)[0]?.what).toMatch(/lasts until 2000/))
 
-  it('sees one too soon for the health it began with', () => {
+  it('reports a suspicion before the deadline scaled by the initial health score', () => {
     const history = new History(probeVerdict)
     history.step({ input: packet(suspect('a', 1)), at: 900, effects: [health(1)], leaves: score(1) })
     expect(verdict(probe(history, 'b', 1, 1000), 2000)[0]?.what).toMatch(/lasts until 3000/)
   })
 
-  it('sees one without a probe', () => expect(verdict(new History(probeVerdict), 2000)).toHaveLength(1))
+  it('reports a suspicion without a probe', () => expect(verdict(new History(probeVerdict), 2000)).toHaveLength(1))
 
-  it('sees one while the answer lies unread', () => {
+  it('reports a suspicion while the ack is unread', () => {
     const history = probe(new History(probeVerdict), 'b', 1, 1000)
     const [a, b] = history.nodes as unknown as SimNode[]
     history.laws.packet(b!, a!, 'delivered', [new Part({ type: 'ack', seqNo: 1, payload: null })], 1500)
@@ -117,20 +117,20 @@ describe('probe-verdict', () => {
 })
 
 describe('probe-targets', () => {
-  it('takes a probe of the living through three others', () => {
+  it('accepts a probe of a live member through three relays', () => {
     const history = probe(new History(probeTargets), 'b', 1, 1000)
     const effects = ['c', 'd', 'e'].map((relay) => ask(relay, 'b', 1))
     expect(history.step({ input: deadline, due: 'probe-direct', at: 1500, effects }).end()).toEqual([])
   })
 
-  it('sees a probe of the dead, and of oneself', () => {
+  it('reports a probe of a dead member or of the prober itself', () => {
     const history = new History(probeTargets)
     history.step({ input: packet(dead('b', 1)), at: 5, leaves: set('b', { status: 'dead' }) })
     expect(probe(history, 'b', 1, 1000).end()).toHaveLength(1)
     expect(probe(new History(probeTargets), 'a', 1, 1000).end()).toHaveLength(1)
   })
 
-  it('sees relays that are the target, asked twice, suspected, oneself, or too many', () => {
+  it('reports relays that are the target, duplicated, suspect, the prober itself, or too many', () => {
     for (const relays of [['b'], ['c', 'c'], ['f'], ['a'], ['c', 'd', 'e', 'g']]) {
       const history = new History(probeTargets, { names: 'abcdefg' })
       history.step({ input: packet(suspect('f', 1)), at: 5, leaves: set('f', { status: 'suspect' }) })
@@ -156,13 +156,14 @@ describe('probe-fairness', () => {
     return history.end()
   }
 
-  it('takes any order in which everybody has a turn', () => expect(order('bcddcbbcdbcdbcdbcdbcd')).toEqual([]))
-  it('sees one who never has', () => expect(order('bcbcbcbcbcbcbcbcbc')[0]?.what).toMatch(/^d was not probed/))
-  it('does not count turns that a process slept through', () => {
+  it('accepts any order in which every member is probed', () => expect(order('bcddcbbcdbcdbcdbcdbcd')).toEqual([]))
+  it('reports a member that is never probed', () =>
+    expect(order('bcbcbcbcbcbcbcbcbc')[0]?.what).toMatch(/^d was not probed/))
+  it('does not count probes missed during a pause', () => {
     expect(order('dbcbcb.cbcbdbcbcdbcd')).toEqual([])
     expect(order('dbcbcbcbcbdbcbcdbcd')).not.toEqual([])
   })
-  it('does not count who is looked at out of turn, since another claims its place', () => {
+  it('does not count out-of-turn probes of a member whose address is contested', () => {
     const turns = 'bbbbbbcbbbbbbd'.repeat(5)
     expect(order(turns, packet(alive('b', 2, 'z')))).toEqual([])
     expect(order(turns)).not.toEqual([])
@@ -177,12 +178,12 @@ describe('health-range', () => {
     return history.end()
   }
 
-  it('takes steps up by one to three, and down by one', () => expect(steps(1, 4, 7, 6, 5, 4)).toEqual([]))
-  it('sees four up, two down, or none', () => {
+  it('accepts increases of one to three, and decreases of one', () => expect(steps(1, 4, 7, 6, 5, 4)).toEqual([]))
+  it('reports an increase of four, a decrease of two, or a step of zero', () => {
     expect(steps(4)).not.toEqual([])
     expect(steps(3, 1)).not.toEqual([])
   })
-  it('sees a score out of bounds, or another than was told', () => {
+  it('reports a score that is out of range or differs from the reported one', () => {
     expect(steps(3, 6, 8)).not.toEqual([])
     const history = new History(healthRange)
     expect(
@@ -206,12 +207,12 @@ describe('nack-count', () => {
     return history.step({ input: deadline, due: 'nack-settle', at: 2100, leaves: score(after) }).end()
   }
 
-  it('takes one for each that is missing', () => {
+  it('accepts a health penalty of one per missing nack', () => {
     expect(settled(3)).toEqual([])
     expect(settled(1, 'c', 'd')).toEqual([])
     expect(settled(2, 'c', 'c')).toEqual([])
   })
-  it('sees any other', () => {
+  it('reports a health penalty that differs from the number of missing nacks', () => {
     expect(settled(0)).toHaveLength(1)
     expect(settled(3, 'c')).toHaveLength(1)
     expect(settled(1, 'c', 'c')).toHaveLength(1)
@@ -231,7 +232,7 @@ describe('relay-silence', () => {
     sourceNode: 'd',
   })
 
-  it('takes a ping, and sees anything else', () => {
+  it('accepts a relayed ping, and reports any other effect', () => {
     const history = new History(relaySilence)
     expect(history.step({ input: request, at: 5, effects: [send('c', ping('c', 2))] }).end()).toEqual([])
     const broken = new History(relaySilence)
@@ -242,7 +243,7 @@ describe('relay-silence', () => {
 })
 
 describe('unknown-answers', () => {
-  it('takes silence, and sees an effect', () => {
+  it('accepts an ignored unsolicited reply, and reports one that has an effect', () => {
     for (const seqNo of [99, 1]) {
       const history = probe(new History(unknownAnswers), 'b', 1, 1000).step({ input: ack(1), at: 1001 })
       expect(history.step({ input: ack(seqNo), at: 1002 }).end()).toEqual([])
@@ -261,8 +262,8 @@ describe('ping-hook', () => {
     return history.step({ input: ack(1), at: 1501, effects: [effect] }).end()
   }
 
-  it('takes a round trip of a probe', () => expect(told(400)).toEqual([]))
-  it('sees a negative one, one that took too long, one of nothing, one that relays helped', () => {
+  it('accepts the round-trip time of a direct probe', () => expect(told(400)).toEqual([]))
+  it('reports a round-trip time that is negative, too long, without a probe, or measured through relays', () => {
     expect(told(-1)).toHaveLength(1)
     expect(told(501)).toHaveLength(1)
     expect(told(400, false)).toHaveLength(1)
@@ -271,7 +272,7 @@ describe('ping-hook', () => {
 })
 
 describe('accuracy', () => {
-  it('takes answers, and sees a suspicion or ill health where nothing is wrong', () => {
+  it('accepts acks, and reports a suspicion or a raised health score on a healthy network', () => {
     const history = probe(new History(accuracy), 'b', 1, 1000)
     expect(history.step({ input: ack(1), at: 1001 }).end()).toEqual([])
     const broken = probe(new History(accuracy), 'b', 1, 1000)

@@ -37,11 +37,11 @@ describe('crash-detection', () => {
     return each.step({ input: packet(alive('c', 1)), at: gone })
   }
 
-  it('takes the dead for dead, and sees one who is only suspected', () => {
+  it('accepts a crashed member that is declared dead, and reports one that is only suspected', () => {
     expect(crashed('dead').end(END)).toEqual([])
     expect(crashed('suspect').end(END)).toHaveLength(2)
   })
-  it('promises nothing where a third of the packets is lost', () => {
+  it('is not evaluated when a third of the packets is lost', () => {
     const each = crashed('suspect', loss)
     expect(verdict(each)).toEqual([])
     expect(tests(each)).toBe(0)
@@ -68,31 +68,31 @@ describe('refutation', () => {
     })
   }
 
-  it('takes one who is heard in time', () => expect(ended('alive', 24_000).end()).toEqual([]))
-  it('sees the living die, or be heard too late', () => {
+  it('accepts a suspicion that is refuted in time', () => expect(ended('alive', 24_000).end()).toEqual([]))
+  it('reports a live member that is declared dead or refutes too late', () => {
     expect(ended('fail', 24_000).end()).toHaveLength(1)
     expect(ended('alive', 24_001).end()).toHaveLength(1)
   })
-  it('waits for the next probe where nobody asks the accused: for five, and the gossip of eight rounds', () => {
+  it('without hearings, allows five probes and eight gossip rounds for a refutation', () => {
     expect(ended('alive', 26_600, [], false).end()).toEqual([])
     expect(ended('alive', 26_601, [], false).end()).toHaveLength(1)
   })
-  it('promises nothing where packets are lost', () => expect(tests(ended('fail', 24_000, loss))).toBe(0))
+  it('is not evaluated under packet loss', () => expect(tests(ended('fail', 24_000, loss))).toBe(0))
 })
 
 describe('no-false-death and convergence', () => {
-  it('take agreement', () => {
+  it('accept members that agree', () => {
     expect(history(noFalseDeath).end(END)).toEqual([])
     expect(history(convergence).end(END)).toEqual([])
   })
-  it('see one held dead, or suspected, for ever', () => {
+  it('report a running member that stays dead or suspect', () => {
     for (const status of ['dead', 'suspect'] as const) {
       const each = history(noFalseDeath)
       holding(each, status)
       expect(each.end(END)).toHaveLength(2)
     }
   })
-  it('see one that has left held for a member, unless it is one that keeps silent about it', () => {
+  it('report a departed member that is still listed as alive, unless its policy does not correct peers', () => {
     for (const [hearings, broken] of [
       [true, 2],
       [false, 0],
@@ -102,7 +102,7 @@ describe('no-false-death and convergence', () => {
       expect(each.end(END)).toHaveLength(broken)
     }
   })
-  it('see another incarnation, address or metadata, and a ghost', () => {
+  it('report a wrong incarnation, address or metadata, and a ghost member', () => {
     for (const changes of [{ incarnation: 2 }, { address: addressOf('z') }, { meta: Uint8Array.of(1) }]) {
       const each = history(convergence)
       holding(each, 'alive', changes)
@@ -112,7 +112,7 @@ describe('no-false-death and convergence', () => {
     each.nodes[1]!.running = undefined
     expect(each.end(END)[0]?.what).toMatch(/ghosts: b/)
   })
-  it('promise nothing while faults go on', () => {
+  it('are not evaluated while faults are active', () => {
     const each = history(noFalseDeath, loss)
     holding(each, 'dead')
     expect(verdict(each)).toEqual([])
@@ -130,13 +130,13 @@ describe('graceful-leave', () => {
     return each.step({ input: packet(alive('c', 1)), at: gone }).end(END)
   }
 
-  it('takes one who is left everywhere', () => expect(left('left')).toEqual([]))
-  it('sees one held alive or dead, or declared dead on the way', () => {
+  it('accepts a member that is recorded as left everywhere', () => expect(left('left')).toEqual([]))
+  it('reports a departed member that is listed as alive or dead, or is declared dead meanwhile', () => {
     expect(left('alive')).toHaveLength(2)
     expect(left('dead')).toHaveLength(2)
     expect(left('left', true)).toHaveLength(1)
   })
-  it('takes a verdict about a place where it no longer was', () => {
+  it("ignores a death declared for the member's former address", () => {
     const each = history(gracefulLeave)
     const b = each.nodes[1]!
     b.state = 'left'
@@ -146,7 +146,7 @@ describe('graceful-leave', () => {
     holding(each, 'left')
     expect(each.step({ input: packet(alive('c', 1)), at: gone }).end(END)).toEqual([])
   })
-  it('looks at the latest departure of one that came back in between', () => {
+  it('checks only the latest leave of a member that rejoined in between', () => {
     const each = history(gracefulLeave)
     const b = each.nodes[1]!
     each.lifecycle(b, 'leave', 100_000)
@@ -172,11 +172,11 @@ describe('restart-recovery and moved-restart', () => {
   }
   const [here, there] = [addressOf('b'), addressOf('z')]
 
-  it('take one who is alive where it is', () => {
+  it('accept a member that is alive at its current address', () => {
     expect(back(restartRecovery, here, { status: 'alive', address: here })).toEqual([])
     expect(back(movedRestart, there, { status: 'alive', address: there })).toEqual([])
   })
-  it('see one held dead, or where it was', () => {
+  it('report a member that is listed as dead or at its former address', () => {
     expect(back(restartRecovery, here, { status: 'dead', address: here })).not.toEqual([])
     expect(back(movedRestart, there, { status: 'alive', address: here })).not.toEqual([])
   })
@@ -211,11 +211,11 @@ describe('indirect-rescue', () => {
   }
   const pair = [cut([0], [1]), cut([1], [0])]
 
-  it('takes a rescue, and sees none', () => {
+  it('accepts a successful indirect probe, and reports a failed one', () => {
     expect(probed(pair, true).end()).toEqual([])
     expect(probed(pair, false).end()).toHaveLength(1)
   })
-  it('promises nothing where others are cut off, too', () =>
+  it('is not evaluated when other members are cut off too', () =>
     expect(tests(probed([...pair, cut([0], [2])], false))).toBe(0))
 })
 
@@ -227,12 +227,13 @@ describe('deaf-member', () => {
     return each.step({ input: packet(alive('c', 1)), at: gone })
   }
 
-  it('takes one who is dead to all and worst to itself', () => expect(deaf('dead', 7).end()).toEqual([]))
-  it('sees one who lives, or feels well', () => {
+  it('accepts a member that is dead everywhere and has the worst health score', () =>
+    expect(deaf('dead', 7).end()).toEqual([]))
+  it('reports a member that is still listed as alive or has a better health score', () => {
     expect(deaf('alive', 7).end()).toHaveLength(3)
     expect(deaf('dead', 6).end()).toHaveLength(1)
   })
-  it('promises nothing for a moment', () => expect(tests(deaf('alive', 0, 1000))).toBe(0))
+  it('is not evaluated for a brief cut', () => expect(tests(deaf('alive', 0, 1000))).toBe(0))
 })
 
 describe('quiescence', () => {
@@ -248,8 +249,8 @@ describe('quiescence', () => {
     return each
   }
 
-  it('takes one ping an interval', () => expect(last(30).end(END)).toEqual([]))
-  it('sees too many, too few, gossip, and what waits', () => {
+  it('accepts one ping per probe interval', () => expect(last(30).end(END)).toEqual([]))
+  it('reports too many or too few pings, gossip, and queued items', () => {
     expect(last(33).end(END)).toHaveLength(2)
     expect(last(27).end(END)).toHaveLength(2)
     expect(last(30, 1).end(END)).toHaveLength(1)

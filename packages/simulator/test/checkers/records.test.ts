@@ -31,7 +31,7 @@ import {
 const nothing = packet(alive('b', 1))
 
 describe('incarnation-order', () => {
-  it('takes what goes up', () => {
+  it('accepts increasing incarnations', () => {
     const history = new History(incarnationOrder)
     history.step({ input: packet(suspect('a', 1)), at: 5, leaves: set('a', { incarnation: 2 }) })
     history.step({ input: packet(alive('b', 2)), at: 6, leaves: set('b', { incarnation: 2 }) })
@@ -43,7 +43,7 @@ describe('incarnation-order', () => {
     ['a', { incarnation: 2 ** 32 - 1 }],
     ['b', { incarnation: 0 }],
   ] as const)
-    it(`sees ${name} at ${changes.incarnation}`, () => {
+    it(`reports member ${name} at incarnation ${changes.incarnation}`, () => {
       const history = new History(incarnationOrder)
       history.step({ input: nothing, at: 5, leaves: set(name, changes) })
       expect(history.end()).not.toEqual([])
@@ -60,9 +60,10 @@ describe('evidence-order', () => {
     return history.end()
   }
 
-  it('lets the dead come back above all that was said', () => expect(revived(8)).toEqual([]))
+  it('accepts a dead member that returns with an incarnation above all claims', () => expect(revived(8)).toEqual([]))
 
-  it('sees one who comes back below it', () => expect(revived(7)[0]?.what).toMatch(/not above 7/))
+  it('reports a dead member that returns without exceeding an earlier claim', () =>
+    expect(revived(7)[0]?.what).toMatch(/not above 7/))
 })
 
 describe('stale-claims', () => {
@@ -72,9 +73,9 @@ describe('stale-claims', () => {
     return history.step({ input: packet(suspect('b', 4), dead('b', 3)), at: 6, leaves: set('b', changes) }).end()
   }
 
-  it('takes it that nothing changes', () => expect(heard({})).toEqual([]))
+  it('accepts a stale claim that changes nothing', () => expect(heard({})).toEqual([]))
 
-  it('sees what a claim of the past changed', () =>
+  it('reports a record changed by a stale claim', () =>
     expect(heard({ status: 'suspect', statusSinceMs: 6 })[0]?.what).toMatch(/suspect@4 from c, dead@3/))
 })
 
@@ -90,12 +91,12 @@ describe('precedence', () => {
     ['a claim from elsewhere', [alive('b', 9, 'z')], {}],
   ] as const
   for (const [name, messages, outcome] of cases) {
-    it(`takes what ${name} makes`, () => {
+    it(`accepts the expected record after ${name}`, () => {
       const history = new History(precedence)
       expect(history.step({ input: packet(...messages), at: 5, leaves: set('b', outcome) }).end()).toEqual([])
     })
 
-    it(`sees that ${name} makes something else`, () => {
+    it(`reports an unexpected record after ${name}`, () => {
       const history = new History(precedence)
       const other = 'status' in outcome && outcome.status !== 'alive' ? 'alive' : 'dead'
       history.step({ input: packet(...messages), at: 5, leaves: set('b', { ...outcome, status: other }) })
@@ -103,7 +104,7 @@ describe('precedence', () => {
     })
   }
 
-  it('holds what a push/pull says is dead for suspect', () => {
+  it('expects a member that a push/pull lists as dead to become suspect', () => {
     const state = { name: 'b', address: null, port: 0, meta: null, incarnation: 1, state: 2, versions: null }
     const history = new History(precedence)
     expect(history.step({ input: pushPull(state), at: 5, leaves: set('b', { status: 'suspect' }) }).end()).toEqual([])
@@ -113,7 +114,7 @@ describe('precedence', () => {
 })
 
 describe('silent-records', () => {
-  it('takes what an input named, and sees what none did', () => {
+  it('accepts a change to a record that the input named, and reports any other change', () => {
     const history = new History(silentRecords)
     history.step({ input: packet(alive('b', 2)), at: 5, leaves: set('b', { incarnation: 2 }) })
     expect(history.end()).toEqual([])
@@ -126,20 +127,20 @@ describe('silent-records', () => {
 describe('self-status', () => {
   const leave = { kind: 'leave', request: 1, timeoutMs: 100 } as const
 
-  it('takes one who leaves and stays so', () => {
+  it('accepts a member that leaves and stays left', () => {
     const history = new History(selfStatus)
     history.step({ input: leave, at: 5, leaves: set('a', { status: 'left' }) })
     expect(history.step({ input: nothing, at: 6, effects: [send('b', dead('a', 1, 'a'))] }).end()).toEqual([])
   })
 
-  it('sees one who suspects itself', () => {
+  it('reports a member that suspects itself', () => {
     const history = new History(selfStatus)
     expect(
       history.step({ input: packet(suspect('a', 1)), at: 5, leaves: set('a', { status: 'suspect' }) }).end(),
     ).toHaveLength(1)
   })
 
-  it('sees one who comes back to life, or says so', () => {
+  it('reports a departed member that records or announces itself as alive', () => {
     const history = new History(selfStatus)
     history.step({ input: leave, at: 5, leaves: set('a', { status: 'left' }) })
     history.step({ input: nothing, at: 6, effects: [send('b', alive('a', 2))] })
@@ -158,12 +159,12 @@ describe('self-defence', () => {
     return history.step({ input: packet(suspect('a', claim)), at: 6, leaves: set('a', { incarnation: after }) }).end()
   }
 
-  it('takes one above what is said, and nothing where it is past', () => {
+  it('accepts a refutation above the accusation, and no change for a stale one', () => {
     expect(accused(4, 5)).toEqual([])
     expect(accused(9, 10)).toEqual([])
     expect(accused(3, 4)).toEqual([])
   })
-  it('sees too little, and too much', () => {
+  it('reports a refutation that is too low, and one of a stale accusation', () => {
     expect(accused(4, 4)).toHaveLength(1)
     expect(accused(9, 5)).toHaveLength(1)
     expect(accused(3, 5)).toHaveLength(1)
@@ -179,11 +180,14 @@ describe('address-change', () => {
     return history.step({ input: packet(alive('b', 2, 'z')), at, leaves: set('b', elsewhere) }).end()
   }
 
-  it('lets the name of one who left move', () => expect(moved('left', 6)).toEqual([]))
-  it('lets the name of the dead move after a while', () => expect(moved('dead', 10_006)).toEqual([]))
-  it('sees the name of the living move', () => expect(moved('alive', 99_999)).toHaveLength(1))
-  it('sees the name of the dead move too soon', () => expect(moved('dead', 10_005)).toHaveLength(1))
-  it('sees it move though that is switched off', () => expect(moved('dead', 99_999, 0)).toHaveLength(1))
+  it('accepts an address change of a member that left', () => expect(moved('left', 6)).toEqual([]))
+  it('accepts an address change of a dead member after the reclaim time', () =>
+    expect(moved('dead', 10_006)).toEqual([]))
+  it('reports an address change of a live member', () => expect(moved('alive', 99_999)).toHaveLength(1))
+  it('reports an address change of a dead member before the reclaim time', () =>
+    expect(moved('dead', 10_005)).toHaveLength(1))
+  it('reports an address change of a dead member when reclaiming is disabled', () =>
+    expect(moved('dead', 99_999, 0)).toHaveLength(1))
 })
 
 describe('name-conflict', () => {
@@ -193,8 +197,8 @@ describe('name-conflict', () => {
     return history.step({ input: packet(alive('b', 9, 'z')), at: 5, effects, leaves: set('b', changes) }).end()
   }
 
-  it('takes a record left alone', () => expect(conflict({})).toEqual([]))
-  it('sees one that was touched', () => expect(conflict({ meta: Uint8Array.of(1) })).toHaveLength(1))
+  it('accepts a conflict that leaves the record unchanged', () => expect(conflict({})).toEqual([]))
+  it('reports a conflict that modifies the record', () => expect(conflict({ meta: Uint8Array.of(1) })).toHaveLength(1))
 })
 
 describe('reaping', () => {
@@ -209,13 +213,13 @@ describe('reaping', () => {
   }
   const { toTheDeadMs } = lan.gossip
 
-  it('lets the dead and left go after the time', () => {
+  it('accepts reaping dead and left members after the gossip-to-the-dead period', () => {
     expect(reaped('dead', toTheDeadMs + 6)).toEqual([])
     expect(reaped('left', toTheDeadMs + 6)).toEqual([])
   })
-  it('sees one go too soon', () => expect(reaped('dead', toTheDeadMs + 5)).toHaveLength(1))
-  it('sees one go who is only suspected', () => expect(reaped('suspect', 99_999)).toHaveLength(1))
-  it('sees one forget itself', () => {
+  it('reports a member that is reaped too early', () => expect(reaped('dead', toTheDeadMs + 5)).toHaveLength(1))
+  it('reports a suspect member that is reaped', () => expect(reaped('suspect', 99_999)).toHaveLength(1))
+  it('reports a member that reaps itself', () => {
     const history = new History(reaping)
     const broken = { kind: 'leave', request: 1, timeoutMs: 1 } as const
     history.step({ input: broken, at: 5, effects: [event('reap', member('a'))], leaves: set('a', { status: 'left' }) })
@@ -252,8 +256,8 @@ describe('metadata-order', () => {
     return history.end()
   }
 
-  it('takes what is held in order', () => expect(published(1, 2)).toEqual([]))
-  it('takes it that one was missed', () => expect(published(2)).toEqual([]))
-  it('sees one who goes back', () => expect(published(2, 1)[0]?.what).toMatch(/reverted/))
-  it('sees what was never published', () => expect(published(3)[0]?.what).toMatch(/never published/))
+  it('accepts metadata versions in order', () => expect(published(1, 2)).toEqual([]))
+  it('accepts a skipped metadata version', () => expect(published(2)).toEqual([]))
+  it('reports metadata that reverts to an older version', () => expect(published(2, 1)[0]?.what).toMatch(/reverted/))
+  it('reports metadata that was never published', () => expect(published(3)[0]?.what).toMatch(/never published/))
 })

@@ -17,7 +17,7 @@ const timer = (at: number) => (machine: FakeMachine) => {
 describe('suspicion-episode', () => {
   const death = [event('fail', member('b', { status: 'dead' }))]
 
-  it('takes a suspicion that has a timer and ends in one death', () => {
+  it('accepts a suspicion that has a timer and ends in one death', () => {
     const history = new History(suspicionEpisode)
     history.step({ input: packet(suspect('b', 1)), at: 1000, leaves: with_(suspected, timer(25_000)) })
     const leaves = set('b', { status: 'dead', statusSinceMs: 25_000 })
@@ -25,7 +25,7 @@ describe('suspicion-episode', () => {
     expect(history.end()).toEqual([])
   })
 
-  it('sees one without a timer, or with one that is too late', () => {
+  it('reports a suspicion whose timer is missing or too late', () => {
     for (const change of [suspected, with_(suspected, timer(25_001))]) {
       const history = new History(suspicionEpisode)
       history.step({ input: packet(suspect('b', 1)), at: 1000, leaves: change })
@@ -33,13 +33,13 @@ describe('suspicion-episode', () => {
     }
   })
 
-  it('sees a timer that fires without a suspicion', () => {
+  it('reports a timer that fires without a suspicion', () => {
     const history = new History(suspicionEpisode)
     history.step({ input: deadline, due: 'suspicion', at: 25_000 })
     expect(history.end()[0]?.what).toMatch(/0 verdicts/)
   })
 
-  it('sees a death at another incarnation', () => {
+  it('reports a death at a different incarnation than the suspicion', () => {
     const history = new History(suspicionEpisode)
     history.step({ input: packet(suspect('b', 1)), at: 1000, leaves: with_(suspected, timer(25_000)) })
     const leaves = set('b', { status: 'dead', incarnation: 2 })
@@ -57,7 +57,7 @@ describe('suspicion-deadline', () => {
     return history.step({ input: deadline, due: 'suspicion', at, effects, leaves: set('b', { status: 'dead' }) }).end()
   }
 
-  it('takes the maximum without confirmations, less with each, and the minimum with two', () => {
+  it('expects the maximum timeout without confirmations, less with one, and the minimum with two', () => {
     expect(ended(25_000, 'c')).toEqual([])
     expect(ended(12_381, 'c', 'd')).toEqual([])
     expect(ended(5000, 'c', 'd', 'e')).toEqual([])
@@ -66,13 +66,13 @@ describe('suspicion-deadline', () => {
     expect(ended(12_381, 'c', 'd', 'd')).toEqual([])
   })
 
-  it('sees any other', () => {
+  it('reports a timeout that does not match the confirmations', () => {
     expect(ended(12_381, 'c')).not.toEqual([])
     expect(ended(25_000, 'c', 'd')).not.toEqual([])
     expect(ended(12_381, 'c', 'c')).not.toEqual([])
   })
 
-  it('takes the minimum where there are too few to confirm', () => {
+  it('expects the minimum timeout when there are too few members to confirm', () => {
     const three = (at: number) => {
       const history = new History(suspicionDeadline, { names: 'abc' })
       history.step({ input: packet(suspect('b', 1)), at: 1000, leaves: suspected })
@@ -104,7 +104,7 @@ describe('suspicion-deadline', () => {
 })
 
 describe('confirmations', () => {
-  it('takes k + 1 accusations passed on', () => {
+  it('accepts k + 1 gossiped accusations', () => {
     const history = new History(confirmations)
     for (const from of ['c', 'd', 'e'])
       history.step({
@@ -116,7 +116,7 @@ describe('confirmations', () => {
     expect(history.end()).toEqual([])
   })
 
-  it('counts anew when one suspicion follows another at the same instant, as after a stall', () => {
+  it('restarts the count when one suspicion follows another at the same instant, as after a stall', () => {
     const history = new History(confirmations, { names: 'abcdefgh' })
     const accused = (incarnation: number, ...accusers: string[]): void => {
       for (const from of accusers)
@@ -133,7 +133,7 @@ describe('confirmations', () => {
     expect(history.end()).toEqual([])
   })
 
-  it('sees one passed on that is no news', () => {
+  it('reports a redundant accusation that is gossiped', () => {
     const history = new History(confirmations, { names: 'abcdefgh' })
     for (const from of ['c', 'd', 'e', 'f'])
       history.step({
@@ -145,7 +145,7 @@ describe('confirmations', () => {
     expect(history.end()[0]?.what).toMatch(/redundant accusation of b by f/)
   })
 
-  it('sees a death that somebody confirmed twice, or too many', () => {
+  it('reports a death with a duplicate confirmer or too many confirmers', () => {
     for (const confirmedBy of [
       ['d', 'd'],
       ['d', 'e', 'f'],

@@ -17,8 +17,8 @@ const formed = (size: number, plan: FaultPlan, seed = 1) => {
 const held = (node: SimNode | undefined, name: string | undefined): string | undefined =>
   node?.machine.member(name ?? '')?.status
 
-describe('a plan that is carried out', () => {
-  it('loses packets while its spell lasts, and no longer', () => {
+describe('an applied fault plan', () => {
+  it('loses packets only while the fault is active', () => {
     const { cluster, counts } = formed(4, [{ kind: 'loss', from: 'all', to: 'all', share: 1, atMs: 2000, forMs: 3000 }])
     cluster.run(2000)
     expect(counts.get('packet lost')).toBe(0)
@@ -29,7 +29,7 @@ describe('a plan that is carried out', () => {
     expect(counts.get('packet lost')).toBe(lost)
   })
 
-  it('lets spells overlap: the end of one does not end the other', () => {
+  it('lets faults overlap, so that the end of one does not end the other', () => {
     const { cluster, counts } = formed(3, [
       { kind: 'cut', from: [0], to: 'all', atMs: 0, forMs: 30_000 },
       { kind: 'partition', groups: [[0], [1, 2]], atMs: 1000, forMs: 2000 },
@@ -46,7 +46,7 @@ describe('a plan that is carried out', () => {
     expect(counts.get('packet cut')).toBe(inAll)
   })
 
-  it('crashes and brings back, at whatever incarnation and address', () => {
+  it('crashes and restarts members with each incarnation and address option', () => {
     const crash = { kind: 'crash', downMs: 1000, atMs: 1000 } as const
     const { cluster, counts } = formed(5, [
       { ...crash, node: 1, incarnation: 'lower', address: 'same' },
@@ -69,7 +69,7 @@ describe('a plan that is carried out', () => {
     expect(counts.get('crash')).toBe(3)
   })
 
-  it('does everything else that members can suffer or do', () => {
+  it('injects all remaining fault kinds', () => {
     const at = { atMs: 1000 }
     const { cluster, counts, done } = formed(6, [
       { kind: 'stall', node: 0, forMs: 3000, ...at },
@@ -111,7 +111,7 @@ describe('a plan that is carried out', () => {
     expect(held(cluster.nodes[4], cluster.nodes[5]?.name)).toBe('alive')
   })
 
-  it('passes over members that are not there', () => {
+  it('skips faults on nonexistent members', () => {
     const { cluster, done } = formed(2, [
       { kind: 'crash', node: 7, downMs: undefined, incarnation: 'same', address: 'same', atMs: 10 },
       { kind: 'slander', to: 0, about: 9, claim: 'dead', above: 1, atMs: 10 },
@@ -121,15 +121,15 @@ describe('a plan that is carried out', () => {
     expect([...done.keys()]).toEqual(['clock'])
   })
 
-  it('counts nothing that did not happen', () => {
+  it('does not count skipped faults', () => {
     const { cluster, counts } = formed(3, [])
     cluster.run(10_000)
     expect(faultLabels.filter((label) => counts.get(label) !== 0)).toEqual([])
   })
 })
 
-describe('acquaintances', () => {
-  it('are all in one circle, until one comes who knows nobody', () => {
+describe('Acquaintances', () => {
+  it('finds one connected component until an isolated member is added', () => {
     const { cluster, acquaintances } = formed(3, [])
     cluster.run(100)
     expect(acquaintances.circles(cluster.nodes)).toHaveLength(1)

@@ -17,13 +17,13 @@ const drawn = (seed: number, kinds?: readonly Fault['kind'][]): FaultPlan =>
   randomPlan(new World({ seed }).random('plan'), kinds ? { ...options, kinds } : options)
 
 describe('a random plan', () => {
-  it('is the same for the same seed, and survives being written down', () => {
+  it('is the same for the same seed, and survives serialization', () => {
     expect(drawn(3)).toEqual(drawn(3))
     expect(drawn(3)).not.toEqual(drawn(4))
     expect(JSON.parse(JSON.stringify(drawn(3)))).toEqual(drawn(3))
   })
 
-  it('is in order, of members that there are, and over in time', () => {
+  it('is chronological, refers only to existing members, and ends in time', () => {
     for (let seed = 0; seed < 300; seed++) {
       const plan = drawn(seed)
       expect(healedAt(plan)).toBeLessThanOrEqual(options.untilMs)
@@ -35,7 +35,7 @@ describe('a random plan', () => {
     }
   })
 
-  it('leaves no kind out for ever, and is not always of all', () => {
+  it('covers every fault kind across seeds, but not always all in one plan', () => {
     const kinds = Array.from({ length: 100 }, (_, seed) => new Set(drawn(seed).map(({ kind }) => kind)))
     for (const kind of faultKinds) {
       const share = kinds.filter((each) => each.has(kind)).length
@@ -45,7 +45,7 @@ describe('a random plan', () => {
     expect([...stormKinds].sort()).toEqual([...faultKinds].sort())
   })
 
-  it('has the kinds that it is given', () =>
+  it('contains the requested fault kinds', () =>
     expect(new Set(drawn(1, ['crash', 'meta']).map(({ kind }) => kind))).toEqual(new Set(['crash', 'meta'])))
 })
 
@@ -54,11 +54,11 @@ describe('a forecast', () => {
   const stall: Fault = { kind: 'stall', node: 1, forMs: 300, atMs: 4000 }
   const forecast = new Forecast([spell, stall], 9000)
 
-  it('knows when the last fault is over', () => {
+  it('reports when the last fault ends', () => {
     expect(forecast.healedAtMs).toBe(4300)
     expect(endOf({ kind: 'crash', node: 0, downMs: 700, incarnation: 'lower', address: 'same', atMs: 10 })).toBe(710)
   })
-  it('knows when everything is well, and when almost', () => {
+  it('identifies intervals with no faults, and with only light packet loss', () => {
     expect(forecast.isFair(0, 999)).toBe(true)
     expect(forecast.isFair(1500, 1600)).toBe(false)
     expect(forecast.isFair(1501, 3999)).toBe(true)
@@ -73,7 +73,7 @@ describe('shrinking', () => {
   const plan = drawn(5)
   const start: Scenario = { nodes: 40, plan }
 
-  it('finds the one fault that matters, few members, and short spells', () => {
+  it('reduces a scenario to the one relevant fault, few members and a short duration', () => {
     const cut: Fault = { kind: 'cut', from: [1], to: [2], atMs: 20_000, forMs: 16_000 }
     const stall: Fault = { kind: 'stall', node: 3, forMs: 8000, atMs: 30_000 }
     const all = [...plan, cut, stall]
@@ -89,12 +89,12 @@ describe('shrinking', () => {
     ])
   })
 
-  it('gives back what cannot be made smaller', () => {
+  it('returns a minimal scenario unchanged', () => {
     const fails = (scenario: Scenario): boolean => JSON.stringify(scenario) === JSON.stringify(start)
     expect(shrink(start, fails)).toEqual(start)
   })
 
-  it('stops when it has tried often enough, with what still fails', () => {
+  it('stops at the trial limit with a scenario that still fails', () => {
     let trials = 0
     const smallest = shrink(start, () => ++trials > 0, { trials: 3 })
     expect(trials).toBe(3)

@@ -8,7 +8,7 @@ import { fixed } from '../../src/links.ts'
 
 const all = { from: 'all', to: 'all' } as const
 
-describe('a spell', () => {
+describe('a link fault', () => {
   let cluster: Cluster
   let delaysMs: number[]
   beforeEach(() => {
@@ -29,13 +29,13 @@ describe('a spell', () => {
     return [...new Set(delaysMs)]
   }
 
-  it('leaves the delay of the network as it is', () => {
+  it("leaves the network's base delay unchanged", () => {
     apply([{ kind: 'duplicate', ...all, share: 0.5, atMs: 1000, forMs: 5000 }], cluster)
     expect(delaysUntil(5900)).toEqual([7])
     expect(delaysUntil(20_000)).toEqual([7])
   })
 
-  it('adds to the delay that was set, and takes away no more than that', () => {
+  it('adds to the configured delay, and removes only its own share when it ends', () => {
     apply([{ kind: 'delay', ...all, delayMs: 100, atMs: 1000, forMs: 5000 }], cluster)
     cluster.run(1010)
     const during = delaysUntil(5900)
@@ -45,7 +45,7 @@ describe('a spell', () => {
     expect(delaysUntil(20_000)).toEqual([7])
   })
 
-  it('is outlived by loss that was set, also meanwhile', () => {
+  it('preserves packet loss that was set manually before or during it', () => {
     const { network } = cluster
     const lostBetween = (fromMs: number, toMs: number): number => {
       cluster.run(fromMs)
@@ -70,7 +70,7 @@ describe('a spell', () => {
     expect(ofAll(22_000, 60_000)).toBeGreaterThan(0.3)
   })
 
-  it('ends no cut and no refusal that was made by hand', () => {
+  it('does not end manual cuts or stream refusals', () => {
     const { network, nodes } = cluster
     const [a, b] = [nodes[0]!, nodes[1]!]
     network.cut(a, b)
@@ -91,7 +91,7 @@ describe('a spell', () => {
     expect(network.isCut(a, b)).toBe(false)
   })
 
-  it('ends nothing of another plan, nor of the same one carried out again', () => {
+  it('does not end the faults of another plan, or of the same plan applied again', () => {
     const { network, nodes } = cluster
     const isCut = (atMs: number): boolean => {
       cluster.run(atMs)
@@ -109,7 +109,7 @@ describe('a spell', () => {
   })
 })
 
-describe('clocks', () => {
+describe('clock rates', () => {
   const clock = (rate: number, atMs: number, forMs: number): Fault => ({ kind: 'clock', node: 0, rate, atMs, forMs })
   const ratesAt = (cluster: Cluster, ...times: readonly number[]): number[] =>
     times.map((ms) => {
@@ -117,14 +117,14 @@ describe('clocks', () => {
       return cluster.nodes[0]!.clockRate
     })
 
-  it('go wrong by the last spell to begin, until all of them are over', () => {
+  it('follow the most recent clock fault until all have ended', () => {
     const cluster = new Cluster()
     cluster.form(2)
     apply([clock(2, 1000, 2000), clock(0.5, 2000, 10_000), clock(4, 5000, 1000)], cluster)
     expect(ratesAt(cluster, 500, 1500, 2500, 3500, 5500, 6500, 12_500)).toEqual([1, 2, 0.5, 0.5, 4, 0.5, 1])
   })
 
-  it('go again as they were set by hand, before or meanwhile', () => {
+  it('return to the rate that was set manually before or during a fault', () => {
     const cluster = new Cluster()
     cluster.form(2)
     cluster.nodes[0]!.setClockRate(1.1)
