@@ -70,10 +70,10 @@ describe('a node with dataDir', () => {
 
   it.each<[string, string]>([
     ['is empty', ''],
-    ['was cut off', '{"incarnation":12'],
-    ['is something else', '[]'],
-    ['has a text for a number', '{"incarnation":"12"}'],
-    ['has half a number', '{"incarnation":1.5}'],
+    ['is truncated', '{"incarnation":12'],
+    ['has another format', '[]'],
+    ['has a string for a number', '{"incarnation":"12"}'],
+    ['has a fractional number', '{"incarnation":1.5}'],
     ['has a negative number', '{"incarnation":-1}'],
     ['is null', 'null'],
     ['is far too large', `{"incarnation":7${' '.repeat(5000)}}`],

@@ -36,7 +36,7 @@ it.each<[what: string, value: unknown, sentence: string]>([
   ['a function', () => 1, '$: a function cannot be stored or sent; '],
   ['an instance', { user: new (class User {})() }, '$.user: an instance of User cannot be stored or sent; '],
   ['a Map', new Map(), 'an instance of Map cannot be stored or sent; '],
-  ['nothing', undefined, 'undefined cannot be stored or sent; '],
+  ['undefined', undefined, 'undefined cannot be stored or sent; '],
 ])('storing %s fails with a message that lists the supported types', async (_, value, sentence) => {
   const { kv } = await start({ transport })
   const written = kv.update('key', register, (state) => state.set(value as never))
@@ -72,31 +72,39 @@ it('a broadcast from a closed node rejects with CLOSED', async () => {
 })
 
 it.each<[what: string, call: (node: HearsayNode) => unknown, sentence: string]>([
-  ['a function to send', (a) => a.send('b', { run: () => 1 }), 'body.run: a function cannot be stored or sent; '],
-  ['an instance to ask with', (a) => a.request('b', 'echo', new Map()), 'body: an instance of Map cannot be'],
-  ['an instance for all', (a) => a.broadcast(new (class User {})(), { to: 'all' }), 'an instance of User cannot be'],
+  ['a function in a message', (a) => a.send('b', { run: () => 1 }), 'body.run: a function cannot be stored or sent; '],
+  ['a class instance in a request', (a) => a.request('b', 'echo', new Map()), 'body: an instance of Map cannot be'],
   [
-    'another receiver than all',
+    'a class instance in a broadcast',
+    (a) => a.broadcast(new (class User {})(), { to: 'all' }),
+    'an instance of User cannot be',
+  ],
+  [
+    'a broadcast target other than all',
     (a) => a.broadcast(1, { to: 'b' as never }),
     "to: must be 'all', or omitted for gossip, not",
   ],
-  ['an instance as an answer', (a) => a.request('b', 'instance'), 'answer.set: an instance of Set cannot be'],
-  ['30 MiB to send', (a) => a.send('b', new Uint8Array(30 << 20)), 'Split it into smaller messages'],
-  ['30 MiB as an answer', (a) => a.request('b', 'large'), 'Split it into smaller messages'],
+  ['a class instance in a response', (a) => a.request('b', 'instance'), 'answer.set: an instance of Set cannot be'],
+  ['a 30 MiB message', (a) => a.send('b', new Uint8Array(30 << 20)), 'Split it into smaller messages'],
+  ['a 30 MiB response', (a) => a.request('b', 'large'), 'Split it into smaller messages'],
   [
     'a name without a handler',
     (a) => a.request('b', 'ecco'),
     'b has no handler for "ecco". Register one there with handle()',
   ],
-  ['an address', (a) => a.request('10.0.0.2:7946', 'echo'), 'Use a name from members()'],
-  ['no member', (a) => a.send(undefined as never, 1), 'must be a member or a member name, not undefined'],
+  ['an address in place of a member name', (a) => a.request('10.0.0.2:7946', 'echo'), 'Use a name from members()'],
+  ['an undefined member', (a) => a.send(undefined as never, 1), 'must be a member or a member name, not undefined'],
   ['a misspelt option', (a) => a.request('b', 'echo', 1, { timeout: 5 } as never), 'did you mean timeoutMs?'],
   [
-    'a time as text',
+    'a timeout given as a string',
     (a) => a.request('b', 'echo', 1, { timeoutMs: '5' as never }),
     'a number of milliseconds, not "5"',
   ],
-  ['a controller', (a) => a.notify('b', 'echo', 1, { signal: new AbortController() as never }), 'an AbortSignal, not'],
+  [
+    'an AbortController in place of a signal',
+    (a) => a.notify('b', 'echo', 1, { signal: new AbortController() as never }),
+    'an AbortSignal, not',
+  ],
   ['a misspelt option of a ring', (a) => a.ring('r').request('k', 'n', 1, { retry: true } as never), 'no such option'],
   ['a ring without members', (a) => a.ring('r').request('k', 'n', 1, { timeoutMs: 1 }), 'none has joined the ring'],
 ])('a call rejects with an explanation for %s', async (_, call, sentence) => {
@@ -118,7 +126,11 @@ it.each<[what: string, call: (node: HearsayNode) => unknown, sentence: string]>(
     (a) => a.handle((() => 1) as never, undefined as never),
     'the name of a request must be',
   ],
-  ['a handler that is none', (a) => a.handle('name', 'echo' as never), 'the handler must be a function, not "echo"'],
+  [
+    'a handler that is not a function',
+    (a) => a.handle('name', 'echo' as never),
+    'the handler must be a function, not "echo"',
+  ],
 ])('handle() throws an explanation for %s', async (_, call, sentence) => {
   const node = await start({ transport })
   node.handle('echo', (body) => body)

@@ -30,16 +30,16 @@ async function listening(server: Server): Promise<string> {
 
 describe('observing a cluster', () => {
   it.each<[string, NodeOptions, ObserveOptions]>([
-    ['of memberlist’s transport', {}, {}],
-    ['of dskit’s, found out', { transport: 'tcp' }, {}],
-    ['of dskit’s, as it is told', { transport: 'tcp' }, { transport: 'tcp' }],
+    ['over the udp transport', {}, {}],
+    ['over an auto-detected tcp transport', { transport: 'tcp' }, {}],
+    ['over an explicit tcp transport', { transport: 'tcp' }, { transport: 'tcp' }],
     [
       'with a label and a key',
       { label: 'prod', encryptionKeys: [key(1)] },
       { label: 'prod', encryptionKeys: [key(1)] },
     ],
     [
-      'that is not yet encrypted for all',
+      'during a migration to encryption',
       { encryptionKeys: [key(1)], gossipVerifyOutgoing: false, gossipVerifyIncoming: false },
       { encryptionKeys: [key(1)] },
     ],
@@ -99,7 +99,7 @@ describe('observe() fails with a reason for', () => {
     ['another label by TCP', { label: 'prod', transport: 'tcp' }, { label: 'test' }, /different cluster label/],
     ['no key', { encryptionKeys: [key(1)] }, {}, /encrypts, but no key was given/],
     ['another key', { encryptionKeys: [key(1)] }, { encryptionKeys: [key(2)] }, /uses a different encryption key/],
-    ['a key too many', {}, { encryptionKeys: [key(2)] }, /does not encrypt: omit the key/],
+    ['a key for an unencrypted cluster', {}, { encryptionKeys: [key(2)] }, /does not encrypt: omit the key/],
   ])('%s', async (_, options, ours, reason) => {
     const one = await start({ ...local, ...options, name: 'one' })
     expect(await reasonOf(one.address, ours)).toMatch(reason)

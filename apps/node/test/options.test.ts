@@ -7,25 +7,25 @@ import { failure, soon, start } from './nodes.ts'
 
 describe('invalid options', () => {
   it.each<[string, object, string[]]>([
-    ['misspelt groups of numbers', { tuning: { prob: {}, gossip: 7 } }, ['tuning.prob', 'tuning.gossip']],
-    ['misspelt numbers', { tuning: { probe: { timeOutMs: 5 } } }, ['tuning.probe.timeOutMs']],
-    ['no tuning at all', { tuning: null }, ['tuning']],
+    ['misspelt tuning groups', { tuning: { prob: {}, gossip: 7 } }, ['tuning.prob', 'tuning.gossip']],
+    ['misspelt tuning settings', { tuning: { probe: { timeOutMs: 5 } } }, ['tuning.probe.timeOutMs']],
+    ['null tunings', { tuning: null }, ['tuning']],
     [
-      'texts for switches',
+      'strings for boolean options',
       { requireJoin: 'yes', kvTraffic: 'no', allowForeignCodecs: 1 },
       ['requireJoin', 'kvTraffic', 'allowForeignCodecs'],
     ],
-    [
-      'durations that are none',
-      { joinTimeoutMs: -1, rejoinIntervalMs: Number.NaN },
-      ['joinTimeoutMs', 'rejoinIntervalMs'],
-    ],
-    ['what is no signal, bytes, list', { signal: {}, meta: 'zone', values: {} }, ['signal', 'meta', 'values']],
+    ['invalid durations', { joinTimeoutMs: -1, rejoinIntervalMs: Number.NaN }, ['joinTimeoutMs', 'rejoinIntervalMs']],
+    ['values of the wrong type', { signal: {}, meta: 'zone', values: {} }, ['signal', 'meta', 'values']],
     ['seeds', { join: [''] }, ['join']],
     ['tags beside meta', { tags: { role: 'web' }, meta: new Uint8Array(1) }, ['tags']],
-    ['what agents would misread', { profile: 'serf', kvTraffic: true, meta: new Uint8Array(1) }, ['kvTraffic', 'meta']],
+    [
+      'options incompatible with Serf',
+      { profile: 'serf', kvTraffic: true, meta: new Uint8Array(1) },
+      ['kvTraffic', 'meta'],
+    ],
     ['tags that are too long', { profile: 'serf', tags: { note: 'x'.repeat(512) } }, ['tags']],
-    ['what Alertmanagers would misread', { profile: 'alertmanager', kvTraffic: true }, ['kvTraffic']],
+    ['options incompatible with Alertmanager', { profile: 'alertmanager', kvTraffic: true }, ['kvTraffic']],
     ['addresses', { bindAddress: 'localhost', advertiseAddress: '1.2.3' }, ['bindAddress', 'advertiseAddress']],
   ])('%s are rejected with their paths', async (_name, options, paths) => {
     const error = await failure({ transport: memoryNetwork(), ...options } as NodeOptions)

@@ -79,9 +79,9 @@ describe('a node with dataDir', () => {
 
   it.each<[string, (whole: Uint8Array) => Uint8Array | string]>([
     ['is empty', () => ''],
-    ['was cut off', (whole) => whole.subarray(0, whole.length - 1)],
-    ['has one wrong bit', (whole) => whole.map((byte, at) => (at === whole.length - 6 ? byte ^ 1 : byte))],
-    ['is something else', () => '{"not":"a snapshot"}'],
+    ['is truncated', (whole) => whole.subarray(0, whole.length - 1)],
+    ['has a flipped bit', (whole) => whole.map((byte, at) => (at === whole.length - 6 ? byte ^ 1 : byte))],
+    ['has another format', () => '{"not":"a snapshot"}'],
   ])('starts, moves the snapshot aside and warns once, when the snapshot %s', async (_, damage) => {
     const dataDir = await directory()
     const node = await start({ name: 'a', transport: memoryNetwork(), dataDir })

@@ -85,10 +85,10 @@ describe('precedence', () => {
     ['a refutation', [suspect('b', 1), alive('b', 2)], { status: 'alive', incarnation: 2 }],
     ['an alive that is not newer', [suspect('b', 1), alive('b', 1)], { status: 'suspect' }],
     ['a death', [dead('b', 3, 'c')], { status: 'dead', incarnation: 3 }],
-    ['a farewell', [dead('b', 3, 'b')], { status: 'left', incarnation: 3 }],
-    ['a farewell of the dead', [dead('b', 1, 'c'), dead('b', 1, 'b')], { status: 'dead' }],
-    ['an accusation from the past', [alive('b', 4), suspect('b', 3)], { incarnation: 4 }],
-    ['a claim from elsewhere', [alive('b', 9, 'z')], {}],
+    ['a leave', [dead('b', 3, 'b')], { status: 'left', incarnation: 3 }],
+    ['a leave by a dead member', [dead('b', 1, 'c'), dead('b', 1, 'b')], { status: 'dead' }],
+    ['a stale accusation', [alive('b', 4), suspect('b', 3)], { incarnation: 4 }],
+    ['a claim from another address', [alive('b', 9, 'z')], {}],
   ] as const
   for (const [name, messages, outcome] of cases) {
     it(`accepts the expected record after ${name}`, () => {
