@@ -1,6 +1,6 @@
 /**
- * Bytes: a reader that checks every bound, a writer whose buffer grows, the varints of protobuf and snappy, and comparing,
- * joining, copying and hex.
+ * Byte utilities: a bounds-checked reader, a growable writer, varints for protobuf and snappy, and helpers for comparison,
+ * concatenation, copying and hex.
  */
 import { DecodeError, type DecodeReason, EncodingError } from './errors.ts'
 import { decodeText } from './text.ts'
@@ -127,7 +127,7 @@ export class ByteReader {
   }
 }
 
-/** Up to this length a loop is faster than `set`. */
+/** Maximum length for which a copy loop is faster than `set`. */
 const SHORT_BYTES = 24
 
 /**
@@ -173,7 +173,7 @@ export class ByteWriter {
   }
 
   bytes(bytes: Uint8Array): void {
-    // First, since it may replace the array.
+    // Reserve before reading `#bytes`, since `reserve` may replace the array.
     const at = this.reserve(bytes.length)
     if (bytes.length > SHORT_BYTES) this.#bytes.set(bytes, at)
     else {
@@ -183,8 +183,8 @@ export class ByteWriter {
   }
 
   /**
-   * Ensures room for `length` bytes after {@link size} and returns the buffer for direct writes. Call {@link seek}
-   * afterwards to set the new size. Any later write may replace the buffer.
+   * Ensures capacity for `length` bytes after {@link size} and returns the buffer for direct writes. Call {@link seek} afterwards to
+   * set the new size. Any later write may replace the buffer.
    */
   claim(length: number): Uint8Array {
     this.#grow(length)
@@ -228,7 +228,7 @@ export class ByteWriter {
     this.#bytes.copyWithin(offset + length, offset, end)
   }
 
-  /** Bytes that fit before the buffer has to grow. */
+  /** Number of bytes that can be written before the buffer has to grow. */
   get room(): number {
     return this.#bytes.length - this.#size
   }
@@ -252,7 +252,7 @@ export class ByteWriter {
   }
 }
 
-/* Varints: seven bits a byte, least significant first. */
+/* Varints: seven bits per byte, least significant group first. */
 
 /** Maximum length of a varint. */
 export const MAX_VARINT_BYTES = 10
@@ -260,7 +260,7 @@ export const MAX_VARINT_BYTES = 10
 /** Reads an unsigned 32-bit varint. Fails with 'malformed' if the value is larger. */
 export function readUvarint32(reader: ByteReader): number {
   const start = reader.offset
-  // Nearly every tag is one byte. A `bigint` would have to be allocated.
+  // Fast path for one-byte values, which include nearly all tags. The general path allocates a `bigint`.
   const first = reader.u8()
   if (first < 0x80) return first
   reader.offset = start
@@ -307,7 +307,7 @@ export function readVarint53(reader: ByteReader): number {
 /** Reads a signed 64-bit varint: a number within ±(2^53 − 1), otherwise a `bigint`. */
 export function readVarint(reader: ByteReader): number | bigint {
   const start = reader.offset
-  // Seven groups always fit a number. Dates take five.
+  // Up to seven bytes (49 bits) always fit in a number. Unix timestamps take five.
   let value = 0
   let scale = 1
   for (let index = 0; index < 7; index++) {
@@ -324,7 +324,7 @@ export function readVarint(reader: ByteReader): number | bigint {
 /** Reads an unsigned 64-bit varint. */
 export function readUvarint64(reader: ByteReader): bigint {
   const start = reader.offset
-  // The first four groups as a number: most varints end there.
+  // Accumulate the first four bytes as a number, since most varints are no longer than that.
   let low = 0
   for (let index = 0; index < 4; index++) {
     const byte = reader.u8()
@@ -388,14 +388,14 @@ function tooLong(reader: ByteReader, start: number): never {
   return reader.fail('malformed', `the varint is longer than ${MAX_VARINT_BYTES} bytes`, start)
 }
 
-/* Whole arrays. */
+/* Operations on whole byte arrays. */
 
-/** From this length on, Node's comparison is faster than a loop: 0.2 instead of 4.9 µs for 2.6 kB. */
+/** Minimum length for which `Buffer.compare` is faster than a loop. For 2.6 kB, it takes 0.2 µs instead of 4.9 µs. */
 const LONG_BYTES = 64
 
 type Compare = (this: Uint8Array, other: Uint8Array, from: number, to: number, start: number, end: number) => number
 
-// Browsers have none.
+// `Buffer` is not available in browsers.
 const nodeCompare = globalThis.Buffer?.prototype.compare as Compare | undefined
 
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {

@@ -1,6 +1,6 @@
 /**
- * Makes `instanceof` recognize the errors of a class from every copy of this package in the process. Subclasses keep the ordinary rule. The
- * other packages take this from `@hearsay/runtime`; this one has no dependencies.
+ * Makes `instanceof` recognize the errors of a class from every copy of this package in the process. Subclasses keep the default
+ * behaviour. This duplicates the helper in `@hearsay/runtime`, because this package has no dependencies.
  */
 function brandError(target: { readonly prototype: object }, name: string): void {
   const key = Symbol.for(`hearsay.error.${name}`)
@@ -22,10 +22,10 @@ function brandError(target: { readonly prototype: object }, name: string): void 
 
 /** Why bytes could not be decoded. */
 export type DecodeReason =
-  | 'truncated' // shorter than their own lengths say
+  | 'truncated' // the input is shorter than its length fields declare
   | 'malformed' // a type or value that is not allowed here
-  | 'too-large' // a declared or actual size above its bound
-  | 'too-deep' // nesting above its bound
+  | 'too-large' // a declared or actual size exceeds its limit
+  | 'too-deep' // the nesting depth exceeds its limit
 
 /** Invalid input to a decoder. It has no stack trace, so that rejecting input stays cheap. */
 export class DecodeError extends Error {

@@ -1,3 +1,3 @@
-/** For the other packages of hearsay. These names may change with any version. */
+/** Internal API for the other hearsay packages. It may change in any version. */
 export * from './msgpack.ts'
 export { asReceived } from './text.ts'

@@ -1,34 +1,37 @@
 /**
- * LZW, byte for byte as Go's `compress/lzw` writes it with least-significant-bit order and eight-bit literals: as in GIF,
- * without the early change of TIFF.
+ * LZW that is byte-identical to Go's `compress/lzw` with least-significant-bit order and eight-bit literals. This is the GIF variant,
+ * without TIFF's early code width change.
  *
- * The encoder cuts its input into phrases, each the longest that is in the dictionary. Each phrase adds an entry: itself and the
- * byte after it. First the phrases of a whole dictionary are found, then their codes are packed, since two short loops are
- * faster than one that does both.
+ * The encoder splits its input into phrases, each the longest match in the dictionary. Each phrase adds an entry that consists of the
+ * phrase and the next byte. The encoder first finds all phrases of one dictionary and then packs their codes, since two short loops are
+ * faster than one combined loop.
  *
- * Constants of the format are repeated in each function, and tables are created by a function around those that use them.
- * Bundlers turn constants of a module into variables, and then the loops take twice as long: the engine knows neither that they
- * use small integers only, nor that the tables never change.
+ * Format constants are repeated in each function, and tables are held in closures. Bundlers turn module-level constants into variables,
+ * which makes the loops twice as slow: the engine can no longer assume that the values are small integers, or that the tables never
+ * change.
  */
 import { concatBytes } from './bytes.ts'
 import { DecodeError } from './errors.ts'
 
-/** Phrases that fill a dictionary. */
+/** Number of phrases that fill a dictionary. */
 export const DICTIONARY_PHRASES = 3838
-/** The first phrases of a dictionary decide how the others are found, by their average length. */
+/** Number of initial phrases whose average length selects the search strategy for the rest of a dictionary. */
 const SAMPLE_PHRASES = 500
 const LONG_PHRASE_BYTES = 2
 
 const DICTIONARY_CODES = 4096
-/** Far more than codes, so that few entries collide. */
+/** Size of the hash table, far larger than the number of codes to keep collisions rare. */
 const DICTIONARY_SLOTS = 32_768
 
 /** The phrases of one dictionary. */
 export interface Phrases {
-  /** With room for one more. */
+  /** The code of each phrase, with one extra slot for the final Clear or End code. */
   readonly codes: Uint16Array
   count: number
-  /** Replaces the phrases by those of `input` from `start` on. Returns where the dictionary was full or the input ended. */
+  /**
+   * Finds the phrases of a new dictionary in `input`, from `start`. Returns the offset at which the dictionary filled or the input
+   * ended.
+   */
   find(input: Uint8Array, start: number): number
 }
 
@@ -37,14 +40,14 @@ export function makePhrases(): Phrases {
   // A hash table from (prefix, next byte) to code, with 0 for a free slot, and the (prefix, next byte) of each code.
   const slots = new Uint16Array(DICTIONARY_SLOTS)
   const keys = new Int32Array(DICTIONARY_CODES).fill(-1)
-  // The path that was taken from each code last: its four bytes; a bit behind the known ones, unless all are known; and the
-  // codes along it, eight for each code, beginning with the code itself.
+  // Caches the last path followed from each code. `words` holds its four bytes, and `ends` has a bit set after the known bytes (0 if
+  // all are known). `paths` holds the codes along it, in eight slots per code, starting with the code itself.
   const words = new Int32Array(DICTIONARY_CODES)
   const ends = new Int32Array(DICTIONARY_CODES)
   const paths = new Uint16Array(DICTIONARY_CODES * 8)
   for (let code = 0; code < DICTIONARY_CODES; code++) paths[code * 8] = code
 
-  /** Finds phrases byte by byte until there are `until`. `begun` is the code of what precedes `start`. */
+  /** Finds phrases byte by byte until their count reaches `until`. `begun` is the code of the partial phrase before `start`. */
   function findByBytes(input: Uint8Array, start: number, begun: number, mask: number, until: number): number {
     const LAST_FIXED_CODE = 257
     const { length } = input
@@ -58,7 +61,7 @@ export function makePhrases(): Phrases {
       const key = (prefix << 8) | byte
       let slot = slotOf(prefix, byte, mask)
       let code = codeIn[slot]!
-      // Found in the first slot, as nearly always. Code 0 has no key.
+      // Fast path: the first slot nearly always matches. An empty slot never does, since code 0 has no key.
       if (keyOf[code] === key) {
         prefix = code
         continue
@@ -86,8 +89,8 @@ export function makePhrases(): Phrases {
   }
 
   /**
-   * As `findByBytes`, up to four bytes at a time. Messages about a cluster repeat phrases of twenty and thirty bytes, so the path
-   * from a code is mostly the one that was taken last. This takes 0.6 of the time there, and more time where phrases are short.
+   * Like `findByBytes`, but matches up to four bytes at a time. Cluster messages repeat phrases of 20 to 30 bytes, so the path from a
+   * code usually equals the cached one. This is 40% faster for such input, but slower when phrases are short.
    */
   function findByPaths(input: Uint8Array, start: number, begun: number, mask: number, until: number): number {
     const LAST_FIXED_CODE = 257
@@ -111,7 +114,7 @@ export function makePhrases(): Phrases {
         at += 4
         continue
       }
-      // The lowest bit is in the first byte that differs or is not known. From there on byte by byte.
+      // The lowest set bit locates the first byte that differs or is unknown. Continue byte by byte from there.
       let taken = (32 - Math.clz32(~difference & (difference - 1))) >> 3
       const from = prefix
       let code = pathOf[path | taken]!
@@ -174,7 +177,7 @@ function slotOf(prefix: number, byte: number, mask: number): number {
   return ((prefix << 3) + (byte << 7) + byte) & mask
 }
 
-/** Few slots for a short input, since they are cleared each time. */
+/** Returns the hash table size for an input. Short inputs use a small table, since it is cleared for each dictionary. */
 function slotsFor(inputBytes: number): number {
   let count = 512
   while (count < inputBytes * 8 && count < DICTIONARY_SLOTS) count *= 2
@@ -194,10 +197,10 @@ export const compressLzwWithin = /* @__PURE__ */ makeEncoder()
 
 function makeEncoder(): (input: Uint8Array, maxBytes: number, sampleBytes?: number) => Uint8Array | undefined {
   const phrases = makePhrases()
-  // At most twelve bits for each code, and room for whole words.
+  // Output buffer for one dictionary: at most twelve bits per code, plus slack for 32-bit writes.
   const packed = new Uint8Array(2 * DICTIONARY_PHRASES)
   const view = new DataView(packed.buffer)
-  /** Fewer than eight bits, which do not fill a byte yet. */
+  /** Pending output bits (fewer than eight) that do not fill a byte yet. */
   let rest = 0
   let restBits = 0
 
@@ -217,7 +220,7 @@ function makeEncoder(): (input: Uint8Array, maxBytes: number, sampleBytes?: numb
       }
       pending |= codes[at]! << bits
       bits += width
-      // Two at a time, unless this is the last one or the next one is wider.
+      // Pack two codes per iteration, unless this is the last code or the next one is wider.
       if (at + 1 < count && at + 1 !== widerAt) {
         pending |= codes[++at]! << bits
         bits += width
@@ -252,7 +255,7 @@ function makeEncoder(): (input: Uint8Array, maxBytes: number, sampleBytes?: numb
       if (size > maxBytes) return undefined
       pieces.push(packed.slice(0, out))
       if (isLast) return concatBytes(pieces)
-      // Judged when the next dictionary could reach beyond the sample.
+      // Check the compression ratio once, when the next dictionary could extend past the sample.
       if (!isJudged && at >= sampleBytes - 2 * DICTIONARY_PHRASES) {
         if (size >= at) return undefined
         isJudged = true
@@ -263,7 +266,7 @@ function makeEncoder(): (input: Uint8Array, maxBytes: number, sampleBytes?: numb
 
 /* Decoding. */
 
-/** First size of the output buffer. The input needed to fill it tells how much more is to come. */
+/** Maximum initial size of the output buffer. The input consumed to fill it is used to estimate the final size. */
 const FIRST_OUTPUT_BYTES = 64 * 1024
 /** Maximum factor by which the buffer grows in one step, because the start of the data may not be representative. */
 const MAX_GROWTH = 16
@@ -278,8 +281,8 @@ const MAX_GROWTH = 16
 export const uncompressLzw = /* @__PURE__ */ makeDecoder()
 
 function makeDecoder(): (input: Uint8Array, maxOutputBytes: number) => Uint8Array {
-  // An entry is the previous expansion and the byte after it, which are next to each other in the output: a position and a
-  // length are enough. The tables need no clearing, since only codes are used that this stream has defined.
+  // Each dictionary entry is the previous expansion plus the next byte. These are adjacent in the output, so an offset and a length
+  // suffice. The tables need no clearing, since only codes defined by the current stream are read.
   const places = new Int32Array(DICTIONARY_CODES)
   const lengths = new Int32Array(DICTIONARY_CODES)
 
@@ -301,7 +304,7 @@ function makeDecoder(): (input: Uint8Array, maxOutputBytes: number) => Uint8Arra
     let width = MIN_WIDTH
     let top = FIRST_TOP
     let limit = FIRST_LIMIT
-    /** The previous expansion. Negative: no entry is to be made of it. */
+    /** The output offset of the previous expansion, or -1 if it must not become a dictionary entry. */
     let lastPlace = -1
     let lastLength = 0
 
@@ -342,7 +345,7 @@ function makeDecoder(): (input: Uint8Array, maxOutputBytes: number) => Uint8Arra
           continue
         }
         if (code > top) throw new DecodeError('malformed', at, `LZW code ${code} is not defined yet`)
-        // First, since `code` may be this entry.
+        // Add the new entry before the lookup, since `code` may refer to it.
         if (lastPlace >= 0) {
           placeOf[top] = lastPlace
           lengthOf[top] = lastLength + 1
@@ -369,11 +372,11 @@ function makeDecoder(): (input: Uint8Array, maxOutputBytes: number) => Uint8Arra
   }
 }
 
-/** Copies forwards from `from` to `start`, up to `end`. Both ranges may overlap. */
+/** Copies bytes forwards from `from` into the range from `start` to `end`. The ranges may overlap. */
 function repeat(bytes: Uint8Array, words: DataView, from: number, start: number, end: number): void {
   let source = from
   let target = start
-  // Two words at a time. What they copy beyond `end` will be overwritten.
+  // Copy eight bytes per iteration. Any bytes written past `end` are overwritten later.
   if (start - from >= 4 && end + 7 <= bytes.length)
     for (; target < end; target += 8) {
       words.setInt32(target, words.getInt32(source, true), true)
@@ -383,7 +386,7 @@ function repeat(bytes: Uint8Array, words: DataView, from: number, start: number,
   else for (; target < end; target++) bytes[target] = bytes[source++]!
 }
 
-/** A larger copy, of the size to be expected if the rest of the input expands as the part before `offset` did. */
+/** Returns a larger copy of `output`, sized by extrapolating the expansion ratio of the input before `offset`. */
 function grown(
   output: Uint8Array<ArrayBuffer>,
   used: number,

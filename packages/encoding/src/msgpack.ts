@@ -19,10 +19,10 @@ const TRUE = 0xc3
 
 const names = /* @__PURE__ */ new TextCache()
 
-/** As `decodeText`, but faster for strings that repeat, such as names of members. */
+/** Like `decodeText`, but cached, which is faster for repeated strings such as member names. */
 export const decodeName = (bytes: Uint8Array, start: number, end: number): string => names.decode(bytes, start, end)
 
-/** The number of entries of a map. Nil is an empty map. */
+/** Reads a map header and returns the number of entries. Nil counts as an empty map. */
 export function readMapHeader(reader: ByteReader): number {
   const start = reader.offset
   const tag = reader.u8()
@@ -33,7 +33,7 @@ export function readMapHeader(reader: ByteReader): number {
   throw new DecodeError('malformed', start, `expected a map, got 0x${tag.toString(16)}`)
 }
 
-/** The length of an array. Nil is an empty array. */
+/** Reads an array header and returns the length. Nil counts as an empty array. */
 export function readArrayHeader(reader: ByteReader): number {
   const start = reader.offset
   const tag = reader.u8()
@@ -44,7 +44,7 @@ export function readArrayHeader(reader: ByteReader): number {
   throw new DecodeError('malformed', start, `expected an array, got 0x${tag.toString(16)}`)
 }
 
-/** The name of a field: a view, not a copy. */
+/** Reads a field name, and returns a view of its bytes. */
 export function readKey(reader: ByteReader): Uint8Array {
   const start = reader.offset
   const key = readRaw(reader)
@@ -53,7 +53,7 @@ export function readKey(reader: ByteReader): Uint8Array {
   return key
 }
 
-/** A byte field: raw, str8, bin, nil, or an array of bytes. A view, except for the array. */
+/** Reads a byte field encoded as raw, str8, bin, nil or an array of bytes. Returns a view, except for the array form. */
 export function readBytes(reader: ByteReader): Uint8Array | null {
   const start = reader.offset
   const raw = readRaw(reader)
@@ -61,18 +61,18 @@ export function readBytes(reader: ByteReader): Uint8Array | null {
   return readByteArray(reader, start)
 }
 
-/** A string. Nil is the empty string. */
+/** Reads a string. Nil decodes as the empty string. */
 export function readText(reader: ByteReader): string {
   const start = reader.offset
   const length = readRawHeader(reader)
   if (length === IS_NIL) return ''
   if (length === IS_OTHER) return decodeText(readByteArray(reader, start))
   reader.skip(length)
-  // Nearly all strings are names of members.
+  // Use the name cache, since nearly all strings are member names.
   return decodeName(reader.bytes, reader.offset - length, reader.offset)
 }
 
-/** An integer of any form, from `min` to `max`. Nil is zero. */
+/** Reads an integer in any encoding, and requires it to be from `min` to `max`. Nil decodes as zero. */
 export function readInteger(reader: ByteReader, min: number, max: number): number {
   const start = reader.offset
   const value = readAnyInteger(reader, start)
@@ -81,8 +81,8 @@ export function readInteger(reader: ByteReader, min: number, max: number): numbe
 }
 
 /**
- * A Go `int`. An unsigned one above 2^63 wraps around, as in Go. Above 53 bits the result is not exact, but good enough to check
- * its bounds.
+ * Reads a Go `int`. Unsigned values from 2^63 wrap around, as in Go. Above 53 bits the result is inexact, but still suitable for bounds
+ * checks.
  */
 export function readInt(reader: ByteReader): number {
   const start = reader.offset
@@ -91,7 +91,7 @@ export function readInt(reader: ByteReader): number {
   return Number(BigInt.asIntN(64, reader.u64()))
 }
 
-/** True, false, 0, 1 or nil. */
+/** Reads a boolean encoded as true, false, 0, 1 or nil. */
 export function readBool(reader: ByteReader): boolean {
   const start = reader.offset
   const tag = reader.u8()
@@ -101,8 +101,8 @@ export function readBool(reader: ByteReader): boolean {
 }
 
 /**
- * Skips a value of any type without recursion. `open` holds how many values are left in each open container. When the value is
- * cut short, the reader is left before the part that could not be read, and a call with the same `open` continues there.
+ * Skips a value of any type without recursion. `open` holds the number of values that remain in each open container. If the input is
+ * truncated, the reader is left at the incomplete item, and a later call with the same `open` resumes there.
  */
 export function skipValue(reader: ByteReader, open: number[] = [1], maxDepth = MAX_MSGPACK_DEPTH): void {
   let start = reader.offset
@@ -114,7 +114,7 @@ export function skipValue(reader: ByteReader, open: number[] = [1], maxDepth = M
         continue
       }
       start = reader.offset
-      // An empty container counts, too, as in Go.
+      // As in Go, an empty container also counts towards the depth limit.
       if (open.length >= maxDepth && isContainer(reader.peek()))
         throw new DecodeError('too-deep', start, `containers nested more than ${maxDepth} deep`)
       const children = skipHead(reader)
@@ -127,10 +127,10 @@ export function skipValue(reader: ByteReader, open: number[] = [1], maxDepth = M
   }
 }
 
-/** Arrays and maps, by their first byte. */
+/** Returns whether `tag` starts an array or a map. */
 const isContainer = (tag: number): boolean => (tag >= 0x80 && tag < 0xa0) || (tag >= 0xdc && tag <= 0xdf)
 
-/** Skips a value without those inside it, and returns their number. */
+/** Skips a scalar or a container header, and returns the number of nested values that follow. */
 function skipHead(reader: ByteReader): number {
   const start = reader.offset
   const tag = reader.u8()
@@ -144,13 +144,13 @@ function skipHead(reader: ByteReader): number {
     width === 0 ? CONTENT_BYTES[tag - 0xc0]! : width === 1 ? reader.u8() : width === 2 ? reader.u16() : reader.u32()
   if (tag >= 0xdc) return tag >= 0xde ? 2 * length : length
   const isExtension = (tag >= 0xc7 && tag <= 0xc9) || (tag >= 0xd4 && tag <= 0xd8)
-  // Go refuses the whole message for a time of another length.
+  // Go rejects the whole message if a timestamp extension has an invalid length.
   if (isExtension && reader.u8() === 0xff && length !== 4 && length !== 8 && length !== 12)
     throw new DecodeError('malformed', start, `invalid timestamp length: ${length} bytes`)
   return skipBytes(reader, length)
 }
 
-// For the types from 0xc0 to 0xdf: the bytes of their length, or of their content if they have none.
+// Indexed by tag - 0xc0: the size of each type's length field, and the content size of the types that have no length field.
 const LENGTH_BYTES = [0, 0, 0, 0, 1, 2, 4, 1, 2, 4, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 4, 2, 4, 2, 4]
 const CONTENT_BYTES = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 4, 8, 1, 2, 4, 8, 1, 2, 4, 8, 1, 2, 4, 8, 16]
 
@@ -159,7 +159,7 @@ function skipBytes(reader: ByteReader, length: number): 0 {
   return 0
 }
 
-/** Raw, str8 or bin. `null` for nil. `undefined` for any other value, which is not consumed. */
+/** Reads a raw string, str8 or bin. Returns `null` for nil, and `undefined` for any other value, which is not consumed. */
 function readRaw(reader: ByteReader): Uint8Array | null | undefined {
   const length = readRawHeader(reader)
   if (length >= 0) return reader.take(length)
@@ -169,7 +169,10 @@ function readRaw(reader: ByteReader): Uint8Array | null | undefined {
 const IS_NIL = -1
 const IS_OTHER = -2
 
-/** The length of a raw string, str8 or bin; {@link IS_NIL}; or {@link IS_OTHER} for any other value, which is not consumed. */
+/**
+ * Reads the header of a raw string, str8 or bin, and returns the length. Returns {@link IS_NIL} for nil, and {@link IS_OTHER} for any
+ * other value, which is not consumed.
+ */
 function readRawHeader(reader: ByteReader): number {
   const tag = reader.peek()
   if (tag >= 0xa0 && tag <= 0xbf) {
@@ -243,12 +246,12 @@ function readAnyInteger(reader: ByteReader, start: number): number {
   }
 }
 
-// Writing. Each `put` writes at an offset of an array that has enough room, and returns the offset behind the value.
+// Each `put` function writes at the given offset and returns the offset after the value. The caller must ensure enough capacity.
 
-/** The longest header, number or boolean. */
+/** Maximum encoded size of a header, number or boolean. */
 export const SCALAR_ROOM_BYTES = 9
 
-/** Bytes of an unsigned integer of up to 32 bits. */
+/** Returns the encoded size of an unsigned integer of up to 32 bits. */
 export const uintSize = (value: number): number => (value < 0x80 ? 1 : value < 0x100 ? 2 : value < 0x10000 ? 3 : 5)
 
 /** Writes an unsigned integer of up to 53 bits. */
@@ -266,7 +269,7 @@ export function putUint(target: Uint8Array, at: number, value: number): number {
   return value < 2 ** 32 ? put32(target, at, 0xce, value) : put64(target, at, 0xcf, value)
 }
 
-/** Bytes of a Go `int`, which takes the signed forms above 127. */
+/** Returns the encoded size of a Go `int`, which uses the signed encodings for values above 127. */
 export const intSize = (value: number): number =>
   value < -0x20 ? negativeSize(value) : value < 0x80 ? 1 : value < 0x8000 ? 3 : value < 0x8000_0000 ? 5 : 9
 
@@ -294,7 +297,7 @@ export function putBool(target: Uint8Array, at: number, value: boolean): number 
   return at + 1
 }
 
-/** Bytes of a raw string with its header. */
+/** Returns the encoded size of a raw string, including its header. */
 export const rawSize = (length: number): number => length + (length < 32 ? 1 : length < 0x10000 ? 3 : 5)
 
 export function putRawHeader(target: Uint8Array, at: number, length: number): number {
@@ -305,7 +308,7 @@ export function putRawHeader(target: Uint8Array, at: number, length: number): nu
   return length < 0x10000 ? put16(target, at, 0xda, length) : put32(target, at, 0xdb, length)
 }
 
-/** Bytes of a byte field with its header. */
+/** Returns the encoded size of a byte field, including its header. */
 export const bytesSize = (value: Uint8Array | null): number => (value === null ? 1 : rawSize(value.length))
 
 export function putBytes(target: Uint8Array, at: number, value: Uint8Array | null): number {
@@ -320,15 +323,15 @@ export function putBytes(target: Uint8Array, at: number, value: Uint8Array | nul
   return start + value.length
 }
 
-/** Bytes of a string with its header. */
+/** Returns the encoded size of a string, including its header. */
 export const textFieldSize = (value: string): number => rawSize(textSize(value))
 
-/** At least the bytes of a string with its header: UTF-8 takes at most three for each unit of UTF-16. */
+/** Returns an upper bound on the encoded size of a string. UTF-8 needs at most three bytes per UTF-16 code unit. */
 export const textFieldRoom = (value: string): number => SCALAR_ROOM_BYTES + 3 * value.length
 
 export function putText(target: Uint8Array, at: number, value: string): number {
   const { length } = value
-  // Nearly all strings are ASCII, so that one pass is enough.
+  // Write the string as ASCII in one pass, and redo it as UTF-8 in the rare case that it is not ASCII.
   const start = putRawHeader(target, at, length)
   let all = 0
   for (let index = 0; index < length; index++) {
@@ -366,7 +369,7 @@ function put32(target: Uint8Array, at: number, tag: number, value: number): numb
 function put64(target: Uint8Array, at: number, tag: number, value: number): number {
   const high = Math.floor(value / 2 ** 32)
   const low = value - high * 2 ** 32
-  // The first byte is overwritten.
+  // Write the low word first, since the high word overwrites its placeholder tag.
   put32(target, at + 4, 0, low)
   put32(target, at, tag, high)
   return at + 9

@@ -25,9 +25,9 @@ export {
  */
 const MAX_FAST_BYTES = MAX_VALUE_OBJECTS
 
-/** Allocated on first use. The operating system provides only the pages that are written. */
+/** The buffer for {@link encodeData}, allocated on first use. The operating system commits only the pages that are written. */
 let scratch: Uint8Array | undefined
-/** Whether a shared buffer is being written. A getter in that value may encode another one. */
+/** Whether a shared buffer is in use. This guards against reentrancy, since a getter in the value may encode another value. */
 let isEncoding = false
 
 /**
@@ -43,7 +43,7 @@ export function encodeData(value: unknown, path: string, invalid: InvalidData): 
 
 /** The size of the buffers that {@link encodePooledData} shares between values. */
 const SLAB_BYTES = 8192
-/** A slab with less room is replaced, so that a value of up to this size is always encoded in one pass. */
+/** A slab with less free space than this is replaced, so that values up to this size are always encoded in one pass. */
 const MIN_SLAB_ROOM_BYTES = 1024
 
 let slab = new Uint8Array(0)

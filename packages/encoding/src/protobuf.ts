@@ -1,6 +1,6 @@
 /**
- * Protobuf fields without a schema. Codecs of messages are written by hand on top, so that they can keep unknown fields as the
- * bytes they came in, and read long packed fields into typed arrays.
+ * Schemaless reading and writing of protobuf fields. Message codecs are written by hand on top of this module, so that they can
+ * preserve unknown fields verbatim and read long packed fields into typed arrays.
  */
 import {
   ByteReader,
@@ -64,22 +64,22 @@ export class FieldReader {
     return true
   }
 
-  /** A `uint32`: the low 32 bits, as in Go. */
+  /** Reads a `uint32`, keeping the low 32 bits as Go does. */
   uint32(): number {
     return readVarintLow32(this.#expect(WireType.varint))
   }
 
-  /** An `int32` or an enum: the low 32 bits, signed. */
+  /** Reads an `int32` or an enum as the signed low 32 bits. */
   int32(): number {
     return readVarintLow32(this.#expect(WireType.varint)) | 0
   }
 
-  /** A `uint64` as a number; 'malformed' above 2^53 − 1. */
+  /** Reads a `uint64` as a number. Fails with 'malformed' above 2^53 − 1. */
   uint53(): number {
     return readUvarint53(this.#expect(WireType.varint))
   }
 
-  /** An `int64` as a number; 'malformed' beyond ±(2^53 − 1). */
+  /** Reads an `int64` as a number. Fails with 'malformed' beyond ±(2^53 − 1). */
   int53(): number {
     return readVarint53(this.#expect(WireType.varint))
   }
@@ -92,12 +92,12 @@ export class FieldReader {
     return BigInt.asIntN(64, readUvarint64(this.#expect(WireType.varint)))
   }
 
-  /** An `int64`: a number within ±(2^53 − 1), a `bigint` beyond. */
+  /** Reads an `int64`: a number within ±(2^53 − 1), otherwise a `bigint`. */
   integer(): number | bigint {
     return readVarint(this.#expect(WireType.varint))
   }
 
-  /** A `bool`: anything but zero is true. */
+  /** Reads a `bool`. Any non-zero value is true. */
   bool(): boolean {
     return readUvarint64(this.#expect(WireType.varint)) !== 0n
   }
@@ -123,20 +123,20 @@ export class FieldReader {
     return start
   }
 
-  /** A `bytes` field: a view, not a copy. */
+  /** Reads a `bytes` field and returns a view, not a copy. */
   bytes(): Uint8Array {
     const start = this.content()
     return this.#reader.bytes.subarray(start, this.offset)
   }
 
-  /** A `string`; see `decodeText`. Pass a cache for strings that repeat. */
+  /** Reads a `string`; see `decodeText`. Pass a cache for strings that repeat. */
   text(cache?: TextCache): string {
     const start = this.content()
     const { bytes, offset } = this.#reader
     return cache === undefined ? decodeText(bytes, start, offset) : cache.decode(bytes, start, offset)
   }
 
-  /** The fields of a nested message. */
+  /** Returns a reader for the fields of a nested message. */
   message(): FieldReader {
     const start = this.content()
     return new FieldReader(this.#reader.bytes, start, this.offset)
@@ -151,7 +151,7 @@ export class FieldReader {
     this.#reader.end = end
   }
 
-  /** For repeated scalars: a reader of the packed values, or of a single one. */
+  /** Returns a reader for the values of a repeated scalar field, whether it is packed or holds a single value. */
   scalars(): ByteReader {
     const reader = this.#reader
     if (this.wireType === WireType.bytes) return reader.window(readUvarint53(reader))
@@ -191,7 +191,7 @@ export class FieldReader {
     this.#reader.fail('malformed', detail, this.#fieldStart)
   }
 
-  /** The reader of the current field, which must have this type. */
+  /** Checks the wire type of the current field, and returns the underlying reader. */
   #expect(wireType: number): ByteReader {
     if (this.wireType !== wireType) this.fail(`field ${this.number} has wire type ${this.wireType}, not ${wireType}`)
     return this.#reader
@@ -221,7 +221,7 @@ export class FieldWriter {
     writeVarint(this.#tag(field, WireType.varint), value)
   }
 
-  /** A `uint64` or `int64`: the low 64 bits. */
+  /** Writes the low 64 bits of `value` as a `uint64` or `int64`. */
   int64(field: number, value: bigint): void {
     writeUvarint64(this.#tag(field, WireType.varint), value)
   }
@@ -238,7 +238,7 @@ export class FieldWriter {
     this.#tag(field, WireType.fixed64).f64le(value)
   }
 
-  /** A `string`, see `encodeText`. */
+  /** Writes a `string`; see `encodeText`. */
   text(field: number, value: string): void {
     this.#tag(field, WireType.bytes)
     const size = textSize(value)
@@ -261,7 +261,7 @@ export class FieldWriter {
     this.#out.fill(size, (target, offset) => writePackedUint32(target, offset, values))
   }
 
-  /** A nested message, whose fields `write` writes. Its length is filled in afterwards. */
+  /** Writes a nested message by calling `write`, and fills in its length afterwards. */
   message(field: number, write: (fields: FieldWriter) => void): void {
     this.#tag(field, WireType.bytes)
     const at = this.#out.reserve(1)
@@ -332,10 +332,10 @@ function tagOf(field: number, wireType: number): number {
 
 const EMPTY = new Uint32Array(0)
 
-/** Short lists share a buffer, since allocating one takes as long as reading the list. */
+/** Number of values in a shared page. Short lists share pages, since allocating a buffer takes as long as decoding the list. */
 const PAGE_VALUES = 4096
 let page = EMPTY
-/** Where the unused part of the page begins. */
+/** The index of the first unused value in the page. */
 let free = 0
 
 /** Collects a `repeated uint32`, which may be packed, unpacked, or a mix of both. */
@@ -353,7 +353,7 @@ export class RepeatedUint32 {
       }
       const count = readVarints(reader, page, free)
       if (this.#length === 0 && reader.remaining === 0) {
-        // The whole list, as nearly always, is not copied.
+        // Common case: the whole list is in one field and fits in the page, so it needs no copy.
         this.#values = page.subarray(free, free + count)
         free += count
       } else {
@@ -378,14 +378,14 @@ export class RepeatedUint32 {
   }
 }
 
-/** The top bit of each byte, which is set unless the byte is the last of its varint. */
+/** Mask for the continuation bit of each byte in a 32-bit word. */
 const CONTINUES = 0x80808080 | 0
-/** The same of a varint of four bytes. */
+/** The continuation bits of a varint that is exactly four bytes long. */
 const FOUR_BYTES = 0x00808080
 
 /**
- * Fills `values` from `start` on and returns the number of values. Tokens of hash rings are spread over all 32 bits, so that
- * fifteen of sixteen take five bytes. So four bytes are read at a time.
+ * Decodes varints into `values` from `start`, and returns their count. It reads four bytes at a time, because ring tokens are uniform
+ * over 32 bits, so fifteen in sixteen take five bytes.
  */
 function readVarints(reader: ByteReader, values: Uint32Array, start: number): number {
   const { bytes, end } = reader
@@ -396,7 +396,7 @@ function readVarints(reader: ByteReader, values: Uint32Array, start: number): nu
   while (at <= last && index < values.length) {
     const word = view.getInt32(at, true)
     const more = word & CONTINUES
-    // Joins seven bits of each byte: first to two pairs, then the pairs.
+    // Combine the low seven bits of each byte, first into two 14-bit pairs and then into 28 bits.
     const pairs = (word & 0x007f_007f) | ((word >>> 1) & 0x3f80_3f80)
     const low = (pairs & 0x3fff) | ((pairs >>> 2) & 0x0fff_c000)
     if (more === CONTINUES && bytes[at + 4]! < 0x80) {

@@ -1,26 +1,26 @@
 /**
  * Snappy's block format: the uncompressed size as a varint, then literals and copies. Not the framed stream format.
  *
- * The encoder follows the reference algorithm: 64 KiB blocks, a hash table of four-byte sequences, and faster skipping where
- * nothing matches. Its output is that of C++ and Go.
+ * The encoder follows the reference algorithm: 64 KiB blocks, a hash table of four-byte sequences, and faster skipping where nothing
+ * matches. Its output is identical to that of the C++ and Go implementations.
  */
 import { ByteReader, concatBytes, MAX_VARINT_BYTES, readUvarint32, uvarintSize } from './bytes.ts'
 import { DecodeError } from './errors.ts'
 
-// Snappy consists of short copies. They are made word by word through a `DataView`: a loop over bytes takes four times as long,
-// and a call of `set` or `copyWithin` as long as fifty bytes one by one.
+// Snappy mostly performs short copies, which are done word by word through a `DataView`. A byte loop is four times slower, and one call
+// to `set` or `copyWithin` costs as much as copying fifty bytes individually.
 
-/** Four words, which are copied at once. */
+/** Size of the chunk (four 32-bit words) that is copied in one step. */
 const CHUNK_BYTES = 16
 /** Above this length `set` is faster than copying chunks. */
 const LONG_BYTES = 64
 
-/** The same bytes, for access by words. */
+/** Returns a `DataView` of the same memory, for word-sized access. */
 export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
-/** Copies between arrays: by whole chunks, if both arrays are long enough. Surplus bytes will be overwritten. */
+/** Copies between two arrays, in whole chunks if both are long enough. Excess bytes in the target are overwritten later. */
 export function copyLiteral(
   source: Uint8Array,
   from: DataView,
@@ -33,14 +33,14 @@ export function copyLiteral(
   const room = Math.min(source.length - start, target.length - targetStart)
   if (length > LONG_BYTES) target.set(source.subarray(start, start + length), targetStart)
   else if (length + CHUNK_BYTES <= room) {
-    // Most literals are no longer than this.
+    // Most literals fit in the first chunk.
     copyChunk(from, start, to, targetStart)
     for (let index = CHUNK_BYTES; index < length; index += CHUNK_BYTES)
       copyChunk(from, start + index, to, targetStart + index)
   } else for (let index = 0; index < length; index++) target[targetStart + index] = source[start + index]!
 }
 
-/** Copies forwards within the output, where both ranges may overlap. */
+/** Copies bytes forwards within the output. The source and target ranges may overlap. */
 export function repeat(bytes: Uint8Array, view: DataView, start: number, targetStart: number, length: number): void {
   if (targetStart - start >= 4 && targetStart + length + CHUNK_BYTES <= bytes.length) {
     copyChunk(view, start, view, targetStart)
@@ -56,25 +56,25 @@ function copyChunk(from: DataView, start: number, to: DataView, targetStart: num
   to.setInt32(targetStart + 12, from.getInt32(start + 12, true), true)
 }
 
-/** Copies reach back no further, so that an offset fits two bytes. */
+/** Size of an independently compressed block, chosen so that copy offsets fit in two bytes. */
 const BLOCK_BYTES = 65_536
-/** The last bytes of a block are always a literal, so that reading words needs no check. */
+/** The last bytes of a block are not searched for new matches, so that word reads need no bounds check. */
 const INPUT_MARGIN_BYTES = 15
 const MAX_TABLE_BITS = 14
 const MIN_TABLE_BITS = 8
 
 /** Up to this size the output is written to a shared buffer and copied, which is faster than allocating the worst case. */
 const SHORT_BYTES = 2 * BLOCK_BYTES
-/** The longest size in front of the elements. */
+/** Maximum size of the varint length header. */
 const HEADER_BYTES = 5
 
-// Shared by all calls: offsets within a block by the hash of the four bytes there, and the output of short inputs.
+// Buffers shared by all calls: the hash table from four-byte sequences to block offsets, and the output buffer for short inputs.
 const offsets = new Uint16Array(1 << MAX_TABLE_BITS)
 const short = new Uint8Array(HEADER_BYTES + maxElementsSize(SHORT_BYTES))
 
 export function compressSnappy(input: Uint8Array): Uint8Array {
   const isShort = input.length <= SHORT_BYTES
-  // The system provides memory only for the part that is written.
+  // The operating system commits memory only for the pages that are written.
   const output = isShort ? short : new Uint8Array(HEADER_BYTES + maxElementsSize(input.length))
   const view = viewOf(input)
   const outputView = viewOf(output)
@@ -104,7 +104,7 @@ export function uncompressSnappy(block: Uint8Array, maxOutputBytes: number, room
   const size = readUvarint32(reader)
   if (size > maxOutputBytes)
     reader.fail('too-large', `the declared size is ${size} bytes, and the limit is ${maxOutputBytes}`, 0)
-  // An element of three bytes yields at most 64. A size that cannot be true must not allocate.
+  // Reject an impossible declared size before allocating. One element of two or three bytes yields at most 64 bytes.
   if (size > Math.ceil(reader.remaining / 2) * 64)
     reader.fail('malformed', `${reader.remaining} bytes cannot expand to the declared ${size}`, 0)
   const output = room !== undefined && size <= room.length ? room.subarray(0, size) : unwritten(size)
@@ -112,10 +112,10 @@ export function uncompressSnappy(block: Uint8Array, maxOutputBytes: number, room
   return output
 }
 
-/** From this size on, memory that is not zeroed is faster. */
+/** Minimum size for which allocating uninitialized memory is faster. */
 const LARGE_BYTES = 64 * 1024
 
-/** Bytes of any content. The caller has to write all of them. */
+/** Allocates a buffer that may be uninitialized. The caller must overwrite all of it. */
 function unwritten(size: number): Uint8Array {
   const { Buffer } = globalThis
   return size < LARGE_BYTES || !Buffer ? new Uint8Array(size) : new Uint8Array(Buffer.allocUnsafeSlow(size).buffer)
@@ -173,7 +173,7 @@ function littleEndian(block: Uint8Array, at: number, width: number): number {
   return value
 }
 
-/** Writes the elements of one block at `outputAt`. Returns where they end. */
+/** Compresses one block into `output` at `outputAt`, and returns the offset after it. */
 function compressBlock(
   input: Uint8Array,
   view: DataView,
@@ -189,7 +189,7 @@ function compressBlock(
     const table = offsets
     const bits = tableBits(end - start)
     const shift = 32 - bits
-    // 0 may mean none: the bytes of a candidate are always compared.
+    // Offset 0 can double as the empty marker, since a candidate's bytes are always compared.
     table.fill(0, 0, 1 << bits)
     const limit = end - INPUT_MARGIN_BYTES
     let at = start + 1
@@ -232,13 +232,13 @@ function compressBlock(
   return emitLiteral(input, view, literalFrom, end, output, outputView, out)
 }
 
-/** Where the bytes from `at` on stop to equal those from `earlier` on, at `end` at the latest. */
+/** Returns the offset, at most `end`, at which the bytes from `at` first differ from the bytes from `earlier`. */
 function matchEnd(input: Uint8Array, view: DataView, earlier: number, at: number, end: number): number {
   let from = earlier
   let to = at
   for (; to + 4 <= end; to += 4) {
     const difference = view.getInt32(from, true) ^ view.getInt32(to, true)
-    // The lowest different bit is in the first different byte.
+    // The lowest set bit locates the first differing byte.
     if (difference !== 0) return to + ((31 - Math.clz32(difference & -difference)) >> 3)
     from += 4
   }
@@ -263,7 +263,7 @@ function emitLiteral(
     output[out++] = 60 << 2
     output[out++] = count
   } else {
-    // Two bytes are enough for the length of a block.
+    // A literal never exceeds one block, so its length fits in two bytes.
     output[out++] = 61 << 2
     output[out++] = count & 0xff
     output[out++] = count >> 8
@@ -275,7 +275,7 @@ function emitLiteral(
 function emitCopy(output: Uint8Array, outputAt: number, offset: number, copyLength: number): number {
   let out = outputAt
   let length = copyLength
-  // Long matches are cut into pieces of 64. At least 4 bytes are left for the last one, as a two-byte copy needs.
+  // Split long matches into 64-byte copies, leaving at least 4 bytes for the last one, which is the minimum for a two-byte copy.
   while (length >= 68) {
     out = emitWideCopy(output, out, offset, 64)
     length -= 64
@@ -319,7 +319,7 @@ function tableBits(blockBytes: number): number {
   return bits
 }
 
-/** The longest output for an input: a copy is never longer than what it replaces, but a literal has a header. */
+/** Returns the worst-case compressed size. A copy is never longer than the bytes it replaces, but a literal adds a header. */
 function maxElementsSize(inputBytes: number): number {
   return 32 + inputBytes + Math.ceil(inputBytes / 6)
 }
@@ -349,7 +349,7 @@ export class SnappyPieces {
   }
 }
 
-/** The length less one: below 60 in the tag itself, else in the fewest bytes behind it, least significant first. */
+/** Encodes a literal's header. `size - 1` is stored in the tag if it is below 60, and otherwise in little-endian bytes after it. */
 function literalTag(size: number): Uint8Array {
   const last = size - 1
   if (last < 60) return Uint8Array.of(last << 2)

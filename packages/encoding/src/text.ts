@@ -1,6 +1,6 @@
 /**
- * Strings to UTF-8 and back without loss. A Go string may hold any bytes, and a member's name has to be sent on unchanged. Bytes
- * that are not valid UTF-8 become lone surrogates U+DC80 … U+DCFF, which turn back into the same bytes.
+ * Lossless conversion between strings and UTF-8. A Go string may hold arbitrary bytes, and member names must be forwarded unchanged.
+ * Invalid UTF-8 bytes are decoded as the lone surrogates U+DC80 … U+DCFF, which encode back to the same bytes.
  */
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -19,7 +19,7 @@ export function encodeText(text: string): Uint8Array {
   return bytes
 }
 
-/** A string as its receiver decodes it: the same, unless it has lone surrogates that stand for no invalid byte. */
+/** Returns a string as a receiver would decode it. Only strings with lone surrogates can change in that round trip. */
 export const asReceived = (text: string): string => (/\p{Surrogate}/u.test(text) ? decodeText(encodeText(text)) : text)
 
 /**
@@ -90,10 +90,10 @@ export function compareText(a: string, b: string): number {
   return a.length - b.length
 }
 
-/** Up to this length a loop over ASCII is faster than a decoder. */
+/** Maximum length for which an ASCII loop is faster than a native decoder. */
 const SHORT_TEXT_BYTES = 24
 
-// One array for each length: `apply` on it is faster than joining characters.
+// One reusable array per string length. Passing it to `apply` is faster than concatenating characters.
 const unitsOfLength = Array.from({ length: SHORT_TEXT_BYTES + 1 }, (_, length) => Array.from({ length }, () => 0))
 
 function shortAscii(bytes: Uint8Array, start: number, end: number): string | undefined {
@@ -108,7 +108,7 @@ function shortAscii(bytes: Uint8Array, start: number, end: number): string | und
   return all < 0x80 ? String.fromCharCode.apply(null, units) : undefined
 }
 
-// Node's own decoder takes a quarter of the time of `TextDecoder`. It writes U+FFFD for invalid bytes.
+// The `Buffer` decoder of Node.js is four times faster than `TextDecoder`. It yields U+FFFD for invalid bytes.
 const { utf8Slice } = (globalThis.Buffer?.prototype ?? {}) as { utf8Slice?(start: number, end: number): string }
 
 function longText(bytes: Uint8Array, start: number, end: number): string {
@@ -126,7 +126,7 @@ function longText(bytes: Uint8Array, start: number, end: number): string {
 
 const isLowSurrogate = (unit: number): boolean => unit >= 0xdc00 && unit <= 0xdfff
 
-/** JavaScript engines bound the number of arguments. */
+/** Maximum number of code units passed in one call, since JavaScript engines limit the number of arguments. */
 const UNITS_AT_ONCE = 4096
 
 /** Decodes byte by byte: each byte that is not part of valid UTF-8 becomes U+DC00 plus the byte. */
@@ -161,7 +161,7 @@ export function decodeInvalid(bytes: Uint8Array): string {
   return text
 }
 
-/** Length of the UTF-8 sequence at `at`, by table 3-7 of the Unicode standard. 0: it is not valid. */
+/** Returns the length of the UTF-8 sequence at `at`, or 0 if it is invalid according to table 3-7 of the Unicode standard. */
 function sequenceLength(bytes: Uint8Array, at: number, first: number): number {
   if (first < 0x80) return 1
   if (first < 0xc2 || first > 0xf4) return 0
@@ -178,7 +178,7 @@ function sequenceLength(bytes: Uint8Array, at: number, first: number): number {
 /** Maximum length of a cached string. */
 export const MAX_CACHED_TEXT_BYTES = 31
 
-/** Strings in one cache. A new one replaces an older one, so that peers cannot make the cache grow. */
+/** Number of slots in one cache. A new string evicts an older one, so peers cannot grow the cache. */
 const CACHED_TEXTS = 2048
 const SLOT_BITS = 11
 const WORDS_PER_SLOT = 8
@@ -189,11 +189,11 @@ const WORDS_PER_SLOT = 8
  */
 export class TextCache {
   readonly #texts: string[] = Array.from({ length: CACHED_TEXTS }, () => '')
-  /** In bytes. An empty slot holds the empty string. */
+  /** The byte length of each cached string. An empty slot holds the empty string. */
   readonly #lengths = new Uint8Array(CACHED_TEXTS)
-  /** The bytes of the strings, four in a word. */
+  /** The bytes of the cached strings, packed four per word. */
   readonly #words = new Int32Array(CACHED_TEXTS * WORDS_PER_SLOT)
-  /** The bytes to look for. */
+  /** The packed bytes of the string being looked up. */
   readonly #wanted = new Int32Array(WORDS_PER_SLOT)
 
   /** The same as `decodeText(bytes, start, end)`. */
@@ -210,7 +210,7 @@ export class TextCache {
     return text
   }
 
-  /** Fills {@link #wanted} and returns the slot, by a hash. */
+  /** Packs the bytes into {@link #wanted}, and returns the slot that they hash to. */
   #gather(bytes: Uint8Array, start: number, end: number): number {
     const wanted = this.#wanted
     let hash = end - start

@@ -28,7 +28,7 @@ describe('cursors over bytes', () => {
   it('have room to be written into, take back, and lend what was written', () => {
     const writer = new ByteWriter(2)
     writer.u8(1)
-    // The second claim needs a larger array, and what was written moves along.
+    // The second claim grows the buffer, which must preserve the bytes already written.
     for (const letters of ['a', 'bc']) {
       const target = writer.claim(8)
       expect(target.length - writer.size).toBeGreaterThanOrEqual(8)

@@ -1,4 +1,5 @@
-// Both decompressors on valid and damaged input: the same bytes, or a DecodeError, and never more memory than allowed.
+// Property tests of both decompressors: valid input round-trips, corrupt input yields output or a DecodeError, and memory stays
+// bounded.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -37,7 +38,7 @@ describe.each(algorithms)('%s', (name, compress, uncompress) => {
             reasonOf(() => uncompress(whole.subarray(0, length), input.length)),
             `cut at ${length}`,
           ).toMatch(
-            // The size that a snappy block announces may already be more than so few bytes can become.
+            // A truncated snappy block may declare a size that its remaining bytes cannot produce, which is reported as malformed.
             name === 'LZW' ? /^truncated$/ : /^(truncated|malformed)$/,
           )
       }),
@@ -63,7 +64,7 @@ describe.each(algorithms)('%s', (name, compress, uncompress) => {
       }),
       { numRuns: 500 },
     )
-    // Otherwise one half of this test would have tested nothing.
+    // Both outcomes must occur often, or half of this test would be vacuous.
     expect(Math.min(read, refused)).toBeGreaterThan(20)
   })
 })

@@ -1,4 +1,4 @@
-// Varints, protobuf fields, strings and hex: encoding and decoding loses nothing, and damaged bytes cause a DecodeError at most.
+// Property tests of varints, protobuf fields, strings and hex: values round-trip, and corrupt input throws only a DecodeError.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -20,7 +20,7 @@ import { decodeText, encodeText } from '../src/text.ts'
 import { damage } from './property-samples.ts'
 import { varintReaders as readers, reasonOf, utf8, written } from './samples.ts'
 
-// Continuation bits are common, so that varints of every length, the overlong ones too, come up.
+// Set continuation bits often, so that varints of every length are generated, including overlong ones.
 const varintBytes = fc.oneof(
   fc.array(fc.oneof(fc.nat(127), fc.integer({ min: 128, max: 255 }), fc.constantFrom(0x80, 0xff)), { maxLength: 13 }),
   fc

@@ -40,7 +40,7 @@ function plainLzw(input: Uint8Array): Uint8Array {
   return lzwStream(codes)
 }
 
-/** Bytes of which no two neighbours occur twice, by odd steps, each of which reaches all bytes: each is a code of its own. */
+/** Returns bytes in which no adjacent pair repeats, so that each byte gets its own code. Each odd stride visits all 256 values. */
 function withoutRepetition(length: number): Uint8Array {
   let byte = 0
   return Uint8Array.from({ length }, (_, index) => {
@@ -49,7 +49,7 @@ function withoutRepetition(length: number): Uint8Array {
   })
 }
 
-/** Records that look much alike, as members of a cluster do: phrases become long, and part at any byte. */
+/** Returns similar records, like those of cluster members, which produce long phrases that diverge at arbitrary bytes. */
 function alike(length: number, seed: number): Uint8Array {
   const noise = lcg(length, 0xff)
   const record = (index: number): string =>

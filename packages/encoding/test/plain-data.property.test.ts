@@ -1,4 +1,4 @@
-/** The fast passes of the codec against the reference codec. */
+/** Compares the codec's fast paths with the reference codec. */
 import { deepStrictEqual } from 'node:assert'
 import { inspect } from 'node:util'
 import { runInNewContext } from 'node:vm'
@@ -14,7 +14,7 @@ class Invalid extends Error {}
 const invalid = (message: string): Error => new Invalid(message)
 const runs = { numRuns: 1000 }
 
-/** The result, or the message of the refusal. Any other error fails the test. */
+/** Returns the result of `run`, or the message of its validation error. Any other error fails the test. */
 function outcome(run: () => unknown): unknown {
   try {
     return { result: run() }
@@ -24,7 +24,7 @@ function outcome(run: () => unknown): unknown {
   }
 }
 
-/** For comparisons. Damage can make an invalid date, which `deepStrictEqual` of Node.js 20 takes for different from itself. */
+/** Formats a value for comparison. Corruption can produce an invalid date, which is not `deepStrictEqual` to itself in Node.js 20. */
 const show = (value: unknown): string => inspect(value, { depth: null, maxArrayLength: null, maxStringLength: null })
 
 const around = (edges: readonly number[]): fc.Arbitrary<number> =>
@@ -53,7 +53,7 @@ const wellFormedTexts = fc.oneof(
     .map(([first, length]) => first + 'x'.repeat(length)),
 )
 const texts = fc.oneof(wellFormedTexts, fc.string({ unit: fc.constantFrom('a', '\ud83d', '\ude00', '\ufffd') }))
-/** Few names, so that they recur in different orders. `Aa` and `BB` have the same hash. */
+/** A small set of keys, so that they recur in different orders. `Aa` and `BB` have the same hash. */
 const commonKeys = fc.constantFrom(
   '',
   'a',
@@ -124,9 +124,9 @@ describe('the fast passes', () => {
       fc.property(encoded, (bytes) => {
         const decoded = fastDecode(Buffer.from(bytes), 0, bytes.length)
         const expected = referenceDecode(bytes, invalid)
-        // Not `toStrictEqual`, which takes a property called `constructor` for the class.
+        // Avoid `toStrictEqual`, which mistakes a property named `constructor` for the object's class.
         deepStrictEqual(decoded, expected)
-        // Equality ignores the order of properties.
+        // Deep equality ignores property order, so compare the encodings too.
         const [ours, theirs] = [decoded, expected].map((value) => referenceEncode(value, '$', invalid))
         expect(Buffer.compare(ours!, theirs!)).toBe(0)
       }),

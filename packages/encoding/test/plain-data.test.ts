@@ -1,4 +1,4 @@
-/** What the fast passes of the codec add to the reference codec: shared buffers, caches and size limits. */
+/** Tests the mechanisms specific to the codec's fast paths: shared buffers, caches and size limits. */
 import { describe, expect, it } from 'vitest'
 import { fromHex, toHex } from '../src/index.ts'
 import { fastDecode } from '../src/plain-data/fast-decoder.ts'
@@ -31,7 +31,7 @@ describe.each([
       },
     }
     expect(() => encode(failing, '$', invalid)).toThrow(RangeError)
-    // The reference codec, which a stuck guard would select, reads an element twice.
+    // If the reentrancy flag stayed set, the reference codec would be used, and it reads each element twice.
     let reads = 0
     encode(Object.defineProperty([0], 0, { get: () => ++reads }), '$', invalid)
     expect(reads).toBe(1)

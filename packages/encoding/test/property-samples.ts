@@ -1,8 +1,8 @@
-/** Inputs and damage for the property tests of this package. */
+/** Input generators and mutations for this package's property tests. */
 import fc from 'fast-check'
 import { utf8 } from './samples.ts'
 
-/** Bytes between noise and monotony: single bytes, words, runs and random stretches, up to some thousand. */
+/** Payloads of up to a few thousand bytes with varying compressibility: single bytes, words, runs and random sections. */
 export const payloads: fc.Arbitrary<Uint8Array> = fc
   .array(
     fc.oneof(
@@ -14,7 +14,7 @@ export const payloads: fc.Arbitrary<Uint8Array> = fc
   )
   .map((pieces) => Uint8Array.from(pieces.flatMap((piece) => [...piece])))
 
-/** One way to damage bytes: bits flipped, cut, a stretch repeated, or the tail of others behind the head. */
+/** A random mutation: bit flips, truncation, a repeated section, or a splice with the tail of another input. */
 export const damage: fc.Arbitrary<(bytes: Uint8Array, others: Uint8Array) => Uint8Array> = fc.oneof(
   fc
     .array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 255 })), { minLength: 1, maxLength: 4 })

@@ -12,7 +12,7 @@ import { decodeText, encodeText } from '../src/text.ts'
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 
-/** The generator of the inputs that were recorded with Go. */
+/** The pseudo-random generator that produced the inputs of the Go recordings. */
 function lcg(length: number, mask: number): Uint8Array {
   let x = 1
   return Uint8Array.from({ length }, () => {
@@ -63,7 +63,7 @@ describe('LZW', () => {
     }
     expect(reasonOf(() => uncompressLzw(compressLzw(new Uint8Array(1000)), 999))).toBe('too-large')
     expect(reasonOf(() => uncompressLzw(new Uint8Array(0), 10))).toBe('truncated')
-    // Clear, then code 300, where nothing is defined yet.
+    // The stream is a Clear code followed by code 300, which is not defined yet.
     expect(reasonOf(() => uncompressLzw(Uint8Array.of(0x00, 0x59, 0x02, 0x00), 10))).toBe('malformed')
   })
 })

@@ -1,9 +1,9 @@
-// Lists of numbers are the same after encoding and decoding, in one field or in many.
+// Lists of uint32 values round-trip, whether they are encoded in one field or in several.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { FieldReader, FieldWriter, RepeatedUint32 } from '../src/protobuf.ts'
 
-/** Numbers of every width, in runs, so that lists reach over the end of a page. */
+/** Runs of numbers of every varint width, long enough for lists to cross a page boundary. */
 const run = fc
   .tuple(fc.constantFrom(0, 1, 5, 700, 5000), fc.constantFrom(7, 14, 21, 28, 32), fc.nat())
   .map(([length, bits, seed]) =>
@@ -14,7 +14,7 @@ it('lists in one field or in many, read in turn, are what was written', () => {
   fc.assert(
     fc.property(fc.array(fc.array(run, { maxLength: 3 }), { maxLength: 8 }), (lists) => {
       const collectors = lists.map(() => new RepeatedUint32())
-      // The first fields of all lists, then the second ones …
+      // Interleave the reads: the first field of every list, then the second, and so on.
       for (let turn = 0; turn < 3; turn++)
         for (const [index, fields] of lists.entries()) {
           const values = fields[turn]

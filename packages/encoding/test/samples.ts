@@ -11,7 +11,7 @@ import { DecodeError, type DecodeReason } from '../src/errors.ts'
 
 export const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)
 
-/** The generated inputs that were recorded with Go. */
+/** Generates the pseudo-random inputs of the Go recordings. */
 export function lcg(length: number, mask: number): Uint8Array {
   let x = 1
   return Uint8Array.from({ length }, () => {
@@ -20,7 +20,7 @@ export function lcg(length: number, mask: number): Uint8Array {
   })
 }
 
-/** Why decoding failed: its reason, `none` if it did not fail. Any other error passes through and fails the test. */
+/** Returns the reason of the DecodeError that `work` throws, or `none` if it succeeds. Any other error is rethrown. */
 export function reasonOf(work: () => unknown): DecodeReason | 'none' {
   try {
     work()
@@ -31,7 +31,7 @@ export function reasonOf(work: () => unknown): DecodeReason | 'none' {
   }
 }
 
-/** Bits of an LZW stream, codes given one by one with their widths: for streams that no encoder of ours makes. */
+/** Builds an LZW stream from explicit codes and widths, for streams that our encoder never produces. */
 export function lzwStream(codes: Iterable<readonly [code: number, width: number]>): Uint8Array {
   const bytes: number[] = []
   let pending = 0
@@ -48,12 +48,12 @@ export function lzwStream(codes: Iterable<readonly [code: number, width: number]
   return Uint8Array.from(bytes)
 }
 
-/** What somebody writes. */
+/** Returns the bytes that `write` writes to a new writer. */
 export const written = (write: (writer: ByteWriter) => void): Uint8Array => {
   const writer = new ByteWriter()
   write(writer)
   return writer.finish()
 }
 
-/** Every way to read a varint, by name. */
+/** All varint readers, by name. */
 export const varintReaders = { readUvarint32, readVarintLow32, readUvarint53, readVarint53, readUvarint64, skipVarint }

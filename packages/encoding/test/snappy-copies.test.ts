@@ -1,10 +1,10 @@
-// Copies by chunks equal copies byte by byte, also for overlapping ranges and at the end of an array.
+// Chunked copies must equal bytewise copies, including for overlapping ranges and at the end of an array.
 import { describe, expect, it } from 'vitest'
 import { copyLiteral, repeat, viewOf } from '../src/snappy.ts'
 import { lcg } from './samples.ts'
 
 const lengths = Array.from({ length: 70 }, (_, index) => index + 1)
-/** How much room is left behind what is copied. */
+/** Amounts of free space after the copied range. */
 const rooms = [0, 1, 3, 4, 15, 16, 17, 40]
 
 describe('copies by chunks', () => {
@@ -13,7 +13,7 @@ describe('copies by chunks', () => {
       for (const length of lengths)
         for (const room of rooms) {
           const start = 60
-          // A view that does not begin where its buffer does.
+          // Use a view with a non-zero byte offset.
           const bytes = lcg(start + length + room + 3, 0xff).subarray(3)
           const expected = bytes.slice()
           for (let index = 0; index < length; index++) expected[start + index] = expected[start - distance + index]!

@@ -6,7 +6,7 @@ import { fromHex, toHex } from '../src/bytes.ts'
 import { compressSnappy, SnappyPieces, snappyUncompressedSize, uncompressSnappy } from '../src/snappy.ts'
 import { lcg, reasonOf, utf8 } from './samples.ts'
 
-/** A ring with one instance, as protobuf, and the block that Go makes of it. */
+/** A protobuf-encoded ring with one instance, and its snappy block as produced by Go. */
 const ring =
   '0a450a0a696e6765737465722d3012370a0d31302e302e302e373a393039351080e2cfaa0632066480bcc1960b3a067a6f6e652d614098dacfaa064a0a696e6765737465722d30'
 const ringBlock =

@@ -5,7 +5,7 @@ import { fromHex, toHex } from '../src/bytes.ts'
 import { compareBytes, compareText, decodeText, encodeText, textSize, writeText } from '../src/text.ts'
 import { utf8 } from './samples.ts'
 
-// Bytes that are often almost UTF-8: whole characters between loose bytes.
+// Generates nearly valid UTF-8: complete characters mixed with arbitrary bytes.
 const nearlyText = fc
   .array(fc.oneof(fc.string({ unit: 'grapheme', maxLength: 3 }).map(utf8), fc.uint8Array({ maxLength: 3 })), {
     maxLength: 20,

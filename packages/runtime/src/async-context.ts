@@ -7,7 +7,7 @@ interface Scope {
   runInAsyncScope<A, B, T>(run: (a: A, b: B) => T, self?: undefined, a?: A, b?: B): T
 }
 
-/** Not imported, so that this package also loads outside Node.js. */
+/** `node:async_hooks`, loaded without an import so that this package also works outside Node.js. */
 const hooks = globalThis.process?.getBuiltinModule?.('node:async_hooks')
 
 /** The descriptions of the symbols under which an `AsyncResource` keeps its context: before Node.js 24, and since. */
@@ -18,7 +18,7 @@ function newScope(): Scope {
   return new hooks.AsyncResource('hearsay', { requireManualDestroy: true })
 }
 
-/** Node.js has no API for an empty context, and this module may be loaded lazily, during a request. */
+/** Clears a scope's context. Node.js has no API for an empty context, and this module may be loaded lazily, during a request. */
 function emptied(scope: Scope): Scope {
   for (const key of Object.getOwnPropertySymbols(scope))
     if (CONTEXT_SYMBOLS.includes(key.description)) Reflect.set(scope, key, undefined)
@@ -39,7 +39,7 @@ export function detached<A, B, T>(run: (a: A, b: B) => T, a?: A, b?: B): T {
   return scope.runInAsyncScope(run, undefined, a, b)
 }
 
-/** Binds a function to the current context. For a timer that goes on with the work of one call, since timers are detached. */
+/** Binds a function to the current context. Timers are detached, so use this for one that continues the work of a single call. */
 export const inCurrentContext = (run: () => void): (() => void) => hooks?.AsyncResource.bind(run) ?? run
 
 /** Calls `run(a, b)` synchronously in a fixed context. */

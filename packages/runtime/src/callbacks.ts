@@ -1,10 +1,10 @@
-/** Calls the application's callbacks, so that nothing that they throw or return ends the process. */
+/** Calls application callbacks so that their exceptions and rejections cannot crash the process. */
 import { detached } from './async-context.ts'
 import { isThenable } from './thenable.ts'
 
 /**
- * Calls a callback whose result nobody awaits, in an empty context. What it throws or rejects with goes to `onError`. Never throws, even if
- * `onError` does. Returns the callback's result, or `undefined` if it threw.
+ * Calls a callback in an empty async context without awaiting it. Exceptions and rejections are passed to `onError`. Never throws, even
+ * if `onError` does. Returns the callback's result, or `undefined` if it threw.
  */
 export function guarded<T>(call: () => T, onError?: (error: unknown) => unknown): T | undefined {
   return detached(callAndCatch<T>, call, onError)

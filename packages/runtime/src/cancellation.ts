@@ -1,4 +1,4 @@
-/** Promises that may be dropped, and signals with many callbacks. */
+/** Helpers for promises that callers need not await, and for abort signals with many callbacks. */
 import { textProperty } from './thrown.ts'
 
 /**
@@ -9,7 +9,7 @@ export function droppable<T>(promise: Promise<T>): Promise<T> {
   return promise
 }
 
-/** The callbacks of each signal. The signal itself has one listener, since Node warns of more than ten. */
+/** The callbacks of each signal. They share one listener, since Node.js warns when a signal has more than ten. */
 const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>()
 
 /**
@@ -65,7 +65,7 @@ export function droppableIf<T>(mayDrop: (error: unknown) => boolean, run: () => 
     try {
       return await run()
     } catch (error) {
-      // First: the engine follows only a promise that a single one waits for.
+      // Capture the stack before adding a handler: V8 builds async stack traces only through promises with a single reaction.
       restack(error)
       if (running && mayDrop(error)) droppable(running)
       throw error
@@ -107,7 +107,7 @@ function restack(error: unknown): void {
  * allocates nothing for operations that succeed.
  */
 export async function droppableFailure(error: Error, mayDrop: boolean, promise: Promise<unknown>): Promise<never> {
-  // The engine needs two turns to see that the promise follows this one, and who awaits it.
+  // V8 needs two microtask turns to link `promise` to this one, so that the async stack trace includes the awaiting caller.
   await undefined
   await undefined
   restack(error)

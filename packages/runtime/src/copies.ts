@@ -1,11 +1,11 @@
 /**
- * A process may hold several copies of these packages: a bundler duplicates them, or two dependencies bring their own. Each copy has its own
- * classes and its own module state, so what copies must agree on is kept under symbols of the global registry.
+ * Support for several copies of these packages in one process, as caused by bundlers or duplicated dependencies. Each copy has its own
+ * classes and module state, so shared state is stored under symbols from the global registry.
  */
 
 /**
- * The layout of the classes that are given to {@link brandValue}, and of the objects in them. Code of one copy reads the values of another one,
- * so raise it with any change to their members, or to the meaning of one. Copies with different layouts refuse each other's values.
+ * The layout version of the classes passed to {@link brandValue}, and of the objects in them. One copy reads values created by another,
+ * so increment it whenever their members or the meaning of a member change. Copies with different layouts reject each other's values.
  */
 const LAYOUT = 1
 
@@ -17,7 +17,7 @@ interface Class {
   readonly prototype: object
 }
 
-/** Every version reads this of every other one, so neither it nor its symbol may change. */
+/** The class name and layout version of a branded value. All versions read it, so neither its shape nor its symbol may change. */
 interface Mark {
   readonly name: string
   readonly layout: number
@@ -27,7 +27,7 @@ const MARK: unique symbol = Symbol.for('hearsay.mark')
 
 const isOrdinaryInstance = Function.prototype[Symbol.hasInstance]
 
-/** Makes `instanceof` true for all that inherits from a class with this brand. Subclasses keep the ordinary rule. */
+/** Makes `instanceof target` true for instances of any class with the same brand. Subclasses keep the default behaviour. */
 function brand(target: Class, key: symbol): void {
   Object.defineProperty(target.prototype, key, { value: true })
   Object.defineProperty(target, Symbol.hasInstance, {
@@ -61,19 +61,19 @@ export function brandValue(target: Class, name: string): void {
 
 const markOf = (value: unknown): Mark | undefined => (value as { readonly [MARK]?: Mark } | undefined)?.[MARK]
 
-/** Whether two values are from versions that cannot be mixed. False for all that is not a value of hearsay. */
+/** Returns whether two values come from incompatible versions of hearsay. Returns false for any other kind of value. */
 export function areIncompatible(a: unknown, b: unknown): boolean {
   const first = markOf(a)
   const second = markOf(b)
   if (first && second) return first.layout !== second.layout
   const mark = first ?? second
   if (mark === undefined) return false
-  // Version 0.1.0 has no marks, so only the name of the class tells. Bundlers decorate names.
+  // Values from version 0.1.0 have no mark, so compare the class name, without the affixes that bundlers add.
   const name: unknown = Object(first ? b : a).constructor?.name
   return typeof name === 'string' && name.replace(/^_|\$?\d+$/g, '') === mark.name
 }
 
-/** One object for all copies in the process. Its shape is fixed with its name: another shape needs another name. */
+/** Returns a singleton shared by all copies in the process. Changing its shape requires a new `name`. */
 export function processWide<T extends object>(name: string, create: () => T): T {
   const registry = globalThis as Record<symbol, T | undefined>
   const key = Symbol.for(`hearsay.state.${name}`)

@@ -1,7 +1,7 @@
-/** Lets a program that computes a default instance id tell `node.ring` that no user chose it. */
+/** Marks an instance id as a computed default, so that `node.ring` can distinguish it from one that the user chose. */
 const DEFAULT_ID = Symbol.for('hearsay.defaultId')
 
-/** Spread it into the options, beside `instanceId`. */
+/** The default-id marker. Spread it into the options that contain `instanceId`. */
 export const withDefaultId: object = { [DEFAULT_ID]: true }
 
 /** Whether the options include {@link withDefaultId}. */

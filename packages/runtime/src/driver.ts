@@ -1,11 +1,11 @@
 /**
- * The loop around a state machine that does no I/O. It hands the machine one input at a time, carries out the effects in
- * order before it takes the next input, and comes back at the machine's next deadline.
+ * The event loop of a state machine that performs no I/O. The driver passes one input at a time to the machine, performs the resulting
+ * effects in order before the next input, and sets a timer for the machine's next deadline.
  */
 import { detached } from './async-context.ts'
 
 /**
- * The input for an expired deadline. The machine fires one due timer, and the driver then asks for the next deadline.
+ * The input for an expired deadline. The machine fires one due timer, and the driver then reads the next deadline.
  */
 export interface DeadlineInput {
   readonly kind: 'deadline'
@@ -34,7 +34,7 @@ export interface DriverSystem {
   arm(delayMs: number, callback: () => void): () => void
 }
 
-/** The longest delay that Node accepts; it fires a timer with a longer one at once. */
+/** Maximum timer delay in Node.js, which fires a timer with a longer delay immediately. */
 const LONGEST_DELAY_MS = 2 ** 31 - 1
 
 const startTimer = (run: () => void, delayMs: number): NodeJS.Timeout => setTimeout(run, delayMs)
@@ -51,7 +51,7 @@ export const nodeClock = {
   wallNow: (): number => Date.now(),
   /** Sets a timer. If `hold` is false, the timer does not keep the process alive. */
   arm(delayMs: number, run: () => void, hold = true): () => void {
-    // Rounded up, since Node keeps one list of timers for each delay.
+    // Round up, since Node.js keeps a separate timer list for each distinct delay.
     const timer = detached(startTimer, run, Math.min(LONGEST_DELAY_MS, Math.max(0, Math.ceil(delayMs))))
     if (!hold) timer.unref()
     return () => clearTimeout(timer)
@@ -66,22 +66,22 @@ const deadline: DeadlineInput = { kind: 'deadline' }
 
 /** Runs a state machine: feeds it inputs, performs its effects and manages its timer. */
 export class Driver<Input, Effect> {
-  // What every input needs comes first, so that it is on few lines of a cache.
+  // The fields used for every input are declared first, so that they span few cache lines.
   protected readonly machine: StateMachine<Input, Effect>
   protected readonly handler: EffectHandler<Effect>
   protected readonly system: DriverSystem
   #isRunning = false
   protected isStopped = false
-  /** No timer is needed, because due deadlines are being handed in. */
+  /** Whether expired deadlines are being submitted, during which no timer is set. */
   #isFiring = false
   /** The machine's next deadline, or `Infinity` if there is none. */
   protected nextAt = NEVER
-  /** When the timer goes off; `Infinity`: none is armed. */
+  /** The time at which the timer fires, or `Infinity` if no timer is set. */
   #timerAt = NEVER
   #disarm: (() => void) | undefined
-  /** Most inputs are taken at once and need no list. */
+  /** The queued inputs. Allocated lazily, since most inputs are handled immediately. */
   #waiting: (Input | DeadlineInput)[] | undefined
-  /** One for all timers: there is one after nearly every input. */
+  /** The callback shared by all timers, which avoids allocating a closure after nearly every input. */
   readonly #onTimer = (): void => this.wake()
 
   constructor(machine: StateMachine<Input, Effect>, handler: EffectHandler<Effect>, system: DriverSystem) {
@@ -200,7 +200,7 @@ export class Driver<Input, Effect> {
     return effects
   }
 
-  /** One timer, never later than the next deadline. An earlier one may stay: when it goes off, nothing is due yet. */
+  /** Ensures that the single timer fires no later than the next deadline. An earlier timer is kept, since firing early is harmless. */
   #rearm(): void {
     if (this.isStopped || this.#isFiring || this.#isRunning) return
     const at = this.nextAt

@@ -1,6 +1,6 @@
-/** Tells a component whether `createNode` made it, so that its remedies name options and methods that the application has. */
+/** Marks components created by `createNode`, so that their error messages suggest options and methods that the application can use. */
 
-/** Registered, because several copies of this package may be loaded. As a symbol, it is invisible to option validation. */
+/** A registered symbol, because several copies of this package may be loaded. Option validation ignores symbol keys. */
 const PART_OF_NODE = Symbol.for('hearsay.partOfNode')
 
 /** Spread this into the options of a node's component. */

@@ -1,4 +1,4 @@
-/** Events on their way to an application: listeners, and streams with a bound on how many events may wait. */
+/** Delivers events to the application, through listeners or through streams with bounded buffers. */
 import { whenAborted } from './cancellation.ts'
 
 /** Default number of events buffered for a slow reader. */
@@ -116,7 +116,7 @@ interface WaitingCall<T> {
   readonly reader: unknown
 }
 
-/** Ends the streams of readers that were collected as garbage. */
+/** Ends a stream when its reader is garbage-collected. */
 const droppedReaders = new FinalizationRegistry<WeakRef<{ end(): void }>>((stream) => stream.deref()?.end())
 
 class Reader<T> implements AsyncIterableIterator<T> {
@@ -139,7 +139,7 @@ class Reader<T> implements AsyncIterableIterator<T> {
   }
 }
 
-/** A queue that loses its oldest event when it is full. */
+/** A bounded queue that drops its oldest event when it is full. */
 class NewestEvents<T> implements EventBuffer<T> {
   readonly #waiting = new Fifo<T>()
   readonly #capacity: () => number
@@ -150,7 +150,7 @@ class NewestEvents<T> implements EventBuffer<T> {
 
   push(event: T): boolean {
     this.#waiting.push(event)
-    // A reader that waits takes the event at once, so there is always room for one.
+    // The capacity is at least 1, because an event for a waiting reader also passes through the buffer.
     if (this.#waiting.length <= Math.max(1, this.#capacity())) return true
     this.#waiting.shift()
     return false
@@ -163,7 +163,7 @@ class NewestEvents<T> implements EventBuffer<T> {
 
 /** The callbacks for one kind of event. */
 export class ListenerList<T> {
-  /** Replaced, never changed: an event goes to the listeners that there were when it happened. */
+  /** Copy-on-write list, so that an event reaches exactly the listeners that were registered when it was emitted. */
   #all: readonly ((event: T) => void)[] = []
 
   get all(): readonly ((event: T) => void)[] {

@@ -1,10 +1,10 @@
-/** Random identifiers from an injected source, so that a simulation can repeat them. */
+/** Generates random identifiers from an injected source, so that simulations are reproducible. */
 
-/** `count` random hexadecimal digits. */
+/** Returns `count` random hexadecimal digits. */
 export const hexDigits = (source: { random(): number }, count: number): string =>
   Array.from({ length: count }, () => Math.floor(source.random() * 16).toString(16)).join('')
 
-/** A version 4 UUID. */
+/** Returns a version 4 UUID. */
 export function uuid(source: { random(): number }): string {
   const variant = (8 + Math.floor(source.random() * 4)).toString(16)
   const digits = (count: number): string => hexDigits(source, count)

@@ -1,6 +1,6 @@
 /** The incarnation of a hearsay member starts from the clock, and that of a Go member from 1. */
 
-/** No working clock gives less, and no member that started from 1 gets this far. */
+/** Lower bound of clock-derived incarnations. A working clock always gives more, and a member that starts from 1 never reaches it. */
 const MIN_CLOCK_INCARNATION = 100_000_000
 
 /** Whether an incarnation was derived from the clock, which identifies its member as hearsay. */

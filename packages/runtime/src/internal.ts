@@ -1,4 +1,4 @@
-/** Shared by the packages of hearsay. Not a public interface: it may change in any version. */
+/** Internal API shared by the hearsay packages. It may change in any version. */
 
 export * from './async-context.ts'
 export * from './callbacks.ts'

@@ -44,7 +44,7 @@ export function loggerOf<Level extends keyof Logger = keyof Logger>(
   const known = Object(given) as Record<string, (...args: unknown[]) => unknown>
   const present = levels.filter((level) => typeof known[level] === 'function')
   if (present.length === 0) return given
-  // Of pino and of bunyan.
+  // `bindings` identifies a pino logger, and `addSerializers` a bunyan logger.
   const takesFieldsFirst =
     present.length === levels.length && ['bindings', 'addSerializers'].some((name) => typeof known[name] === 'function')
   const at =
@@ -62,7 +62,7 @@ export function loggerOf<Level extends keyof Logger = keyof Logger>(
   return logger
 }
 
-/** The results of {@link loggerOf}, which components pass on to each other. */
+/** Loggers returned by {@link loggerOf}, tracked so that they are not wrapped again when components pass them on. */
 const guardedLoggers = new WeakSet<object>([silentLogger])
 
 let callbackWarnings: ProblemLogger | undefined
@@ -73,23 +73,23 @@ export function warnOfCallback(callback: string, error: unknown): void {
   callbackWarnings.warn(`${callback} threw an error`, { error: stackOf(error), code: 'HEARSAY_CALLBACK_FAILED' })
 }
 
-/** Where Node.js prints warnings, unless the application listens for them. Browsers have no such place. */
+/** The part of the global object that emits process warnings. Browsers have no `process`. */
 interface WarningHost {
   readonly process?: {
     emitWarning?(message: string, options: { type: string; code: string; detail?: string | undefined }): void
   }
 }
 
-/** Fields that name a peer, the first that is there. */
+/** Log fields that may identify a peer, in order of precedence. */
 const peerFields = ['peer', 'from', 'writer', 'claimedBy', 'member', 'name', 'seed', 'publishedBy', 'address'] as const
 
-/** Passes warnings and errors to `process.emitWarning`, each kind once for each peer and each error. */
+/** Returns a logger that passes warnings and errors to `process.emitWarning`, once per combination of code, peer and error. */
 function processWarnings(): ProblemLogger {
   const said = new Set<string>()
   const warn = (message: string, { code, ...fields }: ProblemFields): void => {
     const peer = peerFields.map((name) => fields[name]).find((value) => value !== undefined)
     const [error = '', ...stack] = stringOf(fields.error ?? '').split('\n')
-    // A peer that connects again has another port.
+    // Deduplicate by host, since a peer that reconnects has a different source port.
     const subject = [code, hostOf(peer), error].join(' ')
     if (said.has(subject) || said.size >= MAX_LOGGED_SUBJECTS) return
     said.add(subject)
@@ -120,7 +120,7 @@ function textOf(value: unknown): string {
 
 /** Minimum interval between warnings about the same subject. */
 export const LOG_PERIOD_MS = 60_000
-/** Warning subjects that are throttled individually. Further subjects share one limit. */
+/** Maximum number of warning subjects that are throttled individually. Further subjects share one limit. */
 export const MAX_LOGGED_SUBJECTS = 256
 
 /**
@@ -130,7 +130,7 @@ export const MAX_LOGGED_SUBJECTS = 256
 export class ThrottledLogger {
   readonly #clock: { now(): number }
   readonly #logger: Pick<ProblemLogger, 'warn'> | undefined
-  /** In the order of their last lines. */
+  /** The throttling state of each subject, least recently logged first. */
   readonly #subjects = new Map<string, { readonly loggedAt: number; leftOut: number }>()
 
   constructor(clock: { now(): number }, logger: Pick<ProblemLogger, 'warn'> | undefined) {

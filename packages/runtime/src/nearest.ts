@@ -1,4 +1,4 @@
-/** What a misspelt name was probably meant to be. */
+/** Suggests corrections for misspelt names. */
 
 /**
  * Returns the candidate with the smallest edit distance from `written`, at most `maxChanges`. The first one wins a tie.
@@ -13,7 +13,7 @@ export function nearest(candidates: Iterable<string>, written: string, maxChange
   return best
 }
 
-/** Letters to insert, remove or replace. */
+/** Returns the Levenshtein distance between two strings. */
 function editDistance(left: string, right: string): number {
   let row = Array.from({ length: right.length + 1 }, (_, index) => index)
   for (let i = 1; i <= left.length; i++) {

@@ -1,23 +1,23 @@
-/** How options are checked: by a table with an entry for each, so that none is forgotten and a misspelt one is refused. */
+/** Table-driven option validation. Every option needs an entry, so none goes unchecked and misspelt names are rejected. */
 import { type Given, NO_SUCH_OPTION, type OptionProblem, OptionProblems, shown } from './options.ts'
 
-/** Notes what is wrong with the value of one option. */
+/** Validates the value of one option, and records any problems. */
 export interface Check {
   (problems: OptionProblems, value: unknown, path: string): unknown
-  /** The check also runs when the option is missing. */
+  /** Whether the check also runs when the option is missing. */
   readonly isRequired?: boolean
 }
 
-/** The check of each option. */
+/** A table with one {@link Check} for each option. */
 export type Checks<Options> = { readonly [Name in keyof Options]-?: Check }
 
-/** Checks the options that are given, and the required ones. A name without an entry in the table is refused. */
+/** Validates all provided and required options. Rejects any name that has no entry in the table. */
 export function checkOptions<Options>(problems: OptionProblems, options: unknown, checks: Checks<Options>, path = '') {
   const given = problems.group(options, path || 'options')
   if (!given) return
   const prefix = path && `${path}.`
   problems.names(given, checks, prefix)
-  // Not `Object.entries`, which allocates: this runs for each request that has options.
+  // Avoid `Object.entries`, which allocates, since this runs for every request that has options.
   for (const name in checks) {
     const check: Check = checks[name]
     if (given[name] !== undefined || check.isRequired) check(problems, given[name], prefix + name)
@@ -39,22 +39,22 @@ export function assertOptions<Options>(options: Options, checks: Checks<NoInfer<
   throwIfAny(problems, toError)
 }
 
-/** Whether the problem is the name of an option, and not its value. */
+/** Returns whether a problem reports an unknown option name, rather than an invalid value. */
 export const isUnknownOption = ({ message }: OptionProblem): boolean => message.startsWith(NO_SUCH_OPTION)
 
 /** Lists problems as sentences whose subject is the path: "key must be a string". */
 export const asSentences = (problems: readonly OptionProblem[]): string =>
   problems.map((problem) => `${problem.path}${isUnknownOption(problem) ? ':' : ''} ${problem.message}`).join('; ')
 
-/** For packages without an error class: a `TypeError` with the code `CONFIG_INVALID`. */
+/** Returns an error factory for packages without an error class. It creates a `TypeError` with the code `CONFIG_INVALID`. */
 export const configError =
   (caller: string): ErrorFactory =>
   (_message, problems) =>
     Object.assign(new TypeError(`${caller}: ${asSentences(problems)}`), { code: 'CONFIG_INVALID' })
 
 /**
- * An option that is itself an object of options. `checkTogether` checks them against each other. It gets only the valid ones, so that one
- * mistake is not reported twice.
+ * Returns a check for a nested object of options. `checkTogether` validates their combination. It receives only the individually valid
+ * options, so that one mistake is not reported twice.
  */
 export const group =
   <Options>(
@@ -68,10 +68,10 @@ export const group =
     checkTogether(problems, pick(Object(value), ...Object.keys(checks).filter(isValid)) as Partial<Options>, path)
   }
 
-/** An option that must be given. */
+/** Returns a variant of `check` that also runs when the option is missing. */
 export const required = (check: Check): Check => Object.assign(check.bind(undefined), { isRequired: true })
 
-/** The same check for each of these options. */
+/** Returns a table that applies the same check to each of the named options. */
 export const each = <Name extends string>(names: readonly Name[], check: Check): Record<Name, Check> =>
   Object.fromEntries(names.map((name) => [name, check])) as Record<Name, Check>
 
@@ -99,7 +99,7 @@ export const flag: Check = (problems, value, path) => problems.flag(value, path)
 
 export const callable: Check = (problems, value, path) => problems.callable(value, path, 'a function')
 
-/** An object with these methods. Each missing method is a problem of its own. */
+/** Returns a check for an object with the given methods. Each missing method is reported separately. */
 export const objectWith =
   (...methods: readonly string[]): Check =>
   (problems, value, path) => {
@@ -107,13 +107,13 @@ export const objectWith =
     if (object) for (const name of methods) callable(problems, object[name], `${path}.${name}`)
   }
 
-/** A logger with these methods, or `false`. */
+/** Returns a check for a logger with the given methods, or `false`. */
 export const loggerWith =
   (...methods: readonly string[]): Check =>
   (problems, value, path) =>
     problems.logger(value, path, ...methods)
 
-/** Any other condition. `wanted` completes the sentence "must be …". */
+/** Returns a check for a custom predicate. `wanted` completes the sentence "must be …". */
 export const must =
   (wanted: string, isValid: (value: unknown) => boolean): Check =>
   (problems, value, path) =>
@@ -132,9 +132,9 @@ export const abortSignal = must('an AbortSignal', (value) => value instanceof Ab
 
 export const nonEmptyString = must('a non-empty string', (value) => typeof value === 'string' && value !== '')
 
-/** For an option whose value is left to the part that gets it. */
+/** A no-op check, for an option that is validated by the component that receives it. */
 export const checkedLater: Check = () => {}
 
-/** The options of these names that are set. */
+/** Returns an object with the named options, omitting those that are `undefined`. */
 export const pick = <All extends object, Name extends keyof All>(all: All, ...names: Name[]): Given<Pick<All, Name>> =>
   Object.fromEntries(names.filter((name) => all[name] !== undefined).map((name) => [name, all[name]])) as never

@@ -1,11 +1,11 @@
-/** Checks options. All problems are collected first, so that a user sees them together. */
+/** Option validation that collects all problems, so that they can be reported together. */
 import { nearest } from './nearest.ts'
 
 /** A validation failure of one option. */
 export interface OptionProblem {
   /** The path of the option, such as `tuning.probe.timeoutMs`. */
   readonly path: string
-  /** What is wrong, and what is allowed. */
+  /** A description of the problem and of the allowed values. */
   readonly message: string
 }
 
@@ -99,7 +99,7 @@ export class OptionProblems {
 const range = (least: number, most: number): string =>
   most === Number.POSITIVE_INFINITY ? `of at least ${least}` : `from ${least} to ${most}`
 
-/** Lone halves of surrogate pairs, as a cut through an emoji leaves them; not those that stand for bytes that are no UTF-8 (`decodeText`). */
+/** Matches lone surrogates, as left by truncating an emoji, except those that `decodeText` uses for invalid UTF-8 bytes. */
 const brokenText = /[\ud800-\udc7f\udd00-\udfff]/u
 
 /**
@@ -132,10 +132,10 @@ export const unknownOptions = (options: object, names: object): string[] =>
     .filter((name) => !Object.hasOwn(names, name))
     .map((name) => `${name}: ${noSuchOption(name, Object.keys(names))}`)
 
-/** How the message about an unknown name begins. */
+/** The prefix of the error message for an unknown option. */
 export const NO_SUCH_OPTION = 'no such option'
 
-/** What to write in place of a name that is none of the known ones. */
+/** Returns the error message for an unknown option, which suggests a similar name or lists the valid ones. */
 function noSuchOption(name: string, known: readonly string[]): string {
   const synonym = known.find((candidate) => candidate === synonyms.get(name))
   const meant = synonym ?? nearest(known, name, Math.floor(name.length / 3))

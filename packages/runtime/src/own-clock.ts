@@ -1,4 +1,4 @@
-/** Tells of a wrong clock on this machine, which its peers show. */
+/** Detects skew of the local clock by comparing it with the clocks of peers. */
 import { type ProblemLogger, ThrottledLogger } from './logger.ts'
 
 /**
@@ -7,7 +7,7 @@ import { type ProblemLogger, ThrottledLogger } from './logger.ts'
  */
 export const MAX_CLOCK_DIFFERENCE_MS = 3_600_000
 
-/** Peers whose clocks are tracked. The least recently seen one is evicted first. */
+/** Maximum number of peers whose clocks are tracked. The least recently seen one is evicted first. */
 export const MAX_COMPARED_PEERS = 1000
 
 /** Compares the clock of this machine with those of its peers. */

@@ -1,4 +1,4 @@
 /** The codes of warnings that more than one package logs. */
 
-/** Membership warns of merged clusters of hearsay members, and the rings of merged clusters of Go members. */
+/** The warning code for merged clusters. Membership logs it for hearsay members, and rings log it for Go members. */
 export const clustersMerged: { readonly code: 'HEARSAY_CLUSTERS_MERGED' } = { code: 'HEARSAY_CLUSTERS_MERGED' }

@@ -1,9 +1,9 @@
 /** Validation with any library that implements Standard Schema (https://standardschema.dev), such as Zod, Valibot or ArkType. */
 import { needsZodWorkaround, runZod } from './zod.ts'
 
-/** The most issues that a failed validation reports. */
+/** Maximum number of issues that a failed validation reports. */
 const MAX_SCHEMA_ISSUES = 8
-/** The longest description of one issue, in characters. */
+/** Maximum length of the description of one issue, in characters. */
 const MAX_SCHEMA_ISSUE_LENGTH = 200
 
 /** A schema of Zod, Valibot, ArkType or another library that implements Standard Schema, version 1. */

@@ -1,6 +1,6 @@
 /** Lets one `system` object serve every layer. */
 
-/** A system whose wall clock returns a plain number, as that of membership does, instead of a branded one. */
+/** A `System` whose wall clock returns a plain number instead of a branded one, like the system of the membership package. */
 type PlainClock<System> = Omit<System, 'wallNow'> & { wallNow(): number }
 
 /** `Options` whose `system` may have a plain wall clock. */

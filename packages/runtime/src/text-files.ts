@@ -1,4 +1,4 @@
-/** Decodes text files as editors and shells of all systems write them. */
+/** Decodes text files in the encodings that common editors and shells produce. */
 
 /**
  * Decodes UTF-8 or UTF-16, with or without a byte order mark. Without one, UTF-16 is recognised by the zero byte of its first character, as

@@ -13,7 +13,7 @@ function attempt<T>(read: () => T, fallback: T): T {
   }
 }
 
-/** `value instanceof type`. */
+/** Like `value instanceof type`, but returns false instead of throwing. */
 export const isInstance = <T>(value: unknown, type: abstract new (...args: never[]) => T): value is T =>
   attempt(() => value instanceof type, false)
 
@@ -26,7 +26,7 @@ export function textProperty(error: unknown, name: 'code' | 'name' | 'message' |
 /** The `cause` of an error. */
 export const causeOf = (error: Error): unknown => attempt(() => error.cause, undefined)
 
-/** `String(value)`. */
+/** Like `String(value)`, but returns a placeholder instead of throwing. */
 export const stringOf = (value: unknown): string => attempt(() => String(value), UNREADABLE)
 
 /** The message of an error, or any other thrown value as text. */

@@ -3,7 +3,7 @@ import { whenAborted } from './cancellation.ts'
 
 /** The monotonic clock and the timers of a process, real or simulated. */
 export interface Timers {
-  /** Monotonic milliseconds, with fractions. */
+  /** Returns monotonic time in fractional milliseconds. */
   now(): number
   /** Calls back once and returns a function that cancels the timer. With `hold` false, the timer does not keep the process alive. */
   arm(delayMs: number, run: () => void, hold?: boolean): () => void
@@ -11,9 +11,9 @@ export interface Timers {
 
 /** {@link Timers} with the wall clock and a source of random numbers. */
 export interface Clock extends Timers {
-  /** Milliseconds since 1970. */
+  /** Returns Unix time in milliseconds. */
   wallNow(): number
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   random(): number
 }
 
@@ -22,7 +22,7 @@ export function pause(timers: Timers, delayMs: number, signal?: AbortSignal, hol
   return new Promise((resolve) => {
     if (signal?.aborted) return resolve()
     const disarm = armFinite(timers, delayMs, () => end(), hold)
-    // Hundreds may wait with one signal, and Node would warn of a leak if each listened to it.
+    // Hundreds of pauses may share one signal, and Node.js would warn of a leak if each added its own listener.
     const stopListening = signal && whenAborted(signal, () => end())
     const end = (): void => {
       disarm()
@@ -44,8 +44,8 @@ export async function withTimeout<T>(
   // `AbortSignal.any` would leave a reference in a signal that lives as long as the node.
   if (signal.aborted) limit.abort(signal.reason)
   const stopListening = whenAborted(signal, () => limit.abort(signal.reason))
-  // Each of many concurrent operations may listen to it. That is no leak, and Node should not warn of one.
-  // It is not imported, so that this package also loads outside Node.
+  // Many concurrent operations may listen to this signal, so disable the listener leak warning. `node:events` is loaded without an
+  // import, so that this package also works outside Node.js.
   globalThis.process?.getBuiltinModule?.('node:events').setMaxListeners(0, limit.signal)
   try {
     return await work(limit.signal)
@@ -61,7 +61,10 @@ const MAX_DELAY_MS = 2 ** 31 - 1
 const armFinite = (timers: Timers, delayMs: number, run: () => void, hold: boolean): (() => void) =>
   timers.arm(Math.min(delayMs, MAX_DELAY_MS), run, hold)
 
-/** Returns the next pause at each call: random between a bound and its double. Both double until the upper one is `maxMs`. */
+/**
+ * Returns a generator of jittered exponential backoff delays. Each delay is uniform in a range that starts as `minMs` to twice that,
+ * and doubles until its upper end reaches `maxMs`.
+ */
 export function backoff(minMs: number, maxMs: number, random: () => number): () => number {
   let low = minMs
   let high = Math.min(2 * minMs, maxMs)
@@ -75,25 +78,25 @@ export function backoff(minMs: number, maxMs: number, random: () => number): () 
   }
 }
 
-/** A time limit for several steps, one after the other. */
+/** A deadline shared by several sequential steps. */
 export class TimeLimit {
   readonly timers: Timers
   readonly #until: number
   readonly signal: AbortSignal
 
-  /** Begins now. `Infinity` is no limit. When `signal` aborts, the time is over. */
+  /** Starts the timeout; `Infinity` means no limit. The deadline expires immediately when `signal` aborts. */
   constructor(timers: Timers, timeoutMs: number, signal: AbortSignal = new AbortController().signal) {
     this.timers = timers
     this.#until = this.timers.now() + timeoutMs
     this.signal = signal
   }
 
-  /** The time for a step that has a limit of its own. */
+  /** Returns `timeoutMs`, capped at the time that remains until the deadline. */
   atMost(timeoutMs: number): number {
     return this.signal.aborted ? 0 : Math.min(timeoutMs, Math.max(0, this.#until - this.timers.now()))
   }
 
-  /** Waits for a step while there is time. False: it was not done by then. Rejects when the step does. */
+  /** Resolves to true if `step` completes before the deadline, and to false otherwise. Rejects if `step` rejects first. */
   allows(step: Promise<unknown>): Promise<boolean> {
     const stopTimer = new AbortController()
     const timeIsOver = pause(
@@ -108,7 +111,7 @@ export class TimeLimit {
 
 /** Interval between comparisons of the wall clock with the monotonic clock. No event reports a jump. */
 const CLOCK_CHECK_MS = 500
-/** A smaller step of the wall clock is ordinary time synchronisation. */
+/** Minimum wall clock step that counts as a jump. Smaller steps are ordinary time synchronisation. */
 const MIN_CLOCK_JUMP_MS = 2000
 
 /**

@@ -1,4 +1,4 @@
-/** Lets a delegate ask the membership layer to send one of its states without compression. */
+/** States that a delegate has marked for the membership layer to send without compression. */
 const marked = new WeakSet<Uint8Array>()
 
 /** Marks a state whose compression would block the event loop and save little. */

@@ -136,9 +136,9 @@ export type WarningCode =
   /** The `load` method of the `incarnationStore` returned a value that is not an integer. Fix: correct `load`. */
   | 'HEARSAY_INCARNATION_INVALID'
   /**
-   * An alive, suspect or dead message from `peer` was ignored, because its incarnation is so near 2^32 that the member
-   * could not outbid it. Fix: check the program at that address, which may only be forwarding the message. Encryption
-   * keys keep strangers out.
+   * An alive, suspect or dead message from `peer` was ignored, because its incarnation is so close to 2^32 that the member could not
+   * refute it. Fix: check the program at that address, which may only be forwarding the message. Encryption keys exclude unauthorized
+   * senders.
    */
   | 'HEARSAY_INCARNATION_TOO_HIGH'
   /**
@@ -324,8 +324,8 @@ export type WarningCode =
    */
   | 'HEARSAY_NAME_IN_USE'
   /**
-   * The configuration file fixes a member name that belongs to a Mimir, Loki or Tempo server, so this member took another one. Fix: set
-   * `-memberlist.nodename` to choose it.
+   * The configuration file sets a member name that belongs to a Mimir, Loki or Tempo server, so this member uses a different one. Fix:
+   * set `-memberlist.nodename` to choose the name.
    */
   | 'HEARSAY_NAME_REPLACED'
   /**

@@ -19,7 +19,7 @@ interface Payload {
 /** The `_zod` property of a schema or a check. */
 interface Internals {
   readonly def: Record<string, unknown>
-  /** Of a lazy schema. */
+  /** The wrapped schema, if this is a lazy schema. */
   readonly innerType?: unknown
   run?: (
     payload: Payload,
@@ -28,21 +28,21 @@ interface Internals {
   check?: (payload: Payload) => unknown
 }
 
-/** One of our own validations. */
+/** The state of one validation started by {@link runZod}. */
 interface Run {
-  /** What functions of the application have thrown. */
+  /** Errors thrown by the application's functions during this validation. */
   readonly errors: unknown[]
 }
 
-/** Bounds the search, because a lazy schema can generate parts for ever. */
+/** Maximum number of subschemas inspected, because a lazy schema can generate them indefinitely. */
 const INSPECTED_PARTS = 10_000
 /** The properties of a definition that hold schemas or checks, apart from `shape`. */
 const PART_NAMES =
   'checks schema catchall element options left right items rest keyType valueType innerType in out'.split(' ')
 
-/** Without `async`, Zod returns a promise only if a function does, so a synchronous schema stays synchronous. */
+/** The context key that marks a {@link runZod} validation. Its context omits `async`, so a synchronous schema stays synchronous. */
 const OWN_RUN = Symbol('hearsay')
-/** Checks get only the payload, not the context. */
+/** Maps each payload to its validation, since Zod passes only the payload to checks, not the context. */
 const runsByPayload = new WeakMap<Payload, Run>()
 const wrapped = new WeakSet<Internals>()
 const hasFunctions = new WeakMap<Internals, boolean>()
@@ -79,7 +79,7 @@ export function runZod<Result>(
   return outcome instanceof Promise ? outcome.then(toResult) : toResult(outcome)
 }
 
-/** Returns whether a part may call the application. If so, wraps every part, since any of them may hold a promise that Zod drops. */
+/** Returns whether the schema may call application code. If so, wraps every subschema, since any may create a promise that Zod drops. */
 function prepare(root: Internals): boolean {
   const parts = new Set([root])
   let isFound = false
@@ -97,7 +97,7 @@ function prepare(root: Internals): boolean {
 
 const handled = <T>(result: T): T => (result instanceof Promise ? (droppable(result) as T) : result)
 
-/** Turns an exception into an issue until the run ends, so that Zod goes on to combine the promises that it has. */
+/** Records an exception as an issue and defers it until the validation ends, so that Zod still awaits its pending promises. */
 function postpone(error: unknown, ownRun: Run, payload: Payload): Payload {
   ownRun.errors.push(error)
   payload.issues.push({ code: 'custom', message: 'threw an exception', input: payload.value, path: [] })

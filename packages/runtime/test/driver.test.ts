@@ -1,10 +1,10 @@
-// Goal: the loop that every state machine runs in. Method: a machine that follows a script, on a clock that is a variable.
+// Tests the state machine driver with a scripted machine and a manual clock.
 import { expect, it } from 'vitest'
 import { type DeadlineInput, Driver } from '../src/index.ts'
 
 type Input = DeadlineInput | { readonly kind: 'ask'; readonly count: number }
 
-/** Asks for as many effects as it is told, and has deadlines at the times in `deadlines`. */
+/** Starts a driver whose machine emits the requested number of effects and has deadlines at the times in `deadlines`. */
 function start() {
   const log: string[] = []
   const timers = new Map<object, { at: number; callback: () => void }>()
@@ -34,7 +34,7 @@ function start() {
       },
     },
   )
-  /** The timers that are due at `now` go off, `earlyMs` too early. */
+  /** Fires the timers that are due at `now`, `earlyMs` ahead of time. */
   const pass = (now: number, earlyMs = 0): void => {
     clock.now = now - earlyMs
     for (const timer of [...timers.values()]) if (timer.at <= now && timers.delete(timer)) timer.callback()

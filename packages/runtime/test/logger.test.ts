@@ -1,4 +1,4 @@
-// Goal: a warning that repeats has one line a minute, and a peer that invents subjects cannot fill the log.
+// Tests that a repeated warning is logged once a minute, and that a peer cannot flood the log with new subjects.
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import {
   LOG_PERIOD_MS,

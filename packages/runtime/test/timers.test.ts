@@ -1,4 +1,4 @@
-// Goal: a pause ends at its time or with its signal, and many pauses with one signal are no leak.
+// Tests that pauses end when their signal aborts, and that many pauses on one signal cause no listener leak warning.
 import { expect, it } from 'vitest'
 import { nodeClock } from '../src/driver.ts'
 import { pause } from '../src/timers.ts'

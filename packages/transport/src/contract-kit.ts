@@ -1,4 +1,4 @@
-/** Helpers of the contract tests: two transports that record what happens, and waiting with a time limit. */
+/** Helpers for the contract tests: a pair of recording transports, and polling with a timeout. */
 import assert from 'node:assert/strict'
 import { nodeClock } from '@hearsay/runtime'
 import { pause as pauseOn } from '@hearsay/runtime/internal'
@@ -19,10 +19,10 @@ export interface ContractTest {
   it(title: string, body: () => Promise<void>): unknown
 }
 
-/** Time limit for everything that has to happen, also on a slow machine. */
+/** Timeout for every expected event, long enough for a slow machine. */
 export const patienceMs = 30_000
 
-/** A listening transport and everything that has happened to it. */
+/** A listening transport and its recorded events. */
 export interface Side {
   readonly transport: Transport
   readonly listening: Listening
@@ -34,7 +34,7 @@ export interface Side {
   onStream: (stream: TransportStream) => RecordedStream
 }
 
-/** Runs `law` with two listening transports, and closes them. */
+/** Runs a test body with two listening transports, and closes them afterwards. */
 export async function withPair(make: MakeTransports, law: (a: Side, b: Side) => Promise<void>): Promise<void> {
   const pair = await make()
   try {
@@ -81,7 +81,7 @@ export class Guard {
   #inside: string | undefined
   #broken: string | undefined
 
-  /** Runs a method of the transport. */
+  /** Runs a transport method, during which no handler may be called. */
   during<T>(method: string, run: () => T): T {
     this.#inside = method
     try {
@@ -91,7 +91,7 @@ export class Guard {
     }
   }
 
-  /** Every handler has to call this first. */
+  /** Records a violation if a transport method is running. Every handler must call this first. */
   called(handler: string): void {
     if (this.#inside !== undefined) this.#broken ??= `${handler} was called from inside ${this.#inside}`
   }
@@ -101,18 +101,18 @@ export class Guard {
   }
 }
 
-/** A stream and everything that has happened to it. */
+/** A stream and its recorded events. */
 export interface RecordedStream {
   readonly stream: TransportStream
   readonly chunks: Uint8Array[]
   receivedBytes: number
   ends: number
   readonly closes: (Error | undefined)[]
-  /** Calls that came after `onClose`. */
+  /** Number of handler calls made after `onClose`. */
   late: number
 }
 
-/** Receives and records. `face` is called afterwards. */
+/** Starts receiving from a stream, records each event, and then forwards it to the optional handler. */
 export function record(stream: TransportStream, guard: Guard, face: Partial<StreamHandler> = {}): RecordedStream {
   const recorded: RecordedStream = { stream, chunks: [], receivedBytes: 0, ends: 0, closes: [], late: 0 }
   const noteCall = (name: string) => {
@@ -147,7 +147,7 @@ export async function dial(from: Side, to: Side): Promise<RecordedStream> {
   return record(stream, from.guard)
 }
 
-/** Both ends of a new stream. */
+/** Opens a stream and returns both of its ends. */
 export async function streamPair(a: Side, b: Side): Promise<[RecordedStream, RecordedStream]> {
   const before = b.accepted.length
   const near = await dial(a, b)
@@ -160,7 +160,7 @@ export async function streamPair(a: Side, b: Side): Promise<[RecordedStream, Rec
   return [near, far]
 }
 
-/** Waits until `condition` holds; fails after {@link patienceMs}. */
+/** Polls until `condition` holds, and fails after {@link WAIT_TIMEOUT_MS}. */
 export async function eventually(what: string, condition: () => boolean): Promise<void> {
   for (let waitedMs = 0; !condition(); waitedMs += 5) {
     assert.ok(waitedMs < patienceMs, `timed out waiting until ${what}`)
@@ -170,7 +170,7 @@ export async function eventually(what: string, condition: () => boolean): Promis
 
 export const pause = (delayMs: number): Promise<void> => pauseOn(nodeClock, delayMs)
 
-/** Sends a packet until it arrives. */
+/** Sends a packet, with retries, until it arrives. */
 export async function deliver(from: Side, to: Side, packet: Uint8Array): Promise<Side['packets'][number]> {
   const before = to.packets.length
   for (let attempt = 0; attempt < 5 && to.packets.length === before; attempt++) {
@@ -181,7 +181,7 @@ export async function deliver(from: Side, to: Side, packet: Uint8Array): Promise
   return to.packets[before]!
 }
 
-/** Bytes that do not repeat soon, so that missing or swapped ones are noticed. */
+/** Returns deterministic pseudo-random bytes, so that lost or reordered data is detected. */
 export function pattern(sizeBytes: number, seed = 1): Uint8Array {
   const bytes = new Uint8Array(sizeBytes)
   let state = seed
@@ -192,7 +192,7 @@ export function pattern(sizeBytes: number, seed = 1): Uint8Array {
   return bytes
 }
 
-/** Reports the first difference instead of printing a megabyte. */
+/** Asserts that two byte arrays are equal. Reports only the first difference, since they may be a megabyte long. */
 export function assertSameBytes(actual: Uint8Array, expected: Uint8Array): void {
   assert.equal(actual.length, expected.length, 'length')
   const differs = expected.findIndex((byte, i) => byte !== actual[i])

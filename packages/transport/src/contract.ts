@@ -88,7 +88,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
 
     law('to an invalid address are dropped, counted and reported, and cause no exception', async (a) => {
       a.guard.during('send', () => a.transport.send('', Uint8Array.of(1), 'gossip'))
-      // A network of names of its own may take it for an unknown peer; then it is merely lost.
+      // A transport with its own address format may treat this as an unknown peer, and lose the packet without reporting a drop.
       await pause(20)
       const counted = Object.values(a.transport.stats().drops).reduce((sum, count) => sum + count, 0)
       assert.equal(a.drops.length, counted)
@@ -175,7 +175,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       a.guard.during('destroy', () => near.stream.destroy())
       near.stream.destroy()
       await eventually('the near end is closed', () => near.closes.length > 0)
-      // The far end of a destroyed stream may see an end first; it is gone for good when it writes.
+      // The peer of a destroyed stream may see a normal end first, and detect the reset only when it writes.
       await eventually('the far end is closed', () => {
         far.stream.write(Uint8Array.of(1))
         if (far.ends > 0) far.stream.end()
@@ -378,7 +378,7 @@ async function rejection(promise: Promise<unknown>): Promise<Rejection> {
   try {
     await promise
   } catch (error) {
-    // Looked at by name, since the transport may bring a copy of the class of its own.
+    // Check the name instead of using `instanceof`, since the transport may use its own copy of the class.
     assert.ok(error instanceof Error && error.name === 'TransportError', `a TransportError, not ${String(error)}`)
     return error as Rejection
   }

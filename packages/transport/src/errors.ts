@@ -82,15 +82,15 @@ export function dialRefused(to: Address, cause?: unknown): TransportError {
   return new TransportError('DIAL_REFUSED', message, to, { cause })
 }
 
-/** What a member that runs, and refuses this address, has to change. */
+/** Returns a hint for the case that the peer is running but is not listening on this address. */
 function bindHint(to: Address): string {
   if (to.startsWith('127.') || to.startsWith('[::1]')) return ''
-  // By default a member that has an IPv4 address, too, listens on that alone.
+  // By default, a dual-stack member listens only on IPv4.
   const [what, value] = to.startsWith('[') ? ['IPv6, too', '::'] : ['this address', '0.0.0.0']
   return `; if it is running, make it listen on ${what} (bindAddress, -memberlist.bind-addr=${value})`
 }
 
-/** The error for what the system reported about a dial. */
+/** Converts a system error from a dial to a {@link TransportError}. */
 export function dialFailed(to: Address, cause: unknown): TransportError {
   const code = systemCode(cause)
   if (code === 'ECONNREFUSED') return dialRefused(to, cause)
@@ -115,7 +115,7 @@ export const alreadyReceiving = (remote: Address): TransportError =>
 export const closedEarly = (remote: Address): TransportError =>
   new TransportError('CLOSED', `The stream with ${remote} was closed before both ends finished.`, remote)
 
-/** The error for what the system reported when `address` was bound. */
+/** Converts a system error from binding `address` to a {@link TransportError}. */
 export function listenFailed(cause: unknown, kind: 'TCP' | 'UDP', address: Address): TransportError {
   const error = (code: TransportErrorCode, message: string) => new TransportError(code, message, address, { cause })
   if (isAccessDenied(cause))
@@ -148,7 +148,7 @@ export function listenFailed(cause: unknown, kind: 'TCP' | 'UDP', address: Addre
   }
 }
 
-/** `ECONNREFUSED` and the like, or the message of an error without a code. */
+/** Returns an error's code, such as `ECONNREFUSED`, or its message if it has no code. */
 export function systemCode(cause: unknown): string {
   const { code, message } = (cause ?? {}) as { code?: unknown; message?: unknown }
   return typeof code === 'string' ? code : String(message ?? cause)

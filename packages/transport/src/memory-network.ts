@@ -1,4 +1,4 @@
-/** A network inside one process, for tests, demos and simulations: its transports, and the links between them. */
+/** An in-process network of transports and links, for tests, demos and simulations. */
 
 import { type Checks, callable, checkedLater, count, number } from '@hearsay/runtime/internal'
 import { dialAborted, dialRefused, dialTimedOut, notOpen, TransportError } from './errors.ts'
@@ -53,17 +53,17 @@ export interface MemoryNetworkOptions extends LinkOptions {
 /** Packet counts of a memory network, by outcome. */
 export interface MemoryNetworkStats {
   readonly sent: number
-  /** Delivered to a handler. A duplicate counts twice. */
+  /** Packets delivered to a handler. A duplicate counts twice. */
   readonly delivered: number
-  /** Lost at random. */
+  /** Packets lost at random. */
   readonly lost: number
-  /** Duplicated at random. */
+  /** Packets duplicated at random. */
   readonly duplicated: number
-  /** Delayed at random by `reorderByMs`, including duplicates. */
+  /** Packets delayed at random by `reorderByMs`, including duplicates. */
   readonly reordered: number
-  /** Lost on a cut link. */
+  /** Packets lost on a cut link. */
   readonly cut: number
-  /** Sent to an address on which no transport listens. */
+  /** Packets sent to an address on which no transport listens. */
   readonly unclaimed: number
 }
 
@@ -132,11 +132,11 @@ export function memoryNetwork(options: MemoryNetworkOptions = {}): MemoryNetwork
 
 const linkKey = (from: Address, to: Address) => `${from}>${to}`
 
-/** The links of a memory network and its open transports. Each link has one direction. */
+/** The links and open transports of a memory network. Links are unidirectional. */
 export class Network {
   readonly transports = new Map<Address, MemoryTransport>()
   readonly stats = { sent: 0, delivered: 0, lost: 0, duplicated: 0, reordered: 0, cut: 0, unclaimed: 0 }
-  /** Options of single links, by {@link linkKey}. */
+  /** Per-link option overrides, keyed by {@link linkKey}. */
   readonly own = new Map<string, LinkOptions>()
   readonly cut = new Set<string>()
   readonly schedule: Schedule
@@ -151,7 +151,7 @@ export class Network {
     this.#options = options
   }
 
-  /** 10.0.0.1, 10.0.0.2, … on memberlist's port, without those that are taken. */
+  /** Returns the next unused address of 10.0.0.1, 10.0.0.2, … on memberlist's default port. */
   nextAddress(): Address {
     for (;;) {
       const count = ++this.#addressCount
@@ -183,7 +183,7 @@ export class Network {
     this.schedule((typeof delayMs === 'number' ? delayMs : delayMs(from, to)) + extraMs, run)
   }
 
-  /** Delivers copies of a packet: none, one or two. Calls `done` after the last one, or when the packet would have arrived. */
+  /** Delivers zero, one or two copies of a packet. Calls `done` when the last copy arrives, or when a lost packet would have. */
   carry(from: Address, to: Address, packet: Uint8Array, done: () => void): void {
     const { loss = 0, duplicate = 0, reorder = 0, reorderByMs = 10 } = this.#optionsOf(from, to)
     const { stats } = this
@@ -195,7 +195,7 @@ export class Network {
     let underWay = this.#happens(duplicate) ? 2 : 1
     if (underWay === 2) stats.duplicated++
     for (let copy = underWay; copy > 0; copy--) {
-      // The receiver may change its bytes.
+      // Copy the packet, since the receiver may modify it.
       const bytes = new Uint8Array(packet)
       const isDelayed = this.#happens(reorder) && reorderByMs > 0
       if (isDelayed) stats.reordered++
@@ -213,7 +213,7 @@ export class Network {
     }
   }
 
-  /** Uses a random number only if both outcomes are possible, so that one option does not change the effects of others. */
+  /** Returns true with the given probability. Draws no random number for 0, so that a disabled fault does not affect the others. */
   #happens(probability: number): boolean {
     return probability > 0 && this.#random() < probability
   }
@@ -224,9 +224,9 @@ export class Network {
   }
 }
 
-/** Packets in flight from one transport to another. */
+/** Maximum number of packets in flight from one transport to another. */
 const MAX_IN_FLIGHT_PACKETS = 4096
-/** Open streams of one transport. Further ones are reset. */
+/** Maximum number of open streams of one transport. Further ones are reset. */
 const MAX_OPEN_STREAMS = 4096
 /** Maximum datagram size, as for UDP, unless the packet budget is larger. */
 const MAX_DATAGRAM_BYTES = 65507
@@ -312,7 +312,7 @@ class MemoryTransport implements Transport {
       const cancelTimer = network.schedule(timeoutMs, () => fail(dialTimedOut(to, timeoutMs)))
       signal?.addEventListener('abort', onAbort, { once: true })
       this.#abandonDials.add(abandon)
-      // As a handshake of TCP, there and back. On a cut link the dial times out.
+      // Simulate a TCP handshake with one round trip. On a cut link, the dial times out.
       const isOver = () => !this.#abandonDials.has(abandon)
       network.later(from, to, () => {
         if (isOver() || network.isCut(from, to)) return
@@ -345,7 +345,7 @@ class MemoryTransport implements Transport {
     for (const abandon of [...this.#abandonDials]) abandon()
     for (const stream of [...this.#streams]) stream.destroy()
     this.#closing = new Promise((resolve) => {
-      // By then the handlers of the streams have been called.
+      // This runs after the `onClose` handlers of the destroyed streams.
       this.#network.schedule(0, () => {
         this.#handler = undefined
         this.#counters.reportTo(undefined)
@@ -355,7 +355,7 @@ class MemoryTransport implements Transport {
     return this.#closing
   }
 
-  /** Takes a packet. `bytes` is a copy of its own. */
+  /** Delivers a packet to the handler, which takes ownership of `bytes`. */
   receivePacket(from: Address, bytes: Uint8Array): void {
     if (this.#phase !== 'open') return
     if (!this.#isAllowed(from))
@@ -364,7 +364,7 @@ class MemoryTransport implements Transport {
     this.#handler?.onPacket(from, bytes)
   }
 
-  /** Connects two new ends of a stream, and gives the far one to the peer. */
+  /** Creates both ends of a stream, passes the remote end to the peer, and returns the local end. */
   #connect(peer: MemoryTransport, to: Address): MemoryStream {
     const near = this.#stream(to)
     const far = peer.#stream(this.#address)

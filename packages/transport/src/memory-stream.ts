@@ -9,12 +9,12 @@ import {
   type TransportStream,
 } from './transport.ts'
 
-/** What travels on a stream. A reset arrives after everything before it. */
+/** An item sent on a stream. A reset is delivered after all earlier items. */
 type Item = { readonly kind: 'data'; readonly bytes: Uint8Array } | { readonly kind: 'end' | 'reset' }
 
 /**
- * One end of a stream on a memory network. It behaves as a TCP connection: it can be half closed, data waits until `receive` is
- * called, and after `destroy` the other end sees an end if nothing was lost, else a reset.
+ * One end of a stream on a memory network. It behaves like a TCP connection: it can be half-closed, and data is buffered until
+ * `receive` is called. After `destroy`, the peer sees a normal end if no data was lost, and a reset otherwise.
  */
 export class MemoryStream implements TransportStream {
   readonly remote: Address
@@ -22,14 +22,14 @@ export class MemoryStream implements TransportStream {
   readonly #counters: Counters
   readonly #onClosed: () => void
   #peer: MemoryStream | undefined
-  /** Under way to the peer. */
+  /** Items in flight to the peer. */
   readonly #sent = new Fifo<Item>()
-  /** Items that were due while the link was cut. */
+  /** Number of items that became due while the link was cut. */
   #heldBack = 0
-  /** Bytes that the peer's handler has not got yet. */
+  /** Number of written bytes that have not been delivered to the peer's handler yet. */
   #unreadBytes = 0
   #handler: StreamHandler | undefined
-  /** Arrived before `receive` was called. */
+  /** Items that arrived before `receive` was called. */
   readonly #waiting: Item[] = []
   #ended = false
   #remoteEnded = false
@@ -74,7 +74,7 @@ export class MemoryStream implements TransportStream {
       return this.destroy()
     }
     this.#unreadBytes += bytes.length
-    // A copy, since the receiver may change its bytes.
+    // Copy the data, since the receiver may modify it.
     this.#send({ kind: 'data', bytes: new Uint8Array(bytes) })
   }
 
@@ -99,11 +99,11 @@ export class MemoryStream implements TransportStream {
 
   #send(item: Item): void {
     this.#sent.push(item)
-    // Whatever the delays are, each delivery takes the first item, so that the order is kept.
+    // Each delivery takes the oldest item, which preserves the order even if delays vary.
     this.#network.later(...this.#link, () => this.#itemDue())
   }
 
-  /** While the link is cut items wait, as TCP would send them again. */
+  /** Delivers the oldest item. While the link is cut, items are held until it heals, which models TCP retransmission. */
   #itemDue(): void {
     if (!this.#network.isCut(...this.#link)) {
       const item = this.#sent.shift()
@@ -119,7 +119,7 @@ export class MemoryStream implements TransportStream {
   #arrived(item: Item): void {
     if (this.#closed) return
     this.#counters.activity++
-    // Between `receive` and its first delivery items still wait.
+    // Keep buffering until `receive` has delivered the earlier items, to preserve the order.
     if (this.#handler === undefined || this.#waiting.length > 0) this.#waiting.push(item)
     else this.#deliver(item)
   }

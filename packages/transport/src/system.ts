@@ -1,4 +1,4 @@
-/** Timers for the memory network and the contract tests. */
+/** Real timers for the transports. */
 import { detached } from '@hearsay/runtime/internal'
 
 /** Calls `run` asynchronously after `delayMs`. Returns a function that cancels the call. */
@@ -18,12 +18,12 @@ export const realSchedule: Schedule = (delayMs, run) => {
   return () => clearTimeout(timer)
 }
 
-/** Turns of the event loop that a TCP and a TLS handshake need together, however fast the peer is. */
+/** Minimum number of event loop turns that the TCP and TLS handshakes need together, even with an instant peer. */
 const HANDSHAKE_TURNS = 4
 
 /**
- * A {@link Schedule} for timeouts of sockets: it waits `delayMs`, and then a few more turns of the event loop. Those take no time in a
- * healthy process. In one with slow turns they keep its own slowness from being taken for that of the peer.
+ * A {@link Schedule} for socket timeouts, which waits `delayMs` and then a few more event loop turns. In a healthy process, those turns
+ * add no noticeable delay. In an overloaded one, they prevent local event loop lag from being blamed on the peer.
  */
 export const socketTimeout: Schedule = (delayMs, run) => {
   let turnsLeft = HANDSHAKE_TURNS

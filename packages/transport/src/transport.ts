@@ -1,6 +1,6 @@
 /**
- * The interface of every transport: unreliable packets and reliable streams between addresses. Below it is what all
- * implementations share: counters, the bound on dials, and checks of options.
+ * The transport interface, which provides unreliable packets and reliable streams between addresses, and the code that all
+ * implementations share: counters, dial limits and option validation.
  */
 import { isIPv4, isIPv6 } from 'node:net'
 import type { ProblemFields } from '@hearsay/runtime'
@@ -18,7 +18,7 @@ export interface AddressParts {
   readonly family: 4 | 6
 }
 
-/** Length of an address string. An IPv6 address with zone, brackets and port is far shorter. */
+/** Maximum length of an address string. An IPv6 address with zone, brackets and port is far shorter. */
 const MAX_ADDRESS_CHARS = 128
 
 /**
@@ -30,14 +30,14 @@ export function canonicalIp(text: string): string | undefined {
   if (isIPv4(text)) return text
   if (!isIPv6(text)) return undefined
   const [bare = '', zone] = text.split('%')
-  // The URL standard fixes this form on every runtime. Bun's `SocketAddress` returns its input unchanged.
+  // The URL standard specifies this form, so it is the same on every runtime. Bun's `SocketAddress` does not normalize its input.
   const ip = new URL(`http://[${bare}]`).hostname.slice(1, -1)
   const mapped = /^::ffff:(\w+):(\w+)$/.exec(ip)
   if (mapped) return mapped.slice(1).map(dottedPair).join('.')
   return zone === undefined ? ip : `${ip}%${zone}`
 }
 
-/** One group of an IPv6 address as two decimal bytes. */
+/** Formats one 16-bit group of an IPv6 address as two dotted decimal bytes. */
 function dottedPair(group: string): string {
   const value = Number.parseInt(group, 16)
   return `${value >> 8}.${value & 0xff}`
@@ -82,13 +82,13 @@ export type TransportDropReason =
   | 'no-writer' // dskit framing: no writer was free within acquireWriterTimeoutMs
   | 'dial-failed'
   | 'write-failed'
-  | 'digest-mismatch' // dskit framing: the MD5 digest is wrong
+  | 'digest-mismatch' // dskit framing: the MD5 digest does not match
   | 'frame-malformed' // dskit framing: address or digest missing, unknown first byte
   | 'packet-too-large'
   | 'receive-timeout' // a peer sends too slowly
   | 'too-many-connections'
-  | 'not-allowed' // from an address that `allows` rejects
-  | 'tls-failed' // a handshake failed; without a peer: changed certificate files cannot be used
+  | 'not-allowed' // the source address was rejected by `allows`
+  | 'tls-failed' // a handshake failed or, if there is no peer, changed certificate files are invalid
   | 'closed'
 
 /**
@@ -230,10 +230,10 @@ export interface Transport {
   close(): Promise<void>
 }
 
-/** Drops reported to the handler per event loop turn. Further ones are only counted. */
+/** Maximum number of drops reported to the handler per event loop turn. Further ones are only counted. */
 const MAX_PENDING_DROP_NOTICES = 1024
 
-/** Counts what a transport does. Drops are reported to the handler after the current call stack. */
+/** The traffic counters of a transport. Drops are reported to the handler asynchronously, in a microtask. */
 export class Counters {
   packetsSent = 0
   packetsReceived = 0
@@ -247,7 +247,7 @@ export class Counters {
   #notices: Parameters<TransportHandler['onDrop']>[] = []
   #handler: TransportHandler | undefined
 
-  /** Sets who gets drops from now on. */
+  /** Sets the handler to which drops are reported. */
   reportTo(handler: TransportHandler | undefined): void {
     this.#handler = handler
   }
@@ -266,7 +266,7 @@ export class Counters {
   dropped(reason: TransportDropReason, peer: Address | undefined, detail: string): void {
     this.#drops[reason] = (this.#drops[reason] ?? 0) + 1
     if (this.#handler === undefined || this.#notices.length >= MAX_PENDING_DROP_NOTICES) return
-    // Drops often happen inside `send`, and a handler is never called from inside a method.
+    // Defer the report: drops often occur inside `send`, and handlers must not be called from within a transport method.
     if (this.#notices.push([reason, peer, detail]) === 1) queueMicrotask(() => this.#report())
   }
 
@@ -290,15 +290,15 @@ export class Counters {
   }
 }
 
-/** Unsent bytes queued on one stream: twice the largest accepted state. */
+/** Maximum number of unsent bytes queued on one stream: twice the largest accepted state. */
 export const MAX_STREAM_QUEUE_BYTES = 128 * 1024 * 1024
 
-/** Concurrent dials to one peer. Further ones are queued. */
+/** Maximum number of concurrent dials to one peer. Further ones are queued. */
 export const MAX_DIALS_PER_PEER = 256
-/** Queued dials to one peer. Further ones fail with `DIAL_FAILED`. */
+/** Maximum number of queued dials to one peer. Further ones fail with `DIAL_FAILED`. */
 const MAX_WAITING_DIALS = 16_384
 
-/** Bounds the dials to each peer. */
+/** Limits the number of concurrent dials to each peer. */
 export class DialBudget {
   readonly #schedule: Schedule
   readonly #peers = new Map<Address, { underWay: number; readonly waiting: Set<() => void> }>()
@@ -307,7 +307,9 @@ export class DialBudget {
     this.#schedule = schedule
   }
 
-  /** Runs `dial` when fewer than {@link MAX_DIALS_PER_PEER} are under way to `to`. Waiting has the same limits as the dial itself. */
+  /**
+   * Runs `dial` once fewer than {@link MAX_DIALS_PER_PEER} dials to `to` are in flight. The timeout and signal also apply to the wait.
+   */
   async within<T>(to: Address, options: DialOptions, dial: () => Promise<T>): Promise<T> {
     const peer = this.#peers.get(to) ?? { underWay: 0, waiting: new Set() }
     this.#peers.set(to, peer)
@@ -322,7 +324,7 @@ export class DialBudget {
     }
   }
 
-  /** Resolves when a dial that has ended leaves its place to this one. */
+  /** Queues a dial, and resolves when a finished dial hands over its slot. */
   #turn(to: Address, { timeoutMs, signal }: DialOptions, waiting: Set<() => void>): Promise<void> {
     return new Promise((resolve, reject) => {
       if (waiting.size >= MAX_WAITING_DIALS)

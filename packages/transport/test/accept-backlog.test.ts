@@ -1,4 +1,4 @@
-// A process with slow turns notices that connections queue up, and accepts more of them in each turn.
+// Tests that a process with a slow event loop detects an accept backlog, and then accepts more connections per turn.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -9,7 +9,7 @@ import { socketTimeout } from '../src/system.ts'
 import { Recorder } from './recorder.ts'
 
 describe('the detection of a backlog', () => {
-  /** Plays turns of `turnMs` that accept the given numbers of connections. Returns the state after each. */
+  /** Simulates event loop turns of `turnMs` that accept the given numbers of connections. Returns the state after each turn. */
   function play(handleCount: number, turnMs: number, turns: readonly number[]): string[] {
     let nowMs = 0
     let isPersistent = false
@@ -68,7 +68,7 @@ describe.skipIf(process.platform !== 'linux')('a transport in a process with slo
       require('node:net').connect(port, '127.0.0.1').on('error', () => {})
         .end(Buffer.from(hex, 'hex'), () => ++written == count && console.log('sent'))`
 
-  /** A transport with `count` packets on their way to it, and a way to run slow turns until a condition holds. */
+  /** Returns a transport with `count` inbound packets in flight, and a function that runs slow turns until a condition holds. */
   async function flooded(count: number, options: TcpOptions = {}) {
     const transport = tcpTransport({ bindAddress: '127.0.0.1', bindPort: 0, ...options })
     onTestFinished(() => transport.close())

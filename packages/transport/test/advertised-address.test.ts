@@ -1,4 +1,4 @@
-// Which address is advertised on hosts with different interfaces.
+// Tests the choice of the advertised address on hosts with various network interfaces.
 import { describe, expect, it } from 'vitest'
 import {
   chooseAdvertiseIp,
@@ -48,7 +48,7 @@ describe('the advertised address', () => {
     expect(choose('fd00::5', '0.0.0.0')).toBe('fd00::5')
     expect(choose('0.0.0.0', '::')).toBe('10.0.0.5')
     expect(choose('::')).toBe('10.0.0.5')
-    // `::` leaves IPv4 to what is listed beside it.
+    // When an IPv4 address is also bound, `::` covers only IPv6.
     expect(choose('::', '10.0.1.5')).toBe('10.0.1.5')
     expect(choose('::', '192.168.1.1')).toBe('fd00::5')
     expect(choose('0.0.0.0', 'fd00::7')).toBe('10.0.0.5')
@@ -63,7 +63,7 @@ describe('the advertised address', () => {
   it('is on the interface of the default route, where there are several private ones', () => {
     const interfaces = host({ docker0: ['172.17.0.1/16'], eth0: ['10.0.0.5/24'] })
     expect(chooseAdvertiseIp({ ...everywhere, interfaces, defaultRouteIp: '10.0.0.5' })).toBe('10.0.0.5')
-    // Nothing known about routes: the larger network first, and a bridge for containers last.
+    // Without route information, larger networks rank first and container bridges last.
     expect(chooseAdvertiseIp({ ...everywhere, interfaces })).toBe('10.0.0.5')
     const others = host({ eth1: ['172.20.0.1/16'], eth0: ['10.0.0.5/24'] })
     expect(chooseAdvertiseIp({ ...everywhere, interfaces: others })).toBe('172.20.0.1')
@@ -97,7 +97,7 @@ describe('the advertised address', () => {
     expect(defaultBindIp('2600::1', host({ lo, eth0: ['2600::1/64', '10.0.0.5/24'] }))).toBe('::')
     expect(defaultBindIp('2600::1', host({ lo: ['127.0.0.1/8'] }))).toBe('0.0.0.0')
     expect(defaultBindIp(undefined, host({ lo }))).toBe('0.0.0.0')
-    // What the error advises.
+    // The error must suggest binding `::`.
     expect(() => chooseAdvertiseIp({ ...everywhere, interfaces })).toThrow('set bindAddress to ::')
     expect(chooseAdvertiseIp({ bindAddress: '::', interfaces })).toBe('2600::1')
   })

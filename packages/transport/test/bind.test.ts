@@ -1,4 +1,4 @@
-// Several bind addresses, both address families, and `allows`.
+// Tests multiple bind addresses, both address families, and the `allows` option.
 import { createSocket } from 'node:dgram'
 import { connect, createServer } from 'node:net'
 import { afterEach, describe, expect, it, vi } from 'vitest'
@@ -33,7 +33,7 @@ type Started = Awaited<ReturnType<typeof start>>
 
 const until = (condition: () => void) => vi.waitFor(condition, { timeout: 60_000, interval: 5 })
 
-/** A packet and a stream get from `from` to `to`. */
+/** Asserts that both a packet and a stream from `from` reach `to`. */
 async function reaches(from: Started, to: Started, address: string): Promise<void> {
   const [packets, streams] = [to.seen.packets.length, to.seen.streams.length]
   from.transport.send(address, Uint8Array.of(1), 'probe')

@@ -1,13 +1,13 @@
-/** Creates certificates for tests: of an authority, and of members that it signs. */
+/** Creates CA certificates and member certificates for tests. */
 import { generate } from 'selfsigned'
 
-/** A certificate and its key, both PEM. */
+/** A certificate and its private key, both in PEM format. */
 export interface Certificate {
   readonly cert: string
   readonly key: string
 }
 
-/** What a certificate says. */
+/** The requested contents of a certificate. */
 export interface CertificateWish {
   readonly name: string
   /** Subject alternative names of type IP address. Default 127.0.0.1 and ::1. */
@@ -18,14 +18,14 @@ export interface CertificateWish {
   readonly notAfter?: Date
 }
 
-/** Signs certificates. */
+/** A certificate authority that can sign member certificates. */
 export interface Authority extends Certificate {
   issue(wish: CertificateWish): Promise<Certificate>
 }
 
 const hourMs = 3_600_000
 
-/** A new authority with a key of its own. */
+/** Creates a certificate authority with a new key. */
 export async function authority(name: string): Promise<Authority> {
   const made = await make(name, {
     extensions: [
@@ -66,7 +66,7 @@ async function make(name: string, options: Options): Promise<Certificate> {
   const made = await generate([{ name: 'commonName', value: name }], {
     keyType: 'ec',
     algorithm: 'sha256',
-    // An hour ago, so that a clock that is set meanwhile changes nothing.
+    // Backdate by an hour, so that a clock adjustment during the test does not invalidate the certificate.
     notBeforeDate: new Date(Date.now() - hourMs),
     notAfterDate: new Date(Date.now() + 24 * hourMs),
     ...options,

@@ -1,4 +1,4 @@
-// What happens while the system accepts no more datagrams, with a socket that refuses on demand.
+// Tests datagram queueing under kernel backpressure, with a fake socket that can be blocked.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { DatagramSender, type DatagramSocket, datagramSenderLimits, MAX_DATAGRAM_BYTES } from '../src/node/udp-tcp.ts'
 import { Counters } from '../src/transport.ts'
@@ -18,7 +18,7 @@ class StubbornSocket implements DatagramSocket {
     return this.queue.length
   }
 
-  /** The system takes what the socket holds, and everything from now on. */
+  /** Flushes the socket's send queue and accepts all later datagrams. */
   relent(): void {
     this.refuses = false
     for (const { packet, onSettled } of this.queue.splice(0)) {
@@ -51,7 +51,7 @@ describe('datagrams', () => {
     socket.refuses = true
     for (let i = 1; i <= 5; i++) sender.send(peer, Uint8Array.of(i), 'gossip')
     sender.send(peer, Uint8Array.of(99), 'probe')
-    // One gossip packet found the system full; the probe is right behind it, before the four others.
+    // The first gossip packet is in the socket's send queue, and the probe follows it, ahead of the other four.
     expect(socket.queue.map(({ packet }) => packet[0])).toEqual([1, 99])
     socket.relent()
     expect(socket.sent).toEqual([

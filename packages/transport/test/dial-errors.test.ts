@@ -1,4 +1,4 @@
-// Goal: who cannot dial a member reads what to do. Method: errors of the system, and words of the sentence.
+// Tests that dial errors suggest a remedy, by converting system errors and checking the messages.
 import { expect, it } from 'vitest'
 import { dialFailed } from '../src/errors.ts'
 

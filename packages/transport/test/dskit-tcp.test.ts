@@ -1,4 +1,4 @@
-// dskit's framing on loopback sockets. The peers are plain TCP connections.
+// Tests dskit's framing on loopback sockets, with plain TCP connections as peers.
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { encodePacketFrame } from '../src/node/dskit-packets.ts'
@@ -21,7 +21,7 @@ async function start(options: TcpOptions = {}) {
   return { transport, seen, bound, advertised, detail }
 }
 
-/** A raw connection; `closed` resolves with what the other side sent. */
+/** Opens a plain TCP connection. `closed` resolves with the data that the peer sent. */
 function raw(address: string): { socket: Socket; closed: Promise<string> } {
   const [host, port] = address.split(':')
   const socket = connect({ host: host!, port: Number(port), allowHalfOpen: true })
@@ -35,7 +35,7 @@ function raw(address: string): { socket: Socket; closed: Promise<string> } {
   return { socket, closed: new Promise((resolve) => socket.once('close', () => resolve(got))) }
 }
 
-/** A raw listener that collects each connection to its end. */
+/** Starts a plain TCP server that collects the complete data of each connection. */
 async function rawListener(onConnection?: (socket: Socket) => void) {
   const frames: Buffer[] = []
   const server: Server = createServer({ allowHalfOpen: true }, (socket) => {
@@ -130,7 +130,7 @@ describe('sending packets', () => {
 
   it('writes the packets that were sent just before close', async () => {
     const peer = await rawListener()
-    // Enough time on a busy machine. Nothing waits for it when all packets are written.
+    // The timeouts are generous for a busy machine. `close` returns as soon as all packets are written.
     const { transport } = await start({ acquireWriterTimeoutMs: 10_000, closeLingerMs: 10_000 })
     for (let i = 0; i < 10; i++) transport.send(peer.address, Uint8Array.of(i), 'gossip')
     await transport.close()
@@ -219,7 +219,7 @@ describe('receiving packets', () => {
     expect(seen.packets).toEqual([])
     expect(transport.stats()).toMatchObject({ packetsReceived: 0, drops: { 'digest-mismatch': 1 } })
     expect(detail('packets_received_errors_total')).toBe(1)
-    // Also for digest mismatches.
+    // Received bytes are counted even if the digest does not match.
     expect(detail('packets_received_bytes_total')).toBe(113)
   })
 

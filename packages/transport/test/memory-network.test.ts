@@ -1,4 +1,4 @@
-// Delays, losses and cuts on a memory network, with a virtual clock.
+// Tests delays, packet loss and partitions on a memory network, with a virtual clock.
 import { describe, expect, it } from 'vitest'
 import { type MemoryNetworkOptions, memoryNetwork, seededRandom } from '../src/memory-network.ts'
 import { Recorder, receive, text } from './recorder.ts'
@@ -145,7 +145,7 @@ describe('a memory network', () => {
     expect([atA.packets.length, atB.packets.length]).toEqual([1, 0])
     await clock.advance(40)
     expect([atA.packets.length, atB.packets.length]).toEqual([1, 2])
-    // What is left out is as everywhere, and the former options are gone.
+    // New link options replace the previous ones, and omitted options fall back to the network's defaults.
     network.link('a:1', 'b:1', { loss: 1 })
     a.send('b:1', one, 'gossip')
     await clock.advance(100)

@@ -1,4 +1,4 @@
-// Time limits for receiving a packet, with fake timers.
+// Tests the timeouts and memory limits for receiving a packet, with fake timers.
 import type { Socket } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -90,7 +90,7 @@ describe('a packet', () => {
     await turn()
     expect(log).toEqual(['begun', 'begun', 'begun', 'ended 0 false', 'dropped queue-full'])
     expect([large.destroyed, small.destroyed, third.destroyed]).toEqual([true, false, false])
-    // What was given up no longer counts.
+    // The dropped packet no longer counts towards the memory limit.
     accept().write(new Uint8Array(5000).fill(1))
     small.end(v5.subarray(48))
     await turn()

@@ -1,6 +1,6 @@
 import type { Address, TransportDropReason, TransportHandler, TransportStream } from '../src/transport.ts'
 
-/** A handler that writes down what it is told. */
+/** A transport handler that records every call. */
 export class Recorder implements TransportHandler {
   readonly packets: { from: Address; bytes: Uint8Array }[] = []
   readonly drops: { reason: TransportDropReason; peer: Address | undefined; detail: string }[] = []
@@ -19,13 +19,13 @@ export class Recorder implements TransportHandler {
   }
 }
 
-/** What happened on a stream, as text. */
+/** The recorded events of a stream, as text. */
 export interface RecordedStream {
   readonly stream: TransportStream
   readonly events: string[]
 }
 
-/** Receives and writes down; bytes are taken for latin1. */
+/** Starts receiving from a stream and records its events. Data is decoded as latin1. */
 export function receive(stream: TransportStream): RecordedStream {
   const events: string[] = []
   stream.receive({
@@ -36,7 +36,7 @@ export function receive(stream: TransportStream): RecordedStream {
   return { stream, events }
 }
 
-/** Everything received, in one piece. */
+/** Returns all data received on a stream as one string. */
 export const text = ({ events }: RecordedStream): string =>
   events
     .filter((event) => event.startsWith('data '))

@@ -1,4 +1,4 @@
-// Certificate files: problems are reported at once, and changed files are loaded.
+// Tests that invalid certificate files are reported at startup, and that changed files are reloaded.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -112,7 +112,7 @@ describe('files that change', () => {
       new Promise<string>((resolve, reject) => {
         const socket = connect({ port: Number(bound.split(':')[1]), host: '127.0.0.1', ca: ca.cert }, () => {
           const name = String(socket.getPeerCertificate().subject.CN)
-          // Hanging up before the server has seen the end of the handshake would be a failure of its own.
+          // Closing before the server has completed the handshake would be reported as a separate failure.
           socket
             .resume()
             .once('close', () => resolve(name))
@@ -167,7 +167,7 @@ describe('files that change', () => {
   })
 })
 
-/** Still PEM, and no longer what it was. */
+/** Corrupts the contents of a PEM block but keeps its framing. */
 function damage(pem: string): string {
   return pem.replace(/^(-----BEGIN [A-Z ]+-----\n).{20}/, '$1AAAAAAAAAAAAAAAAAAAA')
 }

@@ -1,4 +1,4 @@
-// TLS with dskit's framing on loopback: refused peers and their error messages.
+// Tests TLS with dskit's framing on loopback: rejected peers and their error messages.
 import { connect, createServer as createTcpServer } from 'node:net'
 import { connect as connectTls, createServer as createTlsServer, type TlsOptions as NodeTlsOptions } from 'node:tls'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -29,7 +29,7 @@ async function start(tls: TlsOptions | undefined, options: TcpOptions = {}) {
   return { transport, seen, bound, port: Number(bound.split(':')[1]) }
 }
 
-/** A TLS server that is not ours; `answers` nothing unless told. */
+/** Starts a plain Node.js TLS server, which reports the SNI name of each client to `onNames`. */
 async function rawTlsServer(options: NodeTlsOptions, onNames: (sni: string | false) => void = () => {}) {
   const server = createTlsServer(options, (socket) => {
     onNames((socket as unknown as { servername: string | false }).servername)
@@ -196,7 +196,7 @@ describe('being dialled', () => {
     socket.end(v5.subarray(100))
     await new Promise((resolve) => socket.resume().once('end', resolve))
     await until(() => expect(b.seen.packets).toHaveLength(1))
-    // Then come the tickets, which this dialler can use, and the end.
+    // The session tickets arrive only after the client has finished, followed by the end of the stream.
     expect(tickets).toBeGreaterThan(0)
   })
 
@@ -224,7 +224,7 @@ describe('mutual TLS', () => {
 
   it('refuses who shows no certificate, and both sides say why', async () => {
     const [a, b] = [await start({ ca: ca.cert }), await start(demanding)]
-    // In TLS 1.3 the dialler is through before the other side has looked, so the refusal comes on the stream.
+    // In TLS 1.3, the client finishes the handshake before the server verifies it, so the rejection arrives as a stream error.
     const stream = await a.transport.dial(b.bound, { timeoutMs: 10_000 })
     const closed = new Promise<Error | undefined>((resolve) =>
       stream.receive({ onData: () => {}, onEnd: () => {}, onClose: resolve }),

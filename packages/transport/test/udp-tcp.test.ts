@@ -1,4 +1,4 @@
-// UDP and TCP on one port, on loopback.
+// Tests the transport that uses UDP and TCP on one port, on loopback.
 import { createSocket } from 'node:dgram'
 import { connect, createServer, type Server } from 'node:net'
 import { Worker } from 'node:worker_threads'
@@ -70,7 +70,7 @@ describe('listening', () => {
   })
 
   it('on a port whose UDP side is taken is refused too, and leaves the TCP side free', async () => {
-    // The TCP side of a port may by chance be somebody else's, so a few ports get their chance.
+    // Another process may happen to use the same TCP port, so try several ports.
     const attempt = async () => {
       const bindPort = await occupyUdp()
       const outcome = await start({ bindPort }).catch((error: unknown) => error)
@@ -115,7 +115,7 @@ describe('listening', () => {
     expect(never.outcome).toBe(inUse)
     expect(never.log.filter((line) => line.startsWith('udp'))).toHaveLength(10)
     expect(never.log.filter((line) => line.startsWith('close'))).toHaveLength(20)
-    // A port that was asked for by number is tried once.
+    // An explicitly configured port is tried only once.
     expect((await attempts(99, 7946)).log).toEqual(
       'tcp 7946, tcp6 7946, udp 7946, close tcp 7946, close tcp6 7946'.split(', '),
     )
@@ -194,7 +194,7 @@ describe('packets', () => {
 
   it('that cannot be sent are counted and told', async () => {
     const { transport, seen } = await start()
-    // An IPv4 socket has no way to an IPv6 address.
+    // An IPv4 socket cannot send to an IPv6 address.
     transport.send('[2001:db8::1]:7946', Uint8Array.of(1), 'gossip')
     await until(() => expect(seen.drops).toMatchObject([{ reason: 'send-failed', peer: '[2001:db8::1]:7946' }]))
   })
@@ -271,7 +271,7 @@ it('reads packets while a stream brings more than can be handled', async () => {
     onStream: (stream) =>
       stream.receive({
         onData: () => {
-          // By then the system lets much wait, since all was read quickly.
+          // After 200 quickly read chunks, the kernel has enlarged the receive buffer, so a large backlog can build up.
           if (++chunks < 200) return
           if (chunks === 200) socket.send('hi', parseAddress(bound)!.port, '127.0.0.1')
           for (const busyUntil = performance.now() + 1; performance.now() < busyUntil; );
@@ -281,7 +281,7 @@ it('reads packets while a stream brings more than can be handled', async () => {
       }),
     onDrop: () => {},
   })
-  // A thread of its own, so that it can send while this one is busy.
+  // Send from a worker thread, so that sending continues while the main thread is blocked.
   const sender = new Worker(
     "require('net').connect(require('worker_threads').workerData, '127.0.0.1').end(new Uint8Array(32 * 1024 * 1024))",
     { eval: true, workerData: parseAddress(bound)!.port },

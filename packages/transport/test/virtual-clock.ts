@@ -1,4 +1,4 @@
-/** A clock for `schedule` that only the test moves. */
+/** A manually advanced clock that implements `schedule`. */
 export class VirtualClock {
   nowMs = 0
   readonly #timers: { at: number; order: number; run: () => void }[] = []

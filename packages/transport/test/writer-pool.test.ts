@@ -107,7 +107,7 @@ describe('the writers', () => {
     writers.send('dead-1', one)
     await clock.advance(10)
     log.length = 0
-    // dead-2 and dead-3 take the two places for slow peers; dead-1 needs none of them.
+    // dead-2 and dead-3 occupy the two slots for slow peers. dead-1 is no longer slow, so it needs no such slot.
     for (const to of ['dead-2', 'dead-3', 'dead-1']) writers.send(to, one)
     expect(log).toEqual(['2010 dial dead-2', '2010 dial dead-3', '2010 dial dead-1'])
     await clock.advance(40_000)

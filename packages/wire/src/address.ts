@@ -1,6 +1,6 @@
 /** IP addresses as bytes and as strings, and lists of networks in CIDR notation. */
 
-/** Whether an IPv4 address is written as IPv6: `::ffff:10.0.0.1`. */
+/** Returns whether `ip` is an IPv4-mapped IPv6 address, such as `::ffff:10.0.0.1`. */
 const isMapped = (ip: Uint8Array): boolean =>
   ip.length === 16 && ip[10] === 0xff && ip[11] === 0xff && ip.subarray(0, 10).every((byte) => byte === 0)
 
@@ -37,7 +37,7 @@ const DOT = 46
 const COLON = 58
 const ZERO = 48
 
-/** Where the number at `at` ends; beyond the string when it is not `value`. */
+/** Returns the offset after the decimal number at `at`, or an offset beyond the string if that number is not `value`. */
 function pastDigits(text: string, at: number, value: number): number {
   let end = at
   let read = 0
@@ -83,7 +83,7 @@ function parseIpv6(text: string): Uint8Array | undefined {
   return Uint8Array.from(all.flatMap((group) => [group >>> 8, group & 0xff]))
 }
 
-/** The 16-bit groups on one side of `::`. The last two of the address may be written as IPv4. */
+/** Parses the 16-bit groups on one side of `::`. The last two groups of an address may be in IPv4 notation. */
 function groups(text: string, isEnd: boolean): number[] | undefined {
   if (text === '') return []
   const found: number[] = []
@@ -97,7 +97,7 @@ function groups(text: string, isEnd: boolean): number[] | undefined {
   return found
 }
 
-/** As in RFC 5952: lower case, without leading zeros, `::` for the longest run of two or more zeros. */
+/** Formats an IPv6 address per RFC 5952: lowercase, no leading zeros, and `::` for the longest run of two or more zero groups. */
 function formatIpv6(ip: Uint8Array): string {
   const all = Array.from({ length: 8 }, (_, index) => (ip[2 * index]! << 8) | ip[2 * index + 1]!)
   let best = { start: 0, length: 1 }

@@ -1,6 +1,6 @@
 /**
- * Encrypted bodies of version 1 that follow each other on one connection. They are ordinary bodies, whose nonces count up from a random
- * start. Creating a cipher takes as long as encrypting a short message, and with a known nonce both sides can do it while they wait.
+ * Encrypts and decrypts consecutive version 1 bodies on one connection. The format is unchanged, but nonces count up from a random
+ * start. Creating a cipher costs as much as encrypting a short message, and a predictable nonce lets both sides create it while idle.
  */
 import { type CipherGCM, createCipheriv, type DecipherGCM } from 'node:crypto'
 import {
@@ -41,7 +41,7 @@ export class BodySealer {
     target.set(this.#nonce, headerBytes + NONCE_OFFSET)
     this.prepare(key)
     const cipher = this.#prepared!
-    // Before anything can throw, so that no nonce is used twice.
+    // Advance the nonce before anything can throw, so that it is never reused.
     this.#prepared = undefined
     increment(this.#nonce)
     cipher.setAAD(aad)
@@ -56,7 +56,7 @@ export class BodySealer {
 export class BodyOpener {
   /** The successor of the last nonce. */
   readonly #expectedNonce = new Uint8Array(NONCE_BYTES)
-  /** Whether the last body had the expected nonce. Older releases choose each one at random. */
+  /** Whether the last body had the expected nonce. Peers that use random nonces get no prepared decipher. */
   #isCounting = false
   #prepared: DecipherGCM | undefined
   #preparedKey: Uint8Array | undefined
@@ -81,7 +81,7 @@ export class BodyOpener {
     return (isUsable ? decryptWith(decipher, body, aad) : undefined) ?? openBody(body, keys, aad)
   }
 
-  /** Expects the successor of the nonce of `body`. Returns whether that nonce was expected. */
+  /** Sets the expected nonce to the successor of the nonce in `body`. Returns whether `body` had the expected nonce. */
   #follow(body: Uint8Array): boolean {
     const expected = this.#expectedNonce
     let difference = 0

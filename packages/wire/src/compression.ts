@@ -1,4 +1,4 @@
-/** Compressed messages, in packets and on streams. */
+/** Compression and decompression of packet and stream messages. */
 import {
   ByteWriter,
   compressLzw,
@@ -18,20 +18,23 @@ export type Compression = 'lzw' | 'snappy' | 'none'
 
 const algorithms = { lzw: 0, snappy: 1 } as const
 
-/** The result may be larger than the message. */
+/** Compresses a message and wraps it in a `compress` message. The result may be larger than the input. */
 export function compressMessage(message: Uint8Array, compression: Exclude<Compression, 'none'>): Uint8Array {
   return wrapped(compression, compression === 'lzw' ? compressLzw(message) : compressSnappy(message))
 }
 
-/** Compresses with LZW. `undefined`: the message, or about its first `sampleBytes`, does not become smaller. */
+/** Compresses a message with LZW. Returns `undefined` if the message, or roughly its first `sampleBytes`, does not shrink. */
 export function compressLargeMessage(message: Uint8Array, sampleBytes: number): Uint8Array | undefined {
   const data = compressLzwWithin(message, message.length - WRAPPER_BYTES - 1, sampleBytes)
   return data && wrapped('lzw', data)
 }
 
-/** Bytes that {@link looksRandom} samples. */
+/** Number of bytes that {@link looksRandom} samples. */
 const SAMPLES = 128
-/** Equal pairs among the 8,128 pairs of samples: about 32 in random bytes, 61 in a ring's tokens, 127 in base64, and 300 or more in text. */
+/**
+ * Maximum number of equal pairs, among the 8,128 pairs of samples, in data that counts as random. Random bytes have about 32, ring
+ * tokens 61, base64 127, and text 300 or more.
+ */
 const RANDOM_PAIRS_THRESHOLD = 100
 const GOLDEN_RATIO = 0.618_033_988_749_895
 const occurrences = new Uint8Array(256)
@@ -44,7 +47,7 @@ export function looksRandom(message: Uint8Array): boolean {
   if (message.length < 4 * SAMPLES) return false
   occurrences.fill(0)
   let equalPairs = 0
-  // Steps of the golden ratio cover the message evenly, and do not fall in step with records of a fixed size.
+  // Golden-ratio steps cover the message evenly and avoid aliasing with fixed-size records.
   for (let sample = 1; sample <= SAMPLES && equalPairs <= RANDOM_PAIRS_THRESHOLD; sample++) {
     const turns = sample * GOLDEN_RATIO
     equalPairs += occurrences[message[Math.floor((turns - Math.floor(turns)) * message.length)]!]!++
@@ -52,7 +55,7 @@ export function looksRandom(message: Uint8Array): boolean {
   return equalPairs <= RANDOM_PAIRS_THRESHOLD
 }
 
-/** The longest header of compressed data. */
+/** Maximum size of the header of a `compress` message. */
 const WRAPPER_BYTES = 17
 
 function wrapped(compression: keyof typeof algorithms, data: Uint8Array): Uint8Array {
@@ -63,12 +66,12 @@ function wrapped(compression: keyof typeof algorithms, data: Uint8Array): Uint8A
   return writer.finish()
 }
 
-/** The most bytes for one code of LZW, since each entry of the dictionary is one byte longer than another. */
+/** Maximum number of bytes that one LZW code expands to, since each dictionary entry extends an earlier one by one byte. */
 const LONGEST_LZW_ENTRY_BYTES = 4096
-/** A copy element of snappy expands three bytes to 64. */
+/** Maximum expansion ratio of snappy: a three-byte copy element yields up to 64 bytes. */
 const SNAPPY_RATIO = 22
 
-/** The most bytes that a failed decompression may have produced. */
+/** Returns an upper bound on the number of bytes that a failed decompression may have produced. */
 export function worstExpansion({ algorithm, data }: Compressed): number {
   const sizeBytes = data?.length ?? 0
   if (algorithm === algorithms.snappy) return SNAPPY_RATIO * sizeBytes
@@ -77,7 +80,7 @@ export function worstExpansion({ algorithm, data }: Compressed): number {
   return codes * Math.min(codes, LONGEST_LZW_ENTRY_BYTES)
 }
 
-/** The decompressed message of at most `maxBytes`. Throws `DecodeError`. */
+/** Decompresses a message. Throws `DecodeError` if the data is corrupt or expands to more than `maxBytes`. */
 export function expandMessage({ algorithm, data }: Compressed, maxBytes: number): Uint8Array {
   const bytes = data ?? new Uint8Array(0)
   if (algorithm === algorithms.lzw) return uncompressLzw(bytes, maxBytes)

@@ -11,10 +11,10 @@ export type DropReason =
   | 'not-encrypted' // plaintext, although encryption is required
   | 'encrypted' // encrypted, but no key is installed
   | 'compression' // unknown algorithm, or a corrupt compressed body
-  | 'too-large' // a declared or actual size above its limit
-  | 'too-many-messages' // the rest of a packet, beyond the limit
+  | 'too-large' // a declared or actual size that exceeds its limit
+  | 'too-many-messages' // the packet exceeds the message limit; the remaining messages are dropped
   | 'too-deep' // wrappers nested beyond the limit
-  | 'compound-truncated' // the end of a compound, whose first parts were delivered
+  | 'compound-truncated' // a compound message is truncated; its complete parts were delivered
 
 export interface Drop {
   readonly reason: DropReason

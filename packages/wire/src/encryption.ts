@@ -1,6 +1,6 @@
 /**
- * Encryption with AES in Galois/counter mode: how a member encrypts, its keys, and the encrypted bodies of packets and streams.
- * A body is version, nonce, ciphertext and tag.
+ * AES-GCM encryption of packets and streams: settings, the keyring, and encrypted bodies. A body consists of a version byte, the nonce,
+ * the ciphertext and the authentication tag.
  */
 
 import { type CipherGCMTypes, createCipheriv, createDecipheriv, createHash, type DecipherGCM } from 'node:crypto'
@@ -28,14 +28,14 @@ export interface Encryption {
   readonly nonce?: (() => Uint8Array) | undefined
 }
 
-/** What one message is encrypted with. */
+/** The key, encryption version and nonce for one message. */
 export interface Sealing {
   readonly key: Uint8Array
   readonly version: EncryptionVersion
   readonly nonce: Uint8Array
 }
 
-/** What to encrypt the next message with; `undefined` when it is sent as plaintext. */
+/** Returns the encryption parameters for the next message, or `undefined` if it is sent as plaintext. */
 export function sealing(encryption: Encryption | undefined): Sealing | undefined {
   const key = encryption?.keyring.primary
   if (!encryption || !key || encryption.verifyOutgoing === false) return undefined
@@ -43,7 +43,7 @@ export function sealing(encryption: Encryption | undefined): Sealing | undefined
   return { key, version, nonce: nonce() }
 }
 
-/** Whether messages that are not encrypted are refused. */
+/** Returns whether unencrypted messages are rejected. */
 export const requiresEncryption = (encryption: Encryption | undefined): boolean =>
   encryption !== undefined && encryption.keyring.size > 0 && encryption.verifyIncoming !== false
 
@@ -115,7 +115,7 @@ export class Keyring {
     return this.#keys
   }
 
-  /** {@link keyFingerprint} of each key, the primary key first. */
+  /** Returns the {@link keyFingerprint} of each key, primary key first. */
   fingerprints(): readonly string[] {
     return this.#keys.map(keyFingerprint)
   }
@@ -197,7 +197,7 @@ export function sealBody(
   return body
 }
 
-/** As {@link sealBody}, into the last {@link bodySize} bytes of `target`. */
+/** Like {@link sealBody}, but writes into the last {@link bodySize} bytes of `target`. */
 export function sealInto(
   target: Uint8Array,
   plaintext: Uint8Array,
@@ -223,7 +223,7 @@ export function openBody(body: Uint8Array, keys: readonly Uint8Array[], aad: Uin
   const version = body[0]
   if (version !== 0 && version !== 1) return undefined
   if (body.length < ENCRYPTION_OVERHEAD_BYTES[version]) return undefined
-  // Members use one key most of the time, and a wrong key takes twice as long as the right one.
+  // Try the last matching key first: members mostly use one key, and a failed attempt takes twice as long as a successful one.
   const first = keys.length > 1 && lastMatch && keys.includes(lastMatch) ? lastMatch : undefined
   let plaintext = first && decrypt(body, first, aad)
   for (let index = 0; plaintext === undefined && index < keys.length; index++) {
@@ -244,7 +244,7 @@ function decrypt(body: Uint8Array, key: Uint8Array, aad: Uint8Array): Uint8Array
 export const createDecipher = (key: Uint8Array, nonce: Uint8Array): DecipherGCM =>
   createDecipheriv(algorithmFor(key), key, nonce, { authTagLength: TAG_BYTES })
 
-/** Decrypts with a new decipher for the nonce of `body`. `undefined`: the body is not authentic. */
+/** Decrypts `body` with an unused decipher that was created for its nonce. Returns `undefined` if authentication fails. */
 export function decryptWith(decipher: DecipherGCM, body: Uint8Array, aad: Uint8Array): Uint8Array | undefined {
   const tagAt = body.length - TAG_BYTES
   decipher.setAAD(aad)
@@ -253,13 +253,13 @@ export function decryptWith(decipher: DecipherGCM, body: Uint8Array, aad: Uint8A
   try {
     decipher.final()
   } catch {
-    // The tag does not match: another key, another label, or other bytes than were sent.
+    // Authentication failed: the key or label differs, or the data is corrupt.
     return undefined
   }
   return plainBytes(plaintext)
 }
 
-/** The last byte is the length of the padding. As in Go, nothing else is checked. */
+/** Removes the padding, whose length is given by the last byte. As in Go, the other padding bytes are not checked. */
 function unpadded(plaintext: Uint8Array): Uint8Array | undefined {
   const count = plaintext[plaintext.length - 1] ?? 0
   return count > plaintext.length ? undefined : plaintext.subarray(0, plaintext.length - count)
@@ -274,11 +274,11 @@ function padding(sizeBytes: number): Uint8Array {
 
 export const algorithmFor = (key: Uint8Array): CipherGCMTypes => `aes-${8 * key.length}-gcm` as CipherGCMTypes
 
-/* Encrypted messages of streams: a type byte, the size of the body, and the body. */
+/* An encrypted stream message (a frame) consists of a type byte, the body size and the body. */
 
 export const FRAME_HEADER_BYTES = 5
 
-/** Encrypts a message for a stream. The header of the frame and the label are authenticated, too. */
+/** Encrypts a message for a stream. The frame header and the label are authenticated as associated data. */
 export function sealFrame(message: Uint8Array, label: string, seal: Sealing): Uint8Array {
   const sizeBytes = bodySize(message.length, seal.version)
   const frame = new Uint8Array(FRAME_HEADER_BYTES + sizeBytes)
@@ -292,11 +292,11 @@ export function sealFrame(message: Uint8Array, label: string, seal: Sealing): Ui
 export const isFrameTooLarge = (bytes: Uint8Array): boolean =>
   bytes[0] === MessageType.encrypt && bytes.length - FRAME_HEADER_BYTES > MAX_FRAME_BYTES
 
-/** The size of the body, from the header of a frame. */
+/** Reads the body size from a frame header. */
 export const frameBodyBytes = (header: Uint8Array): number =>
   new DataView(header.buffer, header.byteOffset).getUint32(1)
 
-/** The message in a complete frame; `undefined` when no key fits. */
+/** Decrypts a complete frame. Returns `undefined` if no key decrypts it. */
 export const openFrame = (frame: Uint8Array, label: string, keys: readonly Uint8Array[]): Uint8Array | undefined =>
   openBody(frame.subarray(FRAME_HEADER_BYTES), keys, frameAad(frame, label))
 

@@ -1,4 +1,4 @@
-/** The label of a cluster, in front of packets and requests: a type byte, the length, the label. */
+/** The cluster label header that precedes packets and stream requests: a type byte, a length byte and the label. */
 import { encodeText, equalBytes } from '@hearsay/encoding'
 import type { Drop } from './drop.ts'
 import { MAX_LABEL_BYTES } from './limits.ts'
@@ -24,7 +24,7 @@ export function labelHeader(label: string): Uint8Array {
     if (text.length > MAX_LABEL_BYTES)
       throw new RangeError(`a label must have at most ${MAX_LABEL_BYTES} bytes, not ${text.length}`)
     header = Uint8Array.of(MessageType.hasLabel, text.length, ...text)
-    // A process has one label, or a few. Those of peers get here only where any is accepted.
+    // A process has only a few labels, but in `ignore` mode peers' labels are cached too, so the cache must be bounded.
     if (encoded.size > 64) encoded.clear()
     encoded.set(label, header)
   }
@@ -34,7 +34,7 @@ export function labelHeader(label: string): Uint8Array {
 /** The encoded label without its header. */
 export const labelBytes = (label: string): Uint8Array => (label === '' ? noBytes : labelHeader(label).subarray(2))
 
-/** Bytes that a label adds to a packet. */
+/** Returns the number of bytes that a label adds to a packet. */
 export const labelOverheadBytes = (label: string): number => labelHeader(label).length
 
 /** The result of reading a label header. */

@@ -1,4 +1,4 @@
-/** The tags of a member, as they travel in memberlist's metadata: a marker, then a MessagePack map. */
+/** Encodes member tags as memberlist metadata: a marker followed by a MessagePack map. */
 import { decodeData, encodeData, type InvalidData, type PlainValue } from '@hearsay/encoding/plain-data'
 
 /** Plain data that a member announces about itself, such as its role or its HTTP port. */

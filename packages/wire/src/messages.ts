@@ -1,9 +1,9 @@
 /**
- * The messages of memberlist: what each of them holds, and its codec. Fields are listed in the order in which Go writes them.
+ * Types and codecs of memberlist's messages. Fields are listed in the order in which Go writes them.
  *
- * Names of members are strings, but Go lets them be any bytes. `decodeText` of `@hearsay/encoding` keeps them, so that a name can
- * be sent on unchanged. Byte fields are `null` where Go sends nil, which is not the same as an empty field. Decoded byte fields
- * are views of the packet: copy those that you keep.
+ * Member names are strings, but Go allows arbitrary bytes in them. `decodeText` from `@hearsay/encoding` preserves invalid UTF-8, so
+ * that a name can be forwarded unchanged. Byte fields are `null` where Go sends nil, which differs from an empty field. Decoded byte
+ * fields are views of the packet, and must be copied if they are retained.
  */
 import { ByteReader, ByteWriter, textSize } from '@hearsay/encoding'
 import { bytesSize, textFieldSize, uintSize } from '@hearsay/encoding/internal'
@@ -28,7 +28,7 @@ export const MessageType = {
   hasLabel: 244,
 } as const
 
-/** Asks a member for an ack. */
+/** Requests an ack from a member. */
 export interface Ping {
   readonly type: 'ping'
   readonly seqNo: number
@@ -45,7 +45,7 @@ export interface Ping {
   readonly connection?: Uint8Array
 }
 
-/** Behind those of memberlist, since fields that come in this order are read fastest. */
+/** The extension field is written after memberlist's own fields, because decoding is fastest when fields arrive in schema order. */
 const connectionField = { key: 'Connection', type: 'hello', property: 'connection', omitEmpty: true } as const
 
 export const ping = bodyCodec(
@@ -63,7 +63,7 @@ export const ping = bodyCodec(
       : { type: 'ping', seqNo, node, sourceAddress, sourcePort, sourceNode, connection },
 )
 
-/** Asks a member to ping another one. */
+/** Requests that a member ping another member on the sender's behalf. */
 export interface IndirectPing {
   readonly type: 'indirect-ping'
   readonly seqNo: number
@@ -189,7 +189,7 @@ export interface User {
   readonly payload: Uint8Array
 }
 
-/** Stands in front of a user message on a stream. */
+/** The header that precedes a user message on a stream. */
 export const userHeader = bodyCodec(
   [{ key: 'UserMsgLen', type: 'int', property: 'payloadBytes' }],
   (payloadBytes): { readonly payloadBytes: number } => ({ payloadBytes }),
@@ -212,16 +212,16 @@ export interface PushPull {
   readonly brokenLinks?: readonly string[]
 }
 
-/** Stands in front of the entries of a push/pull. */
+/** The header that precedes the entries of a push/pull. */
 export interface PushPullHeader {
   readonly join: boolean
   readonly nodeCount: number
   readonly userStateBytes: number
-  /** Our own field, not memberlist's: {@link PushPull.clock}, or 0. */
+  /** A hearsay extension that carries {@link PushPull.clock}, or 0 if it is not set. */
   readonly clock: number
-  /** Our own field, not memberlist's: 1 for {@link PushPull.membersOnly}, otherwise 0. */
+  /** A hearsay extension that is 1 if {@link PushPull.membersOnly} is set, otherwise 0. */
   readonly withoutUserState: number
-  /** Our own field, not memberlist's: {@link PushPull.brokenLinks}, one name a line. */
+  /** A hearsay extension that carries {@link PushPull.brokenLinks} as newline-separated names. */
   readonly brokenLinks: string
 }
 
@@ -311,7 +311,7 @@ export const errorReply = bodyCodec(
   (error): ErrorReply => ({ type: 'error', error }),
 )
 
-/** Another message, compressed. */
+/** A wrapper that contains one compressed message. */
 export interface Compressed {
   readonly algorithm: number
   readonly data: Bytes
@@ -347,7 +347,7 @@ export type MessageDraft =
 
 const noSource = { sourceAddress: null, sourcePort: 0, sourceNode: '' }
 
-/** Adds the fields that were left out. */
+/** Fills in default values for the fields that a draft omits. */
 export function completed(draft: MessageDraft): PacketMessage {
   switch (draft.type) {
     case 'ping':
@@ -380,19 +380,19 @@ const codecs: {
 const byNumber: (BodyCodec<WithBody> | undefined)[] = []
 for (const [number, codec] of Object.values(codecs)) byNumber[number] = codec as unknown as BodyCodec<WithBody>
 
-/** The codec for a type byte. `undefined`: packets do not hold such messages, or it is a user message. */
+/** Returns the codec for a type byte, or `undefined` for user messages and for types that are not allowed in packets. */
 export const packetCodec = (type: number): BodyCodec<WithBody> | undefined => byNumber[type]
 
-/** Bytes of a map's header, and of the names of fields with their headers. */
+/** Returns the encoded size of a map header and the given field names. */
 const keysSize = (...keys: readonly string[]): number => keys.reduce((size, key) => size + 1 + key.length, 1)
 const PING_KEYS_BYTES = keysSize('Node', 'SeqNo', 'SourceAddr', 'SourceNode', 'SourcePort')
 const ACK_KEYS_BYTES = keysSize('Payload', 'SeqNo')
 const ALIVE_KEYS_BYTES = keysSize('Addr', 'Incarnation', 'Meta', 'Node', 'Port', 'Vsn')
 const ACCUSATION_KEYS_BYTES = keysSize('From', 'Incarnation', 'Node')
 
-/** The exact size of {@link encodeMessage}. */
+/** Returns the exact length of the result of {@link encodeMessage}. */
 export function encodedSize(message: PacketMessage): number {
-  // Computed for each packet and each queued broadcast: for the frequent messages without the schema, which takes longer.
+  // This runs for every packet and queued broadcast, so frequent message types bypass the slower schema-based calculation.
   switch (message.type) {
     case 'ping':
       return 1 + pingSize(message)
@@ -428,7 +428,7 @@ const aliveSize = ({ address, incarnation, meta, node, port }: Alive): number =>
   1 +
   VERSIONS_BYTES
 
-/** Several accusations in a row often come from the same member. */
+/** Caches the encoded size of the last `from` name, since consecutive suspect and dead messages often have the same sender. */
 let latest = { from: '', sizeBytes: textFieldSize('') }
 
 function accusationSize({ from, incarnation, node }: Suspect | Dead): number {
@@ -440,21 +440,21 @@ const BLOCK_BYTES = 16_384
 let block = new ByteWriter(BLOCK_BYTES)
 
 /**
- * A writer with room for `sizeBytes`. Messages and packets are written into shared blocks, one behind the other, since allocating
- * a buffer for each takes longer than everything else. The caller's bytes are those `since` the writer's current size.
+ * Returns a writer with at least `sizeBytes` of free space. Messages and packets are appended to shared blocks, since allocating a
+ * buffer for each would dominate the encoding time. The caller's bytes start at the writer's current size.
  */
 export function blockWith(sizeBytes: number): ByteWriter {
   if (block.room >= sizeBytes) return block
   const fresh = new ByteWriter(Math.max(BLOCK_BYTES, sizeBytes))
-  // Whichever block has more room left is used for the next messages.
+  // Keep the block with more free space for later messages.
   if (fresh.room - sizeBytes > block.room) block = fresh
   return fresh
 }
 
-/** Enough for nearly every message. For a longer one the writer gets a larger buffer. */
+/** Free space reserved for encoding one message, which suffices for nearly all of them. The writer grows for a larger one. */
 const ENOUGH_BYTES = 1024
 
-/** The encoded message, type byte first: a read-only view of a shared block. */
+/** Encodes a message, starting with its type byte. Returns a read-only view of a shared block. */
 export function encodeMessage(message: PacketMessage): Uint8Array {
   const writer = blockWith(message.type === 'user' ? 1 + message.payload.length : ENOUGH_BYTES)
   const start = writer.size
@@ -470,8 +470,8 @@ export function encodeMessage(message: PacketMessage): Uint8Array {
 }
 
 /**
- * Decodes the message from `start` to `end` and ignores bytes after its body. `undefined`: packets do not hold messages of this type.
- * Throws `DecodeError`. Byte fields are views.
+ * Decodes the message from `start` to `end` and ignores trailing bytes. Returns `undefined` if the type is not allowed in packets. Byte
+ * fields are views. Throws `DecodeError`.
  */
 export function decodeMessage(bytes: Uint8Array, start = 0, end: number = bytes.length): PacketMessage | undefined {
   const type = bytes[start]!
@@ -482,6 +482,6 @@ export function decodeMessage(bytes: Uint8Array, start = 0, end: number = bytes.
 /** Returns the encoded length of a name, in bytes. */
 export const nameSize = (name: string): number => textSize(name)
 
-/** A plain `Uint8Array` of the same memory, if `bytes` is a Node.js Buffer. */
+/** Converts a Node.js `Buffer` to a plain `Uint8Array` that shares its memory. */
 export const plainBytes = (bytes: Uint8Array): Uint8Array =>
   bytes.constructor === Uint8Array ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)

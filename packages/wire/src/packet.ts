@@ -1,6 +1,6 @@
 /**
- * Packets: one or more messages in a datagram. From the outside to the inside: the label, encryption, a checksum, compression, and
- * a compound if there is more than one message.
+ * Encodes and decodes packets, which carry one or more messages in a datagram. The layers, outermost first, are the label, encryption,
+ * the checksum, compression, and a compound message if there are several messages.
  */
 import { crc32 } from 'node:zlib'
 import { ByteReader, DecodeError } from '@hearsay/encoding'
@@ -70,7 +70,7 @@ export function openPacket(
   { label = '', labelMode = 'strict', encryption }: OpenOptions = {},
 ): Opened {
   if (datagram.length === 0) return refused('empty', 0, 'an empty datagram')
-  // Sockets give Buffers, whose slice() does not copy, so that a copied field would keep the whole packet in memory.
+  // Sockets deliver Buffers, whose `slice()` does not copy, so a sliced field would retain the whole packet.
   const bytes = plainBytes(datagram)
   const read = readLabel(bytes)
   if (read.kind === 'malformed') return { ok: false, drop: read.drop }
@@ -85,7 +85,7 @@ export function openPacket(
       ? refused('encrypted', sizeBytes, 'the packet appears to be encrypted, but no key is installed')
       : { ok: true, payload: body }
   let payload = openBody(body, keys, labelBytes(label))
-  // The label is authenticated. While a cluster changes it, members encrypt under the old and the new one.
+  // The label is associated data. During a label change, peers may encrypt under either the old or the new label.
   if (!payload && labelMode === 'ignore') payload = openBody(body, keys, read.label)
   if (payload) return { ok: true, payload }
   if (!requiresEncryption(encryption)) return { ok: true, payload: body }
@@ -102,7 +102,7 @@ function refused(reason: DropReason, offset: number, detail: string): Opened {
   return { ok: false, drop: { reason, offset, detail } }
 }
 
-/** Without keys an encrypted body looks like a ping that cannot be decoded. This changes only the reason of the drop. */
+/** Returns whether a body appears to be encrypted, rather than a malformed ping. This affects only the reported drop reason. */
 const looksEncrypted = (body: Uint8Array): boolean =>
   body[0]! <= MessageType.indirectPing && body.length >= ENCRYPTION_OVERHEAD_BYTES[1] && !isStruct(body[1]!)
 
@@ -110,11 +110,11 @@ const looksEncrypted = (body: Uint8Array): boolean =>
 const looksPlain = (body: Uint8Array): boolean =>
   body.length > 0 && (body[0]! > MessageType.indirectPing || (body.length > 1 && isMapWithKey(body)))
 
-/** Whether a message may begin with this byte: a map, an array or nil. */
+/** Returns whether `header` is a valid first byte of a message body: a MessagePack map, array or nil. */
 const isStruct = (header: number): boolean =>
   (header >= 0x80 && header <= 0x9f) || (header >= 0xdc && header <= 0xdf) || header === 0xc0
 
-/** A small map whose first key is short and begins with a capital, as in every ping. One nonce in 4,500 looks the same. */
+/** Returns whether the body starts like a ping: a small map with a short, capitalized first key. One nonce in 4,500 also matches. */
 const isMapWithKey = (body: Uint8Array): boolean =>
   body[1]! >> 4 === 0x8 && body[2]! >= 0xa4 && body[2]! <= 0xac && body[3]! >= 0x41 && body[3]! <= 0x5a
 
@@ -163,7 +163,7 @@ export function decodePacket(payload: Uint8Array, limits?: PacketLimits): Decode
   return decoder
 }
 
-// Messages are read by their offsets, since creating a view of each takes longer than reading it.
+// Decodes messages by offset, since creating a view of each one costs more than decoding it.
 class PacketDecoder implements DecodedPacket {
   readonly messages: PacketMessage[] = []
   readonly drops: Drop[] = []
@@ -189,7 +189,7 @@ class PacketDecoder implements DecodedPacket {
     else this.#drop('checksum-mismatch', 0, 'the checksum does not match')
   }
 
-  /** Decodes the message from `start` to `end`. `base`: the offset of `bytes` in the packet, or of the wrapper that held them. */
+  /** Decodes the message from `start` to `end`. `base` is the packet offset of `bytes`, or of the wrapper that contained them. */
   #dispatch(bytes: Uint8Array, start: number, end: number, base: number, depth: number): void {
     if (start >= end) return this.#drop('empty', base + start, 'a message without a type byte')
     if (depth > MAX_WRAPPER_DEPTH)
@@ -230,7 +230,7 @@ class PacketDecoder implements DecodedPacket {
       message = expandMessage(body, this.#expandableBytes)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
-      // A failure may take as long as a success, so it counts towards the bound of the packet, too.
+      // A failed decompression can cost as much as a successful one, so it also counts towards the packet's limit.
       this.#expandableBytes -= Math.min(this.#expandableBytes, worstExpansion(body))
       return this.#drop(error.reason === 'too-large' ? 'too-large' : 'compression', base + start, error.message)
     }
@@ -238,9 +238,9 @@ class PacketDecoder implements DecodedPacket {
     this.#dispatch(message, 0, message.length, base + start, depth + 1)
   }
 
-  /** Whether the packet has more messages than allowed, which is reported once. */
+  /** Returns whether the packet has reached its message limit, and reports the first time that it does. */
   #isFull(offset: number): boolean {
-    // The last place is for the report.
+    // Reserve the last slot for the `too-many-messages` drop.
     if (this.messages.length + this.drops.length < this.#maxMessages - 1) return this.#full
     if (!this.#full) this.#drop('too-many-messages', offset, `more than ${this.#maxMessages} messages in one packet`)
     this.#full = true
@@ -286,17 +286,20 @@ export class Part {
   }
 }
 
-/* Compounds: a type byte, the number of parts, their lengths, and the parts. */
+/* A compound message consists of a type byte, the number of parts, their lengths, and the parts. */
 
 export const COMPOUND_HEADER_BYTES = 2
 /** Size of the length field of one part in a compound message. */
 export const COMPOUND_PART_BYTES = 2
 
-/** Throws a `RangeError` unless there are 1 to 255 parts of at most 65,535 bytes. Returns a read-only view of a shared block. */
+/**
+ * Encodes a compound message and returns a read-only view of a shared block. Throws a `RangeError` unless there are 1 to 255 parts of
+ * at most 65,535 bytes.
+ */
 export function encodeCompound(parts: readonly Part[]): Uint8Array {
   if (parts.length === 0 || parts.length > MAX_COMPOUND_PARTS)
     throw new RangeError(`a compound message must have 1 to ${MAX_COMPOUND_PARTS} parts, not ${parts.length}`)
-  // All parts are encoded first, since that writes into the same block.
+  // Encode all parts before claiming space, since they are written to the same shared block.
   let size = COMPOUND_HEADER_BYTES + COMPOUND_PART_BYTES * parts.length
   for (const { bytes } of parts) {
     if (bytes.length > MAX_PART_BYTES)
@@ -321,15 +324,15 @@ export function encodeCompound(parts: readonly Part[]): Uint8Array {
   return writer.since(start)
 }
 
-/** The first part of a compound that is cut short. It and all later ones are lost. */
+/** The first truncated part of a compound message. That part and all later ones are lost. */
 export interface MissingPart {
   readonly offset: number
   readonly detail: string
 }
 
 /**
- * Calls `visit` with the start and end of each complete part, until it returns false. Returns the first part that is cut short.
- * Throws `DecodeError` when the lengths are.
+ * Calls `visit` with the start and end of each complete part of a compound message, until it returns false. Returns the first truncated
+ * part, if any. Throws `DecodeError` if the list of lengths is truncated.
  */
 export function splitCompound(
   bytes: Uint8Array,

@@ -1,7 +1,7 @@
 /**
- * The entries of a push/pull. One message has thousands of them, so they are written and read without the schema, as long as they
- * have the form in which every peer writes them: all fields in order, byte fields as raw strings, numbers unsigned. Entries in
- * another form are read by the codec `nodeState`, with the same result.
+ * Fast path for push/pull entries, of which one message may have thousands. It bypasses the schema for the canonical encoding that all
+ * known peers use: all fields in order, byte fields as raw strings, and unsigned numbers. Any other encoding falls back to the
+ * `nodeState` codec, with the same result.
  */
 
 import { ByteReader } from '@hearsay/encoding'
@@ -13,11 +13,11 @@ import { type Bytes, decodeVersions, encodedKey, putVersions, VERSIONS_BYTES, ty
 const MAP_OF_SEVEN = 0x87
 const NIL = 0xc0
 const LONG_RAW_TAG = 0xda
-/** The header of four bytes. */
+/** The MessagePack header of a four-byte raw string, as used for an IPv4 address. */
 const IPV4_TAG = 0xa4
 const RAW_OF_VERSIONS = 0xa0 | VERSIONS_BYTES
 
-/** Constant bytes, compared and written as two words of four bytes. The words overlap if there are fewer than eight bytes. */
+/** A constant byte sequence, compared and written as two 32-bit words. The words overlap if it is shorter than eight bytes. */
 interface Mark {
   readonly first: number
   readonly last: number
@@ -29,7 +29,7 @@ function mark(...bytes: readonly number[]): Mark {
   return { first: view.getInt32(0), last: view.getInt32(bytes.length - 4), size: bytes.length }
 }
 
-// The bytes in front of each value. Versions always have the same header.
+// The constant bytes that precede each field value. The header of the versions value is also constant.
 const ADDRESS = mark(MAP_OF_SEVEN, ...encodedKey('Addr'))
 const INCARN = mark(...encodedKey('Incarnation').subarray(0, 6))
 const ATION = mark(...encodedKey('Incarnation').subarray(6))
@@ -39,7 +39,7 @@ const PORT = mark(...encodedKey('Port'))
 const STATE = mark(...encodedKey('State'))
 const VERSIONS = mark(...encodedKey('Vsn'), RAW_OF_VERSIONS)
 
-/** The bytes of state and versions, at the end of an entry. */
+/** Size of the state and versions at the end of an entry. */
 const KIND_BYTES = 1 + VERSIONS.size + VERSIONS_BYTES
 
 export interface Words {
@@ -52,14 +52,14 @@ export const wordsOf = (bytes: Uint8Array): Words => ({
   view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length),
 })
 
-/** The longest entry, without the content of its name, address and metadata. */
+/** Maximum size of an encoded entry, excluding the contents of its name, address and metadata. */
 const ENTRY_ROOM_BYTES = 96
 
-/** At least the bytes of an entry. */
+/** Returns an upper bound on the encoded size of an entry. */
 export const entryRoom = ({ name, address, meta }: NodeState): number =>
   ENTRY_ROOM_BYTES + textFieldRoom(name) + (address?.length ?? 0) + (meta?.length ?? 0)
 
-/** Writes an entry at `start`, where there has to be {@link entryRoom}. Returns the offset behind it. */
+/** Writes an entry at `start` and returns the offset after it. The buffer must have enough free space; see {@link maxEntrySize}. */
 export function putEntry({ bytes, view }: Words, start: number, node: NodeState): number {
   let at = putBytes(bytes, putMark(view, start, ADDRESS), node.address)
   at = putUint(bytes, putMark(view, putMark(view, at, INCARN), ATION), node.incarnation)
@@ -70,7 +70,7 @@ export function putEntry({ bytes, view }: Words, start: number, node: NodeState)
   return putVersions(bytes, putMark(view, at, VERSIONS), node.versions)
 }
 
-/** Where the entry at `start` ends. -1: it has another form, or is not complete before `end`. */
+/** Returns the end offset of the entry at `start`, or -1 if the entry is not canonical or extends past `end`. */
 export function entryEnd({ bytes, view }: Words, start: number, end: number): number {
   const address = pastMark(view, start, end, ADDRESS)
   const incarnation = pastMark(view, pastMark(view, pastRaw(bytes, address, end), end, INCARN), end, ATION)
@@ -82,15 +82,15 @@ export function entryEnd({ bytes, view }: Words, start: number, end: number): nu
   return versions < 0 || versions + VERSIONS_BYTES > end ? -1 : versions + VERSIONS_BYTES
 }
 
-/** Whether two entries, given by their ends, have the same state and versions. */
+/** Returns whether the two entries that end at the given offsets have the same state and versions. */
 export function isOfKind(bytes: Uint8Array, end: number, otherEnd: number): boolean {
   for (let back = KIND_BYTES; back > 0; back--) if (bytes[end - back] !== bytes[otherEnd - back]) return false
   return true
 }
 
 /**
- * The entry at `start`, for which {@link entryEnd} has found an end. Byte fields are views. `latest` and `guess` are used again if
- * versions and name are equal to them.
+ * Decodes the entry at `start`, which {@link entryEnd} must have validated. Byte fields are views. To avoid allocations, `latest` and
+ * `guess` are reused if they equal the entry's versions and name.
  */
 export function entryAt(bytes: Uint8Array, start: number, latest: Versions | null, guess?: string): NodeState {
   const end = bytes.length
@@ -113,7 +113,7 @@ export function entryAt(bytes: Uint8Array, start: number, latest: Versions | nul
   }
 }
 
-/** The entry of a member that is alive and has an IPv4 address. Each call overwrites the previous result. */
+/** The entry of a live member with an IPv4 address. {@link plainEntryAt} reuses one instance for all results. */
 export interface PlainEntry {
   readonly address: Uint8Array
   port: number
@@ -122,7 +122,10 @@ export interface PlainEntry {
 
 const plain: PlainEntry = { address: new Uint8Array(4), port: 0, incarnation: 0 }
 
-/** As {@link entryAt} without allocating. `undefined`: the entry has another name or versions, or long metadata. */
+/**
+ * Like {@link entryAt}, but does not allocate. Returns `undefined` unless the entry is alive and has an IPv4 address, short metadata,
+ * and the given name and versions.
+ */
 export function plainEntryAt(bytes: Uint8Array, start: number, latest: Versions, name: string): PlainEntry | undefined {
   const end = bytes.length
   const address = start + ADDRESS.size
@@ -148,15 +151,15 @@ function putMark(view: DataView, at: number, { first, last, size }: Mark): numbe
   return at + size
 }
 
-// These functions return where the value at `at` ends, or -1. For an `at` of -1 they return -1. A value that ends behind `end` is
-// noticed when the next one is read.
+// The functions below return the end offset of the value at `at`, or -1 if it does not match. An `at` of -1 is propagated. A value that
+// extends past `end` is detected when the next one is read.
 
 function pastMark(view: DataView, at: number, end: number, { first, last, size }: Mark): number {
   if (at < 0 || at + size > end) return -1
   return view.getInt32(at) === first && view.getInt32(at + size - 4) === last ? at + size : -1
 }
 
-/** A raw string, or nil. */
+/** Skips a raw string or nil. */
 function pastRaw(bytes: Uint8Array, at: number, end: number): number {
   if (at < 0 || at >= end) return -1
   const tag = bytes[at]!
@@ -165,7 +168,7 @@ function pastRaw(bytes: Uint8Array, at: number, end: number): number {
   return tag === NIL ? at + 1 : -1
 }
 
-/** An unsigned integer with at most 0, 1, 2 or 4 bytes behind its first one. */
+/** Skips an unsigned integer with at most `most` bytes (0, 1, 2 or 4) after its tag. */
 function pastUint(bytes: Uint8Array, at: number, end: number, most: number): number {
   if (at < 0 || at >= end) return -1
   const tag = bytes[at]!
@@ -177,7 +180,7 @@ function pastUint(bytes: Uint8Array, at: number, end: number, most: number): num
 const nameAt = (bytes: Uint8Array, start: number, end: number, guess: string | undefined): string =>
   guess !== undefined && isText(bytes, start, end, guess) ? guess : decodeName(bytes, start, end)
 
-/** Whether these bytes are `text`, all ASCII. Compared from the end, where names differ. */
+/** Returns whether the bytes are ASCII and equal `text`. Compares from the end, where member names usually differ. */
 function isText(bytes: Uint8Array, start: number, end: number, text: string): boolean {
   if (text.length !== end - start) return false
   let all = 0
@@ -189,7 +192,7 @@ function isText(bytes: Uint8Array, start: number, end: number, text: string): bo
   return all < 0x80
 }
 
-/** Where the content of a raw string begins, or where nil ends. */
+/** Returns the offset after the header of a raw string or nil. */
 const contentOf = (bytes: Uint8Array, at: number): number => at + (bytes[at] === LONG_RAW_TAG ? 3 : 1)
 
 const bytesAt = (bytes: Uint8Array, at: number, end: number): Bytes =>
@@ -211,7 +214,7 @@ const isSame = (bytes: Uint8Array, at: number, versions: Versions): boolean =>
   bytes[at + 4] === versions.delegateMax &&
   bytes[at + 5] === versions.delegateCurrent
 
-/** The usual size of an entry. */
+/** Typical size of an encoded entry, used to preallocate the buffer. */
 const ENTRY_BYTES = 128
 
 /**
@@ -266,30 +269,30 @@ export class PackedStates implements NodeStates {
   }
 }
 
-/** While the two member lists are in a different order, only one in this many names is looked up. */
+/** While the two member lists are ordered differently, only one lookup is made per this number of mismatched names. */
 const MISSES_PER_SEARCH = 16
 
 /**
- * Received entries, which are decoded when they are visited. Objects for thousands of members that are all kept until the last one
- * is merged would cost much time in garbage collection.
+ * Received push/pull entries, decoded lazily as they are visited. Retaining objects for thousands of members until the merge ends would
+ * cause long garbage collections.
  */
 export class ReceivedStates implements NodeStates {
   #bytes: Uint8Array = new Uint8Array(0)
-  /** Where an entry begins, or the entry itself if it had another form. */
+  /** The offset of each canonical entry, or the decoded entry if its encoding was not canonical. */
   readonly #entries: (number | NodeState)[] = []
   readonly #kinds: (number | NodeState)[] = []
-  /** Where the last one of {@link #kinds} ends. */
+  /** The end offset of the last canonical entry in {@link #kinds}. */
   #kindEnd = 0
 
   get length(): number {
     return this.#entries.length
   }
 
-  /** Reads entries until there are `count`, or until one is not complete or has another form. */
+  /** Reads entries until there are `count` in total, or until one is incomplete or not canonical. */
   read(reader: ByteReader, count: number): void {
     const { bytes, end } = reader
     const entries = this.#entries
-    // A larger array has the earlier entries at the same offsets.
+    // The buffer may have been replaced by a larger one, in which earlier entries keep their offsets.
     this.#bytes = bytes
     const words = wordsOf(bytes)
     while (entries.length < count) {
@@ -305,7 +308,7 @@ export class ReceivedStates implements NodeStates {
     }
   }
 
-  /** Adds an entry that the codec has read. */
+  /** Adds an entry that was decoded by the schema-based codec. */
   add(entry: NodeState): void {
     this.#entries.push(entry)
     this.#kinds.push(entry)
@@ -315,7 +318,7 @@ export class ReceivedStates implements NodeStates {
     return this.#decode(this.#kinds)
   }
 
-  /** Byte fields are views. */
+  /** Decodes the entries in order. Byte fields are views of the received buffer. */
   [Symbol.iterator](): Generator<NodeState, void> {
     return this.#decode(this.#entries)
   }
@@ -352,7 +355,7 @@ export class ReceivedStates implements NodeStates {
     return repeated
   }
 
-  /** True for most entries, which are then not decoded. */
+  /** Returns whether an entry only repeats known state. Most entries do, and are skipped without being decoded. */
   #isRepeated(
     entry: number | NodeState,
     versions: Versions | null,

@@ -1,6 +1,6 @@
 /**
- * Codecs of message bodies. A schema lists the fields of a message in the order in which Go writes them, which is by name, with
- * their Go types. Size, encoding and decoding follow from it.
+ * Schema-based codecs for message bodies. A schema lists a message's fields with their Go types, sorted by name as Go writes them. Size
+ * calculation, encoding and decoding are derived from the schema.
  */
 import { type ByteReader, type ByteWriter, DecodeError, equalWindows } from '@hearsay/encoding'
 import {
@@ -79,11 +79,11 @@ export function decodeVersions(bytes: Uint8Array | null, start = 0): Versions | 
   }
 }
 
-/** The decoded type of each Go type. */
+/** Maps each field type to its decoded TypeScript type. */
 interface Decoded {
   readonly text: string
   readonly bytes: Bytes
-  /** At most {@link MAX_HELLO_BYTES}. */
+  /** A byte field of at most {@link MAX_HELLO_BYTES}. */
   readonly hello: Bytes
   readonly uint8: number
   readonly uint16: number
@@ -97,12 +97,12 @@ export type FieldType = keyof Decoded
 
 /** One field of a schema. */
 export interface Field<Body> {
-  /** The name in Go. */
+  /** The field's name in Go, which is its key on the wire. */
   readonly key: string
   readonly type: FieldType
   /** The property of the decoded record. */
   readonly property: keyof Body & string
-  /** Left out of the map when zero, empty or nil. */
+  /** Whether the field is omitted from the map when it is zero, empty or nil. */
   readonly omitEmpty?: boolean
 }
 
@@ -111,8 +111,8 @@ type Values<Fields extends readonly { readonly type: FieldType }[]> = {
 }
 
 /**
- * A codec for some fields. `make` gets their values in the same order and returns the record. It is a single object literal, since
- * JavaScript engines create objects of one known shape much faster.
+ * Creates a codec for a list of fields. `make` receives their values in the same order and returns the record. It should use a single
+ * object literal, since JavaScript engines create objects of a known shape much faster.
  */
 export function bodyCodec<const Fields extends readonly Field<Record<string, unknown>>[], Body extends object>(
   fields: Fields,
@@ -125,7 +125,7 @@ type Make<Body> = (...values: unknown[]) => Body
 
 interface CompiledField<Body> extends Required<Field<Body>> {
   readonly keyBytes: Uint8Array
-  /** Its value when the field is missing. */
+  /** The default value, used when the field is missing. */
   readonly absent: unknown
 }
 
@@ -141,18 +141,18 @@ const absent: Decoded = {
   versions: null,
 }
 
-// The values of the body that is being read. No other body is read meanwhile.
+// Scratch space for the field values of the body being decoded. Decoding is synchronous and never reentrant.
 const values: unknown[] = [null, null, null, null, null, null, null, null]
 
-/** How far a map has been read whose end has not arrived. Each map needs a new one. */
+/** The decoding state of a partially received map, so that decoding can resume. Each map needs its own instance. */
 export class MapProgress {
-  /** The values so far; `undefined` until there is something to keep. */
+  /** The field values decoded so far, or `undefined` if no progress has been saved. */
   values: readonly unknown[] | undefined
-  /** Fields still to be read, with the current one. */
+  /** Number of fields that remain to be read, including the current one. */
   left = 0
-  /** Where reading continues. */
+  /** The offset at which decoding resumes. */
   offset = 0
-  /** Set when reading continues inside an unknown value: see `skipValue`. */
+  /** The stack of open containers if decoding resumes inside an unknown value; see `skipValue`. */
   open: number[] | undefined
 
   keep(values: readonly unknown[], left: number, fieldStart: number, valueOffset: number): void {
@@ -179,7 +179,7 @@ export class BodyCodec<Body extends object> {
     return this.#fields
   }
 
-  /** The field with this name, exact and case-sensitive. */
+  /** Looks up a field by its exact, case-sensitive name. */
   field(name: Uint8Array): Field<Body> | undefined {
     return this.#fields[this.#indexOf(name)]
   }
@@ -218,15 +218,15 @@ export class BodyCodec<Body extends object> {
   }
 
   /**
-   * Reads a map. Unknown fields are skipped, missing ones are empty, and the last of several equal ones counts. Byte fields are
-   * views. With `progress`, reading continues where the last call found the map cut short.
+   * Decodes a map. Unknown fields are skipped, missing ones get zero values, and the last duplicate wins. Byte fields are views. With
+   * `progress`, decoding resumes where the previous call ran out of input.
    */
   read(reader: ByteReader, progress?: MapProgress): Body {
     const fields = this.#fields
     if (progress?.values) return this.#continue(reader, progress, progress.values)
     let left = readMapHeader(reader)
     let index = 0
-    // Peers write all fields in order, so that the bytes of the next name are expected.
+    // Fast path: known peers write all fields in schema order, so compare the next key with the expected bytes.
     for (; left > 0 && index < fields.length; index++) {
       const { keyBytes, type } = fields[index]!
       if (!reader.accept(keyBytes)) break
@@ -242,7 +242,7 @@ export class BodyCodec<Body extends object> {
     return this.#make(values[0], values[1], values[2], values[3], values[4], values[5], values[6], values[7])
   }
 
-  /** Fields in any order. Each is read once, in however many pieces it arrives. */
+  /** Reads the remaining fields in any order. Saves its progress, so that completed fields are not decoded again for each chunk. */
   #readRest(reader: ByteReader, count: number, progress: MapProgress | undefined): void {
     let left = count
     let start = reader.offset
@@ -320,7 +320,7 @@ function valueSize(type: FieldType, value: unknown): number {
   }
 }
 
-/** At least the bytes of a value. */
+/** Returns an upper bound on the encoded size of a value. */
 function valueRoom(type: FieldType, value: unknown): number {
   if (type === 'text') return textFieldRoom(value as string)
   const isBytes = type === 'bytes' || type === 'hello'
@@ -346,7 +346,7 @@ function putValue(target: Uint8Array, at: number, type: FieldType, value: unknow
 }
 
 function readVersions(reader: ByteReader): Versions | null {
-  // Peers write a raw string of six bytes, which needs no view.
+  // Fast path: peers write a six-byte raw string, which can be decoded without creating a view.
   if (reader.peek() !== (0xa0 | VERSIONS_BYTES)) return decodeVersions(readBytes(reader))
   reader.skip(1 + VERSIONS_BYTES)
   return decodeVersions(reader.bytes, reader.offset - VERSIONS_BYTES)
@@ -383,6 +383,6 @@ export function readValue(reader: ByteReader, type: FieldType): unknown {
   }
 }
 
-/** The name of a field as it is written: a raw string. */
+/** Encodes a field name as a MessagePack raw string. */
 export const encodedKey = (key: string): Uint8Array =>
   Uint8Array.of(0xa0 | key.length, ...[...key].map((letter) => letter.charCodeAt(0)))

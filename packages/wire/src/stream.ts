@@ -1,6 +1,6 @@
 /**
- * Messages of streams. Encoding is done at once. A {@link StreamReader} takes the pieces of a stream as they arrive and reads one
- * message; later bytes are ignored. Nothing is allocated because of a length alone, and nothing is read twice.
+ * Encodes and decodes stream messages. A {@link StreamReader} decodes one message incrementally as chunks arrive, and ignores later
+ * bytes. It never allocates on the basis of a declared length alone, and does not parse completed entries again.
  */
 import { ByteReader, ByteWriter, DecodeError, decodeText } from '@hearsay/encoding'
 import { type Compression, compressLargeMessage, compressMessage, expandMessage, looksRandom } from './compression.ts'
@@ -45,7 +45,7 @@ import {
 import { entryEnd, PackedStates, ReceivedStates, wordsOf } from './push-pull-entries.ts'
 import { type BodyCodec, MapProgress } from './schema.ts'
 
-/** A large message is compressed only if its beginning becomes smaller. */
+/** Size of the prefix that is compressed as a trial. A larger message is compressed only if this prefix shrinks. */
 const SAMPLE_BYTES = 64 * 1024
 
 /** Options for encoding a stream message. */
@@ -79,7 +79,7 @@ function encodeCompact(
 ): Uint8Array {
   const plain = encodePlain(message)
   if (compression === 'none' || plain.length > MAX_COMPRESSIBLE_BYTES) return plain
-  // The state may consist of values that are compressed already.
+  // Skip LZW for incompressible data, such as a state whose values are already compressed.
   if (when === 'if-smaller' && compression === 'lzw' && looksRandom(plain)) return plain
   if (when === 'if-smaller' && plain.length > SAMPLE_BYTES) {
     if (compression === 'lzw') return compressLargeMessage(plain, SAMPLE_BYTES) ?? plain
@@ -117,10 +117,10 @@ function framed<Body extends object>(
   return writer.finish()
 }
 
-/** Broken links that are read from a push/pull. Further ones are ignored. */
+/** Maximum number of broken links read from a push/pull. Further ones are ignored. */
 const MAX_BROKEN_LINKS = 64
 
-/** At least the bytes in front of the entries, without broken links. */
+/** Upper bound on the size of a push/pull header, excluding broken links. */
 const HEADER_BYTES = 96
 
 function encodePushPull({ join, nodes, userState, membersOnly, clock = 0, brokenLinks = [] }: PushPull): Uint8Array {
@@ -148,7 +148,7 @@ export type StreamResult =
   | { readonly kind: 'need-more' }
   /** Byte fields are views of the reader's own buffer. */
   | { readonly kind: 'message'; readonly message: StreamMessage }
-  /** `reply`: what to answer. Without it the stream is just closed. */
+  /** `reply` is the error text to send to the peer. If it is `undefined`, the stream is closed without a reply. */
   | { readonly kind: 'failed'; readonly drop: Drop; readonly reply: string | undefined }
 
 const needMore: StreamResult = { kind: 'need-more' }
@@ -165,10 +165,7 @@ const allowedTypes: Readonly<Record<StreamRole, ReadonlySet<number>>> = {
   initiator: new Set([MessageType.ack, MessageType.pushPull, MessageType.error]),
 }
 
-/**
- * Reads a message that is neither encrypted nor compressed. The complete entries of a push/pull are read only once, however small
- * the pieces are in which it arrives.
- */
+/** Decodes an unencrypted, uncompressed stream message. Each complete push/pull entry is parsed only once, regardless of chunk size. */
 class MessageReader {
   readonly #role: StreamRole
   readonly #maxUserStateBytes: number
@@ -176,11 +173,11 @@ class MessageReader {
   #unusualNodes = 0
   isPushPull = false
   #map = new MapProgress()
-  /** Set while the entries of a push/pull are read. */
+  /** The push/pull header, once it has been decoded. */
   #header: PushPullHeader | undefined
-  /** The entries of a push/pull that have arrived. */
+  /** The push/pull entries received so far. */
   readonly nodes = new ReceivedStates()
-  /** Where the next {@link read} has to begin. */
+  /** The offset at which the next {@link read} must start. */
   offset = 0
 
   constructor({ role, limits }: StreamReaderOptions) {
@@ -203,7 +200,7 @@ class MessageReader {
     }
   }
 
-  /** Reads a map of at most `maxBytes`, whether it arrives in one piece or in many. */
+  /** Decodes a map and enforces `maxBytes`, regardless of how the input is chunked. */
   #bounded<Body extends object>(codec: BodyCodec<Body>, reader: ByteReader, maxBytes: number): Body {
     const body = codec.read(reader, this.#map)
     if (reader.offset - this.offset > maxBytes)
@@ -252,7 +249,7 @@ class MessageReader {
     const { join, nodeCount, userStateBytes } = header
     const nodes = this.nodes
     while (nodes.length < nodeCount) {
-      // Unless an entry in another form has been read in part.
+      // Use the fast path, unless the codec has partially decoded a non-canonical entry.
       if (!this.#map.values) nodes.read(reader, nodeCount)
       this.offset = reader.offset
       if (nodes.length === nodeCount) break
@@ -263,7 +260,7 @@ class MessageReader {
           `more than ${MAX_UNUSUAL_NODE_STATES} entries with a non-canonical encoding`,
         )
       nodes.add(this.#bounded(nodeState, reader, MAX_NODE_STATE_BYTES))
-      // An entry of the usual form comes here if it arrived in pieces.
+      // A canonical entry also takes the slow path if it is split across chunks, and must not count towards the limit.
       if (entryEnd(wordsOf(reader.bytes), this.offset, reader.offset) < 0) this.#unusualNodes++
       this.offset = reader.offset
     }
@@ -305,10 +302,10 @@ export interface StreamReaderOptions {
   readonly limits?: StreamLimits | undefined
 }
 
-/** A compressed message with all its fields. */
+/** Maximum size of a compressed message, including all fields of its wrapper. */
 const MAX_WRAPPER_BYTES = MAX_COMPRESSED_BYTES + MAX_SMALL_MESSAGE_BYTES
 
-/** Memory of one decoded entry of a push/pull, about. On the wire it may be a single byte. */
+/** Approximate memory used by one decoded push/pull entry, which may be a single byte on the wire. */
 const NODE_STATE_MEMORY_BYTES = 256
 
 /** Incrementally decodes one message from the chunks of a stream. */
@@ -319,12 +316,12 @@ export class StreamReader {
   #bytes = new Uint8Array(0)
   #length = 0
   #offset = 0
-  /** Where the message ends, once there is one. */
+  /** The end offset of the message, once it has been decoded. */
   #end = 0
   #ended = false
   #labelRead = false
   readonly #compressedMap = new MapProgress()
-  /** Set for a message that is neither encrypted nor compressed. */
+  /** The decoder of an unencrypted, uncompressed message, once such a message has started. */
   #message: MessageReader | undefined
   #result: StreamResult = needMore
 
@@ -450,7 +447,7 @@ export class StreamReader {
       return this.#expand(compressed.read(reader))
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
-      // Go takes a message that is cut short for a closed connection, and does not answer.
+      // Go treats a truncated message as a closed connection, and sends no error reply.
       return failure(error.reason, at, `inside the encrypted message: ${error.message}`, error.reason !== 'truncated')
     }
   }
@@ -495,7 +492,7 @@ export class StreamReader {
     return this.#readWhole(new ByteReader(message), 'compressed')
   }
 
-  /** Reads the message inside of an encrypted or compressed one, which has to be complete. */
+  /** Decodes a decrypted or decompressed message, which must be complete. */
   #readWhole(reader: ByteReader, wrapped: 'encrypted' | 'compressed'): StreamResult {
     const result = new MessageReader(this.#options).read(reader)
     if (result.kind === 'message') return result

@@ -13,7 +13,7 @@ describe('an address', () => {
     ['00000000000000000000000000000000', '[::]:7946'],
     ['00000000000000000000000000000001', '[::1]:7946'],
     ['fe800000000000000000000000000000', '[fe80::]:7946'],
-    // One zero group is not shortened; of two runs the longest is, of equal ones the first.
+    // A single zero group is not abbreviated. The longest run of zeros is, and the first run wins a tie.
     ['20010db8000000010001000100010001', '[2001:db8:0:1:1:1:1:1]:7946'],
     ['20010000000000010000000000000001', '[2001:0:0:1::1]:7946'],
     ['20010db8000000000001000000000001', '[2001:db8::1:0:0:1]:7946'],
@@ -27,7 +27,7 @@ describe('an address', () => {
   it('is recognised in exactly the text that is written of it', () => {
     const ips = fc.oneof(...[4, 16].map((length) => fc.uint8Array({ minLength: length, maxLength: length })))
     const ports = fc.oneof(fc.nat(65_535), fc.constantFrom(0, 9, 10, 99, 100, 9999, 10_000))
-    // Others that are near: one digit more, less or different, another port.
+    // Near misses: an added, removed or changed digit, or a different port.
     const changes = fc.constantFrom(
       (text: string) => text,
       (text: string) => `${text}0`,

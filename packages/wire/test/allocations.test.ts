@@ -22,7 +22,7 @@ const packetOf = (...messages: readonly PacketMessage[]): Uint8Array =>
     { compression: 'none', checksum: true },
   )
 
-/** Views of other arrays that are made while `work` runs. */
+/** Counts the typed array views created while `work` runs. */
 function viewsMadeBy(work: () => unknown): number {
   const made = vi.spyOn(Uint8Array.prototype, 'subarray')
   work()
@@ -44,7 +44,7 @@ describe('decoding a packet', () => {
     ['user messages: the payload', { type: 'user', payload: ip(1) }, 1],
   ] as const)('makes views only of what is lent: of %s', (_, message, views) => {
     const packet = packetOf(...Array.from({ length: 16 }, () => message))
-    // The one beside them is what the checksum is about.
+    // The one extra view is the range that the checksum covers.
     expect(viewsMadeBy(() => decodePacket(packet))).toBe(16 * views + 1)
   })
 
@@ -52,10 +52,10 @@ describe('decoding a packet', () => {
     setFlagsFromString('--expose-gc')
     const collect = runInNewContext('gc') as () => void
     const packet = packetOf(...Array.from({ length: 16 }, (_, index) => alive(index)))
-    // Compiled first: until then numbers and arguments take memory, too.
+    // Warm up the JIT first, since unoptimized code also allocates for numbers and arguments.
     for (let time = 0; time < 3000; time++) decodePacket(packet)
     const kept: unknown[] = Array.from({ length: 1000 })
-    // Twice: what the first one finalizes, the second one frees.
+    // Collect twice: the second pass frees what the first one finalizes.
     collect()
     collect()
     const before = process.memoryUsage().heapUsed
@@ -64,7 +64,7 @@ describe('decoding a packet', () => {
     collect()
     const returned = process.memoryUsage().heapUsed - before
     expect(kept).toHaveLength(1000)
-    // 16 messages with a view each in every packet: more than this they are in any engine.
+    // Sanity check of the measurement: 16 messages per packet, each with a view, exceed this lower bound in any engine.
     expect(returned).toBeGreaterThan(1000 * 16 * 100)
     expect(allocated).toBeLessThan(1.6 * returned)
   })

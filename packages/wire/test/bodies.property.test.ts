@@ -1,4 +1,4 @@
-// Each message body is the same after encoding and decoding. Bodies that are cut short or damaged are refused.
+// Property tests: every message body round-trips, and truncated or corrupt bodies are handled safely.
 import { ByteReader, ByteWriter, DecodeError, toHex } from '@hearsay/encoding'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -67,7 +67,7 @@ function reasonOf(work: () => unknown): string {
   }
 }
 
-// Views of other buffers and own arrays are the same to a reader.
+// Normalizes byte fields, so that views and copies with the same contents compare as equal.
 const plain = (body: object): unknown =>
   Object.fromEntries(
     Object.entries(body).map(([key, value]) => [key, value instanceof Uint8Array ? toHex(value) : value]),
@@ -108,7 +108,7 @@ describe.each(codecs)('the body of %s', (_name, codec, bodies) => {
           const reader = new ByteReader(harm(write(codec, body), write(codec, other)))
           const read = codec.read(reader)
           expect(reader.offset).toBeLessThanOrEqual(reader.end)
-          // What no Go int holds is read, so that a bound above can refuse it, and is never written.
+          // Out-of-range Go ints decode as negative numbers so that the caller can reject them. They are never encoded.
           if (Object.values(read).some((value) => typeof value === 'number' && value < 0)) return
           const shortest = write(codec, read)
           expect(toHex(write(codec, codec.read(new ByteReader(shortest))))).toBe(toHex(shortest))

@@ -1,11 +1,11 @@
-/** Bodies with counted nonces: they stay ordinary bodies, and preparing a cipher never changes what is accepted. */
+/** Tests counter-based nonces: the bodies keep the ordinary format, and preparing a cipher never changes what is accepted. */
 import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import { toHex } from '@hearsay/encoding'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { BodyOpener, BodySealer, openBody, sealBody } from '../src/index.ts'
 
-// Not `vi.mock`, which misses modules that another test file has loaded.
+// Avoid `vi.mock`, which has no effect on modules that another test file has already loaded.
 beforeEach(() => {
   vi.spyOn(crypto, 'createCipheriv')
   vi.spyOn(crypto, 'createDecipheriv')
@@ -22,7 +22,7 @@ const text = Uint8Array.of(1, 2, 3)
 
 const nonceOf = (body: Uint8Array): bigint => BigInt(`0x${toHex(body.subarray(1, 13))}`)
 
-/** A connection on which the opener has seen enough to prepare the next body. */
+/** Returns a sealer and an opener that have exchanged enough bodies for the opener to predict the next nonce. */
 function warmedUp(): { sealer: BodySealer; opener: BodyOpener } {
   const [sealer, opener] = [new BodySealer(), new BodyOpener()]
   for (let count = 0; count < 2; count++) opener.open(sealer.seal(text, key, aad, 0), [key], aad)
@@ -34,7 +34,7 @@ describe('BodySealer', () => {
   it('writes bodies that openBody reads, each with the next nonce, whatever was prepared', () => {
     const sealer = new BodySealer()
     const nonces: bigint[] = []
-    // Enough to carry into the second byte of the nonce twice.
+    // 600 bodies cause at least two carries into the second byte of the nonce.
     for (let count = 0; count < 600; count++) {
       if (count % 3 !== 0) sealer.prepare(count % 3 === 1 ? key : otherKey)
       const body = sealer.seal(text, key, aad, 5).subarray(5)

@@ -38,13 +38,13 @@ const settings = fc.record({
 })
 type Settings = typeof settings extends fc.Arbitrary<infer Value> ? Value : never
 const packing = fc.record({ compression: fc.constantFrom('none', 'lzw', 'snappy'), checksum: fc.boolean() })
-// Long fields cost time here and find nothing that short ones do not.
+// Keep fields short, since long ones slow the test down without adding coverage.
 const parts = fc.array(
   packetMessages.filter((message) => new Part(message).sizeBytes < 1500),
   { minLength: 1, maxLength: 4 },
 )
 
-/** Damage of a few kinds, most often small. */
+/** Random mutations of several kinds, mostly small. */
 const mutations = fc.array(
   fc.oneof(
     fc.record({ kind: fc.constant('set' as const), at: fc.nat(300), byte: fc.nat(255) }),
@@ -78,10 +78,10 @@ const opening = ({ label, labelMode, keys: ring, verifyIncoming }: Settings): Op
 const sealing = ({ senderKey, version }: Settings) =>
   senderKey ? { encryption: { keyring: new Keyring([senderKey]), version, nonce } } : {}
 
-/** What drives a terminal, or cannot be seen. */
+/** Matches control characters and invisible characters. */
 const harmful = /[\p{Cc}\p{Cf}\p{Cs}\u2028\u2029]/u
 
-/** What a member makes of a datagram. */
+/** Decodes a datagram as a member would. */
 function received(
   datagram: Uint8Array,
   given: Settings,
@@ -111,13 +111,13 @@ function comparePackets(datagram: Uint8Array, given: Settings): void {
     expect(dump.problems[0]).toMatchObject({ reason: first!.reason, offset: first!.offset })
     return
   }
-  // A checksum that does not match ends the decoder, not the dump.
+  // A checksum mismatch stops the decoder but not the dump, so compare only the first problem.
   const comparable = first?.reason === 'checksum-mismatch' ? dump.problems.slice(0, 1) : dump.problems
   expect(
     comparable.map(({ reason }) => reason),
     describeBoth(dump, drops),
   ).toEqual(drops.map(({ reason }) => reason))
-  // Offsets are the decoder's, as far as no layer lies between.
+  // The dump's offsets must match the decoder's, unless the problem is in a decrypted or decompressed layer.
   const payloadAt = isDecrypted(dump) ? 0 : datagram.length - opened.payload.length
   for (const [index, { offset, layer }] of comparable.entries())
     if (layer === undefined || layer === 'decrypted') expect(offset).toBe(drops[index]!.offset + payloadAt)
@@ -128,7 +128,7 @@ const isDecrypted = ({ entries }: Dump): boolean => entries.some(({ layer }) => 
 
 const describeBoth = (dump: Dump, drops: readonly Drop[]): string => `${formatDump(dump)}\n${JSON.stringify(drops)}`
 
-/** Each byte of each layer is shown once, in order. */
+/** Asserts that the dump shows each byte of each layer exactly once, in order. */
 function covers(dump: Dump, outer: Uint8Array): void {
   const ends = new Map<string | undefined, number>([[undefined, 0]])
   const sizes = new Map<string | undefined, number>([[undefined, outer.length]])
@@ -158,7 +158,7 @@ const titles: Readonly<Record<PacketMessage['type'], string>> = {
   user: 'user',
 }
 
-/** What a dump shows below each title, the last of several values of one field. */
+/** Returns the messages in a dump with their fields. For a duplicate field, the last value wins. */
 function shownMessages({ entries }: Dump): { readonly title: string; readonly fields: Map<string, DumpEntry> }[] {
   const shown: { title: string; fields: Map<string, DumpEntry> }[] = []
   for (const entry of entries) {
@@ -169,7 +169,7 @@ function shownMessages({ entries }: Dump): { readonly title: string; readonly fi
   return shown
 }
 
-/** All messages are shown with their values, in the order in which they are delivered; others may stand between them. */
+/** Asserts that the dump shows all messages with their values, in delivery order. Other messages may appear between them. */
 function showsInOrder(dump: Dump, messages: readonly PacketMessage[]): number {
   const shown = shownMessages(dump)
   let next = 0
@@ -218,7 +218,7 @@ function isShown(value: unknown, { value: text, bytes }: DumpEntry): boolean {
   if (typeof value === 'string' || value instanceof Uint8Array) {
     const wanted = typeof value === 'string' ? encodeText(value) : value
     if (text === 'nil') return wanted.length === 0 && typeof value === 'string'
-    // Bytes as an array of numbers are no part of what is shown.
+    // For a byte field encoded as an array of numbers, the raw bytes differ from the decoded value.
     return toHex(bytes!).endsWith(toHex(wanted)) || (bytes!.length > wanted.length && text !== '')
   }
   const [min, max, speaks] = Object.values(value as Record<string, number>)
@@ -291,7 +291,7 @@ describe('a dump of a packet and its decoder agree', () => {
 
 function wrapped(message: Uint8Array, wrapper: 'lzw' | 'snappy' | 'compound'): Uint8Array {
   if (wrapper !== 'compound') return compressMessage(message, wrapper)
-  // As long as a part can be.
+  // Truncate to the maximum size of a compound part.
   const part = message.subarray(0, 65_535)
   return concatBytes([Uint8Array.of(7, 1, part.length >>> 8, part.length & 0xff), part])
 }
@@ -319,7 +319,7 @@ describe('a dump of a stream and its reader agree', () => {
       return
     }
     expect(first?.reason, describeBoth(dump, [result.drop])).toBe(result.drop.reason)
-    // Where nothing was unwrapped, and no end was waited for.
+    // Offsets are comparable only for failures in the outer layer that do not depend on the end of the stream.
     if (outerReasons.has(result.drop.reason)) expect(first?.offset).toBe(result.drop.offset)
   }
 

@@ -1,4 +1,4 @@
-// Dumps and differences as printed lines.
+// Tests the text formatting of dumps and packet diffs.
 import { concatBytes, fromHex } from '@hearsay/encoding'
 import { describe, expect, it } from 'vitest'
 import { describePacketDifference, explain, formatDump, formatProblem } from '../src/dump/format.ts'
@@ -114,7 +114,7 @@ describe('a difference', () => {
     expect(describePacketDifference(fromHex(ackHex), fromHex(ackHex.slice(0, -2)))).toContain(
       'the end instead of 2a; 17 bytes instead of 18',
     )
-    // Behind everything: in no field.
+    // The extra byte follows the message, so it belongs to no field.
     expect(describePacketDifference(fromHex(ackHex), fromHex(`${ackHex}ff`))).toMatch(
       /^first difference at offset 18 \(0x0012\): ff instead of the end; 19 bytes instead of 18$/m,
     )

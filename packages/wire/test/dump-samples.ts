@@ -1,4 +1,4 @@
-// Shared by the tests of dumps: recorded vectors, and short forms of a dump.
+// Fixtures for the dump tests: recorded vectors, and helpers that summarize a dump.
 import { createHash } from 'node:crypto'
 import { fromHex } from '@hearsay/encoding'
 import type { Dump, DumpEntry } from '../src/dump/entries.ts'
@@ -16,7 +16,7 @@ export const ackReplyHex =
 export const paddedAckHex =
   '00a0a1a2a3a4a5a6a7a8a9aaaba8049feb1ff05f65eb1c75a51577c12e3cc42d068d1933a12b1e7f954c8381a6dab2498476481a22519d932002ddf380'
 
-/** Entries as `offset name value`, with the layer in front where there is one. */
+/** Formats each entry as `offset name value`, prefixed with its layer if it has one. */
 export const lines = ({ entries }: Dump): string[] =>
   entries.map(({ layer, offset, name, value }) => `${layer ? `${layer} ` : ''}${offset} ${name} ${value}`.trimEnd())
 export const reasons = ({ problems }: Dump): string[] => problems.map(({ reason, offset }) => `${reason} at ${offset}`)

@@ -89,7 +89,7 @@ describe('streams', () => {
   })
 
   it('are not waited for beyond what their small messages may take', () => {
-    // A name and an entry's meta of 2^21 bytes, of which one is missing.
+    // A 2^21-byte string that lacks its last byte, used as a name and as an entry's metadata.
     const long = concatBytes([fromHex('db00200000'), new Uint8Array(2 ** 21 - 1)])
     const ping = concatBytes([fromHex('0081a44e6f6465'), long])
     expect(reasons(dumpStream(ping))).toEqual(['too-large at 0'])
@@ -183,7 +183,7 @@ describe('a dump is bounded', () => {
     const stream = encodeStreamMessage(message, { compression: 'none' })
     const dump = dumpStream(stream)
     expect(dump.entries.length).toBe(MAX_DUMP_ENTRIES)
-    // A title and seven fields for each node; before them a title and three fields, behind them the state.
+    // Each node has a title and seven fields. The header adds a title and three fields, and the user state adds one entry.
     expect(dump.omittedEntries).toBe(8 * 3000 + 5 - MAX_DUMP_ENTRIES)
     expect(dump.problems).toEqual([])
     expect(reasons(dumpStream(stream.subarray(0, -1)))).toEqual([`truncated at ${stream.length - 1}`])

@@ -40,7 +40,7 @@ describe('the packet with everything around it', () => {
   })
 
   it('shows the fields of its three messages', () => {
-    // Each is 61 bytes, behind a header of 8.
+    // Each message is 61 bytes long, and the first follows an 8-byte header.
     for (const [index, start] of [8, 69, 130].entries())
       expect(lines(dump).slice(13 + 7 * index, 20 + 7 * index)).toEqual([
         `expanded ${start} alive part ${index + 1} of 3`,
@@ -131,7 +131,7 @@ describe('packets', () => {
   })
 
   it('show unknown fields, repeated ones, and bytes behind the message', () => {
-    // `Zone` with an array, then SeqNo twice.
+    // The message has an unknown field `Zone` that holds an array, followed by `SeqNo` twice.
     const dump = dumpPacket(fromHex('0b83a45a6f6e65920102a55365714e6f01a55365714e6f02ffff'))
     expect(lines(dump)).toEqual([
       '0 nack',
@@ -153,7 +153,7 @@ describe('packets', () => {
   it('show the padding of version 0', () => {
     const dump = dumpPacket(fromHex(paddedAckHex), { keys: [K16] })
     expect(values(dump, 'encrypted')).toEqual(['version 0'])
-    // 18 bytes, padded to 32.
+    // The 18-byte plaintext is padded to 32 bytes.
     expect(values(dump, 'decrypted')).toEqual([
       `18 bytes by key 1 of 1 (sha256 ${sha256(K16)}…), 14 bytes of padding removed`,
     ])

@@ -1,4 +1,4 @@
-// Encrypted packets and streams equal those recorded from Go, and damaged ones are refused.
+// Tests that encrypted packets and streams match Go's recordings, and that corrupt ones are rejected.
 import { fromHex, toHex } from '@hearsay/encoding'
 import { describe, expect, it } from 'vitest'
 import { type Encryption, Keyring, openBody, sealBody } from '../src/encryption.ts'
@@ -67,14 +67,14 @@ describe('an encrypted body', () => {
     const body = sealBody(fromHex(ackHex), k16, noBytes, 1, nonce)
     expect(toHex(openBody(body, keys, noBytes)!)).toBe(ackHex)
     expect(openBody(body, keys.slice(0, 2), noBytes)).toBeUndefined()
-    // Whichever opened the last one: another key, the same again, and none.
+    // The result must not depend on the cached last matching key: try a different key, the same key again, and no matching key.
     const other = sealBody(fromHex(ackHex), keyOf(24), noBytes, 1, nonce)
     for (const each of [other, body, body, other]) expect(toHex(openBody(each, keys, noBytes)!)).toBe(ackHex)
     expect(openBody(other, [keyOf(32), k16], noBytes)).toBeUndefined()
     expect(openBody(body, [], noBytes)).toBeUndefined()
   })
 
-  // Nothing authenticates the version byte, so flips begin behind it.
+  // The version byte is not authenticated, so bit flips start after it.
   it.each([0, 1] as const)('of version %i does not open spoiled, cut, or under another label', (version) => {
     const body = sealBody(fromHex(ackHex), k16, text('prod'), version, nonce)
     for (let bit = 8; bit < 8 * body.length; bit++) {
@@ -203,7 +203,7 @@ const frames: [type: 'ping' | 'ack', version: 0 | 1, label: string, hex: string]
 ]
 
 describe('an encrypted frame', () => {
-  // Whatever label a request brings is taken here: what is looked at is the one that is authenticated.
+  // The reader accepts any label header, so that only the label used as associated data is tested.
   const reader = (role: 'acceptor' | 'initiator', label: string, encryption: Encryption = fixed()): StreamReader =>
     new StreamReader({ role, label, labelMode: 'ignore', encryption })
   const read = (bytes: Uint8Array, as: StreamReader, ended = false): StreamResult => {

@@ -1,4 +1,4 @@
-// A keyring behaves as that of memberlist, and explains what it refuses.
+// Tests that the keyring behaves like memberlist's, and reports why it rejects an operation.
 import { describe, expect, it } from 'vitest'
 import { Keyring, KeyringError, keyFingerprint } from '../src/encryption.ts'
 import { MAX_KEYS } from '../src/limits.ts'
@@ -76,7 +76,7 @@ describe('a keyring', () => {
     mine.fill(0)
     expect(ring.primary?.[0]).toBe(7)
     expect(ring.fingerprints()).toEqual([keyFingerprint(key(7))])
-    // The start of the SHA-256 of the bytes 7 to 22, by another program.
+    // The expected value is the SHA-256 prefix of the bytes 7 to 22, computed independently.
     expect(keyFingerprint(key(7))).toBe('2f4ff75e744865f2')
   })
 })

@@ -37,7 +37,7 @@ describe('a label', () => {
     expect(openPacket(sealPacket(fromHex(ackHex), longest), longest).ok).toBe(true)
   })
 
-  // Ours, what we do with theirs, theirs, accepted.
+  // Columns: local label, label mode, received label, and whether the message is accepted.
   it.each<readonly [string, LabelMode, string, boolean]>([
     ['', 'strict', '', true],
     ['', 'strict', 'prod', false],

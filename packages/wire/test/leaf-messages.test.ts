@@ -108,7 +108,7 @@ describe.each(vectors)('%s', (_name, message, hex) => {
   it('with any byte flipped becomes a message or a drop', () => {
     for (const flipped of flips(fromHex(hex))) {
       const { messages, drops } = decodePacket(flipped)
-      // A type byte that became a compound's may announce no parts.
+      // If the type byte was flipped to that of a compound message, it may declare zero parts.
       if (flipped[0] !== 7) expect(messages.length + drops.length, toHex(flipped)).toBe(1)
       for (const { offset } of drops) expect(offset).toBeLessThanOrEqual(flipped.length)
     }
@@ -120,7 +120,7 @@ describe('any message', () => {
     fc.assert(
       fc.property(packetMessages, (message) => {
         const part = new Part(message)
-        // Before there are any bytes to be counted.
+        // Read the size before encoding, so that it is calculated rather than measured.
         const { sizeBytes } = part
         expect(part.bytes.length).toBe(sizeBytes)
         expect(part.bytes).toBe(part.bytes)

@@ -1,4 +1,4 @@
-// Messages without their empty fields are completed.
+// Tests that the fields omitted from a message draft get their default values.
 import { expect, it } from 'vitest'
 import type { MessageDraft, PacketMessage } from '../src/messages.ts'
 import { decodePacket, encodePacket, openPacket, Part, sealPacket } from '../src/packet.ts'

@@ -1,4 +1,4 @@
-// Messages equal those of Go in both directions. Damaged ones are refused, wherever they are cut or changed.
+// Tests that messages encode and decode as in Go, and that truncation or corruption at any offset is handled safely.
 import { fromHex, toHex } from '@hearsay/encoding'
 import { describe, expect, it } from 'vitest'
 import type { PacketMessage, StreamMessage } from '../src/messages.ts'

@@ -1,4 +1,4 @@
-// Which MessagePack forms are accepted and refused for each Go type.
+// Tests which MessagePack encodings are accepted and rejected for each Go type.
 import { fromHex, toHex } from '@hearsay/encoding'
 import { encode } from '@msgpack/msgpack'
 import { describe, expect, it } from 'vitest'
@@ -7,7 +7,7 @@ import { decodePacket } from '../src/packet.ts'
 import { ackHex, pingHex, utf8 } from './samples.ts'
 
 const key = (name: string): string => toHex(Uint8Array.of(0xa0 | name.length, ...utf8(name)))
-/** A message with one field, its value given in hex. */
+/** Decodes a message with a single field, whose value is given in hex. */
 const read = (type: string, name: string, value: string) => decodePacket(fromHex(`${type}81${key(name)}${value}`))
 const dropped = { messages: [], drops: [{ reason: 'malformed' }] }
 

@@ -1,4 +1,4 @@
-// Negative states of push/pull entries are encoded, too.
+// Tests that push/pull entries with negative state numbers are encoded correctly.
 import { expect, it } from 'vitest'
 import type { NodeState } from '../src/messages.ts'
 import { encodeStreamMessage, StreamReader } from '../src/stream.ts'

@@ -5,7 +5,7 @@ import { MAX_DECOMPRESSED_BYTES, MAX_PACKET_MESSAGES } from '../src/limits.ts'
 import { decodePacket } from '../src/packet.ts'
 import { compound, compressWrapper } from './samples.ts'
 
-/** A compressed message around these bytes, whatever they are. */
+/** Wraps arbitrary bytes in an LZW `compress` message. */
 const wrap = (data: Uint8Array): Uint8Array => compressWrapper(0, data)
 const repeat = (count: number, part: Uint8Array): Uint8Array =>
   Buffer.concat([
@@ -46,7 +46,7 @@ describe('a packet', () => {
     const whole = compressLzw(new Uint8Array(MAX_DECOMPRESSED_BYTES))
     const cut = wrap(whole.subarray(0, whole.length - 3))
     const [first, ...others] = decodePacket(repeat(4, cut)).drops
-    // The first part expands until its truncated end, and leaves the others no capacity.
+    // The first part expands until it hits its truncated end, which exhausts the decompression budget for the others.
     expect(first?.reason).toBe('compression')
     const refused = { reason: 'too-large', detail: expect.stringContaining('exceeds 0 bytes') }
     expect(others).toMatchObject([refused, refused, refused])

@@ -1,4 +1,4 @@
-// A damaged packet gives some of its messages, or none, but never others.
+// Property tests of packet decoding with valid, truncated and corrupt input.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -20,7 +20,7 @@ const build = ([messages, how, around]: readonly [
   Surroundings,
 ]) => sealPacket(encodePacket(partsOf(messages), how), around)
 
-/** What a receiver makes of a datagram. */
+/** Opens and decodes a datagram as a receiver would. */
 function receive(datagram: Uint8Array, around: Surroundings): DecodedPacket {
   const opened = openPacket(datagram, around)
   return opened.ok ? decodePacket(opened.payload) : { messages: [], drops: [opened.drop] }
@@ -50,7 +50,8 @@ describe('a packet', () => {
         for (let length = 0; length < whole.length; length += whole.length > 300 ? 7 : 1) {
           const cut = receive(whole.subarray(0, length), around)
           const received = hex(cut)
-          // A user message ends where its packet ends, so a bare one may be shorter. Everything else is whole.
+          // A user message extends to the end of its packet, so an unwrapped one may arrive shortened. All other messages arrive
+          // intact.
           if (isBareUser && !isOpaque && received.length === 1) {
             expect(sent[0]!.startsWith(received[0]!)).toBe(true)
             continue
@@ -84,7 +85,7 @@ describe('a packet', () => {
       }),
       { numRuns: 800 },
     )
-    // The generator must reach the places that it is there for.
+    // Check that the generator covers every relevant drop reason.
     for (const reason of [
       'none',
       'truncated',
@@ -117,7 +118,7 @@ describe('a packet', () => {
         const around = packet[2]
         if (!around.encryption) return
         const datagram = build(packet).slice()
-        // Not in the version byte, which nothing authenticates: a padded body opens as one without padding.
+        // Leave the version byte intact, since it is not authenticated: a padded body would decrypt as an unpadded one.
         const start = labelHeader(around.label).length + 1
         datagram[start + (spot % (datagram.length - start))]! ^= mask
         expect(receive(datagram, around).messages).toEqual([])

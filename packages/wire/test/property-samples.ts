@@ -1,4 +1,4 @@
-/** Inputs and damage for the property tests of this package. */
+/** Input generators and mutations for this package's property tests. */
 import { decodeText, toHex } from '@hearsay/encoding'
 import fc from 'fast-check'
 import { type Encryption, Keyring } from '../src/encryption.ts'
@@ -7,10 +7,10 @@ import type { NodeState, PacketMessage, StreamMessage } from '../src/messages.ts
 import { Part } from '../src/packet.ts'
 import { uint16, uint32, versions } from './samples.ts'
 
-/** All bytes of some arrays, in one. */
+/** Concatenates byte arrays. */
 export const join = (...pieces: readonly Uint8Array[]): Uint8Array => Uint8Array.from(Buffer.concat(pieces))
 
-/** One way to damage bytes: bits flipped, cut, a stretch repeated, zeros put in, or the tail of others behind the head. */
+/** A mutation: bit flips, truncation, a repeated section, inserted zeros, or a splice with the tail of another input. */
 export type Damage = (bytes: Uint8Array, others: Uint8Array) => Uint8Array
 const spot = (bytes: Uint8Array, at: number): number => at % (bytes.length + 1)
 export const damage: fc.Arbitrary<Damage> = fc.oneof(
@@ -44,17 +44,17 @@ export const damage: fc.Arbitrary<Damage> = fc.oneof(
   ),
 )
 
-/** Keys of every length, the same ones each time. */
+/** One fixed key of each valid length. */
 export const keys = [16, 24, 32].map((length) => new Uint8Array(length).fill(length))
 
-/** How a cluster surrounds what it sends: labels, modes and encryption in both versions, or none. */
+/** A cluster's wire settings: the label, the label mode, and encryption in either version or none. */
 export interface Surroundings {
   readonly label: string
   readonly labelMode: LabelMode
   readonly encryption?: Encryption
 }
 
-/** Any of them. */
+/** Generates arbitrary wire settings. */
 export const surroundings: fc.Arbitrary<Surroundings> = fc
   .record({
     label: fc.constantFrom('', 'prod', 'é'.repeat(127)),
@@ -73,17 +73,17 @@ export const surroundings: fc.Arbitrary<Surroundings> = fc
     ...(encryption ? { encryption } : {}),
   }))
 
-/** Bytes that tell a message from every other, in their shortest form. */
+/** Returns the canonical encoding of a message in hex, which identifies it uniquely. */
 export const canonical = (message: PacketMessage): string => toHex(new Part(message).bytes)
 
-// Short, so that cutting at every offset takes little; the lengths around changes of headers are in other tests.
+// Keep byte fields short, so that truncating at every offset is fast. Other tests cover the lengths at which headers change.
 const bytes = fc.uint8Array({ maxLength: 40 })
 const nullable = fc.option(bytes, { nil: null })
 const name = fc.oneof(
   fc.string({ maxLength: 12 }),
   bytes.map((value) => decodeText(value)),
 )
-// An empty source address is left out and comes back as none.
+// An empty source address is omitted on the wire, and decodes as `null`.
 const sourced = {
   sourceAddress: fc.option(fc.uint8Array({ minLength: 1, maxLength: 16 }), { nil: null }),
   sourcePort: uint16,
@@ -92,7 +92,7 @@ const sourced = {
 const claim = { incarnation: uint32, node: name, from: name }
 const member = { address: nullable, port: uint16, meta: nullable, incarnation: uint32, versions }
 
-/** With a hello or without one. An empty one is left out. */
+/** Generates messages with or without a hello. An empty hello is omitted on the wire. */
 const greeting = <Message>(
   messages: fc.Arbitrary<Message>,
 ): fc.Arbitrary<Message | (Message & { connection: Uint8Array })> =>
@@ -100,7 +100,7 @@ const greeting = <Message>(
     .tuple(messages, fc.option(fc.uint8Array({ minLength: 1, maxLength: 64 })))
     .map(([message, connection]) => (connection === null ? message : { ...message, connection }))
 
-/** Any message of a packet, by type. */
+/** Generators for each type of packet message. */
 export const leaves = {
   ping: greeting(fc.record({ type: fc.constant('ping' as const), seqNo: uint32, node: name, ...sourced })),
   'indirect-ping': fc.record({
@@ -130,7 +130,7 @@ const pushPulls: fc.Arbitrary<StreamMessage> = fc.record({
   userState: bytes,
 })
 
-/** What an acceptor may read, and what an initiator may. */
+/** Generators for stream requests, which an acceptor reads, and for replies, which an initiator reads. */
 export const requests: fc.Arbitrary<StreamMessage> = fc.oneof(leaves.ping, leaves.user, pushPulls)
 export const replies: fc.Arbitrary<StreamMessage> = fc.oneof(
   leaves.ack,

@@ -1,4 +1,4 @@
-// Push/pull entries that are encoded and decoded without the schema equal those with it.
+// Tests that the fast path for push/pull entries gives the same results as the schema-based codec.
 import { ByteReader, ByteWriter, DecodeError, toHex } from '@hearsay/encoding'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -31,7 +31,7 @@ function bySchema(node: NodeState): Uint8Array {
   return writer.finish()
 }
 
-/** The same fields, in forms that only old or strange peers write. */
+/** Rewrites an entry in equivalent non-canonical encodings, which only old or unusual peers produce. */
 const otherForms: readonly ((hex: string) => string)[] = [
   (hex) => `de0007${hex.slice(2)}`,
   (hex) => hex.replace('a4506f7274', 'd904506f7274'),
@@ -51,7 +51,7 @@ const harms: readonly ((bytes: Uint8Array, at: number, value: number) => Uint8Ar
   (bytes, at) => join(bytes.subarray(0, at % bytes.length), bytes.subarray((at % bytes.length) + 1)),
   (bytes, at) => bytes.slice(0, at % bytes.length),
 ]
-// What begins a value, and what changes little.
+// Replacement bytes for mutations, biased towards MessagePack tags and small changes.
 const strange = fc.oneof(
   fc.nat(255),
   fc.constantFrom(0x7f, 0x80, 0x87, 0xa0, 0xa6, 0xbf, 0xc0, 0xc4, 0xcc, 0xcd, 0xce, 0xcf, 0xd1, 0xd9, 0xda, 0xdb, 0xff),
@@ -128,7 +128,7 @@ interface Read {
   readonly userState: Uint8Array
 }
 
-/** The plain way: by schema, all at once. What it throws says why not. */
+/** The test oracle, which decodes a whole message with the schema-based codec. Returns the DecodeError if it fails. */
 function plainly(bytes: Uint8Array): Read | DecodeError {
   const reader = new ByteReader(bytes, 1)
   try {
@@ -201,7 +201,7 @@ describe('the entries of a message', () => {
         outcomes[outcome] = (outcomes[outcome] ?? 0) + 1
         if (expected instanceof DecodeError) {
           expect(outcome).toBe(expected.reason)
-          // Of one that ends too early it is only said that it does.
+          // For a truncated message, only the reason is compared.
           if (outcome !== 'truncated')
             expect(result).toMatchObject({ drop: { offset: expected.offset, detail: expected.message } })
           return
@@ -210,7 +210,7 @@ describe('the entries of a message', () => {
         const { nodes, userState } = (result as { message: PushPull }).message
         expect(nodes.length).toBe(expected.nodes.length)
         expect([...nodes]).toEqual(expected.nodes)
-        // As often as one likes.
+        // The entries can be iterated repeatedly.
         expect([...nodes]).toEqual(expected.nodes)
         expect(userState).toEqual(expected.userState)
       }),

@@ -12,7 +12,7 @@ const pinned = [
 ]
 const files = ['messages', 'layers', 'encryption', 'packets', 'streams']
 
-/** What each version has vectors for. The fork has `snappy` as well. */
+/** The kinds of vector that every version must have. The fork also has `snappy`. */
 const kinds = {
   messages: [
     'ping',

@@ -2,7 +2,7 @@ import { fromHex, toHex } from '@hearsay/encoding'
 import { expect } from 'vitest'
 import { describePacketDifference, type ExplainOptions } from '../src/dump/format.ts'
 
-/** Fails unless the bytes are the same; then it says what they are, and where they differ. */
+/** Asserts that two packets are equal. On failure, the message describes the fields in which they differ. */
 export function expectSameBytes(
   actual: Uint8Array,
   expectedHex: string,

@@ -57,7 +57,7 @@ export const pushPullMessage: StreamMessage = {
   userState: utf8('state'),
 }
 
-// Lengths around each change of header, and content that is often no UTF-8.
+// Generates lengths around each MessagePack header boundary, with content that is often invalid UTF-8.
 const bytes = fc.oneof(
   fc.uint8Array({ maxLength: 20 }),
   fc.constantFrom(31, 32, 255, 256, 65_535, 65_536).map((length) => new Uint8Array(length).fill(0xc0)),
@@ -67,7 +67,7 @@ const name = fc.oneof(
   fc.string({ unit: 'grapheme', maxLength: 8 }),
   bytes.map((value) => decodeText(value)),
 )
-/** Any integer up to `max`, and often one beside a change of encoding. */
+/** Generates integers up to `max`, biased towards the boundaries between encodings. */
 export const edges = (max: number) =>
   fc.oneof(
     fc.integer({ min: 0, max }),
@@ -82,7 +82,7 @@ export const versions = fc.record({
   delegateMax: uint8,
   delegateCurrent: uint8,
 })
-// An empty source address is left out and comes back as none.
+// An empty source address is omitted on the wire, and decodes as `null`.
 const sourced = {
   sourceAddress: fc.option(fc.uint8Array({ minLength: 1, maxLength: 16 }), { nil: null }),
   sourcePort: uint16,
@@ -94,7 +94,7 @@ const ping = fc.record({ type: fc.constant('ping' as const), seqNo: uint32, node
 const ack = fc.record({ type: fc.constant('ack' as const), seqNo: uint32, payload: nullable })
 const user = fc.record({ type: fc.constant('user' as const), payload: bytes })
 
-/** Any message of a packet. */
+/** Generates arbitrary packet messages. */
 export const packetMessages: fc.Arbitrary<PacketMessage> = fc.oneof(
   ping,
   ack,
@@ -132,7 +132,7 @@ const nodeStates: fc.Arbitrary<NodeState> = fc.record({
   versions,
 })
 
-/** What an acceptor may read. */
+/** Generates arbitrary stream requests. */
 export const requests: fc.Arbitrary<StreamMessage> = fc.oneof(
   ping,
   user,
@@ -152,7 +152,7 @@ export const requests: fc.Arbitrary<StreamMessage> = fc.oneof(
   }),
 )
 
-/** Flips one byte of some in three ways: its lowest bit, its highest, and all. */
+/** Yields copies of `sample` with one byte changed in one of three ways: lowest bit, highest bit or all bits flipped. */
 export function* flips(sample: Uint8Array): Generator<Uint8Array> {
   for (let at = 0; at < sample.length; at++)
     for (const mask of [0x01, 0x80, 0xff]) {
@@ -167,20 +167,20 @@ export const acceptor = (options: Options = {}): StreamReader =>
   new StreamReader({ role: 'acceptor', label: '', labelMode: 'strict', ...options })
 export const initiator = (options: Options = {}): StreamReader => acceptor({ role: 'initiator', ...options })
 
-/** With the entries of a push/pull as an array, which can be compared with one. */
+/** Converts the entries of a push/pull result to an array, so that the result can be compared. */
 export function listed(result: StreamResult): StreamResult {
   if (result.kind !== 'message' || result.message.type !== 'push-pull') return result
   return { kind: 'message', message: { ...result.message, nodes: [...result.message.nodes] } }
 }
 
-/** What a reader says to some bytes, and, if told so, to the end behind them. */
+/** Pushes `input` to a reader, signals the end of the stream if `end` is set, and returns the result. */
 export function readAll(reader: StreamReader, input: Uint8Array | string, end = false): StreamResult {
   reader.push(typeof input === 'string' ? fromHex(input) : input)
   if (end) reader.end()
   return listed(reader.next())
 }
 
-/** The same, one byte at a time; the result must stay open until it is given. */
+/** Like {@link readAll}, but pushes one byte at a time. */
 export function readSlowly(reader: StreamReader, input: Uint8Array | string, end = false): StreamResult {
   for (const byte of typeof input === 'string' ? fromHex(input) : input) {
     const result = readAll(reader, Uint8Array.of(byte))
@@ -190,7 +190,7 @@ export function readSlowly(reader: StreamReader, input: Uint8Array | string, end
   return listed(reader.next())
 }
 
-/** Compresses with literals only: codes of nine bits with a Clear before every 200. For streams that no encoder makes. */
+/** Builds an LZW stream of nine-bit literals only, with a Clear code before every 200. No real encoder produces such streams. */
 export function lzwLiterals(input: Uint8Array): Uint8Array {
   const codes: number[] = []
   input.forEach((byte, index) => {
@@ -212,13 +212,13 @@ export function lzwLiterals(input: Uint8Array): Uint8Array {
   return Uint8Array.from(output)
 }
 
-/** A compress message around some data, in the raw family. */
+/** Wraps data in a `compress` message, encoded as a raw string. */
 export function compressWrapper(algorithm: number, data: Uint8Array): Uint8Array {
   const header = data.length < 32 ? [0xa0 | data.length] : [0xda, data.length >>> 8, data.length & 0xff]
   return Uint8Array.of(...fromHex('0982a4416c676f'), algorithm, ...fromHex('a3427566'), ...header, ...data)
 }
 
-/** A compound of some parts. */
+/** Builds a compound message from encoded parts. */
 export function compound(...parts: readonly Uint8Array[]): Uint8Array {
   const lengths = parts.flatMap(({ length }) => [length >>> 8, length & 0xff])
   return Uint8Array.of(7, parts.length, ...lengths, ...parts.flatMap((part) => [...part]))

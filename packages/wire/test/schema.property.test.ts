@@ -27,7 +27,7 @@ const codecs: Record<string, BodyCodec<object>> = {
   ...{ errorReply, pushPullHeader, nodeState, userHeader, compressed },
 } as never
 
-/** What a field is in a record. */
+/** Converts a plain MessagePack value to the decoded value of a field. */
 function fromPlain(type: FieldType, value: Plain): unknown {
   switch (type) {
     case 'text':
@@ -83,7 +83,7 @@ const plainMap = (codec: BodyCodec<object>, entries: readonly Entry[]): Uint8Arr
     ...entries.flatMap(([key, value]) => [...raw(encodeText(key)), ...plainValue(typeOf(codec, key), value)]),
   )
 
-/** The record of some entries, by the rule: unknown ones are nothing, the last of several wins. */
+/** Builds the expected record from map entries: unknown keys are ignored, and the last duplicate wins. */
 function plainRecord(codec: BodyCodec<object>, entries: readonly Entry[]): Record<string, unknown> {
   const record: Record<string, unknown> = {}
   for (const { key, type, property } of codec.fields) {
@@ -119,7 +119,7 @@ const ofType: Record<FieldType, fc.Arbitrary<Plain>> = {
 const inOrder = (codec: BodyCodec<object>): fc.Arbitrary<Entry[]> =>
   fc.tuple(...codec.fields.map(({ key, type }) => ofType[type].map((value): Entry => [key, value])))
 
-/** Keys that look like known ones are among the unknown. */
+/** Generates unknown fields, including keys that resemble known ones. */
 const unknown: fc.Arbitrary<Entry> = fc.tuple(
   fc.constantFrom('node', 'Nodf', 'NodeX', 'SeqNoo', 'Zzz', 'Incarnatiom', 'x'),
   fc.oneof(ofType.bytes, ofType.bool, ofType.uint32),
@@ -132,7 +132,7 @@ const inAnyOrder = (codec: BodyCodec<object>): fc.Arbitrary<Entry[]> => {
   )
   return fc.oneof(
     fc.array(some, { maxLength: 12 }),
-    // Only from some field on they are no longer what is expected.
+    // Also generate maps that start in schema order and deviate only after some field.
     fc
       .tuple(inOrder(codec), fc.nat(8), fc.array(some, { maxLength: 4 }))
       .map(([all, count, more]) => [...all.slice(0, count), ...more]),
@@ -142,7 +142,7 @@ const inAnyOrder = (codec: BodyCodec<object>): fc.Arbitrary<Entry[]> => {
 describe.each(Object.keys(codecs))('the body of %s', (name) => {
   const codec = codecs[name]!
   const recordOf = (entries: readonly Entry[]): object => {
-    // Kinds of message have a type beside their fields.
+    // Decoded messages have a `type` property in addition to their fields.
     const { type } = codec.read(new ByteReader(Uint8Array.of(0x80))) as { type?: string }
     return { ...(type !== undefined && { type }), ...plainRecord(codec, entries) }
   }
@@ -173,7 +173,7 @@ describe.each(Object.keys(codecs))('the body of %s', (name) => {
         codec.write(exact, body)
         const room = exact.room
         expect(toHex(exact.finish())).toBe(toHex(expected))
-        // It did not have to grow.
+        // The exact-size buffer must be full, and must not have grown.
         expect(room).toBe(0)
 
         const shared = new ByteWriter(64)

@@ -1,4 +1,4 @@
-// The result of reading a stream does not depend on the pieces in which it arrives.
+// Tests that the result of reading a stream does not depend on how it is split into chunks.
 import { toHex } from '@hearsay/encoding'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -28,13 +28,13 @@ const samples: fc.Arbitrary<Sample> = fc
   )
   .map(({ role, message, compression, around }) => {
     const body = encodeStreamMessage(message, { compression, when: 'always', ...around })
-    // Replies come without a label.
+    // Replies have no label header.
     return { role, message, around, bytes: role === 'acceptor' ? join(labelHeader(around.label), body) : body }
   })
 
 const reader = ({ role, around }: Sample): StreamReader => new StreamReader({ role, ...around })
 
-/** Reads pieces of the given sizes, over and over; asks after each, as the owner of a socket does. */
+/** Pushes chunks whose sizes cycle through `sizes`, and polls the reader after each one, as a socket handler does. */
 function readIn(sizes: readonly number[], sample: Sample, bytes: Uint8Array, end: boolean): StreamResult {
   const stream = reader(sample)
   for (let at = 0, index = 0; at < bytes.length; index++) {
@@ -47,7 +47,7 @@ function readIn(sizes: readonly number[], sample: Sample, bytes: Uint8Array, end
   return stream.next()
 }
 
-/** What may not depend on pieces: the message, or why there is none and what is answered. Bytes as hex, whoever owns them. */
+/** Reduces a result to the parts that must not depend on chunking: the message, or the drop reason and reply. Bytes become hex. */
 function told(result: StreamResult): unknown {
   if (result.kind === 'failed') return { kind: 'failed', reason: result.drop.reason, reply: result.reply }
   return result.kind === 'need-more' ? result : plain(result.message)

@@ -29,7 +29,7 @@ const plain = { compression: 'none' } as const
 const user = (payload: Uint8Array): StreamMessage => ({ type: 'user', payload })
 const compressedPushPull =
   '0982a4416c676f00a3427566da0097000d0c22a5e44d1a37c34a397943a6cc1c01acaacc2923670a9d3074ca3029e3a6c0215241c89091434a0100000156257133268c1c3718d3bc7113805493321781917212a64d99526e189689410aca1b39749a7d5050ca22c63200465999e3c6548002024e02f8187264c9930254b27409938e4c37096ce20c43cae7c59d3d7f066d28a3e8d1a44b9b5ecc38402a55ab58b5ced95b2620'
-/** The second byte is the header of the map. */
+/** Increments the field count in the map header, which is the second byte of the message. */
 const withOneMoreField = (hex: string): string => `${hex.slice(0, 3)}${Number(hex[3]) + 1}${hex.slice(4)}`
 const readerFor = (message: StreamMessage) =>
   message.type === 'ack' || message.type === 'error' ? initiator() : acceptor()
@@ -37,7 +37,7 @@ const readerFor = (message: StreamMessage) =>
 describe.each<readonly [string, StreamMessage, string]>([
   ['a ping', pingMessage, pingHex],
   ['an ack', ackMessage, ackHex],
-  // Go's maps with one more field behind the others.
+  // These vectors are Go's maps with one extra field appended.
   [
     'a ping with a hello',
     { ...pingMessage, connection: utf8('hi') },
@@ -333,7 +333,7 @@ describe('bounds', () => {
       fromHex(header(`ce${count.toString(16).padStart(8, '0')}`, '00') + 'c0'.repeat(count))
     expect(readAll(acceptor(), nothings(16_384)).kind).toBe('message')
     expect(readAll(acceptor(), nothings(16_385))).toMatchObject({ drop: { reason: 'too-large' } })
-    // Others do not count, also if each of them is cut within the name of its first field.
+    // Canonical entries do not count towards the limit, even if each is split inside its first field name.
     const [node] = pushPullMessage.type === 'push-pull' ? pushPullMessage.nodes : []
     const encode = (count: number) =>
       encodeStreamMessage(
@@ -381,7 +381,7 @@ describe('bounds', () => {
   })
 
   it('on the work hold for unknown fields, however small the pieces are', () => {
-    // A wrapper that announces four billion fields, and brings them three bytes at a time.
+    // The wrapper declares four billion fields, which arrive three bytes at a time.
     const fields = new Uint8Array(120_000).fill(0xa1)
     for (let at = 0; at < fields.length; at += 3) fields.set([0xa1, 0x61, 0x00], at)
     const stream = Uint8Array.from([9, 0xdf, 0xff, 0xff, 0xff, 0xff, ...fields])
@@ -400,7 +400,7 @@ describe('bounds', () => {
     } finally {
       ByteReader.prototype.u8 = original
     }
-    // Read again from the start with each piece it would be 1.6 thousand million.
+    // Parsing from the start for each chunk would take 1.6 billion reads.
     expect(reads).toBeLessThan(20_000_000)
   })
 

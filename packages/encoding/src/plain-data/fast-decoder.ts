@@ -1,19 +1,19 @@
-/** Checks and decodes MessagePack in one pass. The values are those of the reference codec. */
+/** Validates and decodes MessagePack in one pass, with the same results as the reference codec. */
 import { readKey, readString } from './strings.ts'
 import { MAX_VALUE_DEPTH, type PlainValue, TIMESTAMP_TYPE } from './values.ts'
 
 const TWO_TO_32 = 0x1_0000_0000
 /** Maximum magnitude of a 64-bit integer that is decoded as a number, matching the reference codec. */
 const MAX_NUMBER = 2n ** 53n
-/** The last second a Date can hold. */
+/** The latest time that a `Date` can represent, in seconds. */
 const LAST_DATE_SECOND = 8_640_000_000_000
 
-/** Joins words to numbers, since a view of each input would cost more. */
+/** Scratch space for assembling floats and 64-bit integers, which is cheaper than creating a `DataView` for each input. */
 const words = new DataView(new ArrayBuffer(8))
 
 /**
- * The one value from `start` to `end`, which must be within `bytes`. `undefined`: the bytes are invalid or unusual, and the reference
- * codec decides. Objects and fields are not counted, so the caller bounds the length.
+ * Decodes the single value from `start` to `end`, which must be within `bytes`. Returns `undefined` for invalid or unusual input, which
+ * the caller passes to the reference codec. Objects and fields are not counted, so the caller must limit the length.
  */
 export function fastDecode(bytes: Uint8Array, start: number, end: number): PlainValue | undefined {
   const decoder = new Decoder(bytes, start, end)
@@ -21,12 +21,12 @@ export function fastDecode(bytes: Uint8Array, start: number, end: number): Plain
   return decoder.at === end ? value : undefined
 }
 
-/** Each method returns `undefined` to decline the input. */
+/** A single-pass decoder. Each method returns `undefined` if the input must be left to the reference codec. */
 class Decoder {
   at: number
   readonly #bytes: Uint8Array
   readonly #end: number
-  /** Each list element takes a byte. One budget for all lists keeps nested ones from each claiming the whole input. */
+  /** Allocation budget shared by all arrays, at one element per input byte, so that nested arrays cannot each claim the whole input. */
   #elementsLeft: number
 
   constructor(bytes: Uint8Array, start: number, end: number) {
@@ -131,7 +131,7 @@ class Decoder {
 
   #binary(length: number | undefined): Uint8Array | undefined {
     if (length === undefined || !this.#skip(length)) return undefined
-    // Not `slice`, which does not copy a Buffer.
+    // Avoid `slice`, which does not copy when the input is a `Buffer`.
     return new Uint8Array(this.#bytes.subarray(this.at - length, this.at))
   }
 
@@ -161,7 +161,7 @@ class Decoder {
     return exact === MAX_NUMBER || exact === -MAX_NUMBER ? number : exact
   }
 
-  /** Moves eight bytes into `words`. */
+  /** Reads eight bytes into `words`. Returns false if the input is too short. */
   #loadWords(): boolean {
     if (!this.#skip(8)) return false
     words.setInt32(0, int32(this.#bytes, this.at - 8))
@@ -169,14 +169,14 @@ class Decoder {
     return true
   }
 
-  /** @param width 1, 2 or 4 bytes. */
+  /** Reads a signed integer of `width` bytes (1, 2 or 4). */
   #int(width: number): number | undefined {
     const unsigned = this.#uint(width)
     const unusedBits = 32 - 8 * width
     return unsigned === undefined ? undefined : (unsigned << unusedBits) >> unusedBits
   }
 
-  /** @param width 1, 2 or 4 bytes. */
+  /** Reads an unsigned integer of `width` bytes (1, 2 or 4). */
   #uint(width: number): number | undefined {
     const bytes = this.#bytes
     const { at } = this
@@ -185,7 +185,7 @@ class Decoder {
     return width === 2 ? (bytes[at]! << 8) | bytes[at + 1]! : int32(bytes, at) >>> 0
   }
 
-  /** False if fewer bytes are left. */
+  /** Advances by `length` bytes. Returns false if the input is too short. */
   #skip(length: number): boolean {
     if (length > this.#end - this.at) return false
     this.at += length

@@ -1,28 +1,28 @@
 /**
- * Checks and writes plain data in one pass. The bytes are those of the reference codec.
+ * Validates and encodes plain data in one pass, with the same output as the reference codec.
  *
- * Each function writes to `bytes` from `at` on and stays before `limit`. It returns the offset after what it wrote, or one of the
- * negative results {@link NO_ROOM} and {@link DECLINED}.
+ * Each function writes to `bytes` between `at` and `limit`. It returns the offset after the written data, or one of the negative
+ * results {@link BUFFER_FULL} and {@link DECLINED}.
  */
 import { MAX_VALUE_DEPTH, TIMESTAMP_TYPE, wellFormed } from './values.ts'
 
-/** The value does not end before the limit. */
+/** The result when the encoded value does not fit before the limit. */
 export const NO_ROOM = -1
-/** The value is invalid or unusual, such as an object of another realm. The reference codec decides. */
+/** The result for an invalid or unusual value, such as an object from another realm, which is left to the reference codec. */
 const DECLINED = -2
 
 const TWO_TO_32 = 0x1_0000_0000
-/** Up to this length a loop over ASCII is faster than the two native calls for UTF-8. */
+/** Maximum string length for which an ASCII loop is faster than the two native calls needed for UTF-8. */
 const SHORT_TEXT_LENGTH = 64
 
-// Unlike `write`, it accepts any Uint8Array. Half a surrogate pair becomes U+FFFD.
+// Unlike `Buffer.write`, `utf8Write` works on any `Uint8Array`. It encodes a lone surrogate as U+FFFD.
 const { utf8Write } = Buffer.prototype as {
   utf8Write(this: Uint8Array, text: string, at: number, size: number): number
 }
-/** Splits numbers into words, since a view of each target would cost more. */
+/** Scratch space for splitting numbers into 32-bit words, which is cheaper than creating a `DataView` for each target. */
 const words = new DataView(new ArrayBuffer(8))
 
-/** Writes any value. `depth` is the number of lists and objects around it. */
+/** Encodes a value. `depth` is the number of enclosing arrays and objects. */
 export function fastEncode(value: unknown, bytes: Uint8Array, at: number, limit: number, depth: number): number {
   if (typeof value === 'string') return writeString(value, bytes, at, limit)
   if (typeof value === 'number') return writeNumber(value, bytes, at, limit)
@@ -66,7 +66,7 @@ function writeObject(
     bytes[start] = 0x80 | count
     return at
   }
-  // The count is known only now, since properties that are `undefined` are left out.
+  // Shift the contents to fit a longer header. The count was not known earlier, since `undefined` properties are omitted.
   const extraBytes = count < 0x1_0000 ? 2 : 4
   if (at + extraBytes > limit) return NO_ROOM
   bytes.copyWithin(start + 1 + extraBytes, start + 1, at)
@@ -85,7 +85,7 @@ function writeArray(array: readonly unknown[], bytes: Uint8Array, start: number,
 function writeKey(key: string, bytes: Uint8Array, at: number, limit: number): number {
   const end = writeShortAscii(key, bytes, at, limit)
   if (end !== DECLINED) return end
-  // Two names that differ only in half a surrogate pair would become the same.
+  // Decline keys with lone surrogates, since two distinct keys could become equal in UTF-8.
   return wellFormed(key) === key ? writeUtf8(key, bytes, at, limit) : DECLINED
 }
 
@@ -150,7 +150,7 @@ function writeBigInt(value: bigint, bytes: Uint8Array, at: number, limit: number
   return write64(isSigned ? 0xd3 : 0xcf, words.getInt32(0), words.getInt32(4), bytes, at, limit)
 }
 
-/** The shortest of the three forms of a timestamp. As in the reference codec, the two short ones end at 2^32 seconds. */
+/** Writes a date in the shortest of the three timestamp formats. As in the reference codec, the two short ones end at 2^32 seconds. */
 function writeDate(date: Date, bytes: Uint8Array, at: number, limit: number): number {
   const time = date.getTime()
   if (Number.isNaN(time)) return DECLINED
@@ -170,12 +170,12 @@ function writeDate(date: Date, bytes: Uint8Array, at: number, limit: number): nu
     : write64(TIMESTAMP_TYPE, nanoseconds << 2, seconds | 0, bytes, at + 1, limit)
 }
 
-/** An unsigned number in 8, 16 or 32 bits. The tokens of the three forms are consecutive, from `token` on. */
+/** Writes an unsigned number in 8, 16 or 32 bits, with the tag `token`, `token + 1` or `token + 2` respectively. */
 function writeSize(token: number, size: number, bytes: Uint8Array, at: number, limit: number): number {
   return size < 0x100 ? write8(token, size, bytes, at, limit) : writeCount(token + 1, size, bytes, at, limit)
 }
 
-/** An unsigned number in 16 or 32 bits. The tokens of the two forms are consecutive, from `token` on. */
+/** Writes an unsigned number in 16 or 32 bits, with the tag `token` or `token + 1` respectively. */
 function writeCount(token: number, count: number, bytes: Uint8Array, at: number, limit: number): number {
   return count < 0x1_0000 ? write16(token, count, bytes, at, limit) : write32(token + 1, count, bytes, at, limit)
 }

@@ -1,4 +1,4 @@
-// The build of msgpackr that never makes code from data; the package declares no types for it.
+// Types for the msgpackr build that never generates code from data. The package declares none for that entry point.
 declare module 'msgpackr/index-no-eval' {
   export { Packr, Unpackr } from 'msgpackr'
 }

@@ -1,8 +1,8 @@
 /// <reference path="./msgpackr-no-eval.d.ts" />
 
 /**
- * The reference codec: a check, then msgpackr. It defines the bytes and the errors. It handles whatever the fast encoder and decoder
- * decline, and is their oracle in tests.
+ * The reference codec, which validates a value and then calls msgpackr. It defines the encoding and the error messages, handles the
+ * input that the fast paths decline, and serves as their test oracle.
  */
 
 import { isUtf8 } from 'node:buffer'
@@ -48,7 +48,7 @@ export class Scan {
   offset: number
   readonly #bytes: Uint8Array
   readonly #invalid: InvalidData
-  /** The outermost value is not a field. */
+  /** The remaining field budget. It starts one higher because the top-level value is not a field. */
   #fieldsLeft = MAX_VALUE_FIELDS + 1
   #objectsLeft = MAX_VALUE_OBJECTS
   /** The strings from which the decoder would strip a byte order mark. */
@@ -65,7 +65,7 @@ export class Scan {
     if (this.offset !== this.#bytes.length) throw this.#refused(this.offset, 'trailing bytes after the value')
   }
 
-  /** One value of any kind. The cases are in the order of the MessagePack specification. */
+  /** Scans one value of any type. The cases follow the order of the MessagePack specification. */
   value(depth: number) {
     const at = this.offset
     if (--this.#fieldsLeft < 0) throw this.#tooLarge(`${MAX_VALUE_FIELDS} properties and array elements`)
@@ -134,7 +134,7 @@ export class Scan {
   #enter(depth: number, itemCount: number): void {
     this.#countObject()
     if (depth >= MAX_VALUE_DEPTH) throw this.#refused(this.offset, `nested deeper than ${MAX_VALUE_DEPTH}`)
-    // Each item takes at least one byte, so a greater count is wrong, and nothing is allocated for it.
+    // Each item takes at least one byte, so a larger count is invalid and is rejected before anything is allocated.
     if (itemCount > this.#bytes.length - this.offset) throw this.#refused(this.offset, 'unexpected end of input')
   }
 
@@ -146,7 +146,7 @@ export class Scan {
     const length = isShort ? token & 0x1f : this.#uint(1 << (token - 0xd9))
     const start = this.offset
     this.#text(at, length)
-    // The decoder would rename it.
+    // Reject `__proto__`, since msgpackr would silently rename that key.
     if (length === PROTO.length && PROTO.every((byte, i) => this.#bytes[start + i] === byte))
       throw this.#refused(at, '__proto__ is not allowed as a key')
   }
@@ -207,7 +207,7 @@ export class Scan {
 
 const PROTO = Array.from('__proto__', (character) => character.charCodeAt(0))
 
-/** Up to this length a loop is faster than a call of `isUtf8`. */
+/** Maximum length for which an ASCII loop is faster than calling `isUtf8`. */
 const SHORT_TEXT_BYTES = 96
 
 function isShortAscii(bytes: Uint8Array, start: number, end: number): boolean {
@@ -216,7 +216,7 @@ function isShortAscii(bytes: Uint8Array, start: number, end: number): boolean {
   return true
 }
 
-// With `useToJSON` a property called toJSON would be called.
+// Disable `useToJSON`, so that a property named `toJSON` is not called.
 const packr = new Packr({ useRecords: false, variableMapSize: true, useToJSON: false })
 const unpackr = new Unpackr({
   useRecords: false,
@@ -225,21 +225,21 @@ const unpackr = new Unpackr({
   int64AsType: 'auto' as 'number',
 })
 
-/** Small values are decoded from here: the decoder makes a DataView of each new array, which costs more than the copy. */
+/** Small values are copied here for decoding, since msgpackr creates a `DataView` for each new array, which costs more than the copy. */
 const scratch = new Uint8Array(1024)
 
-/** Encodes plain data as standard MessagePack. The error for anything else names the place in the value, from `path` on. */
+/** Encodes plain data as standard MessagePack. For any other value, the error gives the problem's location, starting with `path`. */
 export function referenceEncode(value: unknown, path: string, invalid: InvalidData): Uint8Array {
-  // A copy, since the encoder returns a part of a large buffer that it uses again.
+  // Copy the result, since msgpackr returns a view of a large buffer that it reuses.
   const bytes = new Uint8Array(packr.pack(prepare(value, path, 0, invalid)))
-  // Each object and field has at least one byte, so that only a long value can have too many to be read.
+  // Each object and field takes at least one byte, so only a large value can exceed the decoder's limits.
   if (bytes.length > MAX_VALUE_OBJECTS) scanMsgpack(bytes, invalid)
   return bytes
 }
 
 /**
- * Decodes one MessagePack value. The result does not refer to `bytes`. Throws for everything but exactly one plain value, so it
- * is safe with bytes from any source.
+ * Decodes one MessagePack value. The result does not reference `encoded`. Safe for untrusted input: throws unless the input is exactly
+ * one plain value.
  */
 export function referenceDecode(encoded: Uint8Array, invalid: InvalidData): PlainValue {
   const scan = new Scan(encoded, 0, invalid)
@@ -250,11 +250,11 @@ export function referenceDecode(encoded: Uint8Array, invalid: InvalidData): Plai
     scratch.set(bytes)
     return unpackr.unpack(scratch, bytes.length) as PlainValue
   }
-  // A new view, since the decoder adds a property to the array, and returns Buffers for a Buffer.
+  // Pass a new plain view, since msgpackr adds a property to its input, and returns Buffers if the input is a Buffer.
   return unpackr.unpack(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)) as PlainValue
 }
 
-/** A copy in which each of these strings begins with a second byte order mark, for the decoder to drop. */
+/** Returns a copy in which each of the given strings starts with an extra byte order mark, which the decoder then strips. */
 function withDoubledBoms(bytes: Uint8Array, texts: readonly TextSpan[]): Uint8Array {
   const parts: Uint8Array[] = []
   let copiedTo = 0
@@ -268,7 +268,7 @@ function withDoubledBoms(bytes: Uint8Array, texts: readonly TextSpan[]): Uint8Ar
   return Buffer.concat(parts)
 }
 
-/** Whether a prototype is `Object.prototype` of any realm. Jest, for one, runs each test file in a realm of its own. */
+/** Returns whether a prototype is the `Object.prototype` of any realm. Jest, for example, runs each test file in its own realm. */
 const isObjectPrototype = (prototype: object): boolean =>
   prototype === Object.prototype ||
   (Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, 'isPrototypeOf'))
@@ -321,7 +321,7 @@ function prepareArray(
   let prepared: unknown[] | undefined
   for (let index = 0; index < array.length; index++) {
     const item = array[index]
-    // A number is never refused, so it needs no path.
+    // Numbers are always valid, so skip building their error path.
     const next = prepare(item, typeof item === 'number' ? path : `${path}[${index}]`, depth + 1, invalid)
     if (next === item) continue
     prepared ??= Array.from(array)
@@ -346,11 +346,11 @@ function prepareObject(
       throw unfit(invalid, path, 'two property names that differ only in a lone surrogate')
     prepared[name] = prepare(item, `${path}.${name}`, depth + 1, invalid)
   }
-  // Always the copy: a getter could give the encoder something other than what was checked.
+  // Always return the copy, since a getter could give the encoder a different value from the one that was validated.
   return prepared
 }
 
-/** Whole, safe, and beyond the 32 bits in which the encoder writes integers. */
+/** Returns whether `value` is a safe integer outside the 32-bit range, which msgpackr would otherwise encode as a float. */
 const needs64Bits = (value: number): boolean =>
   Number.isSafeInteger(value) && (value > 0xffff_ffff || value < -0x8000_0000)
 

@@ -1,13 +1,13 @@
 /** Strings and property names for the fast decoder. */
 import { isUtf8 } from 'node:buffer'
 
-// Unlike `toString`, it accepts any Uint8Array. It keeps a byte order mark, and gives U+FFFD for invalid bytes.
+// Unlike `Buffer.toString`, `utf8Slice` works on any `Uint8Array`. It keeps a byte order mark, and yields U+FFFD for invalid bytes.
 const { utf8Slice } = Buffer.prototype as { utf8Slice(this: Uint8Array, start: number, end: number): string }
 
-/** The longest string for {@link shortAscii}. */
+/** Maximum string length that {@link shortAscii} supports. */
 const SHORT_TEXT_BYTES = 16
 
-/** The string of `length` bytes at `start`; `undefined` if they are not UTF-8. */
+/** Decodes the `length` bytes at `start`. Returns `undefined` if they are not valid UTF-8. */
 export function readString(bytes: Uint8Array, start: number, length: number): string | undefined {
   if (length <= SHORT_TEXT_BYTES) {
     let allBytes = 0
@@ -18,7 +18,7 @@ export function readString(bytes: Uint8Array, start: number, length: number): st
   return !text.includes('\ufffd') || isUtf8(bytes.subarray(start, start + length)) ? text : undefined
 }
 
-/** A call with explicit arguments takes half the time of `apply` or of a native decoder. */
+/** Decodes a short ASCII string. Passing explicit arguments takes half the time of `apply` or a native decoder. */
 function shortAscii(bytes: Uint8Array, at: number, length: number): string {
   if (length === 0) return ''
   const a = bytes[at]!
@@ -61,11 +61,11 @@ const MAX_CACHED_KEY_BYTES = 32
 const MAX_CACHED_KEYS = 1024
 
 const keys: string[] = Array.from({ length: MAX_CACHED_KEYS }, () => '')
-/** In bytes. An empty slot holds the empty string. */
+/** The byte length of each cached key. An empty slot holds the empty string. */
 const keyLengths = new Uint8Array(MAX_CACHED_KEYS)
 const keyBytes = new Uint8Array(MAX_CACHED_KEYS * MAX_CACHED_KEY_BYTES)
 
-/** As {@link readString}, and `undefined` for `__proto__`, too. A cached name is neither allocated nor internalized again. */
+/** Like {@link readString}, but also returns `undefined` for `__proto__`. A cache hit avoids allocating and internalizing the name. */
 export function readKey(bytes: Uint8Array, start: number, length: number): string | undefined {
   if (length > MAX_CACHED_KEY_BYTES) return readString(bytes, start, length)
   let hash = length

@@ -1,4 +1,4 @@
-/** What plain data is, and its limits. */
+/** The plain data type and its limits. */
 
 /**
  * Plain data that can be stored and sent. Integers beyond 2^53 are `bigint`, up to 64 bits. Properties set to

@@ -1,18 +1,18 @@
 /**
- * Detects that connections wait in the accept queue. The length of the queue cannot be read, but libuv accepts one connection for each
- * listening handle in a turn of the event loop: if every handle accepted one, more may be waiting.
+ * Detects a backlog in the accept queue. The queue length cannot be read, but libuv accepts one connection per listening handle in each
+ * event loop turn. If every handle accepted one, more connections may be queued.
  */
 import type { Schedule } from '../system.ts'
 
-/** A backlog is persistent when it has lasted this long. */
+/** Minimum duration of a backlog that counts as persistent. */
 export const PERSISTENT_BACKLOG_MS = 1000
-/** It must also have lasted this many turns, so that a single long pause does not count. */
+/** Minimum number of event loop turns of a persistent backlog, so that a single long pause does not count. */
 export const PERSISTENT_BACKLOG_TURNS = 4
 
 export interface AcceptBacklogSystem {
-  /** Monotonic milliseconds. */
+  /** Returns monotonic time in milliseconds. */
   now(): number
-  /** A delay of 0 calls back at the end of the turn. */
+  /** Schedules a callback. With a delay of 0, it runs at the end of the current event loop turn. */
   readonly schedule: Schedule
   /** The number of handles that listen on the socket. */
   handleCount(): number
@@ -20,7 +20,7 @@ export interface AcceptBacklogSystem {
   onPersistent(): void
 }
 
-/** Watches one listening socket. It has no timer while no connection arrives. */
+/** Monitors the accept queue of one listening socket. No timer is set while the socket is idle. */
 export class AcceptBacklog {
   readonly #system: AcceptBacklogSystem
   #isWatching = false
@@ -38,7 +38,7 @@ export class AcceptBacklog {
     return this.#fullTurns > 0
   }
 
-  /** To be called for each accepted connection. */
+  /** Records an accepted connection. */
   accepted(): void {
     this.#acceptedInTurn++
     if (this.#isWatching) return
@@ -48,7 +48,7 @@ export class AcceptBacklog {
 
   #watchTurn(): void {
     this.#isWatching = true
-    // A handle that is added during the turn accepts only from the next one.
+    // Read the count now, since a handle added during this turn starts accepting only in the next one.
     const capacity = this.#system.handleCount()
     this.#system.schedule(0, () => this.#turnEnded(capacity))
   }

@@ -1,4 +1,4 @@
-/** Which address this member advertises, so that peers can reach it. */
+/** Chooses the address that this member advertises to its peers. */
 import { createSocket } from 'node:dgram'
 import { BlockList, isIP, isIPv4, isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
@@ -48,7 +48,7 @@ export function chooseAdvertiseIp(choice: AdvertiseChoice): string {
   const bound = typeof bindAddress === 'string' ? [bindAddress] : bindAddress
   const first = bound[0] ?? '0.0.0.0'
   if (!isWildcard(first)) return first
-  // `::` is both families, unless an IPv4 address is bound, too.
+  // `::` covers both address families, unless an IPv4 address is also bound.
   const ipv4 = bound.filter((ip) => isIPv4(ip))
   const reachable = (ip: string) =>
     isIPv4(ip)
@@ -166,7 +166,7 @@ interface Candidate {
   readonly ip: string
   readonly onDefaultRoute: boolean
   readonly prefixBits: number
-  /** Whether it belongs to a network of containers or virtual machines inside this host. */
+  /** Whether the address belongs to a host-internal network of containers or virtual machines. */
   readonly isBridge: boolean
 }
 
@@ -206,17 +206,17 @@ function ranges(cidrs: string): BlockList {
 const contains = (list: BlockList, ip: string): boolean =>
   list.check(ip.split('%')[0] ?? ip, isIPv4(ip) ? 'ipv4' : 'ipv6')
 
-/** Not valid outside this host or link. */
+/** Address ranges that are valid only on this host or link. */
 const LOCAL = '0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 ::/128 ::1/128 fe80::/10'
 const hostOnly = ranges(LOCAL)
 const loopback = ranges('127.0.0.0/8 ::1/128')
 
-/** Not forwarded between networks, so that peers in others could not answer. */
+/** Address ranges that routers do not forward, and that peers in other networks therefore cannot reach. */
 const notForwardable = ranges(
   `${LOCAL} 192.0.0.0/24 192.0.2.0/24 198.51.100.0/24 203.0.113.0/24 240.0.0.0/4 2001:db8::/32 2001:10::/28`,
 )
 
-/** Ranges for private networks, by RFC 6890. */
+/** Private address ranges, per RFC 6890. */
 const privateRanges = ranges(
   '10.0.0.0/8 100.64.0.0/10 172.16.0.0/12 192.88.99.0/24 192.168.0.0/16 198.18.0.0/15 64:ff9b::/96 2002::/16 fc00::/7',
 )

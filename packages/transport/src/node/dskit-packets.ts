@@ -63,39 +63,39 @@ const malformed = (
   reason: 'frame-malformed' | 'digest-mismatch' = 'frame-malformed',
 ): PacketFrame => ({ ok: false, reason, detail, from, payloadBytes })
 
-/** In canonical form, since answers are sent there and peers are identified by it. */
+/** Decodes the sender's address in canonical form, since it identifies the peer and is used for replies. */
 function decodeAddress(bytes: Uint8Array): Address | undefined {
   const parts = parseAddress(String.fromCharCode(...bytes))
   return parts === undefined ? undefined : formatAddress(parts.ip, parts.port)
 }
 
-/** How much and how slowly peers may send. */
+/** Size limits and timeouts for inbound packets. */
 export interface PacketReaderLimits {
-  /** With the frame. */
+  /** Maximum size of a packet, including its framing. */
   readonly maxPacketBytes: number
-  /** Memory of the unfinished packets on all connections. With more, the largest of them is dropped. */
+  /** Maximum memory for incomplete packets across all connections. Above it, the largest one is dropped. */
   readonly maxUnfinishedBytes: number
   readonly firstByteTimeoutMs: number
   readonly idleTimeoutMs: number
   readonly totalTimeoutMs: number
 }
 
-/** What a reader reports. Called from events of sockets. */
+/** Callbacks of a {@link PacketReader}, invoked from socket events. */
 export interface PacketReaderEvents {
   packetBegun(): void
-  /** Also called for a packet that is not valid. */
+  /** Called when a packet ends, even if it is invalid. */
   packetEnded(payloadBytes: number, valid: boolean): void
   packet(from: Address, payload: Uint8Array): void
-  /** The connection carries a stream. The socket is paused behind the first byte. */
+  /** Called for a connection that carries a stream. The socket is paused, and its first byte has been consumed. */
   stream(socket: Socket): void
-  /** The connection begins with another byte. */
+  /** Called for a connection whose first byte is neither the packet nor the stream marker. */
   unknown(): void
   dropped(reason: TransportDropReason, detail: string): void
-  /** Something arrived. */
+  /** Called whenever data or the end of a connection is received. */
   active(): void
 }
 
-/** Memory that a piece takes beside its bytes, about. */
+/** Approximate memory overhead of one buffered chunk. */
 const PIECE_MEMORY_BYTES = 256
 
 interface UnfinishedPacket {
@@ -113,7 +113,7 @@ export class PacketReader {
     this.#limits = limits
   }
 
-  /** Takes a paused socket and reads the packet, or the first byte of a stream. */
+  /** Reads a packet, or the first byte of a stream, from a paused socket. */
   accept(socket: Socket, events: PacketReaderEvents): void {
     const { firstByteTimeoutMs } = this.#limits
     const giveUp = () => {
@@ -207,7 +207,7 @@ export class PacketReader {
     if (this.#unfinished.has(packet)) socket.resume()
   }
 
-  /** Probes are small, so what others hold back keeps none of them out. */
+  /** Enforces the memory limit by dropping the largest incomplete packet, so that slow senders cannot block small probe packets. */
   #boundMemory(): void {
     const { maxUnfinishedBytes } = this.#limits
     if (this.#heldBytes <= maxUnfinishedBytes) return
@@ -223,7 +223,7 @@ export class PacketReader {
 /** Length of an MD5 digest. It protects against truncated packets, not against attackers. */
 export const md5Bytes = 16
 
-/** The MD5 digest. OpenSSL in FIPS mode has none, and then {@link portableMd5} is used. */
+/** Returns the MD5 digest. Falls back to {@link portableMd5} if OpenSSL is in FIPS mode, which disables MD5. */
 export function md5(bytes: Uint8Array): Uint8Array {
   try {
     return createHash('md5').update(bytes).digest()
@@ -232,9 +232,9 @@ export function md5(bytes: Uint8Array): Uint8Array {
   }
 }
 
-/** MD5 without OpenSSL, by RFC 1321. */
+/** Computes MD5 (RFC 1321) without OpenSSL. */
 export function portableMd5(bytes: Uint8Array): Uint8Array {
-  // A one bit, zeros, and the length in bits fill the last block.
+  // Pad with a 1 bit, then zeros, then the message length in bits.
   const padded = new Uint8Array(64 * (1 + Math.floor((bytes.length + 8) / 64)))
   padded.set(bytes)
   padded[bytes.length] = 0x80
@@ -248,10 +248,10 @@ export function portableMd5(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(digest.buffer)
 }
 
-/** Constants of the steps: the integer part of 2^32 · |sin(i + 1)|. */
+/** MD5 step constants: the integer part of 2^32 · |sin(i + 1)|. */
 const sines = Int32Array.from({ length: 64 }, (_, i) => Math.floor(Math.abs(Math.sin(i + 1)) * 2 ** 32) | 0)
 
-/** Rotations of the four rounds. */
+/** Left-rotation amounts of the four MD5 rounds. */
 const shifts = [
   [7, 12, 17, 22],
   [5, 9, 14, 20],

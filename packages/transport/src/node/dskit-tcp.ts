@@ -1,4 +1,4 @@
-/** The transport of dskit's memberlist KV: each packet and each stream has a TCP connection of its own. */
+/** The transport of dskit's memberlist KV, which opens one TCP connection for each packet and each stream. */
 import type { Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
 import { nodeClock } from '@hearsay/runtime'
@@ -82,17 +82,17 @@ const optionChecks: Checks<TcpOptions> = {
   closeLingerMs: checkedLater,
 }
 
-/** Packets queued for a writer in one lane. */
+/** Maximum number of packets queued for a writer in one lane. */
 const MAX_WAITING_PACKETS = 1024
-/** Total size of the packets queued for a writer in one lane. */
+/** Maximum total size of the packets queued for a writer in one lane. */
 const MAX_WAITING_BYTES = 64 * 1024 * 1024
-/** Total size of partially received packets across all connections. */
+/** Maximum total size of partially received packets across all connections. */
 const MAX_UNFINISHED_BYTES = 128 * 1024 * 1024
 /** How long a peer counts as slow after a failed dial. memberlist gossips to a dead member for this long. */
 const slowPeerMs = 30_000
 /** How long a connection waits for the peer to finish after a packet was written. */
 const lingerMs = 5000
-/** Connections waiting for the peer to close after a packet was written. Further ones are closed immediately. */
+/** Maximum number of connections waiting for the peer to close after a packet was written. Further ones are closed immediately. */
 const MAX_LINGERING_CONNECTIONS = 2048
 
 interface WriteFailure {
@@ -112,7 +112,7 @@ export function tcpTransport(options: TcpOptions = {}): Transport {
 class DskitTcpTransport extends SocketTransport {
   readonly packetBudgetBytes: number
   protected override readonly maxAcceptsPerTurn: number
-  /** Named as in dskit, where they have the prefix `memberlist_tcp_transport_`, except for `accept_errors_total`. */
+  /** Counters named as in dskit, without its `memberlist_tcp_transport_` prefix. dskit has no `accept_errors_total`. */
   protected readonly metrics = {
     incoming_streams_total: 0,
     outgoing_streams_total: 0,
@@ -203,7 +203,7 @@ class DskitTcpTransport extends SocketTransport {
     else this.#writers[lane].send(to, packet)
   }
 
-  /** Gives the writers a moment, since the last packet is usually the one that announces the leave. */
+  /** Waits up to `closeLingerMs` for pending writes, since the last packet usually announces that the member is leaving. */
   protected async finishSending(): Promise<void> {
     const writers = Object.values(this.#writers)
     const linger = new TimeLimit(nodeClock, this.#options.closeLingerMs ?? 500)
@@ -273,8 +273,8 @@ class DskitTcpTransport extends SocketTransport {
   }
 
   /**
-   * Dials, writes a packet and ends the connection. Resolves when the system has all bytes, or with the reason of a failure. The socket
-   * stays open until the peer has finished, too, or for some seconds, since a reset would make a Go peer lose the packet.
+   * Dials, writes a packet and half-closes the connection. Resolves when the kernel has accepted all bytes, or with the reason for a
+   * failure. The socket stays open until the peer closes it or `lingerMs` elapses, since a reset would make a Go peer lose the packet.
    */
   async #write({ to, payload }: WaitingPacket, connected: () => void): Promise<WriteFailure | undefined> {
     const { packetDialTimeoutMs: timeoutMs = 2000, packetWriteTimeoutMs = 5000 } = this.#options
@@ -287,7 +287,7 @@ class DskitTcpTransport extends SocketTransport {
       return { reason: code === 'TLS_FAILED' ? 'tls-failed' : 'dial-failed', detail: message }
     }
     connected()
-    // Before the deadline starts, since the digest of megabytes takes a while.
+    // Encode before starting the write timeout, since hashing several megabytes is slow.
     const frame = encodePacketFrame(this.#advertised, payload)
     return new Promise((resolve) => {
       let failure: WriteFailure = {
@@ -301,11 +301,11 @@ class DskitTcpTransport extends SocketTransport {
       const cancelTimeout = packetWriteTimeoutMs > 0 ? socketTimeout(packetWriteTimeoutMs, giveUp) : undefined
       socket.on('error', (cause) => {
         const isWritten = socket.writableFinished
-        // After everything was written, a closed connection alone is no error.
+        // Once all data is written, a closed connection alone does not indicate a TLS failure.
         const error = tls === undefined ? cause : afterDialError(to, cause, isWritten, tls)
         if (!(error instanceof TransportError)) failure = { ...failure, detail: systemCode(error) }
         else failure = { reason: 'tls-failed', detail: error.message }
-        // With TLS 1.3 a peer may refuse our certificate after everything was written.
+        // With TLS 1.3, a peer may reject our certificate after all data has been written.
         if (failure.reason === 'tls-failed' && isWritten) this.counters.dropped('tls-failed', to, failure.detail)
       })
       socket.once('close', () => {
@@ -323,7 +323,7 @@ class DskitTcpTransport extends SocketTransport {
           clearTimeout(timer)
         })
       })
-      // The end of the connection is only noticed by reading.
+      // The socket must be reading in order to detect that the peer has closed the connection.
       socket.resume()
       socket.end(frame)
     })

@@ -1,12 +1,13 @@
 /**
- * Duplicates the handle of a listening socket. Node.js has no `dup`, but a handle that is sent over an IPC channel arrives as a new file
- * descriptor. So a short-lived child process gets the handle and sends it back several times. The child never accepts a connection.
+ * Duplicates the handle of a listening socket. Node.js has no `dup`, but a handle sent over an IPC channel arrives as a new file
+ * descriptor. A short-lived child process therefore receives the handle and sends it back several times. The child never accepts a
+ * connection.
  */
 import { type ChildProcess, type SendHandle, spawn } from 'node:child_process'
 import type { Server } from 'node:net'
 import { basename } from 'node:path'
 
-/** The program of the child. It exits when it is killed, or when its parent has exited. */
+/** The script of the child process, which runs until it is killed or its parent exits. */
 const ECHO_HANDLE = `process.on('message', (count, handle) => { while (count-- > 0) process.send('handle', handle) })`
 
 /** A native handle, which `Server.listen` accepts. */
@@ -15,15 +16,18 @@ export interface ListeningHandle {
 }
 
 export interface DuplicationEvents {
-  /** A duplicate arrived, about one in each turn of the event loop. The callee has to close it. */
+  /** Called for each duplicate, about once per event loop turn. The callee must close the handle. */
   onHandle(handle: ListeningHandle): void
-  /** Fewer duplicates than requested were made, such as where the process may not start another one. */
+  /** Called if not all duplicates could be created, for example because spawning processes is not permitted. */
   onError(error: Error): void
 }
 
-/** Starts to make `count` duplicates. Never throws. The result cancels it, and resolves when the child holds the socket no longer. */
+/**
+ * Starts creating `count` duplicates. Never throws. Returns a function that cancels the operation and resolves once the child process
+ * has released the socket.
+ */
 export function duplicateHandles(server: Server, count: number, events: DuplicationEvents): () => Promise<void> {
-  // The native handle, since a child that is sent the server itself would accept connections from it. The field is private.
+  // Send the private native handle, since a child that receives the server itself would accept connections from it.
   const { _handle: nativeHandle } = server as Server & { _handle?: SendHandle }
   let child: ChildProcess
   try {
@@ -72,7 +76,7 @@ function spawnEcho(): ChildProcess {
     throw new Error(`${process.execPath} is not known to be Node.js`)
   return spawn(process.execPath, ['-e', ECHO_HANDLE], {
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
-    // Preloaded modules and inspector ports belong to the application.
+    // Clear NODE_OPTIONS, so that the child does not load the application's preloaded modules or open its inspector port.
     env: { ...process.env, NODE_OPTIONS: '' },
   })
 }

@@ -1,4 +1,4 @@
-/** The connections that peers have opened, up to a bound. */
+/** Tracks inbound connections and limits their number. */
 import type { Socket } from 'node:net'
 import { OrderedMap } from '@hearsay/runtime'
 import { realSchedule } from '../system.ts'
@@ -8,8 +8,9 @@ import type { Address } from '../transport.ts'
 type InboundConnection = readonly [socket: Socket, remote: Address]
 
 /**
- * When there are too many, the host with the most of them loses its oldest one. Most connections of members last for milliseconds, so
- * those that are silent or slow keep no member out. Those that members keep open are counted apart.
+ * A bounded set of inbound connections. Above the limit, the oldest connection of the host with the most connections is evicted. Most
+ * member connections last only milliseconds, so idle or slow clients cannot lock members out. Persistent connections are tracked in a
+ * separate instance.
  */
 export class InboundConnections {
   readonly #limit: number
@@ -22,7 +23,7 @@ export class InboundConnections {
     this.#limit = limit
   }
 
-  /** Keeps a connection until it closes. Returns the one that has to be closed for it, if there are too many. */
+  /** Tracks a connection until it closes. If the limit is exceeded, returns the evicted connection, which the caller must close. */
   add(socket: Socket, remote: Address): InboundConnection | undefined {
     const host = hostOf(remote)
     const connections = this.#byHost.get(host) ?? new OrderedMap<Socket, Address>()
@@ -32,12 +33,12 @@ export class InboundConnections {
     return this.#size > this.#limit ? this.#takeSurplus() : undefined
   }
 
-  /** Forgets a connection that is still open. */
+  /** Stops tracking a connection without closing it. */
   remove(socket: Socket, remote: Address): void {
     this.#delete(hostOf(remote), socket)
   }
 
-  /** Resolves when there is none, or after so long. */
+  /** Resolves when no connections remain, or after `timeoutMs`. */
   idle(timeoutMs: number): Promise<void> {
     if (this.#size === 0) return Promise.resolve()
     return new Promise((resolve) => {

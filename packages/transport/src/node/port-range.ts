@@ -1,10 +1,10 @@
-/** The option `bindPortRange`: what is wrong with it, and binding its first free port. */
+/** Validates the `bindPortRange` option, and binds the first free port of the range. */
 import { type OptionProblem, shown } from '@hearsay/runtime'
 import { TransportError } from '../errors.ts'
 import type { PortRange } from '../transport.ts'
 import type { BindOptions } from './socket-transport.ts'
 
-/** Ports in `bindPortRange`. A starting member contacts each of them. */
+/** Maximum number of ports in `bindPortRange`. A starting member contacts each of them. */
 export const MAX_PORT_RANGE_SIZE = 256
 
 const isPort = (value: unknown): value is number =>

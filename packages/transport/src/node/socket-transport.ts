@@ -1,4 +1,4 @@
-/** What the transports on sockets share: where they listen, whose connections they accept, opening and closing. */
+/** The base class of socket-based transports: binding, admission of connections, and the open/close lifecycle. */
 import { isIPv4, type Socket } from 'node:net'
 import { shown } from '@hearsay/runtime'
 import {
@@ -94,22 +94,22 @@ export const bindChecks: Checks<BindOptions> = {
 /** memberlist's default port. */
 export const defaultPort = 7946
 
-/** Seeds whose route is looked up to choose the advertised address. */
+/** Maximum number of seeds whose route is looked up to choose the advertised address. */
 export const MAX_SEED_ROUTES = 16
 
-/** Persistent inbound connections; see {@link TransportStream.keepOpen}. */
+/** Maximum number of persistent inbound connections; see {@link TransportStream.keepOpen}. */
 export const MAX_KEPT_CONNECTIONS = 8192
 
-/** How long peers that are sending a packet may go on when the transport closes. */
+/** Grace period for inbound packets that are still being received when the transport closes. */
 const FINISH_MS = 500
 
-/** Bind addresses of one transport. */
+/** Maximum number of bind addresses of one transport. */
 const MAX_BIND_ADDRESSES = 64
 
 /** A bound socket. */
 export interface BoundSocket {
   readonly port: number
-  /** Resolves when it is closed. */
+  /** Closes the socket, and resolves once it is closed. */
   close(): Promise<void>
 }
 
@@ -121,7 +121,7 @@ export abstract class SocketTransport implements Transport {
   abstract readonly packetBudgetBytes: number
   protected readonly counters = new Counters()
   protected readonly connections = new Connections()
-  /** Counters that not every transport has. */
+  /** Transport-specific counters. */
   protected abstract readonly metrics: { outgoing_stream_errors_total: number; accept_errors_total: number }
   protected tls: TlsIdentity | undefined
   /** Set by a transport that receives packets as connections, and so has to keep up with its accept queue. */
@@ -130,7 +130,7 @@ export abstract class SocketTransport implements Transport {
   readonly #ips: readonly string[]
   readonly #inbound: InboundConnections
   readonly #kept = new InboundConnections(MAX_KEPT_CONNECTIONS)
-  /** Connections from peers that the handler has got. */
+  /** Inbound connections that have been passed to the handler as streams. */
   readonly #streams = new Set<Socket>()
   readonly #dials = new DialBudget(realSchedule)
   #sockets: readonly BoundSocket[] = []
@@ -152,12 +152,12 @@ export abstract class SocketTransport implements Transport {
       if (!(Number.isInteger(port) && port >= 0 && port <= 65535))
         throw invalid(`${name} must be a whole number from 0 to 65535, not ${shown(port)}.`)
     for (const { path, message } of portRangeProblems(options)) throw invalid(`${path} ${message}.`)
-    // A wrong address is reported before anything is opened.
+    // Reject an invalid advertised address before any socket is opened.
     if (advertiseAddress) chooseAdvertiseIp({ advertiseAddress, bindAddress: this.#ips, interfaces: {} })
     this.#inbound = new InboundConnections(options.maxInboundConnections ?? 1024)
   }
 
-  /** Who gets what arrives, while the transport is open. */
+  /** The handler for inbound traffic, or `undefined` unless the transport is open. */
   protected get handler(): TransportHandler | undefined {
     return this.#phase === 'open' ? this.#handler : undefined
   }
@@ -166,7 +166,7 @@ export abstract class SocketTransport implements Transport {
     return this.#sockets.filter((socket) => socket instanceof TcpListener)
   }
 
-  /** After a failure it may be called again. */
+  /** Binds the sockets and starts listening. May be called again after a failure. */
   async listen(handler: TransportHandler): Promise<Listening> {
     if (this.#phase === 'closed') throw notOpen()
     if (this.#phase !== 'new') throw new TransportError('ALREADY_STARTED', 'listen was already called.')
@@ -196,7 +196,7 @@ export abstract class SocketTransport implements Transport {
     if (this.#phase !== 'open') throw notOpen(to)
     try {
       const socket = await this.#dials.within(to, options, async () => {
-        // It may have been closed while the dial waited for its turn.
+        // The transport may have closed while the dial was queued.
         if (this.#phase !== 'open') throw notOpen(to)
         return dialTcp(to, options, this.connections, this.tls)
       })
@@ -222,7 +222,7 @@ export abstract class SocketTransport implements Transport {
   close(): Promise<void> {
     this.#phase = 'closed'
     this.#closing ??= this.#opening.then(async () => {
-      // dskit logs a warning about a connection that is closed early, and none about one that is refused.
+      // Stop listening first: dskit logs a warning for a connection that is closed early, but not for one that is refused.
       const { closed } = await this.#stopListening()
       await this.finishSending()
       await this.#inbound.idle(FINISH_MS)
@@ -238,7 +238,7 @@ export abstract class SocketTransport implements Transport {
   /** Called before the sockets are closed. */
   protected abstract finishSending(): Promise<void> | void
 
-  /** Binds further sockets for an address. */
+  /** Returns functions that bind the additional sockets for an address, such as a UDP socket. */
   protected bindMore(_ip: string, _ipv6Only: boolean): BindSocket[] {
     return []
   }
@@ -246,15 +246,15 @@ export abstract class SocketTransport implements Transport {
   /** Called when all sockets are bound. */
   protected bound(_sockets: readonly BoundSocket[]): void {}
 
-  /** A connection to a peer is open. */
+  /** Wraps a newly dialled socket in a stream. */
   protected dialled(socket: Socket, to: Address): TransportStream {
     return new SocketStream(socket, to, this.counters)
   }
 
-  /** A peer has connected. */
+  /** Called for each accepted connection. */
   protected abstract accepted(socket: Socket, remote: Address): void
 
-  /** Gives the handler a stream that a peer has opened. `connection` is below TLS. */
+  /** Passes an inbound stream to the handler. With TLS, `connection` is the underlying TCP socket. */
   protected giveStream(socket: Socket, remote: Address, connection: Socket = socket): void {
     const { handler } = this
     if (handler === undefined) return void socket.destroy()
@@ -269,7 +269,7 @@ export abstract class SocketTransport implements Transport {
     if (!stream.taken) stream.destroy()
   }
 
-  /** The address of a peer. Undefined: packets or connections from it are refused, which has been counted. */
+  /** Returns the peer's address if `allows` accepts it. Otherwise counts a drop and returns `undefined`. */
   protected allowed(rawIp: string, port: number, what: 'packets' | 'connections'): Address | undefined {
     const { allows } = this.#options
     const ip = canonicalIp(rawIp) ?? '0.0.0.0'
@@ -339,7 +339,7 @@ export abstract class SocketTransport implements Transport {
     this.accepted(socket, remote)
   }
 
-  /** Counts a connection among others of its kind, and closes one of them if there are too many. */
+  /** Adds a connection to `connections`, and closes the evicted one if the limit is exceeded. */
   #count(connections: InboundConnections, socket: Socket, remote: Address): void {
     const surplus = connections.add(socket, remote)
     if (surplus === undefined) return
@@ -348,9 +348,9 @@ export abstract class SocketTransport implements Transport {
     oldest.destroy()
   }
 
-  /** Refuses new connections. What it resolves with resolves when all connections are closed. */
+  /** Stops accepting connections. The returned `closed` promise resolves when all accepted connections have closed. */
   async #stopListening(): Promise<{ readonly closed: Promise<unknown> }> {
-    // Peers that have connected already are accepted first.
+    // Wait one turn, so that connections already in the accept queue are accepted.
     await new Promise((resolve) => setImmediate(resolve))
     for (const stream of this.#streams) stream.destroy()
     const listeners = this.#sockets.slice(0, this.#ips.length)
@@ -367,7 +367,7 @@ export abstract class SocketTransport implements Transport {
     await Promise.all(closed)
   }
 
-  // A method, since the compiler would take the phase for unchanged across an await.
+  // This is a method because TypeScript would keep `#phase` narrowed across an `await`.
   #isClosed(): boolean {
     return this.#phase === 'closed'
   }
@@ -375,7 +375,7 @@ export abstract class SocketTransport implements Transport {
 
 const invalid = (message: string, address?: string) => new TransportError('INVALID_ADDRESS', message, address)
 
-/** The canonical forms without duplicates. At least one. */
+/** Validates the bind addresses and returns them in canonical form, without duplicates. The result is never empty. */
 function checkAddresses(addresses: readonly string[]): string[] {
   if (addresses.length > MAX_BIND_ADDRESSES)
     throw invalid(`bindAddress must list at most ${MAX_BIND_ADDRESSES} addresses, not ${addresses.length}.`)
@@ -388,19 +388,20 @@ function checkAddresses(addresses: readonly string[]): string[] {
   for (const wildcard of ['0.0.0.0', '::']) {
     if (!ips.has(wildcard)) continue
     const inside = [...ips].find((ip) => ip !== wildcard && isIPv4(ip) === isIPv4(wildcard))
-    // The system would only report that the address is in use.
+    // The operating system would report only that the address is in use, which is misleading.
     if (inside !== undefined)
       throw invalid(`bindAddress lists ${inside}, which ${wildcard} already covers: remove one of them.`, inside)
   }
   return [...ips]
 }
 
-/** Attempts to find a port that is free for all of the transport's sockets. */
+/** Maximum number of attempts to find a port that is free for all of the transport's sockets. */
 export const MAX_PORT_ATTEMPTS = 10
 
 /**
- * Binds the first socket, and then the others to the same port. For `port` 0 the system chooses one that may be in use for another
- * socket, so up to {@link MAX_PORT_ATTEMPTS} ports are tried. Rejects with the last error, and then no socket stays bound.
+ * Binds the first socket, then the others to the same port. With `port` 0, the port that the operating system picks may be unavailable
+ * to the other sockets, so up to {@link MAX_PORT_ATTEMPTS} ports are tried. On failure, closes all sockets and rejects with the last
+ * error.
  */
 export async function bindSharedPort<Socket extends BoundSocket>(
   port: number,
@@ -426,7 +427,7 @@ export class Connections {
   #closedBytesWritten = 0
   #whenEmpty: (() => void)[] = []
 
-  /** Keeps `socket` until it closes. */
+  /** Tracks `socket` until it closes. */
   track(socket: Socket): void {
     this.#open.add(socket)
     socket.once('close', () => {
@@ -451,7 +452,7 @@ export class Connections {
     return [...this.#open].reduce((sum, socket) => sum + socket.bytesWritten, this.#closedBytesWritten)
   }
 
-  /** Resolves when all are closed. */
+  /** Destroys all connections, and resolves when they have closed. */
   destroyAll(): Promise<void> {
     for (const socket of this.#open) socket.destroy()
     if (this.#open.size === 0) return Promise.resolve()

@@ -1,4 +1,4 @@
-/** A listening TCP socket, which accepts more connections in each turn of the event loop once it has fallen behind. */
+/** A listening TCP socket that accepts more connections per event loop turn once its accept queue has a persistent backlog. */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
 import { assertNetworkAllowed } from '@hearsay/runtime/internal'
@@ -11,33 +11,33 @@ import type { BoundSocket } from './socket-transport.ts'
 
 export interface TcpListenerOptions {
   readonly ip: string
-  /** 0 picks a free one. */
+  /** The port to bind; 0 picks a free one. */
   readonly port: number
-  /** For `::`: do not accept IPv4. */
+  /** Whether a socket bound to `::` excludes IPv4. */
   readonly ipv6Only: boolean
-  /** How many handles listen on the socket after a persistent backlog. `undefined`: one, and no backlog is detected. */
+  /** Number of listening handles after a persistent backlog. If `undefined`, there is one handle and no backlog detection. */
   readonly maxAcceptsPerTurn: number | undefined
-  /** The socket is paused, may be half open, and has no Nagle delay. */
+  /** Called for each accepted socket, which is paused, allows half-open connections and has Nagle's algorithm disabled. */
   onConnection(socket: Socket): void
-  /** A connection could not be accepted. */
+  /** Called when a connection cannot be accepted. */
   onError(error: Error): void
-  /** Handles could not be added. */
+  /** Called when the listening handle cannot be duplicated. */
   onDuplicationError(error: Error): void
 }
 
-/** Connections that may wait to be accepted. The system takes less if it has a smaller bound, as it does for Go. */
+/** Requested length of the accept queue. The kernel caps it at its own limit, which is the length that Go uses. */
 const LISTEN_BACKLOG = 65_535
 
 export class TcpListener implements BoundSocket {
   readonly #options: TcpListenerOptions
-  /** One for each handle. The first one has bound the socket. */
+  /** One server per listening handle. The first one bound the socket. */
   readonly #servers: Server[] = []
   readonly #backlog: AcceptBacklog | undefined
   #cancelDuplication: (() => Promise<void>) | undefined
   #port = 0
   #isClosed = false
 
-  /** Resolves when bound. Rejects with a `TransportError`. */
+  /** Creates a listener and resolves once it is bound. Rejects with a `TransportError`. */
   static async listen(options: TcpListenerOptions): Promise<TcpListener> {
     const listener = new TcpListener(options)
     await listener.#bind()
@@ -69,7 +69,7 @@ export class TcpListener implements BoundSocket {
     return this.#backlog?.exists ?? false
   }
 
-  /** Resolves when the accepted connections are closed, too. */
+  /** Stops listening, and resolves once all accepted connections have also closed. */
   async close(): Promise<void> {
     this.#isClosed = true
     const closed = this.#servers.map((server) => new Promise((resolve) => server.close(resolve)))
@@ -90,7 +90,7 @@ export class TcpListener implements BoundSocket {
         return fail(error as Error)
       }
       server.once('error', fail)
-      // Otherwise the workers of `cluster` would share the port, and be several members with one address.
+      // Without `exclusive`, `cluster` workers would share the port, and several members would have the same address.
       server.listen({ host: ip, port, ipv6Only, exclusive: true, backlog: LISTEN_BACKLOG }, () => {
         server.off('error', fail).on('error', onError)
         this.#port = (server.address() as AddressInfo).port
@@ -101,7 +101,7 @@ export class TcpListener implements BoundSocket {
 
   #addServer(): Server {
     const server = createServer({ allowHalfOpen: true, noDelay: true, pauseOnConnect: true }, (socket) => {
-      // Without a listener a reset connection would end the process.
+      // Without an error listener, a connection reset would crash the process.
       socket.on('error', () => {})
       this.#backlog?.accepted()
       this.#options.onConnection(socket)
@@ -110,7 +110,7 @@ export class TcpListener implements BoundSocket {
     return server
   }
 
-  /** Tried once. The handles stay, since a process that was slow once is likely to be slow again. */
+  /** Duplicates the listening handle, at most once. The handles are kept, since a process that was slow is likely to be slow again. */
   #addHandles(): void {
     const { maxAcceptsPerTurn = 1, onError, onDuplicationError } = this.#options
     if (this.#isClosed || this.#cancelDuplication !== undefined || maxAcceptsPerTurn === 1) return

@@ -1,4 +1,4 @@
-/** TCP connections: dialling, and streams. */
+/** Dials TCP connections and wraps sockets as streams. */
 import { connect, type Socket } from 'node:net'
 import { untraced } from '@hearsay/runtime/internal'
 import {
@@ -89,13 +89,13 @@ export function dialTcp(
 const handshakeTimedOut = (to: Address, timeoutMs: number) =>
   new TransportError('DIAL_TIMEOUT', `${to} did not finish the TLS handshake within ${timeoutMs} ms.`, to)
 
-/** Turns an error of the system into one for people. `heard`: the peer has sent something. */
+/** Converts a system error to a descriptive one. `hasReceivedData` is true if the peer has sent any data. */
 export type ExplainError = (error: Error, heard: boolean) => Error
 
-/** What Node reads at most at a time. */
+/** Maximum number of bytes that Node.js reads from a socket in one call. */
 const FULL_READ_BYTES = 65_536
 
-/** A stream on a paused socket. */
+/** A {@link TransportStream} backed by a socket, which must be paused initially. */
 export class SocketStream implements TransportStream {
   readonly remote: Address
   readonly #socket: Socket
@@ -103,7 +103,7 @@ export class SocketStream implements TransportStream {
   #onKept: (() => void) | undefined
   #handler: StreamHandler | undefined
   #error: Error | undefined
-  /** Not derived from `bytesRead`, which includes the TLS handshake on Deno. */
+  /** Whether any data was received. `bytesRead` cannot be used, since it includes the TLS handshake on Deno. */
   #sawData = false
   #sawEnd = false
   #closed = false
@@ -147,7 +147,8 @@ export class SocketStream implements TransportStream {
       this.#sawData = true
       this.#counters.activity++
       handler.onData(chunk)
-      // More waits. Without a pause Node reads up to two megabytes before it looks at other sockets, and answers to probes come late.
+      // After a full read, yield to the event loop. Node.js would otherwise read up to 2 MB before polling other sockets, delaying
+      // acks.
       if (chunk.length >= FULL_READ_BYTES) {
         socket.pause()
         setImmediate(() => socket.resume())

@@ -1,18 +1,18 @@
 /**
- * The server side of a TLS handshake, and the runtime's verdict on the client certificate.
+ * Performs the server side of a TLS handshake, and obtains the runtime's verification result for the client certificate.
  *
- * Only `tls.Server` reports the verdict through a public API. It does not report which connection a handshake belongs to, so each
- * connection needs its own server, which parses the certificates again (about 1.5 ms). Node.js therefore uses a plain `TLSSocket` and
- * its private `ssl.verifyError()` as long as that method exists.
+ * Only `tls.Server` reports that result through a public API. It does not report which connection a handshake belongs to, so each
+ * connection needs its own server, which parses the certificates again (about 1.5 ms). On Node.js, a plain `TLSSocket` and its private
+ * `ssl.verifyError()` are therefore used as long as that method exists.
  */
 import { type Duplex, PassThrough } from 'node:stream'
 import { createServer, TLSSocket } from 'node:tls'
 import type { LoadedTls } from './tls-options.ts'
 
 export interface HandshakeEvents {
-  /** The TLS socket exists. Called at most once, and before `secure`. */
+  /** Called when the TLS socket has been created: at most once, and before `secure`. */
   created(socket: TLSSocket): void
-  /** The handshake has ended. `fault`: why the client must be refused, as an error code or a phrase. */
+  /** Called when the handshake completes. If the client must be rejected, `fault` is the error code or a description. */
   secure(socket: TLSSocket, fault: string | undefined): void
   error(error: Error): void
 }
@@ -66,11 +66,11 @@ function privateVerdict(socket: TLSSocket): string | undefined {
 let isVerifyErrorPresent: boolean | undefined
 
 function hasVerifyError(): boolean {
-  // Deno and Bun have a method of that name with other semantics.
+  // Deno and Bun have a `verifyError` method with different semantics.
   if (process.versions.deno || process.versions.bun) return false
   if (isVerifyErrorPresent !== undefined) return isVerifyErrorPresent
   const socket = new TLSSocket(new PassThrough(), { isServer: true })
-  // It must not be called here: before a handshake, it can crash the process.
+  // Only check that `verifyError` exists: calling it before a handshake can crash the process.
   isVerifyErrorPresent = typeof (socket as NodeInternals).ssl?.verifyError === 'function'
   socket.destroy()
   return isVerifyErrorPresent

@@ -1,4 +1,4 @@
-/** TLS options, with the names of dskit's `tls-*` flags: reading certificates and keys, and all checks. */
+/** TLS options, named after dskit's `tls-*` flags. This module validates them and loads certificates and keys. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { createSecureContext, getCiphers, type SecureContext, type SecureContextOptions } from 'node:tls'
@@ -60,7 +60,7 @@ export interface TlsOptions {
     | undefined
 }
 
-/** The name of an option in messages. */
+/** Returns the name to use for an option in error messages. */
 export const nameOf = ({ optionNames }: TlsOptions, option: keyof TlsOptions): string =>
   (option === 'optionNames' ? undefined : optionNames?.[option]) ?? option
 
@@ -81,7 +81,7 @@ export interface LoadedTls {
   readonly contextOptions: SecureContextOptions
 }
 
-/** Reads the files. `loaded` is set unless there are problems. */
+/** Loads the TLS files and creates a secure context. `loaded` is set only if there are no problems. */
 export function loadTls(options: TlsOptions): { loaded?: LoadedTls; problems: TlsProblem[] } {
   const { material, problems } = readMaterial(options)
   problems.push(...settingProblems(options))
@@ -92,7 +92,7 @@ export function loadTls(options: TlsOptions): { loaded?: LoadedTls; problems: Tl
       ...material,
       minVersion: options.minVersion ?? 'TLSv1.2',
       ...(ciphers === undefined ? {} : { ciphers }),
-      // Without it OpenSSL fails to resume sessions of clients with a certificate.
+      // Without a session ID context, OpenSSL fails to resume the sessions of clients that have a certificate.
       sessionIdContext: 'hearsay',
     }
     return { loaded: { context: createSecureContext(contextOptions), contextOptions }, problems }
@@ -120,7 +120,7 @@ const checks: Checks<TlsOptions> = {
 function settingProblems(options: TlsOptions): readonly TlsProblem[] {
   const problems = new OptionProblems()
   checkOptions(problems, options, checks)
-  // Otherwise a certificate of any public authority would be accepted.
+  // Without an explicit CA, a client certificate from any public CA would be accepted.
   if (options.clientAuth === 'require' && !hasPart(options, 'ca')) {
     const why = `with ${nameOf(options, 'clientAuth')} require, it determines which client certificates are accepted`
     problems.require(false, 'caPath', `is missing: ${why}`)
@@ -128,7 +128,7 @@ function settingProblems(options: TlsOptions): readonly TlsProblem[] {
   return problems.all
 }
 
-/** Certificate, key and authorities as PEM. */
+/** The certificate, private key and CA certificates in PEM format. */
 export interface TlsMaterial {
   readonly cert?: string
   readonly key?: string
@@ -138,10 +138,10 @@ export interface TlsMaterial {
 type Part = keyof TlsMaterial
 const parts: readonly Part[] = ['cert', 'key', 'ca']
 
-/** Size of a PEM file: four times that of a bundle of all public CAs. */
+/** Maximum size of a PEM file: four times that of a bundle of all public CAs. */
 const MAX_PEM_BYTES = 1024 * 1024
 
-/** Parts with a problem are missing in the material. */
+/** Reads and validates the certificate, key and CA certificates. Invalid ones are omitted from `material`. */
 function readMaterial(options: TlsOptions): { material: TlsMaterial; problems: TlsProblem[] } {
   const problems: TlsProblem[] = []
   const material: { -readonly [P in Part]?: string } = {}
@@ -157,17 +157,17 @@ function readMaterial(options: TlsOptions): { material: TlsMaterial; problems: T
   return { material, problems }
 }
 
-/** A string that changes when one of the files does. */
+/** Returns a fingerprint of the TLS files' metadata, which changes whenever one of the files changes. */
 export function fileStamp(options: TlsOptions): string {
   return parts.map((part) => stampOf(pathOf(options, part))).join('|')
 }
 
-/** The option for a part. */
+/** Returns the name of the option that supplies `part`, such as `cert` or `certPath`. */
 function optionOf(options: TlsOptions, part: Part): Part | `${Part}Path` {
   return isGiven(options[part]) ? part : `${part}Path`
 }
 
-/** Whether an option for the part is given. */
+/** Returns whether `part` is configured, either as PEM data or as a path. */
 export const hasPart = (options: TlsOptions, part: Part): boolean =>
   isGiven(options[part]) || isGiven(options[`${part}Path`])
 
@@ -201,7 +201,7 @@ function readPem(path: string): string {
   throw new Error(`${path} is larger than ${MAX_PEM_BYTES} bytes, so it is not a PEM file`)
 }
 
-/** Return the PEM, or throw what is wrong. */
+/** Validators for each kind of PEM data. Each returns its input, or throws an error that describes the problem. */
 const checked: Readonly<Record<Part, (pem: string) => string>> = {
   cert: checkedCertificates,
   ca: checkedCertificates,
@@ -255,10 +255,10 @@ function stampOf(path: string | undefined): string {
   }
 }
 
-/** Always enabled, as in Go. Without them Node.js would turn off TLS 1.3. */
+/** The TLS 1.3 cipher suites, which are always enabled, as in Go. Omitting them would make Node.js disable TLS 1.3. */
 const tls13 = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256']
 
-/** From the names of cipher suites in Go to those in OpenSSL. */
+/** Maps Go's cipher suite names to OpenSSL's. */
 const openSslNames: ReadonlyMap<string, string> = new Map([
   ...tls13.map((name) => [name, name] as const),
   ['TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256', 'ECDHE-ECDSA-AES128-GCM-SHA256'],
@@ -305,7 +305,7 @@ function cipherSuiteProblem(goName: string): string | undefined {
   return getCiphers().includes(name.toLowerCase()) ? undefined : `this version of Node.js does not support ${goName}`
 }
 
-/** For OpenSSL. Undefined: use the defaults of Node.js. */
+/** Returns the cipher list in OpenSSL's format, or `undefined` to use the defaults of Node.js. */
 function cipherList(goNames: readonly string[] = []): string | undefined {
   if (goNames.length === 0) return undefined
   const names = goNames.map((name) => openSslNames.get(name) ?? name)

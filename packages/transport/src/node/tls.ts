@@ -1,4 +1,4 @@
-/** TLS connections of dskit's transport: certificates, both sides of the handshake, and its errors in plain words. */
+/** TLS for dskit's transport: certificates, both sides of the handshake, and descriptive error messages. */
 import { isIP, type Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { checkServerIdentity, connect, type PeerCertificate, type TLSSocket } from 'node:tls'
@@ -9,9 +9,9 @@ import { fileStamp, hasPart, type LoadedTls, loadTls, nameOf, type TlsOptions, t
 
 /** The certificates and settings of one transport, as client and as server. */
 export class TlsIdentity {
-  /** How often changed files were loaded. */
+  /** Number of successful reloads of changed TLS files. */
   reloads = 0
-  /** How often changed files could not be used. */
+  /** Number of reloads that failed because the changed files were invalid. */
   reloadErrors = 0
   readonly options: TlsOptions
   readonly #onBrokenReload: (detail: string) => void
@@ -22,14 +22,14 @@ export class TlsIdentity {
   constructor(options: TlsOptions, onBrokenReload: (detail: string) => void) {
     this.options = options
     this.#onBrokenReload = onBrokenReload
-    // First, so that a file that changes meanwhile is read again.
+    // Take the fingerprint before reading, so that a file that changes in between is reloaded.
     this.#stamp = fileStamp(options)
     const { loaded, problems } = loadTls(options)
     if (loaded === undefined) throw new TransportError('TLS_INVALID', `TLS cannot be used: ${list(problems, options)}.`)
     this.#loaded = loaded
   }
 
-  /** For the next handshake. Changed files are read again. */
+  /** Returns the secure context for the next handshake, after reloading any changed files. */
   current(): LoadedTls {
     const stamp = fileStamp(this.options)
     if (stamp !== this.#stamp) {
@@ -47,17 +47,17 @@ export class TlsIdentity {
     return this.options.minVersion ?? 'TLSv1.2'
   }
 
-  /** What messages call an option. */
+  /** Returns the name to use for an option in error messages. */
   name(option: keyof TlsOptions): string {
     return nameOf(this.options, option)
   }
 
-  /** The options for a client certificate, for messages. */
+  /** The names of the certificate and key options, for error messages. */
   get certificateOptions(): string {
     return `${this.name('certPath')} and ${this.name('keyPath')}`
   }
 
-  /** The authorities, for messages. */
+  /** A description of the trusted CAs, for error messages. */
   get trusted(): string {
     const { ca, caPath } = this.options
     if (ca !== undefined && ca !== '') return 'the given ca'
@@ -66,7 +66,7 @@ export class TlsIdentity {
       : `the root certificates of Node.js; set ${this.name('caPath')}`
   }
 
-  /** The name that the certificate of the member at `ip` needs. */
+  /** Returns the name for which the certificate of the member at `ip` must be valid. */
   expectedName(ip: string): string {
     const { serverName = '' } = this.options
     return serverName === '' ? ip : (canonicalIp(serverName) ?? serverName)
@@ -93,14 +93,17 @@ export class TlsIdentity {
 const list = (problems: readonly TlsProblem[], options: TlsOptions) =>
   problems.map(({ path, message }) => `${nameOf(options, path as keyof TlsOptions)}: ${message}`).join('; ')
 
-/** Apart from `created`, one of them is called, unless the transport destroys the socket first. */
+/**
+ * Callbacks of {@link acceptTls}. Exactly one of `secured`, `failed` and `silent` is called, unless the transport destroys the socket
+ * first.
+ */
 export interface TlsAcceptEvents {
-  /** The TLS socket exists. On some runtimes that is not before the end of the handshake. */
+  /** Called when the TLS socket has been created. On some runtimes, that happens only after the handshake. */
   created(socket: TLSSocket): void
-  /** The handshake has succeeded. */
+  /** Called when the handshake succeeds. */
   secured(socket: TLSSocket): void
   failed(detail: string): void
-  /** The peer sent nothing, as health checks of load balancers do. */
+  /** Called when the peer closes the connection without sending data, as load balancer health checks do. */
   silent(): void
 }
 
@@ -116,7 +119,7 @@ export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number,
   }
   const fail = (detail: string) => {
     finish(() => events.failed(detail))
-    // A reset, since in TLS 1.3 the peer may have sent everything already, and would take an end for a success.
+    // Reset the connection: in TLS 1.3, the peer may already have sent all its data, and would interpret a FIN as success.
     if (!raw.destroyed) raw.resetAndDestroy()
   }
   const timer = setTimeout(() => fail(`no TLS handshake within ${timeoutMs} ms`), timeoutMs)
@@ -124,7 +127,7 @@ export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number,
     finish(() => {
       if (raw.bytesRead === 0 && isHangUp(code)) events.silent()
       else events.failed(acceptTlsDetail(code, identity))
-      // A half-open socket does not close by itself. The runtime may still have to write its alert.
+      // A half-open socket must be closed explicitly. Defer that, since the runtime may still have to write its alert.
       setImmediate(() => gate.destroy())
     })
   const onGone = () => onError('ECONNRESET')
@@ -137,7 +140,7 @@ export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number,
       if (fault !== undefined) return fail(acceptTlsDetail(fault, identity))
       if (socket.getProtocol() !== 'TLSv1.3') return finish(() => events.secured(socket))
       finish(() => gate.hold())
-      // The session tickets are written in this turn.
+      // Session tickets are written during the current event loop turn, so the gate holds writes until it ends.
       setImmediate(() => {
         gate.release()
         if (socket.readableEnded) {
@@ -149,13 +152,13 @@ export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number,
   })
 }
 
-/** Characters of a certificate's names that are quoted in an error message. */
+/** Maximum number of characters of a certificate's names that are quoted in an error message. */
 const MAX_QUOTED_CHARS = 200
 
-/** Passed on to the TCP socket, but missing in the types. */
+/** Options that `tls.connect` passes to the TCP socket, although its type declarations omit them. */
 const socketOptions = { allowHalfOpen: true, noDelay: true }
 
-/** Connects. `secureConnect` is emitted when the peer is verified. */
+/** Opens a TLS connection. The socket emits `secureConnect` once the peer is verified. */
 export function connectTls({ ip, port }: AddressParts, identity: TlsIdentity): TLSSocket {
   const servername = identity.sni(ip)
   return connect({
@@ -177,7 +180,7 @@ function nameFault(
 ): Error | undefined {
   const name = identity.expectedName(ip)
   const { subjectaltname } = certificate
-  // Unlike Go, Node.js would accept the common name.
+  // Require subject alternative names, as Go does. Node.js would fall back to the common name.
   if (subjectaltname && checkServerIdentity(name, certificate) === undefined) return undefined
   const names = subjectaltname?.slice(0, MAX_QUOTED_CHARS) || 'nothing: it has no subject alternative names'
   const sentence = `the certificate of ${address} is not valid for the name ${name}, but for ${names}; set ${identity.name('serverName')}, or use a certificate for that name`
@@ -187,9 +190,9 @@ function nameFault(
 /**
  * An accepted socket that holds back session tickets until the server sends something else.
  *
- * In TLS 1.3 OpenSSL sends tickets right after the handshake, which Node.js cannot turn off. dskit writes a packet and closes the
- * connection without reading. The unread tickets would then make its system reset the connection, and the rest of a large packet
- * would be lost. They cannot be dropped either, since TLS records are numbered.
+ * In TLS 1.3, OpenSSL sends tickets right after the handshake, and Node.js cannot disable them. dskit writes a packet and closes the
+ * connection without reading. The unread tickets would then make its kernel reset the connection, and the rest of a large packet would
+ * be lost. The tickets cannot be discarded either, since TLS records have sequence numbers.
  */
 export class TicketGate extends Duplex {
   readonly #raw: Socket
@@ -207,12 +210,12 @@ export class TicketGate extends Duplex {
     raw.once('close', () => this.destroy())
   }
 
-  /** Holds back what is written until `release`. */
+  /** Buffers all writes until `release` is called. */
   hold(): void {
     this.#holding = true
   }
 
-  /** The next write sends what was held back first. */
+  /** Stops buffering. The buffered data is sent ahead of the next write. */
   release(): void {
     this.#holding = false
   }
@@ -240,7 +243,7 @@ export class TicketGate extends Duplex {
   }
 }
 
-/** The error for a dial whose handshake failed. */
+/** Creates the error for a dial whose TLS handshake failed. */
 export function dialTlsError(to: Address, cause: unknown, identity: TlsIdentity): TransportError {
   const code = systemCode(cause)
   const sentence =
@@ -255,8 +258,9 @@ export function dialTlsError(to: Address, cause: unknown, identity: TlsIdentity)
 }
 
 /**
- * The error for a dialled connection that failed after the handshake. In TLS 1.3 the client finishes first, so that it learns only
- * then that the peer refuses its certificate. `heard`: the peer has sent something, and so has accepted it.
+ * Explains an error on a dialled connection after the handshake. In TLS 1.3, the client finishes first, and learns only afterwards that
+ * the server rejected its certificate. If `hasReceivedData` is true, the server has sent data, and has therefore accepted the
+ * certificate.
  */
 export function afterDialError(to: Address, cause: Error, heard: boolean, identity: TlsIdentity): Error {
   const code = systemCode(cause)
@@ -269,7 +273,7 @@ export function afterDialError(to: Address, cause: Error, heard: boolean, identi
   return sentence === undefined ? cause : new TransportError('TLS_FAILED', `${sentence}.`, to, { cause })
 }
 
-/** Why the handshake of an accepted connection failed. */
+/** Describes why the TLS handshake of an inbound connection failed. */
 function acceptTlsDetail(code: string, identity: TlsIdentity): string {
   if (code === NO_CLIENT_CERTIFICATE)
     return `it offered no client certificate, and ${identity.name('clientAuth')} is require`
@@ -281,7 +285,7 @@ function acceptTlsDetail(code: string, identity: TlsIdentity): string {
   )
 }
 
-/** The error code for a certificate with another name. */
+/** The error code for a certificate name mismatch. */
 const wrongName = 'ERR_TLS_CERT_ALTNAME_INVALID'
 
 const isHangUp = (code: string) => code === 'ECONNRESET' || code === 'EPIPE' || code === 'ECONNABORTED'
@@ -310,7 +314,7 @@ function certificateFault(code: string, whose: string, identity: TlsIdentity): s
   }
 }
 
-/** The message for a TLS alert of the peer. */
+/** Describes a TLS alert received from the peer. Returns `undefined` if `code` is not an alert. */
 function alertSentence(code: string, who: string, identity: TlsIdentity): string | undefined {
   // OpenSSL names an alert after the protocol that introduced it, and 3.2 renamed SSLV3 to SSL/TLS.
   const alert = /^ERR_SSL_[A-Z0-9/]+_ALERT_(\w+)$/.exec(code)?.[1]
@@ -319,7 +323,7 @@ function alertSentence(code: string, who: string, identity: TlsIdentity): string
       return undefined
     case 'CERTIFICATE_REQUIRED':
     case 'BAD_CERTIFICATE':
-      // Before TLS 1.3 Go sends BAD_CERTIFICATE also when there was no certificate.
+      // Before TLS 1.3, Go also sends BAD_CERTIFICATE when the client presents no certificate.
       return alert === 'BAD_CERTIFICATE' && identity.hasCertificate
         ? `${who} rejected our certificate`
         : `${who} requires a client certificate: set ${identity.certificateOptions}`

@@ -50,7 +50,7 @@ class UdpTcpTransport extends SocketTransport {
   protected readonly metrics = { outgoing_stream_errors_total: 0, accept_errors_total: 0, socket_errors_total: 0 }
   readonly #wantedBufferBytes: number
   #receiveBufferBytes = 0
-  /** Peers are reached through the first socket of their address family. */
+  /** The sender for each address family, which uses the first bound socket that supports it. */
   #ipv4: DatagramSender | undefined
   #ipv6: DatagramSender | undefined
 
@@ -123,10 +123,10 @@ interface BoundUdp extends BoundSocket {
 
 const isUdp = (socket: BoundSocket): socket is BoundUdp => 'udp' in socket
 
-/** Binds `ip:port`. Rejects with a {@link TransportError}. `ipv6Only`: for `::`, do not accept IPv4. */
+/** Binds a UDP socket to `ip:port`. With `ipv6Only`, `::` excludes IPv4. Rejects with a {@link TransportError}. */
 function bindUdp(ip: string, port: number, ipv6Only: boolean): Promise<BoundUdp> {
   const type = isIPv4(ip) ? 'udp4' : 'udp6'
-  // Addresses need no lookup. On an IPv6 socket, IPv4 peers have a mapped address.
+  // Skip DNS, since all hosts are IP addresses. An IPv6 socket reaches IPv4 peers through mapped addresses.
   const lookup = (host: string, _family: unknown, found: (error: null, ip: string) => void) =>
     found(null, type === 'udp6' && isIPv4(host) ? `::ffff:${host}` : host)
   const udp = createSocket({ type, ipv6Only, lookup: lookup as never })
@@ -149,14 +149,14 @@ function bindUdp(ip: string, port: number, ipv6Only: boolean): Promise<BoundUdp>
   })
 }
 
-/** Asks for a receive buffer, and for half as much until the system accepts. Returns its size, which Linux may have reduced. */
+/** Sets the receive buffer size, halving it until the operating system accepts it. Returns the actual size, which Linux may cap. */
 function enlargeReceiveBuffer(socket: UdpSocket, wantedBytes: number): number {
   for (let sizeBytes = wantedBytes; sizeBytes >= 1; sizeBytes = Math.floor(sizeBytes / 2)) {
     try {
       socket.setRecvBufferSize(sizeBytes)
       break
     } catch {
-      // Try half of it.
+      // The size was rejected, so retry with half of it.
     }
   }
   return socket.getRecvBufferSize()
@@ -166,29 +166,29 @@ function enlargeReceiveBuffer(socket: UdpSocket, wantedBytes: number): number {
 export const MAX_DATAGRAM_BYTES = 65507
 
 export const datagramSenderLimits = {
-  /** Gossip packets that wait for the socket. */
+  /** Maximum number of gossip packets queued for the socket. */
   maxWaitingPackets: 1024,
-  /** Of these for one peer. */
+  /** Maximum number of queued gossip packets for one peer. */
   maxWaitingPacketsPerPeer: 64,
-  /** Bytes of gossip that wait for the socket. */
+  /** Maximum total size of the queued gossip packets. */
   maxWaitingBytes: 8 * 1024 * 1024,
-  /** Probes that wait in the socket. */
+  /** Length of the socket's send queue at which probe packets are dropped. */
   maxQueuedProbes: 256,
 }
 
-/** Peers whose parsed addresses are cached. The oldest is evicted first. */
+/** Maximum number of peers whose parsed addresses are cached. The oldest is evicted first. */
 const MAX_KNOWN_PEERS = 8192
 
 /** The methods of a `dgram.Socket` that are used. */
 export interface DatagramSocket {
   send(packet: Uint8Array, port: number, ip: string, onSettled: (error: Error | null) => void): void
-  /** Datagrams that wait in the socket until the system accepts them. Deno's sockets do not have this method. */
+  /** Returns the number of datagrams in the socket's send queue. Deno's sockets do not have this method. */
   getSendQueueCount?(): number
 }
 
 /**
- * Sends datagrams. Nearly always the system accepts them at once. Else they wait in the queue of the socket. So that a probe never
- * waits there behind gossip, gossip waits here until that queue is empty.
+ * Sends datagrams, with priority for probes. The kernel usually accepts a datagram immediately; otherwise it waits in the socket's send
+ * queue. Gossip is held in a separate queue until the socket's is empty, so that probes are not delayed by a gossip backlog.
  */
 export class DatagramSender {
   readonly #socket: DatagramSocket
@@ -206,7 +206,7 @@ export class DatagramSender {
     this.#limits = limits
   }
 
-  /** Never throws. */
+  /** Sends or queues a datagram, or counts it as dropped. Never throws. */
   send(to: Address, packet: Uint8Array, lane: Lane): void {
     const peer = this.#peers.get(to) ?? this.#addPeer(to)
     if (peer === undefined) this.#counters.dropped('send-failed', to, 'not an IP address with a port')
@@ -215,7 +215,7 @@ export class DatagramSender {
     else this.#sendTo(peer, packet, lane)
   }
 
-  /** Drops what waits. */
+  /** Drops all queued gossip packets. */
   close(): void {
     for (let next = this.#waiting.shift(); next; next = this.#waiting.shift())
       this.#counters.dropped('closed', next.peer.address, 'the transport closed')
@@ -241,7 +241,7 @@ export class DatagramSender {
     const parts = parseAddress(to)
     if (parts === undefined || parts.port === 0) return undefined
     if (this.#peers.size >= MAX_KNOWN_PEERS) this.#peers.delete(this.#peers.oldest![0])
-    // One callback for each peer instead of each packet.
+    // Allocate one callback per peer instead of one per packet.
     const peer: Peer = { address: to, parts, waiting: 0, onSettled: (error) => this.#settled(peer, error) }
     this.#peers.set(to, peer)
     return peer

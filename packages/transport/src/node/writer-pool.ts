@@ -1,13 +1,13 @@
-/** Decides when packets of dskit's transport are written, and drops those that wait too long. */
+/** Schedules the packet writes of dskit's transport, and drops packets that are queued for too long. */
 import { OrderedMap } from '@hearsay/runtime'
 import type { Address, TransportDropReason } from '../transport.ts'
 
 export interface WriterPoolLimits {
-  /** Packets that are dialled or written at the same time. At least 1. */
+  /** Maximum number of packets being dialled or written concurrently. At least 1. */
   readonly maxConcurrentWrites: number
   /** How long a packet may wait for a writer before it is dropped as `no-writer`. */
   readonly acquireWriterTimeoutMs: number
-  /** Waiting packets. Further ones are dropped as `queue-full`. */
+  /** Maximum number of queued packets. Further ones are dropped as `queue-full`. */
   readonly maxWaitingPackets: number
   readonly maxWaitingBytes: number
   /** How long a peer counts as slow after a failed dial. */
@@ -15,10 +15,10 @@ export interface WriterPoolLimits {
 }
 
 export interface WriterPoolSystem {
-  /** Monotonic milliseconds. */
+  /** Returns monotonic time in milliseconds. */
   now(): number
   schedule(delayMs: number, run: () => void): () => void
-  /** Dials and writes. Calls `connected` and `done` later. */
+  /** Dials the peer and writes the packet. Calls `connected` and `done` asynchronously. */
   write(packet: WaitingPacket, connected: () => void, done: (dialled: boolean) => void): void
   dropped(reason: TransportDropReason, peer: Address, detail: string): void
 }
@@ -28,13 +28,13 @@ export interface WaitingPacket {
   readonly payload: Uint8Array
 }
 
-/** Peers tracked as slow. The oldest is evicted first. */
+/** Maximum number of peers tracked as slow. The oldest is evicted first. */
 const MAX_SLOW_PEERS = 1024
 
 /**
  * The writers of one lane. Two rules keep dead peers from occupying all of them:
  *
- * - Each peer is dialled only once at a time. Further packets to it wait without a writer.
+ * - At most one dial to each peer is in flight. Further packets to that peer are queued without occupying a writer.
  * - Peers whose last dial failed share half of the writers, but at least one. Packets to other peers overtake theirs.
  */
 export class WriterPool {
@@ -56,7 +56,7 @@ export class WriterPool {
     this.#maxSlowDials = Math.max(1, Math.floor(this.#limits.maxConcurrentWrites / 2))
   }
 
-  /** Never throws. */
+  /** Starts writing a packet, or queues or drops it if no writer is available. Never throws. */
   send(to: Address, payload: Uint8Array): void {
     const { maxWaitingPackets, maxWaitingBytes, acquireWriterTimeoutMs } = this.#limits
     const packet = { to, payload, deadline: this.#system.now() + acquireWriterTimeoutMs }
@@ -71,13 +71,13 @@ export class WriterPool {
     }
   }
 
-  /** Resolves when no packet is written or waits. */
+  /** Resolves when no packets are queued or being written. */
   idle(): Promise<void> {
     if (this.#isIdle()) return Promise.resolve()
     return new Promise((resolve) => this.#whenIdle.push(resolve))
   }
 
-  /** Drops waiting packets as `closed`. Those that are being written end with their sockets. */
+  /** Drops queued packets as `closed`. Writes in flight end when their sockets are closed. */
   close(): void {
     this.#cancelTimer?.()
     this.#cancelTimer = undefined
@@ -137,7 +137,7 @@ export class WriterPool {
     this.#arm()
   }
 
-  /** Sets a timer for the first packet, which is the first to expire. */
+  /** Sets the timer for the oldest queued packet, which expires first. */
   #arm(): void {
     const first = this.#waiting[0]
     if (first === undefined) {

@@ -1,4 +1,4 @@
-/** The entries of a dump, and how the bodies of messages become entries. */
+/** The data model of a dump, and the conversion of message bodies to dump entries. */
 
 import { ByteReader, DecodeError, decodeText } from '@hearsay/encoding'
 import { readBytes, readKey, readMapHeader, skipValue } from '@hearsay/encoding/internal'
@@ -7,9 +7,9 @@ import type { DropReason } from '../drop.ts'
 import type { LabelMode } from '../label.ts'
 import { type BodyCodec, type Bytes, type Field, readValue, type Versions } from '../schema.ts'
 
-/** Entries in one dump. Later bytes are still checked for problems. */
+/** Maximum number of entries in one dump. Later bytes are still checked for problems. */
 export const MAX_DUMP_ENTRIES = 20_000
-/** Problems listed in one dump. */
+/** Maximum number of problems listed in one dump. */
 export const MAX_DUMP_PROBLEMS = 1000
 
 /** One field or section of the dumped bytes. */
@@ -77,13 +77,13 @@ export interface DumpOptions {
 
 type Mutable<T> = { -readonly [Property in keyof T]: T[Property] }
 
-/** An entry whose size is not final. */
+/** A dump entry whose size may still be updated. */
 export type OpenEntry = Mutable<DumpEntry>
 
-/** Collects the entries and problems of one dump, within their bounds. */
+/** Collects the entries and problems of one dump, up to their limits. */
 export class Sheet {
   readonly dump: Mutable<Dump> & { entries: DumpEntry[]; problems: DumpProblem[] }
-  /** Writes entries about the given bytes. */
+  /** The writer for top-level entries of the input. */
   readonly pen: Pen
   readonly #layers = new Map<string, number>()
 
@@ -92,7 +92,7 @@ export class Sheet {
     this.pen = new Pen(this, bytes, undefined, 0)
   }
 
-  /** Further entries are only counted, so they need no values. */
+  /** Whether the entry limit has been reached. Further entries are only counted, so their values need not be formatted. */
   get isFull(): boolean {
     return this.dump.entries.length >= MAX_DUMP_ENTRIES
   }
@@ -107,7 +107,7 @@ export class Sheet {
     else this.dump.problems.push(problem)
   }
 
-  /** A unique name: `expanded`, `expanded 2`, … */
+  /** Returns a unique layer name: `expanded`, `expanded 2`, … */
   layerName(name: string): string {
     const count = (this.#layers.get(name) ?? 0) + 1
     this.#layers.set(name, count)
@@ -115,7 +115,7 @@ export class Sheet {
   }
 }
 
-/** Writes entries of one layer and depth. Offsets are those in the layer. */
+/** Writes the dump entries of one layer at one depth. Offsets are relative to the layer. */
 export class Pen {
   readonly sheet: Sheet
   readonly bytes: Uint8Array
@@ -129,12 +129,12 @@ export class Pen {
     this.#depth = depth
   }
 
-  /** Writes entries inside those of this pen. */
+  /** Returns a writer for entries nested one level deeper. */
   deeper(): Pen {
     return new Pen(this.sheet, this.bytes, this.#layer, this.#depth + 1)
   }
 
-  /** Adds an entry with the bytes from `start` to `end`. The caller may enlarge its size afterwards. */
+  /** Adds an entry for the bytes from `start` to `end`. The caller may increase its size afterwards. */
   entry(start: number, end: number, name: string, value = ''): OpenEntry {
     const entry = {
       offset: start,
@@ -149,12 +149,12 @@ export class Pen {
     return entry
   }
 
-  /** As {@link entry}, if there are any bytes. */
+  /** Like {@link entry}, but adds nothing for an empty range. */
   rest(start: number, end: number, name: string, value: string): void {
     if (end > start) this.entry(start, end, name, value)
   }
 
-  /** Adds a heading for decrypted or decompressed bytes. Returns the pen for their entries. */
+  /** Adds a heading for decrypted or decompressed bytes, and returns the writer for their entries. */
   layer(name: string, bytes: Uint8Array, value: string): Pen {
     const layer = this.sheet.layerName(name)
     this.sheet.add({ offset: 0, sizeBytes: bytes.length, depth: this.#depth, name: layer, value, layer })
@@ -162,11 +162,11 @@ export class Pen {
   }
 
   problem(reason: DumpReason, offset: number, detail: string): void {
-    // Some messages of the decoders quote received bytes.
+    // Some decoder error messages quote received bytes, so they must be escaped.
     this.sheet.fail({ reason, offset, detail: harmless(detail), ...this.#place() })
   }
 
-  /** Reports a problem because of which the bytes from `start` to `end` cannot be read. */
+  /** Reports a problem and marks the bytes from `start` to `end` as unreadable. */
   refuse(reason: DumpReason, start: number, end: number, detail: string, offset = start): void {
     this.rest(start, end, 'unreadable', detail)
     this.problem(reason, offset, detail)
@@ -182,7 +182,7 @@ const stateNames = ['alive', 'suspect', 'dead', 'left']
 const algorithmNames = ['LZW', 'snappy']
 const addressKeys: ReadonlySet<string> = new Set(['Addr', 'SourceAddr', 'Target'])
 
-/** The entry of a whole message. */
+/** Describes the top-level dump entry of a message. */
 export interface Title {
   /** The offset of the type byte, or of the map if there is none. */
   readonly start: number
@@ -191,8 +191,8 @@ export interface Title {
 }
 
 /**
- * Adds the entry of a message, and one for each field. Returns the decoded message. Throws `DecodeError` after adding entries for
- * the fields that could be read and for the rest.
+ * Adds an entry for a message and one for each of its fields, and returns the decoded message. For invalid input, it adds entries for
+ * the readable fields and the unreadable remainder, then throws `DecodeError`.
  */
 export function dumpBody<Body extends object>(
   pen: Pen,
@@ -246,7 +246,7 @@ function valueText({ key, type }: Field<never>, value: unknown, reader: ByteRead
       return isNil ? 'nil' : quoted(value as string)
     case 'bytes':
       if (addressKeys.has(key)) return ipText(value as Bytes)
-      // Compressed data is not readable.
+      // A preview of compressed data is useless, so show only its size.
       return key === 'Buf' && value !== null ? bytesText((value as Uint8Array).length) : preview(value as Bytes)
     case 'hello':
       return preview(value as Bytes)
@@ -263,17 +263,17 @@ function numberText(key: string, value: number | boolean): string {
   return String(value)
 }
 
-// Values as strings for people, in which control characters are escaped.
+// Human-readable formatting of values, with control characters escaped.
 
-/** Bytes of a value shown in a dump. */
+/** Maximum number of bytes of a value shown in a dump. */
 export const MAX_PREVIEW_BYTES = 48
 
-/** `1 byte`, `2 bytes`. */
+/** Formats a byte count: `1 byte`, `2 bytes`. */
 export const bytesText = (count: number): string => `${count} ${count === 1 ? 'byte' : 'bytes'}`
 
-/** In quotes and escaped. Bytes that are not UTF-8 are shown as `\x80`. Long strings are cut. */
+/** Quotes and escapes a string, and truncates it if it is long. Invalid UTF-8 bytes are shown as `\x80`. */
 export function quoted(text: string): string {
-  // By characters, so that none is cut in half.
+  // Truncate by code point, so that no surrogate pair is split.
   const start = [...text.slice(0, 2 * MAX_PREVIEW_BYTES)].slice(0, MAX_PREVIEW_BYTES).join('')
   const shown = `"${harmless(start.replace(/["\\]/g, '\\$&'))}"`
   return start.length === text.length ? shown : `${shown}… (${text.length} characters)`
@@ -284,12 +284,12 @@ export const harmless = (text: string): string => text.replace(/[\p{Cc}\p{Cf}\p{
 
 function escaped(character: string): string {
   const point = character.codePointAt(0)!
-  // A byte that is not UTF-8, as `decodeText` keeps it.
+  // `decodeText` represents an invalid UTF-8 byte as a lone surrogate in this range.
   if (point >= 0xdc80 && point <= 0xdcff) return `\\x${(point - 0xdc00).toString(16)}`
   return `\\u{${point.toString(16)}}`
 }
 
-/** The number of bytes, and the printable ones between bars. */
+/** Formats bytes as their count followed by an ASCII preview between vertical bars. */
 export function preview(bytes: Bytes): string {
   if (bytes === null) return 'nil'
   if (bytes.length === 0) return 'empty'
@@ -299,7 +299,7 @@ export function preview(bytes: Bytes): string {
   return `${bytesText(bytes.length)} |${shown}|${bytes.length > MAX_PREVIEW_BYTES ? '…' : ''}`
 }
 
-/** An IP address without its port. */
+/** Formats an IP address without a port. */
 export function ipText(ip: Bytes): string {
   if (ip === null || ip.length === 0) return preview(ip)
   if (ip.length !== 4 && ip.length !== 16) return `${bytesText(ip.length)}, not an IP address`
@@ -307,7 +307,7 @@ export function ipText(ip: Bytes): string {
   return ip.length === 16 && canonicalIp(ip).length === 4 ? `${text} (in 16 bytes)` : text
 }
 
-/** The versions of a member, which were read from `raw`. */
+/** Formats a member's protocol versions. `raw` is the field from which they were decoded. */
 export function versionsText(versions: Versions | null, raw: Bytes): string {
   if (versions === null) return raw === null ? 'nil' : `${bytesText(raw.length)}, too short: read as none`
   const { protocolMin, protocolMax, protocolCurrent, delegateMin, delegateMax, delegateCurrent } = versions

@@ -1,4 +1,4 @@
-/** Dumps as lines for a terminal, and the difference between two packets for failing tests. */
+/** Formats dumps for a terminal, and diffs two packets for test failure messages. */
 
 import { equalBytes } from '@hearsay/encoding'
 import type { Dump, DumpEntry, DumpProblem } from './entries.ts'
@@ -14,7 +14,7 @@ export interface FormatOptions {
 
 const BYTES_A_ROW = 8
 const ROW_WIDTH = 3 * BYTES_A_ROW - 1
-/** Rows shown for one dump entry. Further bytes are only counted. */
+/** Maximum number of rows shown for one dump entry. Further bytes are only counted. */
 const MAX_ROWS = 4
 
 const styles = { offset: '2', name: '1', layer: '36', problem: '31' } as const
@@ -85,9 +85,9 @@ function hexRows(bytes: Uint8Array): string[] {
   return rows
 }
 
-/** Entries shown before and behind a difference. */
+/** Number of context entries shown before and after a difference. */
 const CONTEXT_ENTRIES = 2
-/** Entries shown for each side of a difference. */
+/** Maximum number of entries shown for each side of a difference. */
 const MAX_DIFFERING_ENTRIES = 40
 
 export interface ExplainOptions extends PacketDumpOptions {
@@ -126,7 +126,7 @@ function firstDifference(expected: Uint8Array, actual: Uint8Array, dump: Dump): 
 const byteText = (byte: number | undefined): string =>
   byte === undefined ? 'the end' : byte.toString(16).padStart(2, '0')
 
-/** The names of the entries that contain a byte, the outermost first. */
+/** Formats the path of the entries that contain the byte at `offset`, outermost first. */
 function pathTo(entries: readonly DumpEntry[], offset: number): string {
   const names: string[] = []
   for (const entry of entries) {
@@ -152,7 +152,7 @@ function differingEntries(expected: readonly DumpEntry[], actual: readonly DumpE
   ]
 }
 
-/** Offsets are not compared, since a different length changes all later ones. */
+/** Compares two entries but ignores their offsets, since one length change shifts all later offsets. */
 const sameEntry = (a: DumpEntry, b: DumpEntry): boolean =>
   a.depth === b.depth &&
   a.name === b.name &&

@@ -1,4 +1,4 @@
-/** Dumps of packets, and the parts that dumps of streams have, too: labels, encrypted and compressed messages, dskit's framing. */
+/** Packet dumps, and the parts shared with stream dumps: labels, encrypted and compressed messages, and dskit's framing. */
 
 import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
@@ -57,7 +57,7 @@ function dumpDatagram(pen: Pen, start: number, end: number, settings: Settings):
   let opened = open({ label, labelMode: settings.labelMode })
   if (!header) return pen.rest(start, end, 'unreadable', opened.ok ? '' : opened.drop.detail)
   if (!opened.ok && opened.drop.reason === 'label-mismatch') {
-    // Continue as a member with this label would.
+    // Continue with the received label, so that the rest of the packet can be shown.
     label = received
     opened = open({ label, labelMode: 'ignore' })
   }
@@ -72,10 +72,10 @@ function dumpDatagram(pen: Pen, start: number, end: number, settings: Settings):
   else dumpSealed(pen, header.end, end)
 }
 
-/** Part lengths listed for a compound message in a dump. */
+/** Maximum number of part lengths listed for a compound message in a dump. */
 const MAX_LISTED_LENGTHS = 16
 
-/** Dumps the plaintext of one packet, with one bound for all its compressed messages. */
+/** Dumps the plaintext of one packet. All of its compressed messages share one decompression limit. */
 class PayloadWalk {
   #expandableBytes: number
 
@@ -83,7 +83,7 @@ class PayloadWalk {
     this.#expandableBytes = maxDecompressedBytes
   }
 
-  /** Continues behind a wrong checksum. */
+  /** Dumps the checksum, if there is one, and the message. A checksum mismatch does not stop the dump. */
   payload(pen: Pen, start: number, end: number): void {
     const { bytes } = pen
     if (bytes[start] !== MessageType.hasCrc || end - start < CHECKSUM_BYTES) return this.#message(pen, start, end, 0)
@@ -95,7 +95,7 @@ class PayloadWalk {
     this.#message(pen, start + CHECKSUM_BYTES, end, 0)
   }
 
-  /** `nesting`: the number of wrappers around the message. `place`: which part of a compound it is. */
+  /** Dumps one message. `nesting` is the number of enclosing wrappers, and `place` is its position in a compound message. */
   #message(pen: Pen, start: number, end: number, nesting: number, place = ''): void {
     if (start === end) {
       pen.entry(start, end, 'nothing', place)
@@ -184,10 +184,10 @@ function lengthsText(reader: ByteReader, count: number): string {
 
 const typeNames = new Map<number, string>(Object.entries(MessageType).map(([name, number]) => [number, name]))
 
-/** `3 (suspect)`, or `99 (not assigned)`. */
+/** Formats a message type, such as `3 (suspect)` or `99 (not assigned)`. */
 export const typeText = (type: number): string => `${type} (${typeNames.get(type) ?? 'not assigned'})`
 
-/** Decompresses into a new layer. `undefined`: it failed, which is reported for `start`. */
+/** Decompresses a message into a new layer. On failure, reports a problem at `start` and returns `undefined`. */
 export function expand(pen: Pen, start: number, wrapper: Compressed, maxBytes: number): Pen | undefined {
   try {
     const message = expandMessage(wrapper, maxBytes)
@@ -224,7 +224,7 @@ export function dumpSealed(pen: Pen, start: number, end: number): void {
   inner.entry(tag, end, 'tag')
 }
 
-/** The plaintext of a body, and which key it was encrypted with. `undefined`: no key fits. */
+/** Decrypts a body, and returns its plaintext with a description of the key used. Returns `undefined` if no key decrypts it. */
 export function openWith(
   body: Uint8Array,
   keys: readonly Uint8Array[],
@@ -244,7 +244,7 @@ export function openWith(
   return undefined
 }
 
-/** Dumps the label header, if there is one. Returns the label and where its header ends; `undefined` when it cannot be read. */
+/** Dumps the label header, if any. Returns the label and the header's end offset, or `undefined` if the header is invalid. */
 export function dumpLabel(
   pen: Pen,
   start: number,
@@ -288,7 +288,7 @@ function dumpPacketFrame(pen: Pen, inside: (start: number, end: number) => void)
     pen.problem('digest-mismatch', payloadEnd, `the digest of ${payloadEnd - addressEnd} bytes does not match`)
 }
 
-/** Dumps the first byte of a stream of dskit's TCP transport. Returns false if it is wrong. */
+/** Dumps the first byte of a stream of dskit's TCP transport. Returns false if that byte is invalid. */
 export const dumpStreamFrame = (pen: Pen): boolean => isConnection(pen, STREAM_CONNECTION, 'stream')
 
 function isConnection(pen: Pen, wanted: number, name: string): boolean {
@@ -302,7 +302,7 @@ function isConnection(pen: Pen, wanted: number, name: string): boolean {
   return false
 }
 
-/** `undefined`: OpenSSL has no MD5 in FIPS mode. */
+/** Returns the MD5 digest, or `undefined` if MD5 is unavailable, as in OpenSSL's FIPS mode. */
 function md5(bytes: Uint8Array): Uint8Array | undefined {
   try {
     return createHash('md5').update(bytes).digest()

@@ -1,4 +1,4 @@
-/** Dumps of streams. */
+/** Produces annotated dumps of stream messages. */
 import { ByteReader, concatBytes, DecodeError, decodeText } from '@hearsay/encoding'
 import { FRAME_HEADER_BYTES, frameBodyBytes, Keyring } from '../encryption.ts'
 import { checkLabel, labelBytes } from '../label.ts'
@@ -80,7 +80,7 @@ class StreamWalk {
     this.#message(pen, messageStart, end)
   }
 
-  /** Where the message begins. `undefined`: the label header cannot be read. */
+  /** Dumps and checks the label header. Returns the offset of the message, or `undefined` if the header is invalid. */
   #labelled(pen: Pen, start: number, end: number): number | undefined {
     const header = dumpLabel(pen, start, end)
     if (!header) {
@@ -92,7 +92,7 @@ class StreamWalk {
     const { label, labelMode = 'ignore' } = this.#options
     const drop = checkLabel(header.label, label ?? decodeText(header.label), labelMode)
     if (drop) pen.problem(drop.reason, start + drop.offset, drop.detail)
-    // Continue as a member with this label would.
+    // Continue with the received label, so that the rest of the stream can be shown.
     if (drop || label === undefined) this.#label = header.label
     return header.end
   }
@@ -164,7 +164,7 @@ class StreamWalk {
   }
 }
 
-/** Dumps a message that is neither encrypted nor compressed, and the ignored bytes behind it. */
+/** Dumps an unencrypted, uncompressed message and any ignored trailing bytes. */
 function dumpStreamBody(pen: Pen, start: number, end: number, role: StreamRole): void {
   const unit = { start, maxBytes: MAX_SMALL_MESSAGE_BYTES }
   try {
@@ -180,14 +180,14 @@ function dumpStreamBody(pen: Pen, start: number, end: number, role: StreamRole):
     pen.rest(reader.offset, end, 'trailing data', `${bytesText(reader.remaining)}, not read`)
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
-    // A member would not wait for the end of such a long message.
+    // A member rejects a message that exceeds the size limit without waiting for its end.
     if (error.reason === 'truncated' && end - unit.start > unit.maxBytes)
       pen.problem('too-large', unit.start, `a message that is not complete after ${unit.maxBytes} bytes`)
     else pen.problem(error.reason, error.offset, error.message)
   }
 }
 
-/** The map that is being read, and its bound. */
+/** The start offset and size limit of the MessagePack map being read. */
 interface Unit {
   start: number
   maxBytes: number
@@ -223,13 +223,13 @@ function dumpPushPull(pen: Pen, reader: ByteReader, unit: Unit): void {
   title.sizeBytes = reader.offset - start
 }
 
-/** The rest of a message is not read, because what it announces at `offset` exceeds a limit. */
+/** Reports that the size declared at `offset` exceeds a limit, and skips the rest of the message. */
 function refuseRest(pen: Pen, reader: ByteReader, offset: number, what: string, limit: number): void {
   pen.deeper().refuse('too-large', reader.offset, reader.end, `${what}; the limit is ${limit}`, offset)
   reader.offset = reader.end
 }
 
-/** Dumps bytes of the application as the entry `name`. If some are missing, the problem calls them `what`. */
+/** Dumps an opaque application payload as the entry `name`. `what` names the payload in the problem reported if it is truncated. */
 function dumpOpaque(pen: Pen, reader: ByteReader, sizeBytes: number, name: string, what: string): void {
   const start = reader.offset
   const isWhole = sizeBytes <= reader.remaining

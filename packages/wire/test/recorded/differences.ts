@@ -85,7 +85,7 @@ const differences: readonly Difference[] = [
   },
 ]
 
-/** Those of the lines whose outcome is another one here, in their order. */
+/** Returns the vectors for which hearsay's result is known to differ from the library's, in order. */
 export function differing(library: Library, lines: readonly Vector[]): string[] {
   const ids = new Set(differences.flatMap(({ ids, from }) => (from === undefined || from(library) ? ids : [])))
   return lines.map(({ id }) => id).filter((id) => ids.has(id))

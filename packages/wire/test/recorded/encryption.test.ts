@@ -10,7 +10,7 @@ import { bytesOf, formOf, libraries, vectorsOf, vectorsOfType } from './vectors.
 const NONCE_AT = 1
 const CIPHERTEXT_AT = 13
 const FRAME_HEADER_BYTES = 5
-// Changes are of the second lowest bit: versions 0 and 1 differ in the lowest, and which of them it is is not authenticated.
+// Mutations flip the second lowest bit. Flipping the lowest would swap versions 0 and 1, which authentication does not detect.
 
 function opened(body: Uint8Array, key: Uint8Array, aad: Uint8Array): string | undefined {
   const plaintext = openBody(body, [key], aad)
@@ -82,7 +82,7 @@ describe('what crashes Go', () => {
   const key = keyOf(16)
   const nonce = new Uint8Array(12).fill(7)
   const aad = new Uint8Array(0)
-  /** A body of version 0 whose padding is as given. */
+  /** Encrypts a version 0 body whose plaintext already includes its padding. */
   const padded = (plaintext: Uint8Array): Uint8Array => {
     const cipher = createCipheriv('aes-128-gcm', key, nonce)
     cipher.setAAD(aad)

@@ -1,4 +1,4 @@
-/** Recorded fields as our messages. */
+/** Converts recorded Go fields to hearsay messages. */
 import { ByteReader } from '@hearsay/encoding'
 import {
   type Compressed,
@@ -55,13 +55,13 @@ const messages: { readonly [Type in PacketMessage['type']]: (fields: Fields) => 
   user: (f) => ({ type: 'user', payload: bytesOf(f.payload)! }),
 }
 
-/** Kinds of message that stand in packets. */
+/** The message types that packets can carry, except user messages. */
 export const messageTypes = Object.keys(messages).filter((type) => type !== 'user') as PacketMessage['type'][]
 
-/** The message with the recorded fields. */
+/** Builds a message from recorded fields. */
 export const messageOf = (type: PacketMessage['type'], fields: Fields): PacketMessage => messages[type](fields)
 
-/** The entry of a push/pull with the recorded fields. */
+/** Builds a push/pull entry from recorded fields. */
 export const nodeStateOf = (fields: Fields): NodeState => ({
   name: textOf(fields.name),
   address: bytesOf(fields.address),
@@ -79,7 +79,7 @@ export const pushPullHeaderOf = (fields: Fields): PushPullHeader => ({
   join: fields.join,
   nodeCount: fields.nodes,
   userStateBytes: fields.userStateLength,
-  // Go does not know these.
+  // These fields are hearsay extensions, which Go does not send.
   clock: 0,
   withoutUserState: 0,
   brokenLinks: '',
@@ -98,7 +98,7 @@ const packetBody = (type: PacketMessage['type'], number: number) => ({
   },
 })
 
-/** Bodies without their type byte, by the name that a recording gives them: what should come out, and what does. */
+/** The expected value and the decoder of each message body (without its type byte), keyed by its name in the recordings. */
 export const bodies: Readonly<Record<string, { expected(fields: Fields): object; decode(body: Uint8Array): object }>> =
   {
     ping: packetBody('ping', 0),

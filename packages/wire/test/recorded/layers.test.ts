@@ -32,9 +32,9 @@ const of = (library: Library, type: string) => vectorsOfType(library, 'layers', 
 const isFork = ({ module }: Library) => module.includes('grafana')
 const forks = libraries.filter(isFork)
 
-/** A user message, of which the type byte is part of the given bytes. */
+/** Creates a user message from bytes that include the type byte. */
 const part = (bytes: Uint8Array) => new Part({ type: 'user', payload: bytes.subarray(1) })
-/** What happens to bytes that are refused: null. */
+/** Returns the result of `act`, or `null` if it rejects its input. */
 const unlessRefused = <T>(act: () => T): T | null => {
   try {
     return act()
@@ -44,7 +44,7 @@ const unlessRefused = <T>(act: () => T): T | null => {
   }
 }
 
-/** Work that is the same for all versions is done once: some inputs are long. */
+/** Caches results that are the same for all library versions, since some inputs are large. */
 const results = new Map<string, unknown>()
 function once<T>(what: string, form: BytesForm, act: (input: Uint8Array) => T): T {
   const key = `${what} ${JSON.stringify(form)}`
@@ -133,7 +133,7 @@ describe.each(libraries)('$vectors: checksums', (library) => {
       const message = bytesOf(fields.message)!
       const { messages, drops } = decodePacket(message)
       const checksum = settings.recipientProtocolMax >= 5
-      // Two of them are no messages at all: only the wrapper is compared.
+      // Two of the recorded inputs are not valid messages, so only their wrapper is compared.
       const packet =
         drops.length === 0
           ? encodePacket(
@@ -162,7 +162,7 @@ describe.each(libraries)('$vectors: compounds', (library) => {
   it('put together', () => {
     for (const { in: fields, out } of of(library, 'compound')) {
       const parts = (fields.parts as []).map((form) => bytesOf(form)!)
-      // A single message travels without a compound, and none of ours is empty.
+      // hearsay sends a single message without a compound wrapper, and never sends an empty part.
       if (parts.length > 1 && parts.every(({ length }) => length > 0))
         expect(formOf(encodePacket(parts.map(part), plain))).toEqual(out)
       if (typeof out !== 'string') continue
@@ -200,9 +200,9 @@ describe.each(libraries)('$vectors: compounds', (library) => {
   it('more parts than one holds, beside another message', () => {
     const ack = new Part({ type: 'ack', seqNo: 7, payload: null })
     for (const { in: fields, out } of of(library, 'piggyback')) {
-      // Of equally long broadcasts the newest goes first.
+      // Among broadcasts of equal length, the newest is sent first.
       const parts = [ack, ...Array.from({ length: fields.count }, (_, index) => numbered(fields.count - 1 - index))]
-      // HashiCorp's does not split here: its count wraps around. How that is read is compared above.
+      // HashiCorp's memberlist does not split here, so its part count overflows. An earlier test covers decoding such packets.
       if (isFork(library) || parts.length <= MAX_COMPOUND_PARTS) compare(parts, out.packets)
       else expect(() => encodePacket(parts, plain)).toThrow(RangeError)
     }
@@ -222,7 +222,7 @@ describe.each(libraries)('$vectors: compounds', (library) => {
     const groups = packets.map((_, index) => parts.slice(index * MAX_COMPOUND_PARTS, (index + 1) * MAX_COMPOUND_PARTS))
     for (const [index, group] of groups.entries()) {
       expect(decodePacket(fromHex(packets[index]!)).messages).toEqual(group.map(({ message }) => message))
-      // Go makes a compound of a single leftover, we send it bare.
+      // Go wraps a single remaining message in a compound, whereas hearsay sends it unwrapped.
       if (group.length > 1) expect(toHex(encodePacket(group, plain))).toBe(packets[index])
     }
     expect(groups.flat()).toHaveLength(parts.length)

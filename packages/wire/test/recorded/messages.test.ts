@@ -81,7 +81,7 @@ function agrees({ in: { message, body }, out }: Vector): boolean {
   return out !== null && isDeepStrictEqual(ours, expected(out))
 }
 
-/** What a message decodes as: an empty source address is not written. */
+/** Returns the expected result of a round trip, in which an empty source address is omitted. */
 function decoded(message: PacketMessage): PacketMessage {
   const isSourced = message.type === 'ping' || message.type === 'indirect-ping'
   return isSourced && message.sourceAddress?.length === 0 ? { ...message, sourceAddress: null } : message

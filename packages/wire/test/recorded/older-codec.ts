@@ -1,4 +1,4 @@
-/** Headers of streams as the older codec of v0.5.0 writes them: positive numbers as unsigned ones. */
+/** Encodes stream headers like the codec of memberlist v0.5.0, which writes positive numbers as unsigned. */
 import { ByteReader, ByteWriter } from '@hearsay/encoding'
 import { compressMessage } from '../../src/compression.ts'
 import { sealFrame, sealing } from '../../src/encryption.ts'
@@ -6,7 +6,7 @@ import type { StreamMessage } from '../../src/messages.ts'
 import { pushPullHeader, userHeader } from '../../src/messages.ts'
 import { encodeStreamMessage, type StreamOptions } from '../../src/stream.ts'
 
-/** As our `encodeStreamMessage`, which always writes what the newer codec does; compressed always. */
+/** Like `encodeStreamMessage`, but uses the older codec's integer encoding, and compresses even if the message grows. */
 export function encodeOlder(
   message: StreamMessage,
   { compression = 'none', encryption, label = '' }: StreamOptions,

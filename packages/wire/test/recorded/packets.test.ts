@@ -18,7 +18,7 @@ import { messageOf } from './fields.ts'
 import { compressionOf, encryptionOf, keysOf } from './setups.ts'
 import { type Library, libraries, type Vector, vectorsOf, vectorsOfType } from './vectors.ts'
 
-/** The recipient's record is known where a packet is meant for a member, not just an address. */
+/** Scenarios in which a packet is addressed to a known member, rather than only to an address. */
 const toMembers = new Set([
   'gossip with one broadcast',
   'gossip with many broadcasts',
@@ -28,7 +28,7 @@ const toMembers = new Set([
 
 const of = (library: Library, type: string) => vectorsOfType(library, 'packets', type)
 
-/** What is in the packets of a scenario. */
+/** Returns the messages that the packets of a scenario contain. */
 function contentOf(library: Library, { in: { scenario }, settings }: Vector): PacketMessage[] {
   const content = of(library, 'content').find(
     (each) => each.in.scenario === scenario && each.settings.recipientProtocolMax === settings.recipientProtocolMax,
@@ -36,16 +36,16 @@ function contentOf(library: Library, { in: { scenario }, settings }: Vector): Pa
   return content.out.map((fields: { type: PacketMessage['type'] }) => messageOf(fields.type, fields))
 }
 
-/** The nonce stands behind label header and version. */
+/** Extracts the nonce, which follows the label header and the version byte. */
 const nonceOf = (packet: Uint8Array, label: string) => {
   const start = labelOverheadBytes(label) + 1
   return packet.slice(start, start + 12)
 }
 
-/** A member of the same setup as the recorded one, which reads what that one sends. */
+/** Returns the settings of a receiver that is configured like the recorded sender. */
 function readingFrom({ settings }: Vector) {
   const encryption = encryptionOf(settings)
-  // Who sends in the clear though it has keys is only read by members that do not insist on encryption.
+  // A sender that has keys but sends plaintext is accepted only by receivers with `verifyIncoming` off.
   const verifyIncoming = settings.verifyOutgoing !== false
   const opening = { label: settings.label as string, labelMode: 'strict' as const }
   return encryption ? { ...opening, encryption: { ...encryption, verifyIncoming } } : opening
@@ -57,7 +57,7 @@ function packetOf(parts: readonly Part[], { settings }: Vector, checksum: boolea
   return sealPacket(packet, encryption ? { label: settings.label, encryption } : { label: settings.label })
 }
 
-// A body that no key opens is told apart from plaintext by its looks: rarely, a nonce looks like plaintext.
+// A heuristic distinguishes an undecryptable body from plaintext. Rarely, a nonce looks like plaintext, so either reason is valid.
 const refused = { ok: false, drop: { reason: expect.stringMatching(/^(decrypt-failed|not-encrypted)$/) } }
 
 describe.each(libraries)('$vectors', (library) => {
@@ -131,7 +131,7 @@ describe.each(libraries)('$vectors', (library) => {
     for (const { settings, in: fields, out } of of(library, 'filling')) {
       const overhead = ENCRYPTION_OVERHEAD_BYTES[settings.protocol === 1 ? 0 : 1]
       const around = COMPOUND_HEADER_BYTES + labelOverheadBytes(settings.label)
-      // Gossip makes room for encryption even where it is off.
+      // Gossip reserves space for the encryption overhead even if outgoing encryption is off.
       const gossip = 1400 - around - (settings.keyBytes ? overhead : 0)
       let left = fields.sizes as number[]
       for (const { parts } of out.gossip as Packed[]) {
@@ -157,10 +157,10 @@ interface Packed {
   readonly parts: readonly number[]
 }
 
-/** A user message of so many bytes, the type byte included. */
+/** Creates a user message of `sizeBytes`, including the type byte. */
 const userPart = (sizeBytes: number) => new Part({ type: 'user', payload: new Uint8Array(sizeBytes - 1).fill(8) })
 
-/** How memberlist fills a packet. All sizes are different, so that they identify the broadcast. */
+/** Models how memberlist fills a packet, longest broadcast first. The sizes are distinct, so they identify the broadcasts. */
 function longestThatFit(sizes: readonly number[], limitBytes: number): number[] {
   const taken: number[] = []
   let used = 0

@@ -1,4 +1,4 @@
-/** The options for the settings of a recorded member. */
+/** Converts the settings of a recorded member to hearsay options. */
 import type { Compression } from '../../src/compression.ts'
 import { type Encryption, Keyring } from '../../src/encryption.ts'
 import type { Vector } from './vectors.ts'
@@ -8,11 +8,11 @@ export const keyOf = (sizeBytes: number): Uint8Array => Uint8Array.from({ length
 
 type Settings = Vector['settings']
 
-/** The keys of a member: one, or none. */
+/** Returns the keys of a recorded member, which has at most one. */
 export const keysOf = (settings: Settings): readonly Uint8Array[] =>
   settings.keyBytes ? [keyOf(settings.keyBytes)] : []
 
-/** `undefined` without a key. `nonces` are used in turn. */
+/** Returns a recorded member's encryption settings, or `undefined` if it has no key. `nonces` are used in order. */
 export function encryptionOf(settings: Settings, nonces: readonly Uint8Array[] = []): Encryption | undefined {
   if (!settings.keyBytes) return undefined
   let next = 0

@@ -13,7 +13,7 @@ import { bytesOf, formOf, type Library, libraries, type Vector, vectorsOf, vecto
 type Settings = Vector['settings']
 const of = (library: Library, type: string) => vectorsOfType(library, 'streams', type)
 
-/** HashiCorp's compresses streams always, the fork if that makes them smaller. */
+/** HashiCorp's memberlist always compresses streams. Grafana's fork does so only if they shrink. */
 const whenOf = ({ module }: Library) => (module.includes('grafana') ? 'if-smaller' : 'always')
 
 const encryptionFrom = (settings: Settings, nonces?: readonly string[]) => {
@@ -31,7 +31,7 @@ function written(library: Library, message: StreamMessage, settings: Settings, n
   return encode(message, { ...options, ...encryptionFrom(settings, nonces) })
 }
 
-/** What a reader makes of a stream that comes in pieces of so many bytes. */
+/** Feeds a stream to a reader in chunks of the given size, and returns the result. */
 function readAs(
   role: 'acceptor' | 'initiator',
   bytes: Uint8Array,
@@ -40,14 +40,14 @@ function readAs(
 ): StreamResult {
   const reader = new StreamReader({ role, label: settings.label, labelMode: 'strict', ...encryptionFrom(settings) })
   for (let at = 0; at < bytes.length; at += pieceBytes) {
-    // Nobody knows before the last byte.
+    // The reader must not return a result before the last byte.
     expect(reader.next()).toEqual({ kind: 'need-more' })
     reader.push(bytes.subarray(at, at + pieceBytes))
   }
   return reader.next()
 }
 
-/** Both directions: ours are the same bytes, and they are read as what they were made of. */
+/** Asserts that the messages encode to the recorded bytes, and that the recorded bytes decode to the messages. */
 function compare(library: Library, line: Vector, request: StreamMessage, reply?: StreamMessage) {
   const { id, settings, out } = line
   const [first, second] = out.nonces as string[]
@@ -66,7 +66,7 @@ function compare(library: Library, line: Vector, request: StreamMessage, reply?:
         expect(plain(readAs(role, bytes, settings, pieceBytes)), where).toEqual(plain({ kind: 'message', message }))
 }
 
-/** With bytes as a recording writes them: comparing large arrays element by element takes long. */
+/** Converts byte arrays to their recorded form, since comparing large arrays element by element is slow. */
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return formOf(value)
   if (value === null || typeof value !== 'object') return value

@@ -5,14 +5,14 @@ import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { decodeText, fromHex, toHex } from '@hearsay/encoding'
 
-/** A pinned version of the library, and the folder with what it was recorded to do. */
+/** A pinned version of memberlist, and the directory of its recorded vectors. */
 export interface Library {
   readonly module: string
   readonly version: string
   readonly vectors: string
 }
 
-/** Bytes in a line: nil, hex, or a rule that makes them. */
+/** The representation of bytes in a vector: nil, hex, or a rule that generates them. */
 export type BytesForm =
   | null
   | string
@@ -20,14 +20,14 @@ export type BytesForm =
   | { readonly lcg: number; readonly mask: number }
   | { readonly hex: string }
 
-/** Stands for bytes that are too long to be written down. */
+/** A digest that replaces bytes too long to store in a vector. */
 export interface Digest {
   readonly sizeBytes: number
   readonly crc32: string
   readonly sha256: string
 }
 
-/** One line. */
+/** One recorded test vector, stored as one line of a file. */
 export interface Vector {
   readonly id: string
   readonly lib: string
@@ -42,14 +42,14 @@ export interface Vector {
 
 const interop = join(import.meta.dirname, '../../../../tests/interop')
 
-/** All that are recorded. */
+/** All recorded library versions. */
 export const libraries: readonly Library[] = JSON.parse(
   readFileSync(join(interop, 'go/vector-recorder/libraries.json'), 'utf8'),
 )
 
 const read = new Map<string, readonly Vector[]>()
 
-/** The lines of one file of a library, such as `messages`. None when it was not recorded. */
+/** Returns the vectors in one file of a library, such as `messages`, or an empty list if that file was not recorded. */
 export function vectorsOf({ vectors }: Library, file: string): readonly Vector[] {
   const path = join(interop, 'vectors', vectors, `${file}.jsonl`)
   let lines = read.get(path)
@@ -61,14 +61,14 @@ export function vectorsOf({ vectors }: Library, file: string): readonly Vector[]
   return lines
 }
 
-/** The lines with inputs of one type; throws when there are none, since then nothing would be compared. */
+/** Returns the vectors with the given input type. Throws if there are none, since the test would then be vacuous. */
 export function vectorsOfType(library: Library, file: string, type: string): readonly Vector[] {
   const lines = vectorsOf(library, file).filter(({ in: { type: each } }) => each === type)
   if (lines.length === 0) throw new Error(`${library.vectors} has no recording of ${type}`)
   return lines
 }
 
-/** The bytes that a form stands for. */
+/** Decodes the recorded representation of bytes. */
 export function bytesOf(form: BytesForm): Uint8Array | null {
   if (form === null) return null
   if (typeof form === 'string') return fromHex(form)
@@ -77,11 +77,11 @@ export function bytesOf(form: BytesForm): Uint8Array | null {
   return new Uint8Array(form.count).fill(Number.parseInt(form.fill, 16))
 }
 
-/** The text that a form stands for: the form itself, unless it is no valid UTF-8. */
+/** Decodes a recorded string, which is stored as bytes if it is not valid UTF-8. */
 export const textOf = (form: string | Exclude<BytesForm, null>): string =>
   typeof form === 'string' ? form : decodeText(bytesOf(form)!)
 
-/** Bytes as a line writes them, so that they can be compared with one: hex, or the digest of long ones. */
+/** Converts bytes to their recorded representation for comparison: hex, or a digest if they are long. */
 export const formOf = (bytes: Uint8Array): string | Digest =>
   bytes.length <= LONGEST_HEX_BYTES ? toHex(bytes) : digestOf(bytes)
 
