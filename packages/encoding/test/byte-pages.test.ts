@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { BytePages } from '../src/bytes.ts'
 
-describe('byte pages', () => {
-  it('copy pieces of any length, and none of them changes when another is written to', () => {
+describe('BytePages', () => {
+  it('returns copies of any length that do not overlap in memory', () => {
     const pages = new BytePages()
     const lengths = [0, 1, 100, 4095, 4096, 4097, 3000, 3000, 3000, 3000, 3000, 20_000, 7]
     const lent = lengths.map((length, index) => new Uint8Array(length).fill(index + 1))

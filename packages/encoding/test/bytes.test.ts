@@ -5,8 +5,8 @@ import { DecodeError, EncodingError } from '../src/errors.ts'
 import { compareBytes } from '../src/text.ts'
 import { reasonOf } from './samples.ts'
 
-describe('cursors over bytes', () => {
-  it('read what was written, from whatever capacity', () => {
+describe('ByteReader and ByteWriter', () => {
+  it('round-trip values for any initial capacity', () => {
     for (const capacity of [0, 1, 64]) {
       const writer = new ByteWriter(capacity)
       writer.u8(0xfe)
@@ -25,7 +25,7 @@ describe('cursors over bytes', () => {
     }
   })
 
-  it('have room to be written into, take back, and lend what was written', () => {
+  it('support direct writes, seeking back and views of the written bytes', () => {
     const writer = new ByteWriter(2)
     writer.u8(1)
     // The second claim grows the buffer, which must preserve the bytes already written.
@@ -43,7 +43,7 @@ describe('cursors over bytes', () => {
     expect(toHex(writer.finish())).toBe('016109')
   })
 
-  it('accept what is expected and nothing else, and read text up to their bound', () => {
+  it('accept only the expected bytes, and read text within their bounds', () => {
     const reader = new ByteReader(Uint8Array.of(0x61, 0x62, 0x63), 0, 2)
     expect(reader.accept(Uint8Array.of(0x62))).toBe(false)
     expect(reader.accept(Uint8Array.of(0x61, 0x62, 0x63))).toBe(false)
@@ -53,7 +53,7 @@ describe('cursors over bytes', () => {
     expect(reader.text(1)).toBe('b')
   })
 
-  it('never read past their bound, and say where they were', () => {
+  it('throw with the offset instead of reading past the end', () => {
     const reads: ((reader: ByteReader) => unknown)[] = [
       (r) => r.peek(),
       (r) => r.u8(),
@@ -78,7 +78,7 @@ describe('cursors over bytes', () => {
     expect(() => new ByteReader(new Uint8Array(3), 1).u32()).toThrow(expect.objectContaining({ offset: 1 }))
   })
 
-  it('keep the offsets of the whole in a window', () => {
+  it('report offsets in a window relative to the whole array', () => {
     const reader = new ByteReader(fromHex('0102030405'))
     reader.skip(1)
     const window = reader.window(2)
@@ -89,7 +89,7 @@ describe('cursors over bytes', () => {
     expect(new ByteReader(fromHex('01000080')).u32le()).toBe(0x8000_0001)
   })
 
-  it('make room afterwards', () => {
+  it('insert a gap into bytes that were already written', () => {
     const writer = new ByteWriter(2)
     writer.u8(1)
     const at = writer.reserve(4)
@@ -102,15 +102,15 @@ describe('cursors over bytes', () => {
     expect(toHex(writer.finish())).toBe('010708deadbeef02')
   })
 
-  it('cost hostile bytes no stack trace, and leave the limit as it was', () => {
+  it('throw errors without a stack trace, and restore Error.stackTraceLimit', () => {
     const limit = Error.stackTraceLimit
     expect(new DecodeError('malformed', 0, 'x').stack ?? '').not.toContain('\n')
     expect(Error.stackTraceLimit).toBe(limit)
   })
 })
 
-describe('bytes', () => {
-  it('are compared as Buffer compares them', () => {
+describe('byte arrays', () => {
+  it('compare in the same way as Buffers', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 4 }), fc.uint8Array({ maxLength: 4 }), (a, b) => {
         expect(Math.sign(compareBytes(a, b))).toBe(Buffer.compare(a, b))
@@ -120,7 +120,7 @@ describe('bytes', () => {
     )
   })
 
-  it('are written in hex and read back', () => {
+  it('round-trip through hex', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         expect(toHex(bytes)).toBe(Buffer.from(bytes).toString('hex'))
@@ -130,7 +130,7 @@ describe('bytes', () => {
     expect([...fromHex(' 0A\n0b ')]).toEqual([10, 11])
   })
 
-  it.each(['a', '0g', '0x00', 'é0'])('are not read from %j', (text) => {
+  it.each(['a', '0g', '0x00', 'é0'])('cannot be decoded from the invalid hex string %j', (text) => {
     expect(() => fromHex(text)).toThrow(EncodingError)
   })
 })

@@ -17,7 +17,7 @@ const algorithms = [
 const BOUND_BYTES = 5000
 
 describe.each(algorithms)('%s', (name, compress, uncompress) => {
-  it('gives back what it was given, in exactly the bytes allowed', () => {
+  it('round-trips any input with an output limit of exactly its size', () => {
     fc.assert(
       fc.property(payloads, (input) => {
         const back = uncompress(compress(input), input.length)
@@ -29,7 +29,7 @@ describe.each(algorithms)('%s', (name, compress, uncompress) => {
     )
   })
 
-  it('cut anywhere yields no output at all', () => {
+  it('rejects compressed data truncated at any offset', () => {
     fc.assert(
       fc.property(payloads, (input) => {
         const whole = compress(input)
@@ -46,7 +46,7 @@ describe.each(algorithms)('%s', (name, compress, uncompress) => {
     )
   })
 
-  it('damaged yields bytes that come back again, or a DecodeError, and allocates within its bound', () => {
+  it('decodes corrupt input or throws a DecodeError, within its memory limit', () => {
     let read = 0
     let refused = 0
     fc.assert(
@@ -70,7 +70,7 @@ describe.each(algorithms)('%s', (name, compress, uncompress) => {
 })
 
 describe('LZW', () => {
-  it('ends at its End code, whatever follows', () => {
+  it('ignores any bytes after the End code', () => {
     fc.assert(
       fc.property(payloads, fc.uint8Array({ maxLength: 30 }), (input, tail) => {
         const stream = Uint8Array.of(...compressLzw(input), ...tail)
@@ -82,7 +82,7 @@ describe('LZW', () => {
 })
 
 describe('snappy', () => {
-  it('of any bytes yields exactly the announced size, or nothing', () => {
+  it('decodes arbitrary bytes to exactly the declared size, or fails', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 60 }), (block) => {
         reasonOf(() => expect(uncompressSnappy(block, BOUND_BYTES).length).toBe(snappyUncompressedSize(block)))
@@ -91,7 +91,7 @@ describe('snappy', () => {
     )
   })
 
-  it('with bytes behind the last element is refused', () => {
+  it('rejects trailing bytes after the last element', () => {
     fc.assert(
       fc.property(payloads, fc.uint8Array({ minLength: 1, maxLength: 9 }), (input, tail) => {
         const block = Uint8Array.of(...compressSnappy(input), ...tail)

@@ -29,7 +29,7 @@ const varintBytes = fc.oneof(
 )
 
 describe.each(Object.entries(readers))('%s', (_name, read) => {
-  it('takes one varint of at most ten bytes, or fails', () => {
+  it('consumes one varint of at most ten bytes, or fails', () => {
     fc.assert(
       fc.property(varintBytes, (values) => {
         const bytes = Uint8Array.from(values)
@@ -44,7 +44,7 @@ describe.each(Object.entries(readers))('%s', (_name, read) => {
     )
   })
 
-  it('finds every cut', () => {
+  it('detects a varint truncated at any offset', () => {
     fc.assert(
       fc.property(fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }), (value) => {
         const bytes = written((writer) => writeUvarint64(writer, value))
@@ -56,7 +56,7 @@ describe.each(Object.entries(readers))('%s', (_name, read) => {
 })
 
 describe('a varint', () => {
-  it('in any form has the value of its shortest form', () => {
+  it('decodes to the same value in overlong and shortest encodings', () => {
     fc.assert(
       fc.property(varintBytes, (values) => {
         try {
@@ -72,7 +72,7 @@ describe('a varint', () => {
     )
   })
 
-  it('of any safe integer comes back', () => {
+  it('round-trips any safe integer', () => {
     fc.assert(
       fc.property(fc.maxSafeInteger(), (value) => {
         expect(readVarint53(new ByteReader(written((writer) => writeVarint(writer, value))))).toBe(value)
@@ -129,7 +129,7 @@ function readField(reader: FieldReader, kind: WrittenField['kind']): unknown {
 }
 
 describe('protobuf fields', () => {
-  it('come back in their order, with their numbers and values', () => {
+  it('round-trip with their order, numbers and values', () => {
     fc.assert(
       fc.property(fields, (all) => {
         const reader = new FieldReader(writeFields(all))
@@ -144,7 +144,7 @@ describe('protobuf fields', () => {
     )
   })
 
-  it('of damaged bytes are passed by as exactly the bytes they came in, or refused', () => {
+  it('in corrupt input are either skipped with their raw bytes preserved, or rejected', () => {
     let walked = 0
     fc.assert(
       fc.property(fields, fields, damage, (some, others, harm) => {
@@ -167,7 +167,7 @@ describe('protobuf fields', () => {
     expect(walked).toBeGreaterThan(20)
   })
 
-  it('of damaged bytes, read as any type, are values or a DecodeError', () => {
+  it('in corrupt input yield a value or a DecodeError when read as any type', () => {
     const kinds = fc.constantFrom<WrittenField['kind']>('uint', 'int', 'bytes', 'fixed64', 'packed')
     fc.assert(
       fc.property(fields, fields, damage, fc.array(kinds, { minLength: 12 }), (some, others, harm, as) => {
@@ -180,7 +180,7 @@ describe('protobuf fields', () => {
     )
   })
 
-  it('of repeated numbers, in any damaged form, come back from the packed one', () => {
+  it('with repeated numbers decoded from corrupt input round-trip through the packed encoding', () => {
     const packed = fc.array(fc.integer({ min: 0, max: 2 ** 32 - 1 }), { maxLength: 20 })
     const encode = (values: ArrayLike<number>): Uint8Array => {
       const writer = new FieldWriter()
@@ -205,7 +205,7 @@ describe('protobuf fields', () => {
   })
 })
 
-describe('text', () => {
+describe('text decoding', () => {
   const textual = fc
     .array(fc.oneof(fc.string({ unit: 'binary', maxLength: 6 }).map(utf8), fc.uint8Array({ maxLength: 3 })), {
       maxLength: 30,
@@ -213,7 +213,7 @@ describe('text', () => {
     })
     .map((pieces) => Uint8Array.from(pieces.flatMap((piece) => [...piece])))
 
-  it('of damaged bytes is different text for different bytes, and turns back into them', () => {
+  it('maps distinct corrupt inputs to distinct strings that encode back to the same bytes', () => {
     fc.assert(
       fc.property(textual, textual, damage, (some, others, harm) => {
         const bytes = harm(some, others)
@@ -226,7 +226,7 @@ describe('text', () => {
 })
 
 describe('hex', () => {
-  it('of any bytes comes back, and any other text is an EncodingError', () => {
+  it('round-trips any bytes, and throws an EncodingError for an invalid string', () => {
     fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         expect(fromHex(toHex(bytes))).toEqual(Uint8Array.from(bytes))

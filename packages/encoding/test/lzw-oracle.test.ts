@@ -65,29 +65,29 @@ const same = (input: Uint8Array): void => {
   expect(Buffer.compare(uncompressLzw(output, input.length), input)).toBe(0)
 }
 
-describe('LZW', () => {
-  it('is what a plain encoder makes of any input', () => {
+describe('the LZW encoder', () => {
+  it('matches a reference encoder for any input', () => {
     fc.assert(fc.property(payloads, same), { numRuns: runs(300) })
   })
 
   it.each([255, 767, 1791, 3838, 3838 + 255, 3838 + 767, 3838 + 1791, 2 * 3838, 3 * 3838])(
-    'that ends near code %i does not differ',
+    'matches the reference encoder for input that ends near code %i',
     (codes) => {
       for (let length = codes - 3; length <= codes + 3; length++) same(withoutRepetition(length))
     },
   )
 
-  it.each([1, 7, 331])('of records that look alike does not differ, wherever it ends (%i)', (seed) => {
+  it.each([1, 7, 331])('matches the reference encoder for similar records of any length (seed %i)', (seed) => {
     for (let length = 30_000; length < 30_040; length++) same(alike(length, seed))
     same(alike(200_000, seed))
   })
 
-  it('of long phrases and short ones in turn does not differ', () => {
+  it('matches the reference encoder for alternating long and short phrases', () => {
     const parts = [alike(40_000, 3), lcg(20_000, 0xff), alike(90_000, 5), new Uint8Array(30_000), lcg(9000, 0x0f)]
     same(Uint8Array.from(parts.flatMap((part) => [...part])))
   })
 
-  it.each([0x01, 0x0f, 0xff])('of much input, masked with %i, does not differ', (mask) => {
+  it.each([0x01, 0x0f, 0xff])('matches the reference encoder for large input masked with %i', (mask) => {
     for (const length of [20_000, 70_000]) same(lcg(length, mask))
   })
 })

@@ -20,7 +20,7 @@ describe('LZW', () => {
     ['ABABABABA', '0083081148706040'],
     ['TOBEORNOTTOBEORTOBEORNOT', '00a93c1152e48914274fa80824687061c183090302'],
     ['memberlist memberlist memberlist', '00db946923a68c1c3669e6d0012190a041840a190e2c7830219d80'],
-  ])("turns %j into Go's bytes and back", (input, hex) => {
+  ])('compresses %j to the same bytes as Go, and decompresses it', (input, hex) => {
     expect(toHex(compressLzw(utf8(input)))).toBe(hex)
     expect(uncompressLzw(fromHex(hex), input.length)).toEqual(utf8(input))
   })
@@ -47,15 +47,18 @@ describe('LZW', () => {
     ['1400 zeros', new Uint8Array(1400), 0x94b14884, 62, 0xd2266007],
     ['a million zeros', new Uint8Array(1e6), 0x1279cb9e, 1819, 0xf924313f],
     ['ten million zeros', new Uint8Array(1e7), 0x3e3ba5cb, 8501, 0x038e930e],
-  ])("turns %s into Go's size and checksum and back", (_name, input, inputCrc, size, outputCrc) => {
-    expect(crc32(input), 'the input is generated as it was for Go').toBe(inputCrc)
-    const output = compressLzw(input)
-    expect([output.length, crc32(output)]).toEqual([size, outputCrc])
-    const back = uncompressLzw(output, input.length)
-    expect([back.length, crc32(back)]).toEqual([input.length, inputCrc])
-  })
+  ])(
+    'compresses %s to the size and checksum recorded from Go, and decompresses it',
+    (_name, input, inputCrc, size, outputCrc) => {
+      expect(crc32(input), 'the input is generated as it was for Go').toBe(inputCrc)
+      const output = compressLzw(input)
+      expect([output.length, crc32(output)]).toEqual([size, outputCrc])
+      const back = uncompressLzw(output, input.length)
+      expect([back.length, crc32(back)]).toEqual([input.length, inputCrc])
+    },
+  )
 
-  it('gives back whatever it was given', () => {
+  it('round-trips arbitrary input', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 6000 }), fc.constantFrom(255, 3, 1), (bytes, mask) => {
         const input = Uint8Array.from(bytes, (byte) => byte & mask)
@@ -64,7 +67,7 @@ describe('LZW', () => {
     )
   })
 
-  it('gives up compressing exactly where the output passes its bound', () => {
+  it('aborts compression exactly when the output exceeds its limit', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 500 }), (input) => {
         const output = compressLzw(input)
@@ -75,7 +78,7 @@ describe('LZW', () => {
     )
   })
 
-  it('gives up after a sample that has not become shorter, whatever comes behind it, and only then', () => {
+  it('aborts compression only if the initial sample does not shrink, regardless of later data', () => {
     const SAMPLE = 64 * 1024
     const noise = lcg(2 * SAMPLE, 255)
     const zeros = new Uint8Array(40 * SAMPLE)
@@ -92,7 +95,7 @@ describe('LZW', () => {
     )
   })
 
-  it('expands to exactly its bound and not one byte further', () => {
+  it('decompresses up to exactly its output limit and rejects one byte more', () => {
     const bomb = compressLzw(new Uint8Array(100_000))
     expect(uncompressLzw(bomb, 100_000).length).toBe(100_000)
     expect(reasonOf(() => uncompressLzw(bomb, 99_999))).toBe('too-large')
@@ -155,11 +158,11 @@ describe('LZW', () => {
       ),
       'malformed',
     ],
-  ])('refuses %s', (_name, hex, reason) => {
+  ])('rejects a stream with %s', (_name, hex, reason) => {
     expect(reasonOf(() => uncompressLzw(fromHex(hex), 100))).toBe(reason)
   })
 
-  it('answers any bytes with output or a DecodeError, within its bound', () => {
+  it('decodes arbitrary bytes within its output limit or throws a DecodeError', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         reasonOf(() => expect(uncompressLzw(bytes, 1000).length).toBeLessThanOrEqual(1000))

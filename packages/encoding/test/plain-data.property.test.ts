@@ -106,8 +106,8 @@ const anyValues = treesOf(
 
 const encoded = usualValues.map((value) => referenceEncode(value, '$', invalid))
 
-describe('the fast passes', () => {
-  it('write usual values themselves, with the bytes of the reference', () => {
+describe('the plain data fast paths', () => {
+  it('encode common values without falling back, to the same bytes as the reference codec', () => {
     const target = new Uint8Array(1 << 20)
     fc.assert(
       fc.property(usualValues, (value) => {
@@ -119,7 +119,7 @@ describe('the fast passes', () => {
     )
   })
 
-  it('read usual values themselves, with the result of the reference', () => {
+  it('decode common values without falling back, to the same result as the reference codec', () => {
     fc.assert(
       fc.property(encoded, (bytes) => {
         const decoded = fastDecode(Buffer.from(bytes), 0, bytes.length)
@@ -135,8 +135,8 @@ describe('the fast passes', () => {
   })
 })
 
-describe('the codec', () => {
-  it('encodes or refuses any value as the reference does', () => {
+describe('the plain data codec', () => {
+  it('encodes or rejects any value in the same way as the reference codec', () => {
     fc.assert(
       fc.property(anyValues, (value) => {
         expect(outcome(() => encodeData(value, '$', invalid))).toEqual(
@@ -162,7 +162,7 @@ describe('the codec', () => {
     )
   })
 
-  it('decodes or refuses damaged bytes as the reference does', () => {
+  it('decodes or rejects corrupt input in the same way as the reference codec', () => {
     fc.assert(
       fc.property(encoded, encoded, damage, (bytes, others, spoil) => {
         const damaged = spoil(bytes, others)
@@ -174,7 +174,7 @@ describe('the codec', () => {
     )
   })
 
-  it('decodes a range as if nothing were around it', () => {
+  it('ignores the bytes outside the range that it decodes', () => {
     fc.assert(
       fc.property(encoded, fc.uint8Array(), fc.nat(9), (bytes, before, missing) => {
         const length = Math.max(0, bytes.length - missing)

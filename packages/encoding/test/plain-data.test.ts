@@ -24,7 +24,7 @@ describe.each([
     expect(toHex(inner!)).toBe('92a5696e6e6572a576616c7565')
   })
 
-  it('passes on the error of a getter, and then reads getters once again', () => {
+  it('propagates an error from a getter, and uses the fast path again afterwards', () => {
     const failing = {
       get a(): never {
         throw new RangeError('from the getter')
@@ -55,7 +55,7 @@ describe.each([
   })
 })
 
-it('gives a value that may be stored a buffer with nothing else in it', () => {
+it('encodeData returns a buffer that contains no other data', () => {
   encodeData('secret'.repeat(100), '$', invalid)
   for (const value of [1, 'x'.repeat(100), 'x'.repeat(100_000)]) {
     const bytes = encodeData(value, '$', invalid)
@@ -63,7 +63,7 @@ it('gives a value that may be stored a buffer with nothing else in it', () => {
   }
 })
 
-it('writes the longer headers of a list and an object of 65,536 entries', () => {
+it('encodeData writes 32-bit headers for an array and an object of 65,536 entries', () => {
   for (const length of [65_535, 65_536]) {
     const list = Array.from({ length }, (_, index) => index)
     const value = { list, object: Object.fromEntries(list.map((index) => [`k${index}`, true])) }
@@ -73,7 +73,7 @@ it('writes the longer headers of a list and an object of 65,536 entries', () => 
   }
 })
 
-it('allocates no more list elements than the input has bytes', () => {
+it('the plain data decoder allocates no more array elements than the input has bytes', () => {
   // 60 nested lists, each of which claims 500,000 elements: 240 MB if all were allocated.
   const bytes = new Uint8Array(600_000).fill(0xc1)
   bytes.set(fromHex('dd0007a120'.repeat(60)))
@@ -88,7 +88,7 @@ it('allocates no more list elements than the input has bytes', () => {
   expect(lengths).toEqual([500_000])
 })
 
-it('refuses __proto__ as a key each time, in every form of a string', () => {
+it('the plain data decoder rejects a __proto__ key on every attempt and in every string encoding', () => {
   const name = toHex(Buffer.from('__proto__'))
   for (const header of ['a9', 'a9', 'd909', 'da0009', 'db00000009'])
     expect(() => decodeData(fromHex(`82a16101${header}${name}81a16101`), invalid)).toThrow(/__proto__ is not allowed/)

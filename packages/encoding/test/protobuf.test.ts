@@ -29,7 +29,7 @@ const everyKind = (): Uint8Array => {
 }
 
 describe('protobuf fields', () => {
-  it('are written as in the worked example of a ring', () => {
+  it('encode the example ring to the expected bytes', () => {
     const ring = new FieldWriter()
     ring.message(1, (entry) => {
       entry.text(1, 'ingester-0')
@@ -47,7 +47,7 @@ describe('protobuf fields', () => {
     )
   })
 
-  it('of a partition ring are read as they stand, in a message in a message', () => {
+  it('are decoded from the nested messages of a partition ring', () => {
     const ring = new FieldReader(fromHex('0a0f0800120b0a01001001 1880e2cfaa06'))
     expect(ring.next()).toBe(true)
     const entry = ring.message()
@@ -60,7 +60,7 @@ describe('protobuf fields', () => {
     expect([partition.next(), entry.next(), ring.next()]).toEqual([false, false, false])
   })
 
-  it('of many messages in the same bytes are read by one reader, each up to its end', () => {
+  it('of several messages in one buffer are decoded by one repositioned reader', () => {
     const pairs = fromHex('0a020801 0a020802 0a03080310')
     const outer = new FieldReader(pairs)
     const inner = new FieldReader(pairs)
@@ -74,7 +74,7 @@ describe('protobuf fields', () => {
     expect(reasonOf(readNext)).toBe('truncated')
   })
 
-  it('come back as they were written', () => {
+  it('round-trip with their values', () => {
     const fields = new FieldReader(everyKind())
     const read = [
       (f: FieldReader) => f.uint53(),
@@ -111,7 +111,7 @@ describe('protobuf fields', () => {
     expect(fields.next()).toBe(false)
   })
 
-  it('cut anywhere but between fields are truncated', () => {
+  it('are reported as truncated when the input ends inside a field', () => {
     const bytes = everyKind()
     const boundaries = new Set([0])
     const whole = new FieldReader(bytes)
@@ -130,7 +130,7 @@ describe('protobuf fields', () => {
     }
   })
 
-  it('that are unknown pass through as the bytes they came in', () => {
+  it('that are unknown are preserved byte for byte', () => {
     const fields = new FieldReader(everyKind())
     const copy = new FieldWriter()
     while (fields.next()) {
@@ -147,11 +147,11 @@ describe('protobuf fields', () => {
     ['wire type 7', '0f00'],
     ['field number 0', '0000'],
     ['a tag above 32 bits', '888080801000'],
-  ])('refuse %s', (_name, hex) => {
+  ])('are rejected if the input has %s', (_name, hex) => {
     expect(reasonOf(() => new FieldReader(fromHex(hex)).next())).toBe('malformed')
   })
 
-  it('refuse to be read as another type', () => {
+  it('throw when read with a mismatched wire type', () => {
     const at = (hex: string): FieldReader => {
       const fields = new FieldReader(fromHex(hex))
       fields.next()
@@ -165,7 +165,7 @@ describe('protobuf fields', () => {
     expect(reasonOf(() => at('0a ffffffffffffffffff01').bytes())).toBe('malformed')
   })
 
-  it('of any bytes are walked or refused with a DecodeError', () => {
+  it('in arbitrary input are skipped or rejected with a DecodeError', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         reasonOf(() => {
@@ -177,7 +177,7 @@ describe('protobuf fields', () => {
     )
   })
 
-  it('have sizes that are known before they are written', () => {
+  it('have the encoded size that the size functions predict', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 2 ** 29 - 1 }), fc.nat(20_000), (number, length) => {
         const fields = new FieldWriter()
@@ -188,12 +188,12 @@ describe('protobuf fields', () => {
     )
   })
 
-  it('refuse a number that no field has', () => {
+  it('throw for an invalid field number', () => {
     for (const number of [0, -1, 1.5, 2 ** 29])
       expect(() => new FieldWriter().bool(number, true)).toThrow(EncodingError)
   })
 
-  it('that hold messages of any size get the shortest length', () => {
+  it('use the shortest length prefix for a nested message of any size', () => {
     for (const size of [0, 127, 128, 16_383, 16_384]) {
       const fields = new FieldWriter()
       fields.message(1, (inner) => inner.raw(new Uint8Array(size).fill(7)))
@@ -207,7 +207,7 @@ describe('protobuf fields', () => {
 })
 
 describe('repeated uint32', () => {
-  it('is read packed, one by one, and mixed, in order', () => {
+  it('is decoded in order from packed, unpacked and mixed fields', () => {
     fc.assert(
       fc.property(fc.array(fc.array(fc.integer({ min: 0, max: 2 ** 32 - 1 }), { maxLength: 20 })), (groups) => {
         const fields = new FieldWriter()
@@ -220,19 +220,19 @@ describe('repeated uint32', () => {
     )
   })
 
-  it('takes the low 32 bits of longer varints, as Go does', () => {
+  it('keeps the low 32 bits of longer varints, as Go does', () => {
     expect(tokensOf(fromHex('320a ffffffffffffffffff01'))).toEqual([2 ** 32 - 1])
     expect(tokensOf(fromHex('3206 818080801001'))).toEqual([1, 1])
   })
 
-  it('writes the low 32 bits of what is no uint32, in the size it announces', () => {
+  it('encodes the low 32 bits of an out-of-range value, with the predicted size', () => {
     const fields = new FieldWriter()
     fields.packedUint32(6, [-1, -1, 2 ** 32 + 5])
     expect(toHex(fields.finish())).toBe('320bffffffff0fffffffff0f05')
     expect(packedUint32Size([-1, -1, 2 ** 32 + 5])).toBe(11)
   })
 
-  it('is nothing at all for no values', () => {
+  it('writes no field for an empty list', () => {
     const fields = new FieldWriter()
     fields.packedUint32(6, [])
     expect(fields.finish().length).toBe(0)
@@ -242,7 +242,7 @@ describe('repeated uint32', () => {
     ['ends inside a varint', '320180', 'truncated'],
     ['ends before its length', '320501', 'truncated'],
     ['holds a varint of eleven bytes', '320b 8080808080808080808001', 'malformed'],
-  ])('that %s is refused', (_name, hex, reason) => {
+  ])('that %s is rejected', (_name, hex, reason) => {
     expect(reasonOf(() => tokensOf(fromHex(hex)))).toBe(reason)
   })
 })

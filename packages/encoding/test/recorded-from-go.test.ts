@@ -31,7 +31,7 @@ describe('LZW', () => {
     ['ABABABABA', '0083081148706040'],
     ['TOBEORNOTTOBEORTOBEORNOT', '00a93c1152e48914274fa80824687061c183090302'],
     ['memberlist memberlist memberlist', '00db946923a68c1c3669e6d0012190a041840a190e2c7830219d80'],
-  ])('%j both ways', (input, output) => {
+  ])('encodes and decodes %j as recorded from Go', (input, output) => {
     expect(toHex(compressLzw(text(input)))).toBe(output)
     expect(uncompressLzw(fromHex(output), 1000)).toEqual(text(input))
   })
@@ -44,7 +44,7 @@ describe('LZW', () => {
     [7678, 255, 10536, 0xcda085c6],
     [65536, 255, 89745, 0xe5457684],
     [100000, 3, 29858, 0x84195319],
-  ])("LCG(%i, %i) compresses to Go's %i bytes and back", (length, mask, size, crc) => {
+  ])('compresses LCG(%i, %i) to %i bytes as Go does, and decompresses it', (length, mask, size, crc) => {
     const input = lcg(length, mask)
     const output = compressLzw(input)
     expect(output.length).toBe(size)
@@ -52,7 +52,7 @@ describe('LZW', () => {
     expect(uncompressLzw(output, length)).toEqual(input)
   })
 
-  it('stops at its bound, at a missing end, and at a code that is not defined', () => {
+  it('fails at the output limit, on a missing End code and on an undefined code', () => {
     const reasonOf = (work: () => unknown): string => {
       try {
         work()
@@ -76,7 +76,7 @@ describe('snappy', () => {
     expect(toHex(uncompressSnappy(fromHex(block), 1000))).toBe(message)
   })
 
-  it('and snappyjs read each other', async () => {
+  it('interoperates with snappyjs in both directions', async () => {
     const snappyjs = await import('snappyjs')
     fc.assert(
       fc.property(
@@ -97,7 +97,7 @@ describe('snappy', () => {
 })
 
 describe('text', () => {
-  it('survives, whatever bytes it is', () => {
+  it('round-trips arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         expect(encodeText(decodeText(bytes))).toEqual(new Uint8Array(bytes))
@@ -105,7 +105,7 @@ describe('text', () => {
     )
   })
 
-  it('is UTF-8 where it is valid', () => {
+  it('decodes valid UTF-8 in the standard way', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (value) => {
         expect(encodeText(value)).toEqual(text(value))
@@ -116,7 +116,7 @@ describe('text', () => {
 })
 
 describe('protobuf fields', () => {
-  it('are refused with a DecodeError, never otherwise, whatever the bytes are', () => {
+  it('throw only DecodeError for arbitrary input', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {

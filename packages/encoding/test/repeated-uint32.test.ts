@@ -10,7 +10,7 @@ const run = fc
     Array.from({ length }, (_, at) => Math.imul(at + seed + 1, 2_654_435_761) >>> (32 - bits)),
   )
 
-it('lists in one field or in many, read in turn, are what was written', () => {
+it('repeated uint32 lists round-trip when split across fields and read interleaved', () => {
   fc.assert(
     fc.property(fc.array(fc.array(run, { maxLength: 3 }), { maxLength: 8 }), (lists) => {
       const collectors = lists.map(() => new RepeatedUint32())

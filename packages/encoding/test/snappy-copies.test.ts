@@ -7,8 +7,8 @@ const lengths = Array.from({ length: 70 }, (_, index) => index + 1)
 /** Amounts of free space after the copied range. */
 const rooms = [0, 1, 3, 4, 15, 16, 17, 40]
 
-describe('copies by chunks', () => {
-  it('repeat what is in the output, at every distance', () => {
+describe('chunked snappy copies', () => {
+  it('repeat earlier output correctly at every distance', () => {
     for (const distance of [1, 2, 3, 4, 5, 7, 8, 15, 16, 17, 50])
       for (const length of lengths)
         for (const room of rooms) {
@@ -23,7 +23,7 @@ describe('copies by chunks', () => {
         }
   })
 
-  it('take literals out of any place, and never beyond either end', () => {
+  it('copy literals from any offset without exceeding either buffer', () => {
     for (const length of lengths)
       for (const sourceRoom of rooms)
         for (const room of rooms) {

@@ -33,13 +33,13 @@ describe('snappy', () => {
       `08${toHex(utf8('gossip-')).repeat(40)}`,
       '99021c08676f737369702dfe0700fe0700fe0700fe0700420700',
     ],
-  ])("turns %s into Go's block and back", (_name, message, block) => {
+  ])('compresses %s to the same block as Go, and decompresses it', (_name, message, block) => {
     expect(toHex(compressSnappy(fromHex(message)))).toBe(block)
     expect(toHex(uncompressSnappy(fromHex(block), message.length / 2))).toBe(message)
     expect(snappyUncompressedSize(fromHex(block))).toBe(message.length / 2)
   })
 
-  it('reads literals only, and a copy that looks back far', () => {
+  it('decodes a literal-only block and a copy with a large offset', () => {
     expect(toHex(uncompressSnappy(fromHex(`49f048${example}`), 73))).toBe(example)
     expect(toHex(uncompressSnappy(fromHex(`49f03e${example.slice(0, 126)}193b`), 73))).toBe(example)
   })
@@ -61,7 +61,7 @@ describe('snappy', () => {
     expect(uncompressSnappy(fromHex(block), 6)).toEqual(utf8('ababab'))
   })
 
-  it('and snappyjs read what the other wrote', () => {
+  it('interoperates with snappyjs in both directions', () => {
     fc.assert(
       fc.property(inputs, (input) => {
         expect(Uint8Array.from(snappyjs.uncompress(compressSnappy(input)))).toEqual(Uint8Array.from(input))
@@ -71,7 +71,7 @@ describe('snappy', () => {
     )
   })
 
-  it('makes a block of pieces, some of them as they are, which snappyjs reads, too', () => {
+  it('builds a block from compressed and literal pieces that snappyjs can also decode', () => {
     const lengths = fc.constantFrom(0, 1, 59, 60, 61, 255, 256, 257, 65_536, 65_537, 70_000)
     const pieces = fc.array(fc.tuple(fc.boolean(), lengths, fc.constantFrom(1, 255)), { maxLength: 6 })
     fc.assert(
@@ -91,12 +91,15 @@ describe('snappy', () => {
     )
   })
 
-  it.each([65_535, 65_536, 65_537, 200_000])('and snappyjs agree across blocks, at %i bytes', (length) => {
-    for (const input of [lcg(length, 255), lcg(length, 1), new Uint8Array(length)]) {
-      expect(Buffer.compare(snappyjs.uncompress(compressSnappy(input)), input)).toBe(0)
-      expect(Buffer.compare(uncompressSnappy(snappyjs.compress(input), length), input)).toBe(0)
-    }
-  })
+  it.each([65_535, 65_536, 65_537, 200_000])(
+    'interoperates with snappyjs across block boundaries, at %i bytes',
+    (length) => {
+      for (const input of [lcg(length, 255), lcg(length, 1), new Uint8Array(length)]) {
+        expect(Buffer.compare(snappyjs.uncompress(compressSnappy(input)), input)).toBe(0)
+        expect(Buffer.compare(uncompressSnappy(snappyjs.compress(input), length), input)).toBe(0)
+      }
+    },
+  )
 
   it.each([
     ['no size', '', 'truncated'],
@@ -110,11 +113,11 @@ describe('snappy', () => {
     ['a literal beyond the block', '05f00461', 'truncated'],
     ['a copy cut short', '060461620e02', 'truncated'],
     ['a promise that its bytes cannot keep', 'ffffff7f0061', 'malformed'],
-  ])('refuses %s', (_name, block, reason) => {
+  ])('rejects a block with %s', (_name, block, reason) => {
     expect(reasonOf(() => uncompressSnappy(fromHex(block), 2 ** 31))).toBe(reason)
   })
 
-  it('expands into given room what fits there, whatever was there before', () => {
+  it('decompresses into a supplied buffer if the output fits, regardless of its previous contents', () => {
     const room = new Uint8Array(1000).fill(0xee)
     fc.assert(
       fc.property(inputs, (input) => {
@@ -125,12 +128,12 @@ describe('snappy', () => {
     )
   })
 
-  it('refuses an announced size above its bound', () => {
+  it('rejects a declared size above its limit', () => {
     expect(uncompressSnappy(fromHex('41040861fa0100'), 65).length).toBe(65)
     expect(reasonOf(() => uncompressSnappy(fromHex('41040861fa0100'), 64))).toBe('too-large')
   })
 
-  it('answers any bytes with output or a DecodeError, within its bound', () => {
+  it('decodes arbitrary bytes within its output limit or throws a DecodeError', () => {
     fc.assert(
       fc.property(inputs, fc.nat(), fc.integer({ min: 1, max: 255 }), (input, at, mask) => {
         const block = compressSnappy(input)

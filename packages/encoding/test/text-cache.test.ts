@@ -7,8 +7,8 @@ import { utf8 } from './samples.ts'
 
 const decode = (cache: TextCache, bytes: Uint8Array): string => cache.decode(bytes, 0, bytes.length)
 
-describe('a text cache', () => {
-  it('says what decodeText says, of new texts and of old ones', () => {
+describe('TextCache', () => {
+  it('returns the same string as decodeText on hits and misses', () => {
     const cache = new TextCache()
     // Use a small alphabet, so that strings repeat, differ only slightly, and contain invalid bytes, zeros and partial UTF-8.
     const letters = fc.constantFrom(0x00, 0x61, 0x62, 0x80, 0xc3, 0xff)
@@ -21,7 +21,7 @@ describe('a text cache', () => {
     )
   })
 
-  it('tells apart texts that differ in one byte only, at any place, and in length', () => {
+  it('distinguishes strings that differ in one byte at any position, or in length', () => {
     const cache = new TextCache()
     for (let length = 0; length <= MAX_CACHED_TEXT_BYTES; length++) {
       const bytes = new Uint8Array(length).fill(0x61)
@@ -34,14 +34,14 @@ describe('a text cache', () => {
     }
   })
 
-  it('holds more texts than it has room for, one after the other', () => {
+  it('stays correct after decoding more strings than its capacity', () => {
     const cache = new TextCache()
     for (let round = 0; round < 2; round++)
       for (let index = 0; index < 10_000; index++)
         expect(decode(cache, utf8(`member-${index}`))).toBe(`member-${index}`)
   })
 
-  it('reads between its bounds', () => {
+  it('decodes only the given range', () => {
     expect(new TextCache().decode(utf8('xxabcdefyy'), 2, 8)).toBe('abcdef')
   })
 })

@@ -13,7 +13,7 @@ const nearlyText = fc
   .map((parts) => Uint8Array.from(parts.flatMap((part) => [...part])))
 
 describe('text', () => {
-  it('survives decoding and encoding, whatever its bytes are', () => {
+  it('round-trips arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 100 }), nearlyText), (bytes) => {
         const text = decodeText(bytes)
@@ -24,7 +24,7 @@ describe('text', () => {
     )
   })
 
-  it('is what TextEncoder and TextDecoder make of it where it is valid', () => {
+  it('matches TextEncoder and TextDecoder for valid UTF-8', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme', maxLength: 60 }), (text) => {
         expect(toHex(encodeText(text))).toBe(toHex(utf8(text)))
@@ -41,17 +41,17 @@ describe('text', () => {
     ['a point above U+10FFFF', 'f4908080', '\udcf4\udc90\udc80\udc80'],
     ['a byte order mark', 'efbbbf', '\ufeff'],
     ['a character before a loose byte', 'f09f988080', '😀\udc80'],
-  ])('keeps %s', (_name, hex, text) => {
+  ])('preserves %s in a round trip', (_name, hex, text) => {
     expect(decodeText(fromHex(hex))).toBe(text)
     expect(toHex(encodeText(text))).toBe(hex)
   })
 
-  it('writes U+FFFD for a surrogate that stands for no byte', () => {
+  it('encodes a lone surrogate outside the escape range as U+FFFD', () => {
     expect(toHex(encodeText('\ud800'))).toBe('efbfbd')
     expect(textSize('\ud800x\udc00')).toBe(7)
   })
 
-  it('can be read and written in the middle of other bytes', () => {
+  it('can be read and written at an offset in a larger buffer', () => {
     const bytes = utf8('..naïve..')
     expect(decodeText(bytes, 2, bytes.length - 2)).toBe('naïve')
     const target = new Uint8Array(10)
@@ -59,7 +59,7 @@ describe('text', () => {
     expect(toHex(target)).toBe(`0000${toHex(utf8('naïve'))}0000`)
   })
 
-  it('is ordered as its bytes are', () => {
+  it('sorts in the order of its UTF-8 bytes', () => {
     fc.assert(
       fc.property(nearlyText, nearlyText, nearlyText, (common, left, right) => {
         const [a, b] = [decodeText(Uint8Array.of(...common, ...left)), decodeText(Uint8Array.of(...common, ...right))]
@@ -69,7 +69,7 @@ describe('text', () => {
     )
   })
 
-  it('orders a loose byte below a character, and a character above U+FFFF last', () => {
+  it('sorts by bytes when it contains an invalid byte or a character above U+FFFF', () => {
     expect(compareText('\udc80', 'é')).toBeLessThan(0)
     expect(compareText('é', '\udc80')).toBeGreaterThan(0)
     expect(compareText('\uffff', '😀')).toBeLessThan(0)

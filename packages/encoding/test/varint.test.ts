@@ -53,7 +53,7 @@ describe('varints', () => {
     expect(readVarint53(reader(hex))).toBe(value)
   })
 
-  it('agree for any 64 bits', () => {
+  it('round-trip any 64-bit value', () => {
     fc.assert(
       fc.property(fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }), (value) => {
         const bytes = written((writer) => writeUvarint64(writer, value))
@@ -68,13 +68,13 @@ describe('varints', () => {
     )
   })
 
-  it.each(Object.entries(readers))('%s refuses eleven bytes and an end in the middle', (_name, read) => {
+  it.each(Object.entries(readers))('%s rejects an eleven-byte varint and a truncated one', (_name, read) => {
     expect(reasonOf(() => read(reader('8080808080808080808001')))).toBe('malformed')
     expect(reasonOf(() => read(reader('8080')))).toBe('truncated')
     expect(reasonOf(() => read(reader('')))).toBe('truncated')
   })
 
-  it('refuse to write what they cannot hold', () => {
+  it('throw when writing an out-of-range value', () => {
     for (const value of [-1, 0.5, 2 ** 53, Number.NaN])
       expect(() => written((writer) => writeUvarint(writer, value))).toThrow(EncodingError)
     expect(() => written((writer) => writeVarint(writer, 2 ** 53))).toThrow(EncodingError)

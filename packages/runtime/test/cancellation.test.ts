@@ -6,7 +6,7 @@ describe('unlessAborted', () => {
   const never = new Promise<never>(() => {})
   const listeners = (...all: AbortController[]) => all.map(({ signal }) => getEventListeners(signal, 'abort').length)
 
-  it('gives what the promise gives, and leaves no listener behind', async () => {
+  it('settles like the promise and removes its abort listeners', async () => {
     const [one, two] = [new AbortController(), new AbortController()]
     const waiting = unlessAborted(Promise.resolve('done'), one.signal, two.signal)
     expect(listeners(one, two)).toEqual([1, 1])
@@ -28,13 +28,13 @@ describe('unlessAborted', () => {
     }
   })
 
-  it('leaves no listener on the other signals when one has aborted already', async () => {
+  it('adds no listeners to the other signals when one is already aborted', async () => {
     const other = new AbortController()
     await expect(unlessAborted(undefined, AbortSignal.abort('over'), other.signal)).rejects.toBe('over')
     expect(listeners(other)).toEqual([0])
   })
 
-  it('lets the promise fail later', async () => {
+  it('ignores a rejection of the promise after the abort', async () => {
     let fail = (_: Error): void => {}
     const promise = new Promise((_, reject) => {
       fail = reject

@@ -42,7 +42,7 @@ function start() {
   return { clock, driver, log, pass, armedFor: () => [...timers.values()].map(({ at }) => at) }
 }
 
-it('carries out all effects of an input before it takes the next one', () => {
+it('Driver performs all effects of an input before handling the next input', () => {
   const { clock, driver, log } = start()
   clock.onEffect = (effect) => {
     if (effect === 0) driver.input({ kind: 'ask', count: 0 })
@@ -51,13 +51,13 @@ it('carries out all effects of an input before it takes the next one', () => {
   expect(log).toEqual(['ask 2', 'effect 0', 'effect 1', 'done', 'ask 0', 'done'])
 })
 
-it('returns the effects of an input that is handled at once', () => {
+it('Driver.handle returns the effects of the input', () => {
   const { driver, log } = start()
   expect(driver.handle({ kind: 'ask', count: 2 })).toEqual([0, 1])
   expect(log).toEqual(['ask 2', 'effect 0', 'effect 1', 'done'])
 })
 
-it('hands in each deadline that is due, and none that is not', () => {
+it('Driver submits every expired deadline, and none early', () => {
   const { clock, driver, log, pass, armedFor } = start()
   clock.deadlines = [10, 20, 30]
   driver.handle({ kind: 'ask', count: 0 })
@@ -70,7 +70,7 @@ it('hands in each deadline that is due, and none that is not', () => {
   expect(armedFor()).toEqual([30])
 })
 
-it('does nothing more once it is stopped, even in the middle of the effects', () => {
+it('Driver performs no further effects once stopped, even partway through an input', () => {
   const { clock, driver, log, armedFor } = start()
   clock.deadlines = [10]
   clock.onEffect = () => driver.stop()
@@ -80,7 +80,7 @@ it('does nothing more once it is stopped, even in the middle of the effects', ()
   expect(armedFor()).toEqual([])
 })
 
-it('lets an error through, and takes the next input', () => {
+it('Driver propagates an error and still handles the next input', () => {
   const { clock, driver, log } = start()
   clock.onEffect = () => {
     throw new Error('broken')

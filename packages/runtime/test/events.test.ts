@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { EventStream, Fifo, MAX_WAITING_EVENTS } from '../src/index.ts'
 
-describe('a stream of events', () => {
-  it('serves readers that wait at once, in order', async () => {
+describe('EventStream', () => {
+  it('resolves concurrent pending reads in order', async () => {
     const stream = new EventStream<number>()
     const first = stream.next()
     const second = stream.next()
@@ -15,7 +15,7 @@ describe('a stream of events', () => {
     ])
   })
 
-  it('keeps the newest 4096 events of a reader that does not read, and counts the others', async () => {
+  it('keeps the newest 4096 events for a stalled reader, and counts the dropped ones', async () => {
     let lost = 0
     const stream = new EventStream<number>({ onLost: () => lost++ })
     for (let i = 0; i < MAX_WAITING_EVENTS + 10; i++) stream.push(i)
@@ -24,7 +24,7 @@ describe('a stream of events', () => {
     expect(await stream.next()).toEqual({ value: 10, done: false })
   })
 
-  it('gives what waits after its end, unless told to drop it', async () => {
+  it('yields buffered events after it ends, unless keepsWaiting is false', async () => {
     const signal = new AbortController()
     const [kept, dropped] = [
       new EventStream<number>({ signal: signal.signal }),
@@ -37,7 +37,7 @@ describe('a stream of events', () => {
     expect((await dropped.next()).done).toBe(true)
   })
 
-  it('has ended from the start with a signal that aborted before', async () => {
+  it('starts out ended if its signal is already aborted', async () => {
     const stream: EventStream<number> = new EventStream({
       signal: AbortSignal.abort(),
       onEnd: () => expect.fail('it never began'),
@@ -47,7 +47,7 @@ describe('a stream of events', () => {
     expect((await stream.next()).done).toBe(true)
   })
 
-  it('waits in the buffer that it is given', async () => {
+  it('stores events in a custom buffer', async () => {
     const waiting = new Map<string, number>()
     const stream = new EventStream<[string, number]>({
       buffer: {
@@ -64,7 +64,7 @@ describe('a stream of events', () => {
     expect(await stream.next()).toEqual({ value: ['a', 2], done: false })
   })
 
-  it('lets a reader wait while its buffer has nothing to show', async () => {
+  it('keeps a read pending while its buffer yields no event', async () => {
     const waiting: number[] = []
     const shown = () => {
       const next = waiting.shift()
@@ -80,7 +80,7 @@ describe('a stream of events', () => {
   })
 })
 
-it('a queue does what an array does', () => {
+it('Fifo behaves like an array with push and shift', () => {
   fc.assert(
     fc.property(fc.array(fc.constantFrom('push', 'push', 'shift'), { maxLength: 300 }), (steps) => {
       const queue = new Fifo<number>()
@@ -96,7 +96,7 @@ it('a queue does what an array does', () => {
   )
 })
 
-it('a long queue stays in order and takes as long for each item', () => {
+it('a long Fifo preserves order and takes constant time per item', () => {
   const queue = new Fifo<number>()
   for (let item = 0; item < 200_000; item++) queue.push(item)
   for (let item = 0; item < 200_000; item++) if (queue.shift() !== item) throw new Error(`${item} is out of order`)

@@ -17,7 +17,7 @@ function setUp() {
 }
 const code = 'HEARSAY_LISTENER_FAILED'
 
-it('logs a subject once a minute, and says how many lines were left out', () => {
+it('ThrottledLogger logs a subject once a minute and reports the number of suppressed warnings', () => {
   const { clock, lines, logger } = setUp()
   for (let count = 0; count < 5; count++) logger.warn('a', 'it happened', { count, code })
   logger.warn('b', 'it happened', { code })
@@ -28,7 +28,7 @@ it('logs a subject once a minute, and says how many lines were left out', () => 
   expect(lines.slice(2)).toEqual([{ count: 5, alsoSinceThen: 4 }, {}])
 })
 
-it('gives subjects beyond the bound one line together, until older ones are a minute old', () => {
+it('ThrottledLogger throttles subjects beyond its limit together until older subjects expire', () => {
   const { clock, lines, logger } = setUp()
   for (let subject = 0; subject < 3 * MAX_LOGGED_SUBJECTS; subject++) logger.warn(`${subject}`, 'it happened', { code })
   expect(lines).toHaveLength(MAX_LOGGED_SUBJECTS + 1)
@@ -41,7 +41,7 @@ describe('the logger option', () => {
   afterEach(() => vi.restoreAllMocks())
   const heard = () => vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
 
-  it('without a value warns the process once for each kind, peer and error', () => {
+  it('defaults to one process warning for each code, peer and error', () => {
     const warned = heard()
     const logger = loggerOf(undefined)
     for (const port of [1, 2])
@@ -60,7 +60,7 @@ describe('the logger option', () => {
     ])
   })
 
-  it('warns of a bounded number of peers', () => {
+  it('limits the number of peers for which process warnings are emitted', () => {
     const warned = heard()
     const logger = loggerOf(undefined)
     for (let peer = 0; peer < 2 * MAX_LOGGED_SUBJECTS; peer++)
@@ -68,13 +68,13 @@ describe('the logger option', () => {
     expect(warned).toHaveBeenCalledTimes(MAX_LOGGED_SUBJECTS)
   })
 
-  it('false is silence', () => {
+  it('disables logging when it is false', () => {
     const warned = heard()
     loggerOf(false).error('it happened', { code })
     expect(warned).not.toHaveBeenCalled()
   })
 
-  it.each(['bindings', 'addSerializers'])('gives a logger with %s the fields first', (method) => {
+  it.each(['bindings', 'addSerializers'])('passes the fields first to a logger that has a %s method', (method) => {
     const lines: unknown[][] = []
     const ignore = () => {}
     const others = { [method]: ignore, debug: ignore, info: ignore, error: ignore }

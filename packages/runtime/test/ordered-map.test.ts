@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { OrderedMap } from '../src/index.ts'
 
-it('an ordered map does what a Map does in which each entry is deleted before it is set', () => {
+it('OrderedMap behaves like a Map in which each key is deleted before it is set', () => {
   const step = fc.record({ key: fc.integer({ min: 0, max: 9 }), value: fc.option(fc.integer(), { nil: undefined }) })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
@@ -20,7 +20,7 @@ it('an ordered map does what a Map does in which each entry is deleted before it
   )
 })
 
-it('an ordered map may lose entries while it is read', () => {
+it('OrderedMap allows deleting entries during iteration', () => {
   const map = new OrderedMap<number, string>().set(1, 'a').set(2, 'b').set(3, 'c')
   for (const [key] of map) if (key < 3) map.delete(key)
   expect([...map]).toEqual([[3, 'c']])

@@ -38,7 +38,7 @@ describe('validate', () => {
     await expect(validate(schema, 1)).resolves.toEqual({ ok: false, problem: 'taken' })
   })
 
-  it('fails if there are issues, even beside a value', () => {
+  it('fails if the result has issues, even if it also has a value', () => {
     expect(
       validate(
         schemaOf((value) => ({ value, issues: [{ message: 'no' }] })),
@@ -80,7 +80,7 @@ describe('validate', () => {
     ).toEqual({ ok: false, problem: `a  ${'x'.repeat(197)}` })
   })
 
-  it('throws what the schema throws', () => {
+  it('propagates an exception from the schema', () => {
     expect(() =>
       validate(
         schemaOf(() => expect.fail('broken schema')),

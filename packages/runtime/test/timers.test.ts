@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { nodeClock } from '../src/driver.ts'
 import { pause } from '../src/timers.ts'
 
-it('pauses end with their signal, however many there are, and without a warning', async () => {
+it('many pauses on one signal all resolve when it aborts, without a listener leak warning', async () => {
   const warnings: Error[] = []
   const note = (warning: Error) => warnings.push(warning)
   process.on('warning', note)

@@ -8,7 +8,7 @@ import { type TcpOptions, tcpTransport } from '../src/node/dskit-tcp.ts'
 import { socketTimeout } from '../src/system.ts'
 import { Recorder } from './recorder.ts'
 
-describe('the detection of a backlog', () => {
+describe('accept backlog detection', () => {
   /** Simulates event loop turns of `turnMs` that accept the given numbers of connections. Returns the state after each turn. */
   function play(handleCount: number, turnMs: number, turns: readonly number[]): string[] {
     let nowMs = 0
@@ -34,21 +34,21 @@ describe('the detection of a backlog', () => {
     })
   }
 
-  it('reports one while every handle accepts a connection in each turn', () => {
+  it('reports a backlog while every handle accepts a connection in each turn', () => {
     expect(play(3, 10, [2, 3, 3, 1, 0])).toEqual(['none', 'backlog', 'backlog', 'none', 'none'])
   })
 
-  it('calls it persistent after a second without a break', () => {
+  it('reports a backlog as persistent after one uninterrupted second', () => {
     expect(play(1, 200, [1, 1, 1, 1, 0, 1, 1, 1, 1, 1]).indexOf('persistent')).toBe(9)
   })
 
-  it('does not call one long pause persistent', () => {
+  it('does not report a single long pause as a persistent backlog', () => {
     expect(play(1, 5000, [1, 1, 0])).toEqual(['backlog', 'backlog', 'none'])
   })
 })
 
-describe('the timeout of a socket', () => {
-  it('expires only after the turns that a handshake needs, however long one of them took', async () => {
+describe('a socket timeout', () => {
+  it('expires only after enough event loop turns for a handshake, even if one turn is slow', async () => {
     let isExpired = false
     socketTimeout(1, () => {
       isExpired = true
@@ -60,7 +60,7 @@ describe('the timeout of a socket', () => {
   })
 })
 
-describe.skipIf(process.platform !== 'linux')('a transport in a process with slow turns', () => {
+describe.skipIf(process.platform !== 'linux')('a transport in a process with a slow event loop', () => {
   const TURN_MS = 50
   const SENDER = `const [port, count, hex] = process.argv.slice(1)
     let written = 0
@@ -87,7 +87,7 @@ describe.skipIf(process.platform !== 'linux')('a transport in a process with slo
     return { transport, seen, port, slowTurnsUntil, handles: () => transport.stats().detail?.listening_handles ?? 0 }
   }
 
-  it('accepts several connections in a turn, and loses none', async () => {
+  it('accepts several connections per turn without losing packets', async () => {
     const { transport, seen, slowTurnsUntil } = await flooded(400)
     let mostInOneTurn = 0
     let before = 0
@@ -119,7 +119,7 @@ describe.skipIf(process.platform !== 'linux')('a transport in a process with slo
   }, 60_000)
 
   it.each(['/nonexistent/node', '/nonexistent/application'])(
-    'counts an error and goes on with one handle when its executable is %s',
+    'counts an error and continues with one handle when its executable is %s',
     async (execPath) => {
       const { transport, seen, slowTurnsUntil, handles } = await flooded(30)
       const own = process.execPath

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { canonicalIp, formatAddress, parseAddress } from '../src/transport.ts'
 
 describe('addresses', () => {
-  it('are taken apart and put together again', () => {
+  it('round-trip through parsing and formatting', () => {
     expect(parseAddress('10.0.0.1:7946')).toEqual({ ip: '10.0.0.1', port: 7946, family: 4 })
     expect(parseAddress('[2001:db8::1]:7946')).toEqual({ ip: '2001:db8::1', port: 7946, family: 6 })
     fc.assert(
@@ -16,7 +16,7 @@ describe('addresses', () => {
     )
   })
 
-  it('have one form each (RFC 5952), IPv4 in disguise included', () => {
+  it('are canonicalized per RFC 5952, including IPv4-mapped addresses', () => {
     expect(canonicalIp('2001:DB8:0:0:0:0:0:1')).toBe('2001:db8::1')
     expect(canonicalIp('::ffff:10.0.0.7')).toBe('10.0.0.7')
     expect(canonicalIp('::FFFF:a00:7')).toBe('10.0.0.7')
@@ -24,7 +24,7 @@ describe('addresses', () => {
     expect(parseAddress('[::ffff:10.0.0.7]:1')).toEqual({ ip: '10.0.0.7', port: 1, family: 4 })
   })
 
-  it('are nothing else', () => {
+  it('are rejected if they are malformed', () => {
     for (const text of [
       '',
       ':1',

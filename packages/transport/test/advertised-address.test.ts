@@ -28,20 +28,20 @@ describe('the advertised address', () => {
     expect(chooseAdvertiseIp({ ...everywhere, advertiseAddress: '::ffff:10.1.1.1', interfaces })).toBe('10.1.1.1')
   })
 
-  it('is never a name or a wildcard', () => {
+  it('cannot be configured as a host name or a wildcard', () => {
     for (const advertiseAddress of ['localhost', '10.0.0.1:7946', '0.0.0.0', '::', '10.0.0'])
       expect(() => chooseAdvertiseIp({ ...everywhere, advertiseAddress, interfaces: {} })).toThrow(
         expect.objectContaining({ code: 'INVALID_ADDRESS', message: expect.stringContaining(advertiseAddress) }),
       )
   })
 
-  it('is the bound one when that is one', () => {
+  it('is the bind address if that is not a wildcard', () => {
     expect(chooseAdvertiseIp({ bindAddress: '127.0.0.1', interfaces: host({ eth0: ['10.0.0.5/24'] }) })).toBe(
       '127.0.0.1',
     )
   })
 
-  it('is the first of several bound ones, or what is reached through all of them when that one is every interface', () => {
+  it('is the first bind address, or an address covered by the bound ones if the first is a wildcard', () => {
     const interfaces = host({ eth0: ['10.0.0.5/24', 'fd00::5/64'], eth1: ['10.0.1.5/24'] })
     const choose = (...bindAddress: string[]) => chooseAdvertiseIp({ bindAddress, interfaces })
     expect(choose('10.0.1.5', '10.0.0.5')).toBe('10.0.1.5')
@@ -69,13 +69,13 @@ describe('the advertised address', () => {
     expect(chooseAdvertiseIp({ ...everywhere, interfaces: others })).toBe('172.20.0.1')
   })
 
-  it('is the public one rather than that of a bridge for containers, which every host has', () => {
+  it('is a public address rather than that of a container bridge', () => {
     const interfaces = host({ lo, docker0: ['172.17.0.1/16'], 'br-4f2a': ['172.18.0.1/16'], eth0: ['8.8.4.4/24'] })
     for (const defaultRouteIp of [undefined, '8.8.4.4'])
       expect(chooseAdvertiseIp({ ...everywhere, interfaces, defaultRouteIp })).toBe('8.8.4.4')
   })
 
-  it('is the one from which the first seed is reached that is outside of this host', () => {
+  it('is the source address of the route to the first seed outside this host', () => {
     const interfaces = host({ lo, eth0: ['8.8.4.4/24', '2600::1/64'], eth1: ['10.0.0.5/24'], eth2: ['10.9.0.5/16'] })
     const choose = (...seedRouteIps: string[]) => chooseAdvertiseIp({ ...everywhere, interfaces, seedRouteIps })
     expect(choose('127.0.0.1', '2600::1', '8.8.4.4', '10.0.0.5')).toBe('8.8.4.4')
@@ -90,7 +90,7 @@ describe('the advertised address', () => {
     }
   })
 
-  it('and the default bound one are IPv6 on a host with IPv6 alone', () => {
+  it('and the default bind address are IPv6 on an IPv6-only host', () => {
     const interfaces = host({ lo, eth0: ['2600::1/64'] })
     expect(defaultBindIp(undefined, interfaces)).toBe('::')
     expect(defaultBindIp(undefined, host({ lo, eth0: ['2600::1/64', '10.0.0.5/24'] }))).toBe('0.0.0.0')
@@ -102,12 +102,12 @@ describe('the advertised address', () => {
     expect(chooseAdvertiseIp({ bindAddress: '::', interfaces })).toBe('2600::1')
   })
 
-  it('takes shared and unique local addresses for private ones', () => {
+  it('treats shared and unique local addresses as private', () => {
     expect(chooseAdvertiseIp({ ...everywhere, interfaces: host({ eth0: ['100.64.0.9/10'] }) })).toBe('100.64.0.9')
     expect(chooseAdvertiseIp({ bindAddress: '::', interfaces: host({ eth0: ['fd00::9/64'] }) })).toBe('fd00::9')
   })
 
-  it('is IPv4 before IPv6 when both are bound, and only IPv4 when only IPv4 is', () => {
+  it('prefers IPv4 when both families are bound, and is never IPv6 when only IPv4 is bound', () => {
     const interfaces = host({ eth0: ['fd00::9/64', '10.0.0.5/24'] })
     expect(chooseAdvertiseIp({ bindAddress: '::', interfaces })).toBe('10.0.0.5')
     expect(() => chooseAdvertiseIp({ ...everywhere, interfaces: host({ eth0: ['fd00::9/64'] }) })).toThrow(
@@ -115,7 +115,7 @@ describe('the advertised address', () => {
     )
   })
 
-  it('is a global one where there is no private one', () => {
+  it('is a global address if there is no private one', () => {
     expect(chooseAdvertiseIp({ ...everywhere, interfaces: host({ lo, eth0: ['8.8.4.4/24'] }) })).toBe('8.8.4.4')
     expect(chooseAdvertiseIp({ bindAddress: '::', interfaces: host({ lo, eth0: ['2600::1/64'] }) })).toBe('2600::1')
   })
@@ -126,7 +126,7 @@ describe('the advertised address', () => {
     expect(() => chooseAdvertiseIp({ ...everywhere, interfaces })).toThrow()
   })
 
-  it('is never loopback, link-local or a documentation address of its own accord', () => {
+  it('is not chosen from loopback, link-local or documentation addresses', () => {
     const interfaces = host({ lo, eth0: ['169.254.3.4/16', 'fe80::1/64', '198.51.100.7/24', '2001:db8::7/32'] })
     for (const bindAddress of ['0.0.0.0', '::'])
       for (const defaultRouteIp of [undefined, '127.0.0.1', '169.254.3.4'])
@@ -139,7 +139,7 @@ describe('the advertised address', () => {
   })
 })
 
-it('an address that a user mistyped is refused with the one to write', () => {
+it('the error for a mistyped IP address suggests the corrected address', () => {
   expect(ipProblem('::1')).toBeUndefined()
   for (const text of ['[::1]', '[::1]:80']) expect(ipProblem(text)).toMatch(/write ::1$/)
   expect(ipProblem('10.0.0.1:80')).toMatch(/write 10.0.0.1$/)
@@ -148,7 +148,7 @@ it('an address that a user mistyped is refused with the one to write', () => {
   expect(toldIpProblem('10.0.0.1')).toBeUndefined()
 })
 
-it('the address from which another one is reached is found out', async () => {
+it('hostIpTowards returns the source address of the route to an IP address', async () => {
   expect(await hostIpTowards('127.0.0.1')).toBe('127.0.0.1')
   expect(await hostIpTowards('not an address')).toBeUndefined()
 })

@@ -45,7 +45,7 @@ async function reaches(from: Started, to: Started, address: string): Promise<voi
 }
 
 describe.each(Object.entries(kinds))('%s', (_title, make) => {
-  it('listens on every address of a list, on the port that the first one got', async () => {
+  it('listens on every bind address, using the port assigned to the first', async () => {
     const b = await start(make, { bindAddress: ['127.0.0.2', '127.0.0.3'] })
     expect([b.bound, b.advertised]).toEqual([`127.0.0.2:${b.port}`, `127.0.0.2:${b.port}`])
     const a = await start(make, { bindAddress: '127.0.0.1' })
@@ -56,7 +56,7 @@ describe.each(Object.entries(kinds))('%s', (_title, make) => {
     })
   })
 
-  it('names the address of a list that is taken, and leaves nothing bound', async () => {
+  it('reports which bind address is in use, and leaves no socket bound', async () => {
     const taken = createServer()
     await new Promise<void>((resolve) => taken.listen(0, '127.0.0.3', resolve))
     open.push(() => taken.close())
@@ -70,7 +70,7 @@ describe.each(Object.entries(kinds))('%s', (_title, make) => {
     await new Promise((resolve) => free.close(resolve))
   })
 
-  it('takes what is listed twice once, and refuses what is listed beside all of its family', async () => {
+  it('deduplicates bind addresses, and rejects one that a listed wildcard covers', async () => {
     const b = await start(make, { bindAddress: ['127.0.0.2', '::ffff:127.0.0.2'] })
     expect(b.bound).toBe(`127.0.0.2:${b.port}`)
     expect(() => make({ bindAddress: ['0.0.0.0', '127.0.0.1'] })).toThrow(
@@ -81,7 +81,7 @@ describe.each(Object.entries(kinds))('%s', (_title, make) => {
     expect(() => make({ bindAddress: Array.from({ length: 65 }, (_, i) => `127.0.0.${i + 1}`) })).toThrow(/at most 64/)
   })
 
-  it('bounds connections over all addresses together', async () => {
+  it('applies one connection limit across all bind addresses', async () => {
     const b = await start(make, { bindAddress: ['127.0.0.2', '127.0.0.3'], maxInboundConnections: 2 })
     const sockets = ['127.0.0.2', '127.0.0.3', '127.0.0.2', '127.0.0.3'].map((host) => connect(b.port, host))
     for (const socket of sockets) open.push(() => socket.on('error', () => {}).destroy())
@@ -92,7 +92,7 @@ describe.each(Object.entries(kinds))('%s', (_title, make) => {
     await reaches(await start(make, { bindAddress: '127.0.0.1' }), b, b.bound)
   })
 
-  it('drops what comes from an address that is not allowed, and counts it', async () => {
+  it('drops and counts traffic from a disallowed address', async () => {
     const asked: string[] = []
     const allows = (ip: string) => {
       asked.push(ip)
@@ -109,7 +109,7 @@ describe.each(Object.entries(kinds))('%s', (_title, make) => {
   })
 
   describe.skipIf(!hasIpv6)('over IPv6', () => {
-    it('bound to :: hears and reaches both families, and knows IPv4 peers by their IPv4 address', async () => {
+    it('bound to :: sends and receives on both families, and reports IPv4 peers by their IPv4 address', async () => {
       const both = await start(make, { bindAddress: '::', advertiseAddress: '127.0.0.1' })
       const four = await start(make, { bindAddress: '127.0.0.1' })
       await reaches(four, both, `127.0.0.1:${both.port}`)
@@ -129,7 +129,7 @@ describe.each(Object.entries(kinds))('%s', (_title, make) => {
       await reaches(otherWay, six, six.advertised)
     })
 
-    it('leaves IPv4 to the address that is listed beside ::', async () => {
+    it('binds :: as IPv6-only when an IPv4 address is also listed', async () => {
       const b = await start(make, { bindAddress: ['::', '127.0.0.2'], advertiseAddress: '::1' })
       const a = await start(make, { bindAddress: '127.0.0.1' })
       await reaches(a, b, `127.0.0.2:${b.port}`)
@@ -138,7 +138,7 @@ describe.each(Object.entries(kinds))('%s', (_title, make) => {
       })
     })
 
-    it('asks about IPv4 peers by their IPv4 address', async () => {
+    it('passes IPv4 peers to allows by their IPv4 address', async () => {
       const b = await start(make, {
         bindAddress: '::',
         advertiseAddress: '127.0.0.1',
@@ -153,7 +153,7 @@ describe.each(Object.entries(kinds))('%s', (_title, make) => {
 })
 
 describe('UDP', () => {
-  it('drops what is for a family that is not bound, and counts it', async () => {
+  it('drops and counts packets for an address family that is not bound', async () => {
     const a = await start(udpTcpTransport, { bindAddress: '127.0.0.1' })
     a.transport.send('[::1]:7946', Uint8Array.of(1), 'gossip')
     expect(a.transport.stats()).toMatchObject({ packetsSent: 0, drops: { 'send-failed': 1 } })
@@ -167,7 +167,7 @@ describe('UDP', () => {
 })
 
 describe('in-memory', () => {
-  it('drops what comes from an address that is not allowed, and counts it', async () => {
+  it('drops and counts traffic from a disallowed address', async () => {
     const network = memoryNetwork()
     const [a, b] = [
       network.transport('10.0.0.1:1'),

@@ -20,7 +20,7 @@ describe('in-memory', () => {
   )
 })
 
-describe('in-memory, with delays that differ', () => {
+describe('in-memory, with variable delays', () => {
   transportContract(
     async () => {
       let turn = 0

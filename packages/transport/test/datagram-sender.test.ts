@@ -40,14 +40,14 @@ beforeEach(() => {
 })
 
 describe('datagrams', () => {
-  it('go straight to the socket while the system takes them', () => {
+  it('are written directly to the socket while the kernel accepts them', () => {
     sender.send(peer, Uint8Array.of(1), 'gossip')
     sender.send('[2001:db8::1]:53', Uint8Array.of(2), 'probe')
     expect(socket.sent).toEqual(['1 to 10.0.0.1 7946', '2 to 2001:db8::1 53'])
     expect(counters.stats()).toMatchObject({ packetsSent: 2, packetBytesSent: 2 })
   })
 
-  it('of the probe lane never wait behind gossip', () => {
+  it('in the probe lane never queue behind gossip', () => {
     socket.refuses = true
     for (let i = 1; i <= 5; i++) sender.send(peer, Uint8Array.of(i), 'gossip')
     sender.send(peer, Uint8Array.of(99), 'probe')
@@ -64,7 +64,7 @@ describe('datagrams', () => {
     ])
   })
 
-  it('wait within bounds for each peer, in all, and in bytes', () => {
+  it('are queued only up to the per-peer and total limits', () => {
     socket.refuses = true
     sender.send(peer, Uint8Array.of(1), 'gossip')
     for (let i = 0; i < datagramSenderLimits.maxWaitingPacketsPerPeer; i++)
@@ -76,20 +76,20 @@ describe('datagrams', () => {
     expect(counters.stats().drops).toEqual({ 'queue-full': 1 + 2000 - (1024 - 64) })
   })
 
-  it('wait within a bound of bytes', () => {
+  it('are queued only up to the byte limit', () => {
     socket.refuses = true
     sender = new DatagramSender(socket, counters, { ...datagramSenderLimits, maxWaitingBytes: 100 })
     for (let i = 0; i < 3; i++) sender.send(peer, new Uint8Array(60), 'gossip')
     expect(counters.stats().drops).toEqual({ 'queue-full': 1 })
   })
 
-  it('of the probe lane are bounded too', () => {
+  it('in the probe lane are dropped above their queue limit', () => {
     socket.refuses = true
     for (let i = 0; i < datagramSenderLimits.maxQueuedProbes + 3; i++) sender.send(peer, Uint8Array.of(1), 'probe')
     expect(counters.stats().drops).toEqual({ 'queue-full': 3 })
   })
 
-  it('are bounded as well where the socket does not count what waits, as in Deno', () => {
+  it('are also limited when the socket does not report its queue length, as on Deno', () => {
     const { send } = socket
     sender = new DatagramSender({ send: send.bind(socket) }, counters)
     socket.refuses = true
@@ -101,14 +101,14 @@ describe('datagrams', () => {
     expect(socket.sent.at(-1)).toBe('2 to 10.0.0.1 7946')
   })
 
-  it('that the system refuses for good are counted', () => {
+  it('that fail to send are counted as drops', () => {
     socket.refuses = true
     sender.send(peer, Uint8Array.of(1), 'gossip')
     socket.queue.pop()!.onSettled(Object.assign(new Error('no route'), { code: 'ENETUNREACH' }))
     expect(counters.stats().drops).toEqual({ 'send-failed': 1 })
   })
 
-  it('that fit nowhere, or go nowhere, are dropped', () => {
+  it('that are oversized or have an invalid address are dropped', () => {
     sender.send(peer, new Uint8Array(MAX_DATAGRAM_BYTES), 'gossip')
     sender.send(peer, new Uint8Array(MAX_DATAGRAM_BYTES + 1), 'gossip')
     for (const to of ['', 'localhost:7946', '10.0.0.1:0', '10.0.0.1:65536', '::1:7946'])
@@ -117,7 +117,7 @@ describe('datagrams', () => {
     expect(socket.sent).toHaveLength(1)
   })
 
-  it('that wait when the transport closes are dropped', () => {
+  it('that are still queued when the transport closes are dropped', () => {
     socket.refuses = true
     for (let i = 0; i < 3; i++) sender.send(peer, Uint8Array.of(i), 'gossip')
     sender.close()

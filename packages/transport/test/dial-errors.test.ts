@@ -7,17 +7,17 @@ it.each([
   ['EHOSTUNREACH', 'correct the address, or check the network'],
   ['ENETUNREACH', 'correct the address, or check the network'],
   ['EMFILE', 'cannot be reached: EMFILE'],
-])('%s is told with what to do', (code, told) => {
+])('the dial error for %s suggests a remedy', (code, told) => {
   expect(dialFailed('10.0.0.9:7946', Object.assign(new Error(code), { code })).message).toContain(told)
 })
 
-it('who dials a member by IPv6 that listens on IPv4 alone is told so', () => {
+it('the error for a refused IPv6 dial suggests making the peer listen on IPv6', () => {
   const refused = Object.assign(new Error(), { code: 'ECONNREFUSED' })
   expect(dialFailed('[fd00::1]:7946', refused).message).toMatch(/make it listen on IPv6.*bind-addr=::/)
   expect(dialFailed('10.0.0.9:7946', refused).message).not.toContain('IPv6')
 })
 
-it('who dials a member on another machine that listens on loopback alone is told so', () => {
+it('the error for a refused dial to another host suggests changing its bindAddress', () => {
   const refused = Object.assign(new Error(), { code: 'ECONNREFUSED' })
   expect(dialFailed('10.0.0.9:7946', refused).message).toMatch(/make it listen on this address.*bindAddress/)
   expect(dialFailed('127.0.0.1:7946', refused).message).not.toContain('bindAddress')

@@ -57,7 +57,7 @@ async function rawListener(onConnection?: (socket: Socket) => void) {
 const until = (condition: () => void | Promise<void>) => vi.waitFor(condition, { timeout: 60_000, interval: 5 })
 
 describe('sending packets', () => {
-  it('writes the recorded frame, byte for byte, and finishes', async () => {
+  it('writes the recorded frame byte for byte, then ends the connection', async () => {
     const peer = await rawListener()
     const { transport } = await start({ advertiseAddress: '10.0.0.7', advertisePort: 7946 })
     transport.send(peer.address, v5.subarray(15, 128), 'gossip')
@@ -65,7 +65,7 @@ describe('sending packets', () => {
     expect(peer.frames[0]!.toString('hex')).toBe(Buffer.from(v5).toString('hex'))
   })
 
-  it('writes ten megabytes whole before it closes', async () => {
+  it('writes a complete ten-megabyte packet before closing the connection', async () => {
     const peer = await rawListener()
     const { transport, advertised } = await start()
     const packet = new Uint8Array(transport.packetBudgetBytes).fill(7)
@@ -74,7 +74,7 @@ describe('sending packets', () => {
     expect(peer.frames[0]!.equals(encodePacketFrame(advertised, packet))).toBe(true)
   })
 
-  it('counts a refused connection as dial-failed and tells it, with the sentence', async () => {
+  it('counts a refused connection as dial-failed and reports it with the error message', async () => {
     const { transport, seen, detail } = await start()
     transport.send(await vacantAddress(), Uint8Array.of(1), 'probe')
     await until(() => expect(seen.drops).toHaveLength(1))
@@ -85,7 +85,7 @@ describe('sending packets', () => {
     expect([detail('packets_sent_total'), detail('packets_sent_errors_total')]).toEqual([1, 1])
   })
 
-  it('gives up a peer that accepts but does not read, as write-failed, and frees the writer', async () => {
+  it('reports write-failed and frees the writer when a peer accepts but does not read', async () => {
     const peer = await rawListener((socket) => socket.pause())
     const { transport, seen } = await start({
       packetWriteTimeoutMs: 50,
@@ -99,7 +99,7 @@ describe('sending packets', () => {
     await until(() => expect(healthy.frames).toHaveLength(1))
   })
 
-  it('delivers probes while gossip writers are all stuck', async () => {
+  it('delivers probes while all gossip writers are blocked', async () => {
     const stuck = await rawListener((socket) => socket.pause())
     const { transport, detail } = await start({
       maxConcurrentWrites: 3,
@@ -115,7 +115,7 @@ describe('sending packets', () => {
     expect(transport.stats().drops).toEqual({})
   })
 
-  it('drops what finds no writer in time, counted as in dskit', async () => {
+  it('drops a packet that times out waiting for a writer, and counts it as dskit does', async () => {
     const stuck = await rawListener((socket) => socket.pause())
     const { transport, seen, detail } = await start({
       maxConcurrentWrites: 1,
@@ -137,7 +137,7 @@ describe('sending packets', () => {
     await until(() => expect(peer.frames).toHaveLength(10))
   })
 
-  it('does not let a stuck peer hold up close for longer than the linger', async () => {
+  it('does not let a blocked peer delay close beyond closeLingerMs', async () => {
     const stuck = await rawListener((socket) => socket.pause())
     const { transport, seen } = await start({
       packetBudgetBytes: 64e6,
@@ -152,8 +152,8 @@ describe('sending packets', () => {
   })
 })
 
-describe('a transport that closes', () => {
-  it('refuses new connections while it still sends', async () => {
+describe('a closing transport', () => {
+  it('refuses new connections while it is still sending', async () => {
     const stuck = await rawListener((socket) => socket.pause())
     const { transport, bound, detail } = await start({ packetBudgetBytes: 64e6, closeLingerMs: 60_000 })
     transport.send(stuck.address, new Uint8Array(32e6), 'gossip')
@@ -172,7 +172,7 @@ describe('a transport that closes', () => {
     await closing
   })
 
-  it('reads what a peer is sending to its end', async () => {
+  it('finishes reading a packet that a peer is sending', async () => {
     const { transport, bound, detail } = await start()
     const { socket, closed } = raw(bound)
     const errors: Error[] = []
@@ -187,7 +187,7 @@ describe('a transport that closes', () => {
 })
 
 describe('receiving packets', () => {
-  it('delivers the recorded frame from the address in it', async () => {
+  it('delivers the recorded frame with the sender address from its header', async () => {
     const { bound, seen, detail } = await start()
     raw(bound).socket.end(v5)
     await until(() => expect(seen.packets).toHaveLength(1))
@@ -197,7 +197,7 @@ describe('receiving packets', () => {
     expect(detail('received_bytes_total')).toBe(144)
   })
 
-  it('does not depend on how the bytes are cut', async () => {
+  it('delivers a packet regardless of how it is split into chunks', async () => {
     const { bound, seen } = await start()
     const { socket } = raw(bound)
     socket.setNoDelay(true)
@@ -210,7 +210,7 @@ describe('receiving packets', () => {
     expect(Buffer.from(seen.packets[0]!.bytes).equals(v5.subarray(15, 128))).toBe(true)
   })
 
-  it('drops, counts and never delivers a packet whose digest is wrong', async () => {
+  it('drops and counts a packet whose digest does not match', async () => {
     const { bound, seen, transport, detail } = await start()
     const broken = new Uint8Array(v5)
     broken[143]! ^= 1
@@ -223,7 +223,7 @@ describe('receiving packets', () => {
     expect(detail('packets_received_bytes_total')).toBe(113)
   })
 
-  it('drops what is shorter than address and digest', async () => {
+  it('drops a frame too short to hold an address and a digest', async () => {
     const { bound, seen } = await start()
     await finish(bound, v5.subarray(0, 8))
     await finish(bound, v5.subarray(0, 20))
@@ -239,7 +239,7 @@ describe('receiving packets', () => {
     expect(detail('unknown_connections_total')).toBe(1)
   })
 
-  it('takes a connection without a byte for a health check', async () => {
+  it('treats a connection that sends no data as a health check', async () => {
     const { bound, transport, seen } = await start()
     await finish(bound, new Uint8Array(0))
     await finish(bound, v5)
@@ -247,7 +247,7 @@ describe('receiving packets', () => {
     expect(transport.stats().drops).toEqual({})
   })
 
-  it('gives up a peer that stalls in the middle of a packet', async () => {
+  it('times out a peer that stalls in the middle of a packet', async () => {
     const { bound, seen } = await start({ receiveIdleTimeoutMs: 40 })
     const { socket, closed } = raw(bound)
     socket.write(v5.subarray(0, 60))
@@ -255,7 +255,7 @@ describe('receiving packets', () => {
     await until(() => expect(seen.drops.map(({ reason }) => reason)).toEqual(['receive-timeout']))
   })
 
-  it('gives up a peer that dribbles', async () => {
+  it('times out a peer that sends a packet too slowly', async () => {
     const { bound, seen } = await start({ receiveIdleTimeoutMs: 60_000, receiveTotalTimeoutMs: 100 })
     const { socket, closed } = raw(bound)
     socket.write(v5.subarray(0, 20))
@@ -265,13 +265,13 @@ describe('receiving packets', () => {
     expect(seen.drops.map(({ reason }) => reason)).toEqual(['receive-timeout'])
   })
 
-  it('gives up a peer that says nothing at all', async () => {
+  it('times out a peer that never sends a first byte', async () => {
     const { bound, seen } = await start({ firstByteTimeoutMs: 40 })
     await raw(bound).closed
     await until(() => expect(seen.drops.map(({ reason }) => reason)).toEqual(['receive-timeout']))
   })
 
-  it('gives up a packet that is too large, before its end', async () => {
+  it('drops an oversized packet before it is fully received', async () => {
     const { bound, seen } = await start({ packetBudgetBytes: 1000, maxPacketBytes: 5000 })
     const { socket, closed } = raw(bound)
     socket.write(new Uint8Array(20_000).fill(1))
@@ -279,7 +279,7 @@ describe('receiving packets', () => {
     await until(() => expect(seen.drops.map(({ reason }) => reason)).toEqual(['packet-too-large']))
   })
 
-  it('closes the connection that is open for longest when there is one too many', async () => {
+  it('closes the oldest connection when the connection limit is exceeded', async () => {
     const { bound, seen } = await start({ maxInboundConnections: 2 })
     const idle = [raw(bound), raw(bound)]
     await Promise.all(idle.map(({ socket }) => new Promise((resolve) => socket.once('connect', resolve))))
@@ -292,7 +292,7 @@ describe('receiving packets', () => {
 })
 
 describe('streams', () => {
-  it('begin with one byte, then are the owner’s', async () => {
+  it('start with one marker byte, followed by the application data', async () => {
     const peer = await rawListener()
     const { transport } = await start()
     const stream = await transport.dial(peer.address, { timeoutMs: 5000 })
@@ -302,7 +302,7 @@ describe('streams', () => {
     await until(() => expect(peer.frames.map(String)).toEqual(['\x02hello']))
   })
 
-  it('hand on what follows the first byte untouched, in one segment or in two', async () => {
+  it('deliver the data after the marker byte unchanged, in one TCP segment or two', async () => {
     const { bound, seen, detail } = await start()
     const one = raw(bound)
     one.socket.end('\x02\x01\x02rest')
@@ -319,7 +319,7 @@ describe('streams', () => {
     expect(detail('incoming_streams_total')).toBe(2)
   })
 
-  it('are not bound by the timeouts of packets', async () => {
+  it('are not subject to the packet timeouts', async () => {
     const { bound, seen } = await start({ firstByteTimeoutMs: 30, receiveIdleTimeoutMs: 30, receiveTotalTimeoutMs: 30 })
     const { socket } = raw(bound)
     socket.write('\x02a')
@@ -328,7 +328,7 @@ describe('streams', () => {
     await until(() => expect(text(seen.streams[0]!)).toBe('ab'))
   })
 
-  it('that are not received at once are closed', async () => {
+  it('are closed if the handler does not call receive synchronously', async () => {
     const { bound, seen } = await start()
     seen.onStream = () => {}
     const { socket, closed } = raw(bound)

@@ -17,7 +17,7 @@ async function world(options: MemoryNetworkOptions = {}) {
 const one = Uint8Array.of(1)
 
 describe('a memory network', () => {
-  it('refuses what cannot be, all at once, of the network and of one wire', () => {
+  it('reports all invalid network or link options in one error', () => {
     const wrong = { loss: 5, duplicate: -0.1, reorder: '1', reorderByMs: -1, delayMs: Number.NaN }
     const makes = [() => memoryNetwork(wrong as never), () => memoryNetwork().wire('a:1', 'b:1', wrong as never)]
     for (const make of makes) {
@@ -27,7 +27,7 @@ describe('a memory network', () => {
     expect(() => memoryNetwork({ packetBudgetBytes: 0, random: 0.5 } as never)).toThrow(/packetBudgetBytes.*random/)
   })
 
-  it('gives out addresses, and none twice', async () => {
+  it('assigns a unique address to each transport', async () => {
     const network = memoryNetwork()
     await network.transport('10.0.0.2:7946').listen(new Recorder())
     const first = await network.transport().listen(new Recorder())
@@ -39,7 +39,7 @@ describe('a memory network', () => {
     })
   })
 
-  it('frees an address when its transport closes, for the node that comes back', async () => {
+  it('frees an address for reuse when its transport closes', async () => {
     const { network, b, clock } = await world()
     const closing = b.close()
     await clock.advance(0)
@@ -47,7 +47,7 @@ describe('a memory network', () => {
     await expect(network.transport('b:1').listen(new Recorder())).resolves.toMatchObject({ bound: 'b:1' })
   })
 
-  it('takes its delay', async () => {
+  it('delivers packets after the configured delay', async () => {
     const { clock, a, atB } = await world({ delayMs: (from, to) => (from === 'a:1' && to === 'b:1' ? 30 : 1) })
     a.send('b:1', one, 'probe')
     await clock.advance(29)
@@ -56,7 +56,7 @@ describe('a memory network', () => {
     expect(atB.packets).toMatchObject([{ from: 'a:1' }])
   })
 
-  it('loses about as many packets as told, the same ones in every run', async () => {
+  it('drops packets at the configured rate, deterministically', async () => {
     const run = async (seed: number) => {
       const { clock, network, a, atB } = await world({ loss: 0.3, random: seededRandom(seed) })
       for (let i = 0; i < 1000; i++) a.send('b:1', Uint8Array.of(i & 255, i >> 8), 'gossip')
@@ -75,7 +75,7 @@ describe('a memory network', () => {
     expect(await run(8)).not.toEqual(first)
   })
 
-  it('duplicates when told to, with bytes of their own', async () => {
+  it('duplicates packets when configured, with a separate buffer for each copy', async () => {
     const { clock, network, a, atB } = await world({ duplicate: 1 })
     a.send('b:1', one, 'gossip')
     await clock.advance(10)
@@ -85,7 +85,7 @@ describe('a memory network', () => {
     expect(network.stats()).toMatchObject({ sent: 1, delivered: 2, duplicated: 1 })
   })
 
-  it('cuts one way and heals', async () => {
+  it('cuts a link in one direction and heals it', async () => {
     const { clock, network, a, b, atA, atB } = await world()
     network.cut('a:1', 'b:1')
     a.send('b:1', one, 'gossip')
@@ -99,7 +99,7 @@ describe('a memory network', () => {
     expect(atB.packets).toHaveLength(1)
   })
 
-  it('cuts both ways at once, and heals both', async () => {
+  it('cuts a link in both directions and heals both', async () => {
     const { clock, network, a, b, atA, atB } = await world()
     const exchange = async () => {
       a.send('b:1', one, 'gossip')
@@ -116,7 +116,7 @@ describe('a memory network', () => {
     expect(await exchange()).toEqual([1, 2])
   })
 
-  it('lets later packets overtake when told to, the same ones in every run, and loses none', async () => {
+  it('reorders packets deterministically when configured, without losing any', async () => {
     const run = async (seed: number) => {
       const { clock, network, a, atB } = await world({ reorder: 0.2, reorderByMs: 5, random: seededRandom(seed) })
       for (let i = 0; i < 100; i++) {
@@ -136,7 +136,7 @@ describe('a memory network', () => {
     expect(await run(8)).not.toEqual(first)
   })
 
-  it('gives one wire, in one direction, options of its own', async () => {
+  it('applies link options to one direction of one link only', async () => {
     const { clock, network, a, b, atA, atB } = await world()
     network.link('a:1', 'b:1', { delayMs: 50, duplicate: 1 })
     a.send('b:1', one, 'gossip')
@@ -156,7 +156,7 @@ describe('a memory network', () => {
     expect(atB.packets).toHaveLength(3)
   })
 
-  it('lets a dial across a cut time out, whichever way is cut', async () => {
+  it('times out a dial when either direction of the link is cut', async () => {
     for (const [from, to] of [
       ['a:1', 'b:1'],
       ['b:1', 'a:1'],
@@ -169,7 +169,7 @@ describe('a memory network', () => {
     }
   })
 
-  it('stalls a stream while it is cut, and goes on in order once healed', async () => {
+  it('stalls a stream while its link is cut, and resumes in order after healing', async () => {
     const { clock, network, a, atB } = await world()
     const dialling = a.dial('b:1', { timeoutMs: 500 })
     await clock.advance(20)
@@ -187,7 +187,7 @@ describe('a memory network', () => {
     expect(atB.streams[0]!.events.at(-1)).toBe('end')
   })
 
-  it('keeps the order of a stream however delays vary', async () => {
+  it('preserves stream order when delays vary', async () => {
     const random = seededRandom(3)
     const { clock, a, atB } = await world({ delayMs: () => random() * 50 })
     const dialling = a.dial('b:1', { timeoutMs: 500 })
@@ -215,7 +215,7 @@ describe('a memory network', () => {
     expect(network.stats()).toMatchObject({ unclaimed: 1, delivered: 0 })
   })
 
-  it('bounds what is under way to one peer', async () => {
+  it('limits the number of packets in flight to one peer', async () => {
     const { clock, a, atA, atB } = await world()
     for (let i = 0; i < 5000; i++) a.send('b:1', one, 'gossip')
     await clock.advance(10)
@@ -227,7 +227,7 @@ describe('a memory network', () => {
     expect(atB.packets).toHaveLength(4097)
   })
 
-  it('lets dials beyond those that may be under way to one peer wait for their turn', async () => {
+  it('queues dials above the per-peer concurrency limit', async () => {
     const { clock, a } = await world()
     const outcomes: string[] = []
     const dial = (to: string, options = {}) =>
@@ -248,13 +248,13 @@ describe('a memory network', () => {
     expect(outcomes.filter((outcome) => outcome !== 'open')).toEqual(['ABORTED', 'DIAL_TIMEOUT', 'DIAL_REFUSED'])
   })
 
-  it('bounds the dials that wait for their turn', async () => {
+  it('limits the number of queued dials', async () => {
     const { a } = await world()
     const dials = Array.from({ length: 256 + 16_384 + 1 }, () => a.dial('b:1', { timeoutMs: 500 }))
     await expect(Promise.race(dials)).rejects.toMatchObject({ code: 'DIAL_FAILED' })
   })
 
-  it('bounds the bytes of a stream that is not read', async () => {
+  it('limits the unread bytes buffered on a stream', async () => {
     const { clock, network, a } = await world()
     const dialling = a.dial('b:1', { timeoutMs: 500 })
     await clock.advance(20)
@@ -273,7 +273,7 @@ describe('a memory network', () => {
     expect(a.stats().drops).toEqual({ 'queue-full': 1 })
   })
 
-  it('does not close a stream twice that closes while its receiver begins', async () => {
+  it('calls onClose only once for a stream that closes just as receiving starts', async () => {
     const { clock, a } = await world()
     const dialling = a.dial('b:1', { timeoutMs: 500 })
     await clock.advance(20)

@@ -41,8 +41,8 @@ function reader() {
 
 const turn = () => new Promise((resolve) => setImmediate(resolve))
 
-describe('a packet', () => {
-  it('may come slowly as long as it comes steadily', async () => {
+describe('an inbound packet', () => {
+  it('is delivered if it arrives slowly but steadily', async () => {
     const { accept, log } = reader()
     const socket = accept()
     for (let offset = 0; offset < v5.length; offset += 48) {
@@ -55,7 +55,7 @@ describe('a packet', () => {
     expect(log).toEqual(['begun', 'ended 113 true', 'packet 10.0.0.7:7946 113'])
   })
 
-  it('may not pause for longer than the idle timeout', async () => {
+  it('is dropped if it pauses for longer than the idle timeout', async () => {
     const { accept, log } = reader()
     const socket = accept()
     socket.write(v5.subarray(0, 48))
@@ -67,7 +67,7 @@ describe('a packet', () => {
     expect(socket.destroyed).toBe(true)
   })
 
-  it('may not take longer than the total timeout, however steadily it comes', async () => {
+  it('is dropped after the total timeout, even if data keeps arriving', async () => {
     const { accept, log } = reader()
     const socket = accept()
     for (let i = 0; i < 3; i++) {
@@ -81,7 +81,7 @@ describe('a packet', () => {
     expect(log.at(-1)).toBe('dropped receive-timeout')
   })
 
-  it('shares a bound of bytes with all that are unfinished, and the largest is given up', async () => {
+  it('is dropped if it is the largest when incomplete packets exceed their shared memory limit', async () => {
     const { accept, log } = reader()
     const [large, small, third] = [accept(), accept(), accept()]
     large.write(new Uint8Array(9000).fill(1))
@@ -97,7 +97,7 @@ describe('a packet', () => {
     expect(log.slice(5)).toEqual(['begun', 'ended 113 true', 'packet 10.0.0.7:7946 113'])
   })
 
-  it('counts the memory of its pieces, too', async () => {
+  it('counts per-chunk overhead towards the memory limit', async () => {
     const { accept, log } = reader()
     const socket = accept()
     for (let i = 0; i < 100 && !socket.destroyed; i++) {
@@ -107,7 +107,7 @@ describe('a packet', () => {
     expect(log.at(-1)).toBe('dropped queue-full')
   })
 
-  it('leaves no timer behind, whatever became of it', async () => {
+  it('leaves no timers running after it is delivered or dropped', async () => {
     const { accept } = reader()
     accept().end(v5)
     accept().end(v5.subarray(0, 4))

@@ -35,7 +35,7 @@ const files = ({ cert, key }: Certificate, authorities = ca.cert): TlsOptions =>
 const until = (condition: () => void | Promise<void>) => vi.waitFor(condition, { timeout: 60_000, interval: 5 })
 
 describe('tlsProblems', () => {
-  it('has nothing to say about what works, empty texts included', () => {
+  it('reports no problems for valid options, including empty strings', () => {
     expect(tlsProblems({ ...files(first), serverName: '', cert: '', cipherSuites: [] })).toEqual([])
     expect(tlsProblems({ ...first, ca: Buffer.from(ca.cert), clientAuth: 'require', minVersion: 'TLSv1.3' })).toEqual(
       [],
@@ -43,7 +43,7 @@ describe('tlsProblems', () => {
     expect(tlsProblems({})).toEqual([])
   })
 
-  it('finds everything at once, by option', () => {
+  it('reports all problems together, each with its option name', () => {
     const missing = join(folder, 'missing.pem')
     expect(
       tlsProblems({
@@ -78,17 +78,17 @@ describe('tlsProblems', () => {
     ['a damaged key', { cert: first.cert, key: damage(first.key) }, 'key', /malformed/],
     ['text and file at once', { ca: ca.cert, caPath: 'ca.pem' }, 'ca', /not both/],
     ['clients verified against the whole world', { ...first, clientAuth: 'require' as const }, 'caPath', /^is missing/],
-  ] as const)('finds %s', (_what, options, path, message) => {
+  ] as const)('reports %s', (_what, options, path, message) => {
     expect(tlsProblems(options)).toEqual([{ path, message: expect.stringMatching(message) }])
   })
 
-  it('reads no file that is too large to be one', () => {
+  it('rejects an oversized PEM file without reading it', () => {
     expect(tlsProblems({ caPath: file('big.pem', ca.cert + ' '.repeat(1024 * 1024)) })).toMatchObject([
       { path: 'caPath', message: expect.stringMatching(/larger than 1048576 bytes/) },
     ])
   })
 
-  it('is what listening is refused with', async () => {
+  it('supplies the problems with which listen rejects', async () => {
     const transport = tcpTransport({
       bindAddress: '127.0.0.1',
       bindPort: 0,
@@ -102,7 +102,7 @@ describe('tlsProblems', () => {
   })
 })
 
-describe('files that change', () => {
+describe('changed TLS files', () => {
   async function start(tls: TlsOptions) {
     const transport = tcpTransport({ bindAddress: '127.0.0.1', bindPort: 0, tls })
     const seen = new Recorder()
@@ -134,7 +134,7 @@ describe('files that change', () => {
     expect([await shown(), await shown(), reloads()]).toEqual(['second', 'second', [1, 0]])
   })
 
-  it('are not used while they are broken, which is said once, and are when they are whole', async () => {
+  it('are ignored and reported once while invalid, and loaded once they are valid', async () => {
     const { shown, reloads, seen } = await start(files(first))
     file('key.pem', second.key)
     expect([await shown(), await shown(), reloads()]).toEqual(['first', 'first', [0, 1]])
@@ -153,7 +153,7 @@ describe('files that change', () => {
     expect([await shown(), reloads()]).toEqual(['second', [1, 2]])
   })
 
-  it('change whom we trust, too', async () => {
+  it('also update the trusted CAs', async () => {
     const [a, b] = [await start(files(first)), await start({ ...second, ca: ca.cert })]
     const dial = () => a.transport.dial(b.bound, { timeoutMs: 10_000 })
     ;(await dial()).destroy()

@@ -51,8 +51,8 @@ const failure = (dialling: Promise<unknown>) =>
     (error: TransportError) => ({ code: error.code, message: error.message }),
   )
 
-describe('dialling', () => {
-  it('refuses a member whose authority is unknown, and both sides say why', async () => {
+describe('an outbound TLS connection', () => {
+  it('rejects a member with an untrusted CA, and both sides report the reason', async () => {
     const [a, b] = [await start(trusted), await start({ ...stranger, ca: foreign.cert })]
     expect(await failure(dial(a, b.bound))).toEqual({
       code: 'TLS_FAILED',
@@ -63,7 +63,7 @@ describe('dialling', () => {
     expect([b.seen.streams, b.seen.packets]).toEqual([[], []])
   })
 
-  it('refuses a certificate that is not for the address that is dialled', async () => {
+  it('rejects a certificate that is not valid for the dialled address', async () => {
     const named = await ca.issue({ name: 'named', ips: [], names: ['member.example'] })
     const b = await start({ ...trusted, ...named })
     expect(await failure(dial(await start(trusted), b.bound))).toEqual({
@@ -74,7 +74,7 @@ describe('dialling', () => {
     await dial(await start({ ...trusted, insecureSkipVerify: true }), b.bound)
   })
 
-  it('does not take the common name for a name, as Go does not', async () => {
+  it('ignores the common name of a certificate, as Go does', async () => {
     const b = await start({ ...trusted, ...(await ca.issue({ name: 'member.example', ips: [] })) })
     const a = await start({ ...trusted, serverName: 'member.example' })
     expect(await failure(dial(a, b.bound))).toMatchObject({
@@ -93,7 +93,7 @@ describe('dialling', () => {
     await until(() => expect(names).toEqual(['member.example', false, false]))
   })
 
-  it('refuses what has expired, and what is not valid yet', async () => {
+  it('rejects certificates that are expired or not yet valid', async () => {
     const day = 86_400_000
     const [yesterday, tomorrow] = [new Date(Date.now() - day), new Date(Date.now() + day)]
     const expired = await ca.issue({ name: 'old', notBefore: new Date(Date.now() - 2 * day), notAfter: yesterday })
@@ -109,7 +109,7 @@ describe('dialling', () => {
     })
   })
 
-  it('takes its time from the dial, handshake included', async () => {
+  it('includes the handshake in the dial timeout', async () => {
     const mute = createTcpServer((socket) => open.push(() => socket.destroy()))
     await new Promise<void>((resolve) => mute.listen(0, '127.0.0.1', resolve))
     open.push(() => mute.close())
@@ -120,7 +120,7 @@ describe('dialling', () => {
     })
   })
 
-  it('tells a member without TLS from one that is not there', async () => {
+  it('distinguishes a member without TLS from an unreachable one', async () => {
     const [a, plain] = [await start(trusted), await start(undefined)]
     expect(await failure(dial(a, plain.bound))).toMatchObject({
       code: 'TLS_FAILED',
@@ -131,8 +131,8 @@ describe('dialling', () => {
   })
 })
 
-describe('being dialled', () => {
-  it('counts a member without TLS, with its address', async () => {
+describe('a TLS listener', () => {
+  it('counts a connection without TLS as a drop, with the peer address', async () => {
     const [plain, b] = [await start(undefined), await start(trusted)]
     plain.transport.send(b.bound, v5, 'gossip')
     await until(() =>
@@ -143,7 +143,7 @@ describe('being dialled', () => {
     expect(b.transport.stats().drops).toEqual({ 'tls-failed': 1 })
   })
 
-  it('gives up a handshake that does not end', async () => {
+  it('times out a stalled handshake', async () => {
     const b = await start(trusted, { firstByteTimeoutMs: 40 })
     const socket = connect(b.port, '127.0.0.1')
     open.push(() => socket.destroy())
@@ -155,7 +155,7 @@ describe('being dialled', () => {
     )
   })
 
-  it('lets members in beside connections that never begin a handshake', async () => {
+  it('accepts members while other connections never start a handshake', async () => {
     const [a, b] = [await start(trusted), await start(trusted, { maxInboundConnections: 2 })]
     const silent = Array.from({ length: 3 }, () => connect(b.port, '127.0.0.1').on('error', () => {}))
     for (const socket of silent) open.push(() => socket.destroy())
@@ -166,7 +166,7 @@ describe('being dialled', () => {
     await until(() => expect(silent.map(({ closed }) => closed)).toEqual([true, true, false]))
   })
 
-  it('takes a connection without a byte for a health check, and closes it at once', async () => {
+  it('treats a connection that sends no data as a health check, and closes it immediately', async () => {
     const b = await start(trusted, { firstByteTimeoutMs: 60_000 })
     for (let i = 0; i < 3; i++) {
       const socket = connect({ port: b.port, host: '127.0.0.1', allowHalfOpen: true }, () => socket.end())
@@ -180,7 +180,7 @@ describe('being dialled', () => {
     )
   })
 
-  it('says nothing after the handshake before the dialler has finished, for dskit reads nothing before it closes', async () => {
+  it('sends no session tickets until the client has finished, because dskit closes without reading', async () => {
     const b = await start(trusted)
     const raw = connect(b.port, '127.0.0.1')
     const socket = connectTls({ socket: raw, host: '127.0.0.1', ca: ca.cert })
@@ -210,7 +210,7 @@ describe('being dialled', () => {
     )
   })
 
-  it('counts bytes as they are inside', async () => {
+  it('counts plaintext bytes in its statistics', async () => {
     const [a, b] = [await start(trusted, { advertiseAddress: '10.0.0.7', advertisePort: 7946 }), await start(trusted)]
     a.transport.send(b.bound, v5.subarray(15, 128), 'gossip')
     await until(() => expect(b.seen.packets).toHaveLength(1))
@@ -222,7 +222,7 @@ describe('being dialled', () => {
 describe('mutual TLS', () => {
   const demanding: TlsOptions = { ...trusted, clientAuth: 'require' }
 
-  it('refuses who shows no certificate, and both sides say why', async () => {
+  it('rejects a client without a certificate, and both sides report the reason', async () => {
     const [a, b] = [await start({ ca: ca.cert }), await start(demanding)]
     // In TLS 1.3, the client finishes the handshake before the server verifies it, so the rejection arrives as a stream error.
     const stream = await a.transport.dial(b.bound, { timeoutMs: 10_000 })
@@ -241,7 +241,7 @@ describe('mutual TLS', () => {
     expect(b.seen.streams).toEqual([])
   })
 
-  it('refuses who shows one of a foreign authority, and lets nothing in that was sent meanwhile', async () => {
+  it('rejects a client certificate from an untrusted CA, and discards data sent before the rejection', async () => {
     const [a, b] = [await start({ ...stranger, ca: ca.cert }), await start(demanding)]
     const stream = await a.transport.dial(b.bound, { timeoutMs: 10_000 })
     stream.write(Buffer.from('let me in'))
@@ -263,7 +263,7 @@ describe('mutual TLS', () => {
     expect(b.seen.streams).toEqual([])
   })
 
-  it('loses packets of who shows none, and the sender hears of it', async () => {
+  it('drops packets from a client without a certificate, and the sender reports the failure', async () => {
     const [a, b] = [await start({ ca: ca.cert }), await start(demanding)]
     a.transport.send(b.bound, Uint8Array.of(1), 'gossip')
     await until(() =>
@@ -287,7 +287,7 @@ describe('mutual TLS', () => {
     await until(() => expect(silent.closed).toBe(true))
   })
 
-  it('is said during the dial by TLS 1.2', async () => {
+  it('reports a rejected client during the dial with TLS 1.2', async () => {
     const server = await rawTlsServer({ ...member, ca: ca.cert, requestCert: true, maxVersion: 'TLSv1.2' })
     expect(await failure(dial(await start({ ca: ca.cert }), server))).toMatchObject({
       code: 'TLS_FAILED',
@@ -297,8 +297,8 @@ describe('mutual TLS', () => {
   })
 })
 
-describe('versions and cipher suites', () => {
-  it('goes no lower than it was told', async () => {
+describe('TLS negotiation', () => {
+  it('rejects versions below minVersion', async () => {
     const strict: TlsOptions = { ...trusted, minVersion: 'TLSv1.3' }
     const old = await rawTlsServer({ ...member, maxVersion: 'TLSv1.2' })
     expect(await failure(dial(await start(strict), old))).toMatchObject({
@@ -314,7 +314,7 @@ describe('versions and cipher suites', () => {
     )
   })
 
-  it('offers the suites by their Go names, and TLS 1.3 all the same', async () => {
+  it('offers the cipher suites configured by their Go names, and keeps TLS 1.3 enabled', async () => {
     const suite = { ...trusted, cipherSuites: ['TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384'] }
     const b = await start(suite)
     const agreed = (maxVersion: 'TLSv1.2' | 'TLSv1.3') =>

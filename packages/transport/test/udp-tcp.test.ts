@@ -39,7 +39,7 @@ const occupyUdp = async (): Promise<number> => {
 }
 
 describe('listening', () => {
-  it('takes one port for both, and says which', async () => {
+  it('binds UDP and TCP to the same port, and reports it', async () => {
     const { bound, advertised, seen } = await start()
     const { ip, port } = parseAddress(bound)!
     expect(ip).toBe('127.0.0.1')
@@ -51,7 +51,7 @@ describe('listening', () => {
     await until(() => expect([seen.packets.length, seen.streams.length]).toEqual([1, 1]))
   })
 
-  it('advertises what it was told to, and the bound port without another', async () => {
+  it('advertises the configured address, with the bound port by default', async () => {
     const { bound, advertised } = await start({ advertiseAddress: '203.0.113.9' })
     expect(advertised).toBe(`203.0.113.9:${parseAddress(bound)!.port}`)
     expect((await start({ advertiseAddress: '2001:DB8::9', advertisePort: 4000 })).advertised).toBe(
@@ -59,7 +59,7 @@ describe('listening', () => {
     )
   })
 
-  it('on a port whose TCP side is taken is refused with the address and what to do', async () => {
+  it('on a port in use for TCP fails with the address and a remedy', async () => {
     const bindPort = await occupyTcp()
     await expect(start({ bindPort })).rejects.toMatchObject({
       name: 'TransportError',
@@ -69,7 +69,7 @@ describe('listening', () => {
     })
   })
 
-  it('on a port whose UDP side is taken is refused too, and leaves the TCP side free', async () => {
+  it('on a port in use for UDP fails and releases the TCP port', async () => {
     // Another process may happen to use the same TCP port, so try several ports.
     const attempt = async () => {
       const bindPort = await occupyUdp()
@@ -80,7 +80,7 @@ describe('listening', () => {
     await vi.waitFor(attempt, { timeout: 60_000 })
   })
 
-  it('on a port of the system’s choosing asks again while UDP cannot have it, ten times in all', async () => {
+  it('on port 0 tries up to ten ports until one is also free for UDP', async () => {
     const inUse = new TransportError('ADDRESS_IN_USE', 'taken')
     const attempts = async (taken: number, port = 0) => {
       const log: string[] = []
@@ -138,7 +138,7 @@ describe('listening', () => {
     expect((await start({ bindPort: parseAddress(bound)!.port })).bound).toBe(bound)
   })
 
-  it('on an address of no interface is refused', async () => {
+  it('on a non-local address fails', async () => {
     for (const make of [udpTcpTransport, tcpTransport])
       await expect(make({ bindAddress: '198.51.100.1', bindPort: 0 }).listen(new Recorder())).rejects.toMatchObject({
         code: 'ADDRESS_NOT_AVAILABLE',
@@ -146,7 +146,7 @@ describe('listening', () => {
       })
   })
 
-  it('refuses host names, bad ports and unusable advertised addresses at once', () => {
+  it('rejects host names, invalid ports and unusable advertised addresses synchronously', () => {
     for (const make of [udpTcpTransport, tcpTransport])
       for (const options of [
         { bindAddress: 'localhost' },
@@ -159,7 +159,7 @@ describe('listening', () => {
         expect(() => make(options)).toThrow(expect.objectContaining({ code: 'INVALID_ADDRESS' }))
   })
 
-  it('refuses options that would only fail when a peer connects', () => {
+  it('rejects invalid options that would otherwise fail only when a peer connects', () => {
     const never = { allows: ['127.0.0.1'] as never }
     for (const make of [udpTcpTransport, tcpTransport])
       for (const options of [never, { maxInboundConnections: 'x' as never }, { maxInboundConnections: 0 }])
@@ -169,7 +169,7 @@ describe('listening', () => {
     )
   })
 
-  it('says how large the receive buffer became', async () => {
+  it('reports the actual size of the UDP receive buffer', async () => {
     const { transport } = await start({ receiveBufferBytes: 64 * 1024 })
     expect(transport.stats().detail?.receive_buffer_bytes).toBeGreaterThan(0)
   })
@@ -186,13 +186,13 @@ describe('packets', () => {
     expect(seen.packets).toEqual([])
   })
 
-  it('of the largest size a datagram has arrive', async () => {
+  it('of the maximum datagram size are delivered', async () => {
     const [a, b] = [await start(), await start()]
     a.transport.send(b.advertised, new Uint8Array(65_507).fill(3), 'gossip')
     await until(() => expect(b.seen.packets[0]?.bytes.length).toBe(65_507))
   })
 
-  it('that cannot be sent are counted and told', async () => {
+  it('that cannot be sent are counted and reported', async () => {
     const { transport, seen } = await start()
     // An IPv4 socket cannot send to an IPv6 address.
     transport.send('[2001:db8::1]:7946', Uint8Array.of(1), 'gossip')
@@ -201,7 +201,7 @@ describe('packets', () => {
 })
 
 describe('connections', () => {
-  it('beyond the bound replace the oldest one, which is counted', async () => {
+  it('above the limit evict the oldest connection, which is counted as a drop', async () => {
     const { bound, seen } = await start({ maxInboundConnections: 1 })
     const { ip, port } = parseAddress(bound)!
     const [first, second] = [connect({ host: ip, port }), connect({ host: ip, port })]
@@ -212,7 +212,7 @@ describe('connections', () => {
     expect(second.closed).toBe(false)
   })
 
-  it('of the host that has the most of them are replaced first', async () => {
+  it('are evicted first from the host that has the most', async () => {
     const { bound, seen } = await start({ maxInboundConnections: 3 })
     const { ip, port } = parseAddress(bound)!
     const dial = async (localAddress: string) => {
@@ -238,7 +238,7 @@ describe('IPv6', async () => {
     probe.listen(0, '::1', () => probe.close(() => resolve(true)))
   })
 
-  it.skipIf(!available)('works bound to an address', async () => {
+  it.skipIf(!available)('works when bound to a specific address', async () => {
     const [a, b] = [await start({ bindAddress: '::1' }), await start({ bindAddress: '::1' })]
     expect(a.advertised).toMatch(/^\[::1\]:\d+$/)
     a.transport.send(b.advertised, Uint8Array.of(1), 'gossip')
@@ -247,7 +247,7 @@ describe('IPv6', async () => {
     expect(stream.remote).toBe(b.advertised)
   })
 
-  it.skipIf(!available)('bound to every interface reaches IPv4 peers and is reached by them', async () => {
+  it.skipIf(!available)('bound to all interfaces exchanges traffic with IPv4 peers', async () => {
     const both = await start({ bindAddress: '::', advertiseAddress: '127.0.0.1' })
     const four = await start()
     four.transport.send(both.advertised, Uint8Array.of(1), 'gossip')
@@ -257,7 +257,7 @@ describe('IPv6', async () => {
   })
 })
 
-it('reads packets while a stream brings more than can be handled', async () => {
+it('the transport keeps reading packets while a stream saturates the event loop', async () => {
   const transport = udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 })
   open.push(() => transport.close())
   const socket = createSocket('udp4')

@@ -46,8 +46,8 @@ function pool(changes: Partial<WriterPoolLimits> = {}): WriterPool {
 
 const one = new Uint8Array(1)
 
-describe('the writers', () => {
-  it('drop a fourth packet after 250 ms while three are stuck dialling', async () => {
+describe('WriterPool', () => {
+  it('drops a fourth packet after 250 ms while three dials are blocked', async () => {
     const writers = pool()
     for (const to of ['dead-1', 'dead-2', 'dead-3', 'alive']) writers.send(to, one)
     await clock.advance(249)
@@ -56,7 +56,7 @@ describe('the writers', () => {
     expect(log.at(-1)).toBe('250 no-writer alive')
   })
 
-  it('dial one peer once at a time, and leave the others their writers', async () => {
+  it('allows one dial at a time per peer, leaving writers free for other peers', async () => {
     const writers = pool()
     for (const to of ['dead-1', 'dead-1', 'dead-1', 'alive']) writers.send(to, one)
     await clock.advance(300)
@@ -69,7 +69,7 @@ describe('the writers', () => {
     ])
   })
 
-  it('write to one peer in parallel once it has answered', async () => {
+  it('writes to one peer concurrently once its dials succeed', async () => {
     const writers = pool()
     for (let i = 0; i < 3; i++) writers.send('alive', one)
     await clock.advance(100)
@@ -83,7 +83,7 @@ describe('the writers', () => {
     ])
   })
 
-  it('let peers whose last dial failed have one writer of three, and others pass by', async () => {
+  it('limits peers whose last dial failed to one of three writers, and lets other packets overtake', async () => {
     const writers = pool()
     for (const to of ['dead-1', 'dead-2', 'dead-3']) writers.send(to, one)
     await clock.advance(2000)
@@ -99,7 +99,7 @@ describe('the writers', () => {
     ])
   })
 
-  it('trust a peer again once it has answered, or after a while', async () => {
+  it('stops treating a peer as slow after a successful dial or a timeout', async () => {
     const writers = pool({ maxConcurrentWrites: 4 })
     for (const to of ['dead-1', 'dead-2', 'dead-3']) writers.send(to, one)
     await clock.advance(2000)
@@ -121,20 +121,20 @@ describe('the writers', () => {
     ])
   })
 
-  it('start waiting packets in order as writers come free', async () => {
+  it('starts queued packets in order as writers become free', async () => {
     const writers = pool({ maxConcurrentWrites: 1 })
     for (const to of ['a', 'b', 'c']) writers.send(to, one)
     await clock.advance(100)
     expect(log.filter((line) => line.includes('dial'))).toEqual(['0 dial a', '5 dial b', '10 dial c'])
   })
 
-  it('are at least one', async () => {
+  it('has at least one writer', async () => {
     const writers = pool({ maxConcurrentWrites: 0 })
     writers.send('a', one)
     expect(log).toEqual(['0 dial a'])
   })
 
-  it('keep a bounded number of packets and bytes waiting', () => {
+  it('limits the number and total size of queued packets', () => {
     const writers = pool({ maxConcurrentWrites: 1 })
     writers.send('dead-1', one)
     for (let i = 0; i < 12; i++) writers.send(`w${i}`, one)
@@ -147,7 +147,7 @@ describe('the writers', () => {
     expect(log.slice(1)).toEqual(['0 queue-full w1'])
   })
 
-  it('are idle when all is written or given up, and arm no timer then', async () => {
+  it('becomes idle, with no timer set, once all packets are written or dropped', async () => {
     const writers = pool({ maxConcurrentWrites: 1 })
     let idle = false
     writers.send('a', one)
@@ -162,7 +162,7 @@ describe('the writers', () => {
     expect(clock.pending).toBe(0)
   })
 
-  it('look again when a timer fires early', async () => {
+  it('resets its timer if the timer fires early', async () => {
     const early = new VirtualClock()
     const dropped: number[] = []
     const writers = new WriterPool(
@@ -181,7 +181,7 @@ describe('the writers', () => {
     expect(dropped[0]).toBeGreaterThanOrEqual(250)
   })
 
-  it('drop what waits when closed', () => {
+  it('drops queued packets when closed', () => {
     const writers = pool({ maxConcurrentWrites: 1 })
     writers.send('dead-1', one)
     writers.send('a', one)

@@ -18,13 +18,13 @@ describe('an address', () => {
     ['20010000000000010000000000000001', '[2001:0:0:1::1]:7946'],
     ['20010db8000000000001000000000001', '[2001:db8::1:0:0:1]:7946'],
     ['20010db80000abcd0000000000000010', '[2001:db8:0:abcd::10]:7946'],
-  ])('%s is written %s and read back', (hex, text) => {
+  ])('with the bytes %s is formatted as %s and parsed back', (hex, text) => {
     expect(formatAddress(fromHex(hex), 7946)).toBe(text)
     const parsed = parseAddress(text)
     expect(parsed && [toHex(parsed.ip), parsed.port]).toEqual([hex, 7946])
   })
 
-  it('is recognised in exactly the text that is written of it', () => {
+  it('matches only its exact formatted string', () => {
     const ips = fc.oneof(...[4, 16].map((length) => fc.uint8Array({ minLength: length, maxLength: length })))
     const ports = fc.oneof(fc.nat(65_535), fc.constantFrom(0, 9, 10, 99, 100, 9999, 10_000))
     // Near misses: an added, removed or changed digit, or a different port.
@@ -47,7 +47,7 @@ describe('an address', () => {
     )
   })
 
-  it('of IPv4 in 16 bytes is written, read and compared as IPv4', () => {
+  it('in IPv4-mapped form is formatted, parsed and compared as IPv4', () => {
     const mapped = fromHex('00000000000000000000ffff0a000001')
     expect(formatAddress(mapped, 1)).toBe('10.0.0.1:1')
     expect(toHex(canonicalIp(mapped))).toBe('0a000001')
@@ -61,7 +61,7 @@ describe('an address', () => {
     ['[1:2:3:4:5:6:7::]:80', '00010002000300040005000600070000'],
     ['[::64:1.2.3.4]:80', '00000000000000000000006401020304'],
     ['[1:2:3:4:5:6:1.2.3.4]:80', '00010002000300040005000601020304'],
-  ])('is read from %s', (text, hex) => {
+  ])('is parsed from %s', (text, hex) => {
     const parsed = parseAddress(text)
     expect(parsed && toHex(parsed.ip)).toBe(hex)
   })
@@ -88,17 +88,17 @@ describe('an address', () => {
     '[1.2.3.4::]:80',
     '[1.2.3.4::1]:80',
     '[fe80::1%eth0]:80',
-  ])('is not read from %j', (text) => {
+  ])('is not parsed from %j', (text) => {
     expect(parseAddress(text)).toBeUndefined()
   })
 
-  it('of another length is shown in hex, and is none to read', () => {
+  it('of invalid length is formatted in hex and cannot be parsed', () => {
     expect(formatAddress(fromHex('0a0001'), 7946)).toBe('?0a0001:7946')
     expect(formatAddress(new Uint8Array(0), 0)).toBe('?:0')
     expect(parseAddress('?0a0001:7946')).toBeUndefined()
   })
 
-  it('is read exactly where Node reads one', () => {
+  it('is accepted exactly when Node.js accepts it', () => {
     const piece = fc.constantFrom('1', 'ab', '::', ':', '0', 'ffff', '1.2.3.4', '12345')
     fc.assert(
       fc.property(fc.array(piece, { maxLength: 16 }), (pieces) => {
@@ -109,7 +109,7 @@ describe('an address', () => {
     )
   })
 
-  it('of any bytes comes back, in a form that Node reads', () => {
+  it('round-trips for arbitrary bytes, in a format that Node.js accepts', () => {
     const group = fc.oneof(fc.constant(0), fc.integer({ min: 0, max: 0xffff }))
     fc.assert(
       fc.property(

@@ -42,13 +42,13 @@ describe('decoding a packet', () => {
     ],
     ['alives: the address', alive(1), 1],
     ['user messages: the payload', { type: 'user', payload: ip(1) }, 1],
-  ] as const)('makes views only of what is lent: of %s', (_, message, views) => {
+  ] as const)('creates views only for the byte fields of %s', (_, message, views) => {
     const packet = packetOf(...Array.from({ length: 16 }, () => message))
     // The one extra view is the range that the checksum covers.
     expect(viewsMadeBy(() => decodePacket(packet))).toBe(16 * views + 1)
   })
 
-  it('takes little more memory than its messages do', () => {
+  it('allocates little more memory than the decoded messages need', () => {
     setFlagsFromString('--expose-gc')
     const collect = runInNewContext('gc') as () => void
     const packet = packetOf(...Array.from({ length: 16 }, (_, index) => alive(index)))
@@ -70,8 +70,8 @@ describe('decoding a packet', () => {
   })
 })
 
-describe('sending a broadcast again', () => {
-  it('encodes nothing: the message is not looked into, and the bytes are the same array', () => {
+describe('retransmitting a broadcast', () => {
+  it('reuses the encoded bytes without reading the message again', () => {
     let looks = 0
     const watched = new Proxy(alive(1), {
       get(message, property) {

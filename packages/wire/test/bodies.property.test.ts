@@ -74,7 +74,7 @@ const plain = (body: object): unknown =>
   )
 
 describe.each(codecs)('the body of %s', (_name, codec, bodies) => {
-  it('has the announced size, comes back, and ends where it ends', () => {
+  it('has the predicted size and round-trips, consuming exactly its own bytes', () => {
     fc.assert(
       fc.property(bodies, fc.uint8Array({ maxLength: 9 }), (body, tail) => {
         const bytes = write(codec, body)
@@ -87,7 +87,7 @@ describe.each(codecs)('the body of %s', (_name, codec, bodies) => {
     )
   })
 
-  it('cut at any offset is truncated', () => {
+  it('is reported as truncated when cut at any offset', () => {
     fc.assert(
       fc.property(bodies, (body) => {
         const bytes = write(codec, body)
@@ -101,7 +101,7 @@ describe.each(codecs)('the body of %s', (_name, codec, bodies) => {
     )
   })
 
-  it('damaged is refused, or a body with one shortest form', () => {
+  it('is rejected when corrupt, or decodes to a body with a stable canonical encoding', () => {
     fc.assert(
       fc.property(bodies, bodies, damage, (body, other, harm) => {
         reasonOf(() => {

@@ -31,7 +31,7 @@ function warmedUp(): { sealer: BodySealer; opener: BodyOpener } {
 }
 
 describe('BodySealer', () => {
-  it('writes bodies that openBody reads, each with the next nonce, whatever was prepared', () => {
+  it('writes bodies that openBody decrypts, with consecutive nonces, whether or not a cipher was prepared', () => {
     const sealer = new BodySealer()
     const nonces: bigint[] = []
     // 600 bodies cause at least two carries into the second byte of the nonce.
@@ -44,14 +44,14 @@ describe('BodySealer', () => {
     expect(nonces).toEqual(nonces.map((_, count) => nonces[0]! + BigInt(count)))
   })
 
-  it('starts each connection at another nonce', () => {
+  it('starts each connection with a different nonce', () => {
     const firsts = Array.from({ length: 1000 }, () => nonceOf(new BodySealer().seal(text, key, aad, 0)) >> 32n)
     expect(new Set(firsts).size).toBe(1000)
   })
 })
 
-describe('a prepared body', () => {
-  it('is sealed and opened without creating a cipher', () => {
+describe('a body with a prepared cipher', () => {
+  it('is encrypted and decrypted without creating another cipher', () => {
     const { sealer, opener } = warmedUp()
     sealer.prepare(key)
     vi.clearAllMocks()
@@ -62,7 +62,7 @@ describe('a prepared body', () => {
     expect(crypto.createDecipheriv).toHaveBeenCalledOnce()
   })
 
-  it('is refused when any byte is changed, or with other additional data', () => {
+  it('is rejected if any byte or the associated data differs', () => {
     for (let at = 0; at < 1 + 12 + text.length + 16; at++) {
       const { sealer, opener } = warmedUp()
       const body = sealer.seal(text, key, aad, 0)
@@ -73,25 +73,25 @@ describe('a prepared body', () => {
     expect(opener.open(sealer.seal(text, key, aad, 0), [key], Uint8Array.of(9))).toBeUndefined()
   })
 
-  it('is refused when it is cut short', () => {
+  it('is rejected if it is truncated', () => {
     for (let length = 0; length < 1 + 12 + text.length + 16; length++) {
       const { sealer, opener } = warmedUp()
       expect(opener.open(sealer.seal(text, key, aad, 0).subarray(0, length), [key], aad)).toBeUndefined()
     }
   })
 
-  it('is refused when its key was removed meanwhile', () => {
+  it('is rejected if its key was removed after the cipher was prepared', () => {
     const { sealer, opener } = warmedUp()
     expect(opener.open(sealer.seal(text, key, aad, 0), [otherKey], aad)).toBeUndefined()
   })
 
-  it('is read when the sender has changed its key', () => {
+  it('is decrypted after the sender changes its key', () => {
     const { sealer, opener } = warmedUp()
     expect(opener.open(sealer.seal(text, otherKey, aad, 0), [key, otherKey], aad)).toEqual(text)
   })
 })
 
-it('reads random nonces, as older releases send them, with one decipher for each', () => {
+it('BodyOpener decrypts bodies with random nonces, creating one decipher for each', () => {
   const opener = new BodyOpener()
   for (const version of [1, 1, 0, 1] as const) {
     opener.prepare(key)

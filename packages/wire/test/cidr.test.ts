@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { CidrList, cidrProblem } from '../src/address.ts'
 
-describe('a list of networks', () => {
+describe('CidrList', () => {
   it.each([
     ['10.0.0.0/8', '10.255.0.1', true],
     ['10.0.0.0/8', '11.0.0.1', false],
@@ -19,11 +19,11 @@ describe('a list of networks', () => {
     ['2001:db8::/33', '2001:db8:8000::1', false],
     ['10.0.0.0/8', '::ffff:10.0.0.1', true],
     ['::1/128', '::1', true],
-  ])('%s and %s: %s', (network, address, contained) => {
+  ])('with the network %s contains %s: %s', (network, address, contained) => {
     expect(new CidrList([network]).containsText(address)).toBe(contained)
   })
 
-  it('contains what one of its networks contains, and everything when it is empty', () => {
+  it('contains the addresses of each of its networks, and every address when it is empty', () => {
     const both = new CidrList(['10.0.0.0/8', '2001:db8::/32'])
     expect(both.containsText('10.0.0.1') && both.containsText('2001:db8::9')).toBe(true)
     expect(both.containsText('192.0.2.1')).toBe(false)
@@ -42,12 +42,12 @@ describe('a list of networks', () => {
     ['10.0.0.0/-1', 'from 0 to 32'],
     ['10.0.0/8', 'use CIDR notation, such as 10.0.0.0/8'],
     ['', 'use CIDR notation, such as 10.0.0.0/8'],
-  ])('refuses %s and says how to write it', (text, advice) => {
+  ])('rejects %s and suggests the correct notation', (text, advice) => {
     expect(cidrProblem(text)).toContain(advice)
     expect(() => new CidrList([text])).toThrow(RangeError)
   })
 
-  it('takes what is right', () => {
+  it('accepts valid CIDR notation', () => {
     expect(cidrProblem('10.0.0.0/8')).toBeUndefined()
   })
 })

@@ -226,7 +226,7 @@ function isShown(value: unknown, { value: text, bytes }: DumpEntry): boolean {
 }
 
 describe('a dump of a packet and its decoder agree', () => {
-  it('on packets of our encoder', () => {
+  it('on validly encoded packets', () => {
     fc.assert(
       fc.property(parts, packing, settings, (messages, options, given) => {
         const payload = encodePacket(
@@ -278,7 +278,7 @@ describe('a dump of a packet and its decoder agree', () => {
     )
   })
 
-  it('on any bytes', () => {
+  it('on arbitrary bytes', () => {
     const bytes = fc
       .tuple(fc.constantFrom(0, 1, 2, 3, 4, 5, 7, 8, 9, 11, 12, 244), fc.uint8Array({ maxLength: 80 }))
       .map(([type, rest]) => concatBytes([Uint8Array.of(type), rest]))
@@ -325,7 +325,7 @@ describe('a dump of a stream and its reader agree', () => {
 
   const streams = fc.tuple(roles, fc.oneof(requests, replies), compressions, settings)
 
-  it('on streams of our encoder', () => {
+  it('on validly encoded streams', () => {
     fc.assert(
       fc.property(streams, ([role, message, compression, given]) => {
         const { label } = given
@@ -336,7 +336,7 @@ describe('a dump of a stream and its reader agree', () => {
     )
   })
 
-  it('on mutated ones', () => {
+  it('on mutated streams', () => {
     fc.assert(
       fc.property(streams, mutations, ([role, message, compression, given], list) => {
         const { label } = given
@@ -348,7 +348,7 @@ describe('a dump of a stream and its reader agree', () => {
     )
   })
 
-  it('on compressed ones of mutated messages', () => {
+  it('on mutated messages inside a compression wrapper', () => {
     fc.assert(
       fc.property(streams, mutations, ([role, message, , given], list) => {
         const plain = encodeStreamMessage(message, { compression: 'none' })

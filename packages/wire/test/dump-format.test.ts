@@ -11,7 +11,7 @@ const user = (payload: Uint8Array): Uint8Array => concatBytes([Uint8Array.of(8),
 const printed = (bytes: Uint8Array): string[] => formatDump(dumpPacket(bytes)).split('\n').slice(0, -1)
 
 describe('a printed dump', () => {
-  it('has offset, own bytes in rows of eight, and the meaning, indented by depth', () => {
+  it('shows the offset, bytes in rows of eight, and a description indented by depth', () => {
     expect(printed(concatBytes([labelHeader('prod'), fromHex(ackHex)]))).toEqual([
       '0000  f4 04 70 72 6f 64        label "prod"',
       '0006  02 82                    ack',
@@ -21,7 +21,7 @@ describe('a printed dump', () => {
     ])
   })
 
-  it('leaves out the middle of many bytes, and counts it', () => {
+  it('truncates a long field and counts the omitted bytes', () => {
     expect(printed(user(new Uint8Array(32).fill(0x61)))).toHaveLength(1 + 4)
     expect(printed(user(new Uint8Array(33).fill(0x61)))).toEqual([
       '0000  08                       user',
@@ -32,7 +32,7 @@ describe('a printed dump', () => {
     ])
   })
 
-  it('says where another layer begins, and where the outer one goes on', () => {
+  it('marks where an inner layer begins and where the outer layer resumes', () => {
     const packet = compound(compressWrapper(0, lzwLiterals(user(utf8('a')))), user(utf8('b')))
     const text = printed(packet)
     expect(text.filter((line) => line.includes('--'))).toEqual([
@@ -43,7 +43,7 @@ describe('a printed dump', () => {
     expect(text.at(-1)).toBe(`00${last}  62                           payload 1 byte |b|`)
   })
 
-  it('ends with its problems, unless they are wanted apart', () => {
+  it('lists its problems at the end, unless that option is disabled', () => {
     const dump = dumpPacket(fromHex('0281a55365714e6fff'))
     const text = formatDump(dump)
     expect(text).toBe(
@@ -54,7 +54,7 @@ describe('a printed dump', () => {
     expect(text).toBe(`${formatDump(dump, { problems: false })}${formatProblem(dump.problems[0]!)}\n`)
   })
 
-  it('is coloured if asked, with the same text', () => {
+  it('adds terminal colours on request without changing the text', () => {
     const dump = dumpPacket(fromHex('0281a55365714e6fff'))
     const coloured = formatDump(dump, { colour: true })
     expect(coloured).toContain('\u001b[31m')
@@ -62,7 +62,7 @@ describe('a printed dump', () => {
     expect(coloured.replace(/\u001b\[\d+m/g, '')).toBe(formatDump(dump))
   })
 
-  it('escapes what drives a terminal, and bytes that are no text', () => {
+  it('escapes control characters and invalid UTF-8', () => {
     const name = Uint8Array.of(0x1b, 0x5b, 0x0a, 0x22, 0x5c, 0xff, 0xc2, 0x9b)
     const packet = concatBytes([fromHex('0381a44e6f6465a8'), name])
     expect(printed(packet)[1]).toBe('0002  a4 4e 6f 64 65 a8 1b 5b    Node "\\u{1b}[\\u{a}\\"\\\\\\xff\\u{9b}"')
@@ -72,8 +72,8 @@ describe('a printed dump', () => {
   })
 })
 
-describe('explained bytes', () => {
-  it('are a packet, a request or a reply, whatever reads them', () => {
+describe('explain', () => {
+  it('detects whether the bytes are a packet, a request or a reply', () => {
     expect(explain(fromHex(suspectHex))).toContain('Incarnation 3')
     expect(explain(fromHex(pushPullHex))).toContain('UserStateLen 5')
     const reply = encodeStreamMessage({ type: 'error', error: 'no' }, { compression: 'none' })
@@ -82,8 +82,8 @@ describe('explained bytes', () => {
   })
 })
 
-describe('a difference', () => {
-  it('names the byte, the field, and the entries of both around it', () => {
+describe('describePacketDifference', () => {
+  it('reports the first differing byte, its field and the surrounding entries', () => {
     const other = fromHex(suspectHex.replace('6e03a44e6f6465', '6eccc8a44e6f6465'))
     expect(describePacketDifference(fromHex(suspectHex), other)).toBe(
       [
@@ -102,7 +102,7 @@ describe('a difference', () => {
     )
   })
 
-  it('is found inside layers, and tells what the actual bytes do wrong', () => {
+  it('finds differences in inner layers, and lists the problems of the actual bytes', () => {
     const wrapped = (hex: string) => compressWrapper(0, lzwLiterals(fromHex(hex)))
     const text = describePacketDifference(wrapped(ackHex), wrapped(ackHex.replace(/2a$/, 'ff')))
     expect(text).toContain('in compress > Buf')
@@ -110,7 +110,7 @@ describe('a difference', () => {
     expect(text).toMatch(/^! offset 17 \(0x0011\) of the expanded data: .* \(malformed\)$/m)
   })
 
-  it('may be that one ends early, or that there is none', () => {
+  it('handles inputs of different lengths and equal inputs', () => {
     expect(describePacketDifference(fromHex(ackHex), fromHex(ackHex.slice(0, -2)))).toContain(
       'the end instead of 2a; 17 bytes instead of 18',
     )

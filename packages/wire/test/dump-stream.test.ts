@@ -12,8 +12,8 @@ import { encodeStreamMessage } from '../src/stream.ts'
 import { ackReplyHex, K16, lines, named, nonce, pushPullStreamHex, reasons, sha256, values } from './dump-samples.ts'
 import { ackHex, compound, compressWrapper, lzwLiterals, pushPullHex, utf8 } from './samples.ts'
 
-describe('streams', () => {
-  it('show label, frame, what is authenticated, compression and all of a push/pull', () => {
+describe('stream dumps', () => {
+  it('show the label, frame, associated data, compression and contents of a push/pull', () => {
     const dump = dumpStream(fromHex(pushPullStreamHex), { keys: [K16] })
     expect(dump.problems).toEqual([])
     expect(lines(dump)).toEqual([
@@ -33,7 +33,7 @@ describe('streams', () => {
     ])
   })
 
-  it('show header, nodes and user state', () => {
+  it('show the header, nodes and user state of a push/pull', () => {
     const dump = dumpStream(fromHex(pushPullHex))
     expect(dump.problems).toEqual([])
     expect(values(dump, 'Join')).toEqual(['true'])
@@ -49,7 +49,7 @@ describe('streams', () => {
     expect(named(dump, 'push/pull')[0]).toMatchObject({ offset: 0, sizeBytes: 172, depth: 0 })
   })
 
-  it('that answer have no label in front, and one beside what is encrypted', () => {
+  it('of replies have no label header, but use the label as associated data', () => {
     const bytes = fromHex(ackReplyHex)
     const dump = dumpStream(bytes, { role: 'initiator', keys: [K16], label: 'prod' })
     expect(dump.problems).toEqual([])
@@ -84,11 +84,11 @@ describe('streams', () => {
     [pushPullHex.replace('4e6f64657302', '4e6f646573ff'), 'too-large at 0'],
     [pushPullHex.replace('4c656e05', '4c656eff'), 'too-large at 167'],
     ['0982a4416c676f00a3427566a3000302', 'empty at 0'],
-  ])('that are wrong say where: %s: %s', (hex, expected) => {
+  ])('report the offset of the problem in the invalid stream %s: %s', (hex, expected) => {
     expect(reasons(dumpStream(fromHex(hex)))).toEqual([expected])
   })
 
-  it('are not waited for beyond what their small messages may take', () => {
+  it('report too-large for an incomplete message that exceeds the small-message limit', () => {
     // A 2^21-byte string that lacks its last byte, used as a name and as an entry's metadata.
     const long = concatBytes([fromHex('db00200000'), new Uint8Array(2 ** 21 - 1)])
     const ping = concatBytes([fromHex('0081a44e6f6465'), long])
@@ -98,7 +98,7 @@ describe('streams', () => {
     expect(reasons(dumpStream(entry))).toEqual([`too-large at ${header.length}`])
   })
 
-  it('stop at frames that are too large, empty or cut short', () => {
+  it('stop at frames that are oversized, empty or truncated', () => {
     const empty = sealBody(new Uint8Array(0), K16, fromHex('0a0000001d'), 1, nonce)
     const open = (hex: string) => reasons(dumpStream(fromHex(hex), { keys: [K16] }))
     expect(open(`0a0000001d${toHex(empty)}`)).toEqual(['empty at 0'])
@@ -110,13 +110,13 @@ describe('streams', () => {
   })
 })
 
-describe("dskit's framing", () => {
+describe('a dump with dskit framing', () => {
   const md5 = (bytes: Uint8Array) => createHash('md5').update(bytes).digest()
   const address = utf8('10.0.0.1:7946')
   const packet = fromHex(ackHex)
   const frame = concatBytes([Uint8Array.of(1, address.length), address, packet, md5(packet)])
 
-  it('around a packet', () => {
+  it('shows the frame around a packet', () => {
     const dump = dumpPacket(frame, { framing: 'dskit' })
     expect(dump.problems).toEqual([])
     expect(lines(dump)).toEqual([
@@ -129,7 +129,7 @@ describe("dskit's framing", () => {
     ])
   })
 
-  it('with a wrong digest shows both, and the packet', () => {
+  it('shows both digests and the packet when the digest does not match', () => {
     const broken = frame.slice()
     broken[32]! ^= 1
     const dump = dumpPacket(broken, { framing: 'dskit' })
@@ -139,7 +139,7 @@ describe("dskit's framing", () => {
     expect(values(dump, 'MD5')).toEqual([`${toHex(md5(packet))}, computed ${computed}`])
   })
 
-  it('around a stream, but not around its answer', () => {
+  it('expects the marker byte before a request but not before a reply', () => {
     const stream = dumpStream(concatBytes([Uint8Array.of(2), fromHex(pushPullHex)]), { framing: 'dskit' })
     expect(stream.problems).toEqual([])
     expect(lines(stream).slice(0, 2)).toEqual(['0 connection stream', '1 push/pull'])
@@ -153,20 +153,20 @@ describe("dskit's framing", () => {
     ['0105', 'frame-malformed at 1'],
     [`010141${ackHex}`, 'frame-malformed at 1'],
     [`010c${toHex(utf8('10.0.0.1:794'))}00`, 'frame-malformed at 14'],
-  ])('that is wrong says where: %s', (hex, expected) => {
+  ])('reports the offset of the problem in the invalid frame %s', (hex, expected) => {
     expect(reasons(dumpPacket(fromHex(hex), { framing: 'dskit' }))[0]).toBe(expected)
   })
 })
 
-describe('a dump is bounded', () => {
-  it('in nesting', () => {
+describe('a dump', () => {
+  it('limits the nesting depth', () => {
     let nested = fromHex(ackHex)
     for (let depth = 0; depth < MAX_WRAPPER_DEPTH; depth++) nested = compound(nested)
     expect(dumpPacket(nested).problems).toEqual([])
     expect(dumpPacket(compound(nested)).problems).toMatchObject([{ reason: 'too-deep' }])
   })
 
-  it('in what it expands, over all of a packet', () => {
+  it('limits the total decompressed size of a packet', () => {
     const wrapped = compressWrapper(0, lzwLiterals(concatBytes([Uint8Array.of(8), new Uint8Array(99)])))
     const packet = compound(wrapped, wrapped)
     expect(dumpPacket(packet, { maxDecompressedBytes: 200 }).problems).toEqual([])
@@ -176,7 +176,7 @@ describe('a dump is bounded', () => {
     ).toMatchObject([{ reason: 'too-large' }])
   })
 
-  it('in entries, and finds problems behind the last one', () => {
+  it('limits the number of entries, and still finds problems after the last one', () => {
     const node: NodeState = { name: 'n', address: null, port: 1, meta: null, incarnation: 1, state: 0, versions: null }
     const nodes = Array.from({ length: 3000 }, () => node)
     const message = { type: 'push-pull', join: false, nodes, userState: utf8('state') } as const

@@ -18,7 +18,7 @@ import {
   utf8,
 } from './samples.ts'
 
-describe('the packet with everything around it', () => {
+describe('a dump of a labelled, encrypted and compressed packet', () => {
   const dump = dumpPacket(fromHex(fullStackHex), { keys: [K32, K16] })
 
   it('shows each layer, outermost first', () => {
@@ -54,7 +54,7 @@ describe('the packet with everything around it', () => {
     expect(values(dump, 'lengths')).toEqual(['61, 61, 61'])
   })
 
-  it('without its key looks encrypted, with another one is not opened, and stays a label and a body', () => {
+  it('shows only the label and the encrypted body when the key is missing or does not match', () => {
     for (const [keys, reason] of [
       [[], 'encrypted at 6'],
       [[K32], 'decrypt-failed at 6'],
@@ -66,7 +66,7 @@ describe('the packet with everything around it', () => {
   })
 })
 
-describe('packets', () => {
+describe('packet dumps', () => {
   it.each([
     [
       pingHex,
@@ -108,13 +108,13 @@ describe('packets', () => {
         '9 payload 2 bytes |bc|',
       ],
     ],
-  ])('%s', (hex, expected) => {
+  ])('list the expected entries for %s', (hex, expected) => {
     const dump = dumpPacket(fromHex(hex))
     expect(lines(dump)).toEqual(expected)
     expect(dump.problems).toEqual([])
   })
 
-  it('show IPv6, IPv4 in 16 bytes, states, nil, empty and what is too short, each as what it is', () => {
+  it('format IPv6, IPv4-mapped addresses, states, and nil, empty and short fields', () => {
     const mapped = aliveHex.replace('a40a000001', 'b000000000000000000000ffff0a000001')
     expect(values(dumpPacket(fromHex(mapped)), 'Addr')).toEqual(['10.0.0.1 (in 16 bytes)'])
     const six = aliveHex.replace('a40a000001', 'b020010db8000000000000000000000001')
@@ -130,7 +130,7 @@ describe('packets', () => {
     expect(values(dumpPacket(fromHex('0b81a55365714e6fc0')), 'SeqNo')).toEqual(['0 (nil)'])
   })
 
-  it('show unknown fields, repeated ones, and bytes behind the message', () => {
+  it('show unknown fields, duplicate fields and trailing bytes', () => {
     // The message has an unknown field `Zone` that holds an array, followed by `SeqNo` twice.
     const dump = dumpPacket(fromHex('0b83a45a6f6e65920102a55365714e6f01a55365714e6f02ffff'))
     expect(lines(dump)).toEqual([
@@ -143,7 +143,7 @@ describe('packets', () => {
     expect(dump.problems).toEqual([])
   })
 
-  it('show the checksum that would be right, and what stands behind a wrong one', () => {
+  it('show the computed checksum and the message after a checksum mismatch', () => {
     const dump = dumpPacket(fromHex('0cada372540868656c6c6f'))
     expect(values(dump, 'checksum')).toEqual(['ada37254, computed ada37255'])
     expect(values(dump, 'payload')).toEqual(['5 bytes |hello|'])
@@ -160,37 +160,37 @@ describe('packets', () => {
     expect(values(dump, 'SeqNo')).toEqual(['42'])
   })
 
-  it('expand snappy too', () => {
+  it('decompress snappy messages', () => {
     const dump = dumpPacket(fromHex('0982a4416c676f01a3427566a741040861fa0100'))
     expect(values(dump, 'Algo')).toEqual(['1 (snappy)'])
     expect(values(dump, 'payload')).toEqual([`64 bytes |${'a'.repeat(48)}|…`])
   })
 
-  it('are read on behind a label that is not the one expected', () => {
+  it('continue after a label mismatch', () => {
     const dump = dumpPacket(concatBytes([labelHeader('test'), fromHex(ackHex)]), { label: 'prod', labelMode: 'strict' })
     expect(reasons(dump)).toEqual(['label-mismatch at 0'])
     expect(values(dump, 'SeqNo')).toEqual(['42'])
   })
 
-  it('are plaintext where encryption is insisted on', () => {
+  it('report plaintext when encryption is required', () => {
     expect(reasons(dumpPacket(fromHex(ackHex), { keys: [K16] }))).toEqual(['not-encrypted at 0'])
     expect(values(dumpPacket(fromHex(ackHex), { keys: [K16] }), 'SeqNo')).toEqual(['42'])
     expect(dumpPacket(fromHex(ackHex), { keys: [K16], verifyIncoming: false }).problems).toEqual([])
   })
 
-  it('authenticate the label they are told, not the one that came', () => {
+  it('authenticate the configured label rather than the received one', () => {
     const sealed = concatBytes([labelHeader('old'), sealBody(fromHex(ackHex), K16, utf8('new'), 1, nonce)])
     expect(reasons(dumpPacket(sealed, { keys: [K16] }))).toEqual(['decrypt-failed at 5'])
     expect(dumpPacket(sealed, { keys: [K16], label: 'new' }).problems).toEqual([])
   })
 
-  it('refuse keys of no length that there is', () => {
+  it('throw for a key of invalid length', () => {
     expect(() => dumpPacket(fromHex(ackHex), { keys: [new Uint8Array(15)] })).toThrow(KeyringError)
     expect(() => dumpStream(fromHex(ackHex), { keys: [new Uint8Array(15)] })).toThrow(KeyringError)
   })
 })
 
-describe('packets that are wrong say where', () => {
+describe('dumps of invalid packets', () => {
   it.each([
     ['', 'empty at 0'],
     ['f4', 'label-malformed at 1'],
@@ -208,18 +208,18 @@ describe('packets that are wrong say where', () => {
     ['07020000000108', 'empty at 6'],
     ['0982a4416c676f07a3427566a141', 'compression at 0'],
     [indirectPingHex.replace('a40a000002', 'c0'), 'malformed at 0'],
-  ])('%s: %s', (hex, expected) => {
+  ])('report the offset of the problem in %s: %s', (hex, expected) => {
     const dump = dumpPacket(fromHex(hex))
     expect(reasons(dump)).toEqual([expected])
     expect(dump.problems[0]!.detail).toMatch(/^\S.*\S$/)
   })
 
-  it('name the layer', () => {
+  it('name the layer that contains the problem', () => {
     const dump = dumpPacket(compressWrapper(0, lzwLiterals(fromHex('0281a55365714e6fff'))))
     expect(dump.problems).toMatchObject([{ reason: 'malformed', layer: 'expanded', offset: 8 }])
   })
 
-  it('tell layers apart', () => {
+  it('give each layer a distinct name', () => {
     const wrapped = compressWrapper(0, lzwLiterals(fromHex(ackHex)))
     const dump = dumpPacket(compound(wrapped, wrapped))
     expect(dump.problems).toEqual([])

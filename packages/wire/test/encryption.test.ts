@@ -46,7 +46,7 @@ const bodies: [keyBytes: number, version: 0 | 1, label: string, hex: string][] =
 
 describe('an encrypted body', () => {
   it.each(bodies)(
-    'with a key of %i bytes, version %i, label "%s" is as Go makes it',
+    'with a key of %i bytes, version %i, label "%s" matches the bytes that Go produces',
     (keyBytes, version, label, hex) => {
       const key = keyOf(keyBytes)
       expect(toHex(sealBody(fromHex(ackHex), key, text(label), version, nonce))).toBe(hex)
@@ -54,7 +54,7 @@ describe('an encrypted body', () => {
     },
   )
 
-  it('of whole blocks gets another block of padding in version 0', () => {
+  it('gets a full block of padding in version 0 if the plaintext is block-aligned', () => {
     const plaintext = '0082a44e6f6465a162a55365714e6f01'
     const hex =
       '00a0a1a2a3a4a5a6a7a8a9aaabaa049cf511ed56abe8dde665375cdf6143fe331893072dbf3500618b529d9fb8b6a15defdee9fdfd2c2201915ede88e6'
@@ -62,7 +62,7 @@ describe('an encrypted body', () => {
     expect(toHex(openBody(fromHex(hex), [k16], noBytes)!)).toBe(plaintext)
   })
 
-  it('is opened by whichever key made it, and by no other', () => {
+  it('is decrypted only by the key that encrypted it', () => {
     const keys = [keyOf(32), keyOf(24), k16]
     const body = sealBody(fromHex(ackHex), k16, noBytes, 1, nonce)
     expect(toHex(openBody(body, keys, noBytes)!)).toBe(ackHex)
@@ -75,20 +75,23 @@ describe('an encrypted body', () => {
   })
 
   // The version byte is not authenticated, so bit flips start after it.
-  it.each([0, 1] as const)('of version %i does not open spoiled, cut, or under another label', (version) => {
-    const body = sealBody(fromHex(ackHex), k16, text('prod'), version, nonce)
-    for (let bit = 8; bit < 8 * body.length; bit++) {
-      const spoiled = body.slice()
-      spoiled[bit >> 3]! ^= 1 << (bit & 7)
-      expect(openBody(spoiled, [k16], text('prod'))).toBeUndefined()
-    }
-    for (let length = 0; length < body.length; length++)
-      expect(openBody(body.subarray(0, length), [k16], text('prod'))).toBeUndefined()
-    expect(openBody(body, [k16], text('prov'))).toBeUndefined()
-    expect(openBody(Uint8Array.from([2, ...body.subarray(1)]), [k16], text('prod'))).toBeUndefined()
-  })
+  it.each([0, 1] as const)(
+    'of version %i fails to decrypt if corrupt, truncated or under a different label',
+    (version) => {
+      const body = sealBody(fromHex(ackHex), k16, text('prod'), version, nonce)
+      for (let bit = 8; bit < 8 * body.length; bit++) {
+        const spoiled = body.slice()
+        spoiled[bit >> 3]! ^= 1 << (bit & 7)
+        expect(openBody(spoiled, [k16], text('prod'))).toBeUndefined()
+      }
+      for (let length = 0; length < body.length; length++)
+        expect(openBody(body.subarray(0, length), [k16], text('prod'))).toBeUndefined()
+      expect(openBody(body, [k16], text('prov'))).toBeUndefined()
+      expect(openBody(Uint8Array.from([2, ...body.subarray(1)]), [k16], text('prod'))).toBeUndefined()
+    },
+  )
 
-  it('of version 0 whose padding would reach beyond it is refused, where Go crashes', () => {
+  it('of version 0 is rejected if its padding exceeds its length, which crashes Go', () => {
     const padded = (count: number): Uint8Array | undefined => {
       const body = sealBody(new Uint8Array(32).fill(count), k16, noBytes, 1, nonce)
       body[0] = 0
@@ -106,7 +109,7 @@ describe('an encrypted packet', () => {
   const strict = { label: 'prod', labelMode: 'strict' } as const
   const sealed = sealPacket(fromHex(ackHex), { label: 'prod', encryption: fixed() })
 
-  it('stands behind its label, which is authenticated too', () => {
+  it('follows the label header, and authenticates the label', () => {
     expect(toHex(sealed)).toBe(`f40470726f64${bodies[1]![3]}`)
     expect(openPacket(sealed, { ...strict, encryption: fixed() })).toMatchObject({ ok: true })
   })
@@ -120,7 +123,7 @@ describe('an encrypted packet', () => {
       'everything there is',
       'f40470726f6401a0a1a2a3a4a5a6a7a8a9aaaba6418643fd80b1aecb14d26f46b1f21535342385831831aff59351da400bc7adbbe0033f26efec6d7b867700624339a260d0eddad50c0ded26ac1a6bf6631c54d65e7b464293b7a7490b2b12e5b8062795be5f8dd32dfac23b5b2839bb792c14ce3b5f58b877f3ded6a961561d70bfe293cc9d580d3df4e1be64da601f3b1df8c1f695846c16b6e727ad84e16435d92157fcbe1bd513610a07c6fbe300562fbec5f36b19321b4720b3b0d2196abe93da56',
     ],
-  ])('from Go, with %s, opens', (_name, hex) => {
+  ])('recorded from Go with %s is decrypted', (_name, hex) => {
     expect(openPacket(fromHex(hex), { ...strict, encryption: fixed() })).toMatchObject({ ok: true })
     expect(openPacket(fromHex(hex), { ...strict, encryption: { keyring: new Keyring([keyOf(32)]) } })).toMatchObject({
       ok: false,
@@ -128,7 +131,7 @@ describe('an encrypted packet', () => {
     })
   })
 
-  it('gives plain bytes, encrypted or not: a slice of them is a copy, and does not hold the packet', () => {
+  it('yields a plain Uint8Array, as plaintext does, so that slices do not retain the packet', () => {
     for (const encryption of [fixed(), { keyring: new Keyring() }]) {
       const opened = openPacket(Buffer.from(sealPacket(fromHex(ackHex), { label: 'prod', encryption })), {
         ...strict,
@@ -140,7 +143,7 @@ describe('an encrypted packet', () => {
     }
   })
 
-  it('has a nonce of its own each time', () => {
+  it('uses a new nonce each time', () => {
     const encryption = { keyring: new Keyring([k16]) }
     const packets = Array.from({ length: 600 }, () => sealPacket(noBytes, { label: '', encryption }))
     expect(new Set(packets.map((packet) => toHex(packet.subarray(1, 13)))).size).toBe(600)
@@ -149,18 +152,18 @@ describe('an encrypted packet', () => {
   it.each([
     [true, 'not-encrypted'],
     [false, undefined],
-  ])('is insisted on, or not, when verifyIncoming is %s', (verifyIncoming, reason) => {
+  ])('is required or optional according to verifyIncoming: %s', (verifyIncoming, reason) => {
     const encryption = { ...fixed(), verifyIncoming }
     const opened = openPacket(fromHex(ackHex), { label: '', labelMode: 'strict', encryption })
     expect(opened.ok ? undefined : opened.drop.reason).toBe(reason)
   })
 
-  it('is not made with verifyOutgoing off, or without a key', () => {
+  it('is not produced with verifyOutgoing off or without a key', () => {
     for (const encryption of [{ ...fixed(), verifyOutgoing: false }, { keyring: new Keyring() }])
       expect(toHex(sealPacket(fromHex(ackHex), { label: '', encryption }))).toBe(ackHex)
   })
 
-  it('is called encrypted where no key is installed', () => {
+  it('is dropped with the reason encrypted when no key is installed', () => {
     const packet = sealPacket(fromHex(ackHex), { label: '', encryption: fixed() })
     expect(openPacket(packet, { label: '', labelMode: 'strict' })).toMatchObject({ drop: { reason: 'encrypted' } })
   })
@@ -215,15 +218,18 @@ describe('an encrypted frame', () => {
     return as.next()
   }
 
-  it.each(frames)('with a(n) %s, version %i, label "%s" is as Go makes it', (type, version, label, hex) => {
-    const message = type === 'ping' ? ping : ack
-    const frame = encodeStreamMessage(message, { compression: 'none', label, encryption: fixed(version) })
-    expectSameBytes(frame, hex, { kind: type === 'ping' ? 'request' : 'reply', label, keys: [k16] })
-    const role = type === 'ping' ? 'acceptor' : 'initiator'
-    expect(read(fromHex(hex), reader(role, label))).toMatchObject({ kind: 'message', message: { type, seqNo: 42 } })
-  })
+  it.each(frames)(
+    'with a(n) %s, version %i, label "%s" matches the bytes that Go produces',
+    (type, version, label, hex) => {
+      const message = type === 'ping' ? ping : ack
+      const frame = encodeStreamMessage(message, { compression: 'none', label, encryption: fixed(version) })
+      expectSameBytes(frame, hex, { kind: type === 'ping' ? 'request' : 'reply', label, keys: [k16] })
+      const role = type === 'ping' ? 'acceptor' : 'initiator'
+      expect(read(fromHex(hex), reader(role, label))).toMatchObject({ kind: 'message', message: { type, seqNo: 42 } })
+    },
+  )
 
-  it('with a compressed push/pull, as a joining Go member sends it, is read', () => {
+  it('with a compressed push/pull from a joining Go member is decoded', () => {
     const hex =
       'f40470726f640a000000c301a0a1a2a3a4a5a6a7a8a9aaaba3049cfa12ee5c0a293ac0669c1227605ee201ad675a2798e65a48e2012b43b49b0feffd26c98b67e2ee960e9ff2ea767c751e08fb1107aec8378ecae433210cc2173fce5c6e427ea1000fe6ca1b5201ddcb48883278d9cf098da079a0b217797271034c61a9fc7a3061f62ccc025dfbb19a56c42a8975a7b74f9dab98aeb979116fefcf7d0b362eef7e54520510d443f3473358ae0b1022bfc75f9851fd88fc6020098d9043e16b24b26593088dc06290094126b66d'
     const strict = new StreamReader({ role: 'acceptor', label: 'prod', labelMode: 'strict', encryption: fixed() })
@@ -249,7 +255,7 @@ describe('an encrypted frame', () => {
     ['around a compressed nothing', around(fromHex('0982a4416c676f00a3427566a3000302')), '', fixed(), 'empty'],
     ['around an unknown compression', around(fromHex('0982a4416c676f07a3427566a3000302')), '', fixed(), 'compression'],
     ['that is none, where one is insisted on', fromHex(ackHex), '', fixed(), 'not-encrypted'],
-  ])('%s is answered with an error', (_name, bytes, label, encryption, reason) => {
+  ])('%s causes an error reply', (_name, bytes, label, encryption, reason) => {
     const result = read(bytes, reader('acceptor', label, encryption))
     expect(result).toMatchObject({ kind: 'failed', drop: { reason }, reply: expect.any(String) })
   })
@@ -259,12 +265,12 @@ describe('an encrypted frame', () => {
     ['around another frame', around(around(noBytes)), '', 'unknown-type'],
     ['around a compression cut short', around(fromHex('0982a4416c676f00a3427566a300')), '', 'truncated'],
     ['around half a message', around(fromHex('0682a4')), '', 'truncated'],
-  ])('%s closes the stream without a word', (_name, bytes, label, reason) => {
+  ])('%s closes the stream without a reply', (_name, bytes, label, reason) => {
     const result = read(bytes, reader('acceptor', label), true)
     expect(result).toMatchObject({ kind: 'failed', drop: { reason }, reply: undefined })
   })
 
-  it('is not a packet, nor a packet a frame: what is authenticated beside them differs', () => {
+  it('and an encrypted packet are not interchangeable, because their associated data differs', () => {
     const packet = sealPacket(fromHex(ackHex), { label: '', encryption: fixed() })
     const header = Uint8Array.of(10, 0, 0, 0, packet.length)
     const result = read(Uint8Array.from([...header, ...packet]), reader('initiator', ''))
@@ -272,7 +278,7 @@ describe('an encrypted frame', () => {
     expect(openBody(frame.subarray(5), [k16], text('prod'))).toBeUndefined()
   })
 
-  it('is awaited as long as it is within the bound', () => {
+  it('that is incomplete keeps the reader waiting while its declared size is within the limit', () => {
     const header = new Uint8Array(5)
     header[0] = 10
     new DataView(header.buffer).setUint32(1, MAX_FRAME_BYTES)

@@ -17,14 +17,14 @@ const codeOf = (run: () => unknown): string | undefined => {
 }
 
 describe('a keyring', () => {
-  it('has the first key as its primary, and each key once', () => {
+  it('makes the first key primary, and removes duplicates', () => {
     const ring = new Keyring([a, b, a, c, b])
     expect(firsts(ring)).toEqual([1, 2, 3])
     expect(ring.primary).toEqual(a)
     expect(ring.size).toBe(3)
   })
 
-  it('without keys has no primary, and the first added one becomes it', () => {
+  it('has no primary key while empty, and makes the first added key primary', () => {
     const ring = new Keyring()
     expect(ring.primary).toBeUndefined()
     ring.add(b)
@@ -48,21 +48,21 @@ describe('a keyring', () => {
     expect(codeOf(() => new Keyring().remove(a))).toBeUndefined()
   })
 
-  it.each([0, 1, 15, 17, 31, 33, 64])('refuses a key of %i bytes', (bytes) => {
+  it.each([0, 1, 15, 17, 31, 33, 64])('rejects a key of %i bytes', (bytes) => {
     expect(codeOf(() => new Keyring([key(1, bytes)]))).toBe('KEY_LENGTH')
     expect(codeOf(() => new Keyring([a]).add(key(1, bytes)))).toBe('KEY_LENGTH')
   })
 
-  it('does not use a key that it does not have', () => {
+  it('throws when use is called with a key that is not installed', () => {
     expect(codeOf(() => new Keyring([a]).use(b))).toBe('UNKNOWN_KEY')
   })
 
-  it('is bounded', () => {
+  it('limits the number of keys', () => {
     const ring = new Keyring(Array.from({ length: MAX_KEYS }, (_, index) => key(index)))
     expect(codeOf(() => ring.add(key(100, 32)))).toBe('TOO_MANY_KEYS')
   })
 
-  it('is replaced as a whole or not at all', () => {
+  it('replaces all keys atomically', () => {
     const ring = new Keyring([a, b])
     expect(codeOf(() => ring.replace([c, key(1, 5)]))).toBe('KEY_LENGTH')
     expect(firsts(ring)).toEqual([1, 2])
@@ -70,7 +70,7 @@ describe('a keyring', () => {
     expect(firsts(ring)).toEqual([3, 1])
   })
 
-  it('keeps copies, and names keys without telling them', () => {
+  it('copies its keys, and identifies them by fingerprint', () => {
     const mine = key(7)
     const ring = new Keyring([mine])
     mine.fill(0)

@@ -15,14 +15,14 @@ const packet =
   '1a0872696e6744657363'
 
 describe('a label', () => {
-  it("stands before a packet as in Go's", () => {
+  it('precedes a packet in the same format as in Go', () => {
     const packet = sealPacket(fromHex(ackHex), { label: 'prod' })
     expect(toHex(packet)).toBe(`f40470726f64${ackHex}`)
     const opened = openPacket(packet, { label: 'prod', labelMode: 'strict' })
     expect(opened.ok && decodePacket(opened.payload).messages).toEqual([ackMessage])
   })
 
-  it('that is empty stands nowhere', () => {
+  it('adds no header if it is empty', () => {
     expect(toHex(sealPacket(fromHex(ackHex), { label: '' }))).toBe(ackHex)
     expect(labelOverheadBytes('')).toBe(0)
   })
@@ -54,17 +54,20 @@ describe('a label', () => {
     ['prod', 'ignore', 'prod', true],
     ['prod', 'ignore', 'test', true],
     ['', 'ignore', 'prod', true],
-  ])('%j, %s, meets %j: accepted is %s, on packets and on streams', (label, labelMode, received, accepted) => {
-    const opened = openPacket(sealPacket(fromHex(ackHex), { label: received }), { label, labelMode })
-    if (opened.ok) expect(toHex(opened.payload)).toBe(ackHex)
-    else expect(opened.drop.reason).toBe('label-mismatch')
-    expect(opened.ok).toBe(accepted)
+  ])(
+    '%j in mode %s accepts the received label %j on packets and streams: %s',
+    (label, labelMode, received, accepted) => {
+      const opened = openPacket(sealPacket(fromHex(ackHex), { label: received }), { label, labelMode })
+      if (opened.ok) expect(toHex(opened.payload)).toBe(ackHex)
+      else expect(opened.drop.reason).toBe('label-mismatch')
+      expect(opened.ok).toBe(accepted)
 
-    const stream = Uint8Array.of(...labelHeader(received), ...fromHex(pingHex))
-    const result = readAll(acceptor({ label, labelMode }), stream)
-    if (accepted) expect(result.kind).toBe('message')
-    else expect(result).toMatchObject({ kind: 'failed', drop: { reason: 'label-mismatch' }, reply: undefined })
-  })
+      const stream = Uint8Array.of(...labelHeader(received), ...fromHex(pingHex))
+      const result = readAll(acceptor({ label, labelMode }), stream)
+      if (accepted) expect(result.kind).toBe('message')
+      else expect(result).toMatchObject({ kind: 'failed', drop: { reason: 'label-mismatch' }, reply: undefined })
+    },
+  )
 
   const encryption = { keyring: new Keyring([new Uint8Array(16).fill(7)]) }
 
@@ -72,7 +75,7 @@ describe('a label', () => {
     ['new', 'old'],
     ['new', ''],
     ['', 'old'],
-  ])('%j accepts encrypted messages of %j where any is accepted, and answers with their label', (label, received) => {
+  ])('%j in ignore mode accepts encrypted messages labelled %j, and replies with that label', (label, received) => {
     const sealed = sealPacket(fromHex(ackHex), { label: received, encryption })
     const opened = openPacket(sealed, { label, labelMode: 'ignore', encryption })
     expect(opened.ok && toHex(opened.payload)).toBe(ackHex)
@@ -83,7 +86,7 @@ describe('a label', () => {
     expect(reader.label).toBe(received)
   })
 
-  it('cannot be changed on the way when the message is encrypted', () => {
+  it('cannot be altered in transit when the message is encrypted', () => {
     const sealed = sealPacket(fromHex(ackHex), { label: 'old', encryption })
     const forged = Uint8Array.of(...labelHeader('new'), ...sealed.subarray(labelOverheadBytes('old')))
     for (const labelMode of ['strict', 'ignore'] as const)
@@ -93,21 +96,24 @@ describe('a label', () => {
       })
   })
 
-  it.each(['f4', 'f40561', 'f400', `f400${ackHex}`])('that is damaged (%s) is refused in every mode', (hex) => {
-    for (const labelMode of ['strict', 'stripped-by-proxy', 'ignore'] as const)
-      expect(openPacket(fromHex(hex), { label: '', labelMode })).toMatchObject({
-        ok: false,
-        drop: { reason: 'label-malformed' },
-      })
-  })
+  it.each(['f4', 'f40561', 'f400', `f400${ackHex}`])(
+    'with the malformed header %s is rejected in every mode',
+    (hex) => {
+      for (const labelMode of ['strict', 'stripped-by-proxy', 'ignore'] as const)
+        expect(openPacket(fromHex(hex), { label: '', labelMode })).toMatchObject({
+          ok: false,
+          drop: { reason: 'label-malformed' },
+        })
+    },
+  )
 
-  it('before nothing leaves nothing, which is refused as a message', () => {
+  it('without a payload is rejected as an empty message', () => {
     const opened = openPacket(fromHex('f40161'), { label: 'a', labelMode: 'strict' })
     expect(opened.ok && decodePacket(opened.payload)).toMatchObject({ messages: [], drops: [{ reason: 'empty' }] })
     expect(openPacket(new Uint8Array(0), strict)).toMatchObject({ ok: false, drop: { reason: 'empty' } })
   })
 
-  it('after a label is no message', () => {
+  it('is rejected if it follows another label', () => {
     const opened = openPacket(fromHex(`f40161f40161${ackHex}`), { label: 'a', labelMode: 'strict' })
     expect(opened.ok && decodePacket(opened.payload)).toMatchObject({
       messages: [],
@@ -115,14 +121,14 @@ describe('a label', () => {
     })
   })
 
-  it("opens the packet that dskit's transport carries", () => {
+  it('is accepted on a packet recorded from dskit', () => {
     const opened = openPacket(fromHex(packet), { label: 'prod', labelMode: 'strict' })
     const { messages, drops } = decodePacket(opened.ok ? opened.payload : new Uint8Array(0))
     expect(drops).toEqual([])
     expect(messages).toMatchObject([{ type: 'user', payload: { length: 101 } }])
   })
 
-  it('of which the checksum is wrong brings nothing, whatever the digest around it says', () => {
+  it('does not prevent a packet with a bad checksum from being dropped, even if its digest is valid', () => {
     const spoiled = fromHex(packet)
     spoiled[7]! ^= 1
     const opened = openPacket(spoiled, { label: 'prod', labelMode: 'strict' })

@@ -86,17 +86,17 @@ const vectors: readonly (readonly [name: string, message: PacketMessage, hex: st
 ]
 
 describe.each(vectors)('%s', (_name, message, hex) => {
-  it("becomes Go's bytes, in the announced size", () => {
+  it('encodes to the same bytes as in Go, with the predicted size', () => {
     const part = new Part(message)
     expect(part.sizeBytes).toBe(hex.length / 2)
     expectSameBytes(part.bytes, hex, { kind: 'packet' })
   })
 
-  it('is read from them', () => {
+  it('is decoded from the bytes that Go produces', () => {
     expect({ ...decodePacket(fromHex(hex)) }).toEqual({ messages: [message], drops: [] })
   })
 
-  it('cut at any length becomes one drop, or, as user bytes end anywhere, one message', () => {
+  it('yields one drop when truncated at any length, or a shorter payload if it is a user message', () => {
     const bytes = fromHex(hex)
     for (let length = 0; length < bytes.length; length++) {
       const { messages, drops } = decodePacket(bytes.subarray(0, length))
@@ -105,7 +105,7 @@ describe.each(vectors)('%s', (_name, message, hex) => {
     }
   })
 
-  it('with any byte flipped becomes a message or a drop', () => {
+  it('yields one message or one drop when any byte is flipped', () => {
     for (const flipped of flips(fromHex(hex))) {
       const { messages, drops } = decodePacket(flipped)
       // If the type byte was flipped to that of a compound message, it may declare zero parts.
@@ -116,7 +116,7 @@ describe.each(vectors)('%s', (_name, message, hex) => {
 })
 
 describe('any message', () => {
-  it('has exactly the announced size and comes back', () => {
+  it('has exactly the predicted size and round-trips', () => {
     fc.assert(
       fc.property(packetMessages, (message) => {
         const part = new Part(message)
@@ -134,7 +134,7 @@ describe('any message', () => {
     )
   })
 
-  it('is what another MessagePack library reads, keys in ascending order', () => {
+  it('can be decoded by another MessagePack library, with keys in ascending order', () => {
     fc.assert(
       fc.property(packetMessages, (message) => {
         if (message.type === 'user') return
@@ -155,7 +155,7 @@ describe('any message', () => {
     )
   })
 
-  it('of random bytes is read or dropped', () => {
+  it('of random bytes is decoded or dropped without throwing', () => {
     fc.assert(
       fc.property(fc.constantFrom(0, 1, 2, 3, 4, 5, 7, 9, 11, 12), fc.uint8Array({ maxLength: 80 }), (type, body) => {
         decodePacket(Uint8Array.of(type, ...body))
@@ -166,13 +166,16 @@ describe('any message', () => {
   })
 })
 
-describe('an alive', () => {
-  it.each(['c0', 'a0', 'a101', 'a50105020000'])('with a version vector %s has none', (vector) => {
-    const { messages } = decodePacket(fromHex(aliveHex.replace('a6010502000000', vector)))
-    expect(messages).toMatchObject([{ type: 'alive', versions: null }])
-  })
+describe('an alive message', () => {
+  it.each(['c0', 'a0', 'a101', 'a50105020000'])(
+    'with the short version vector %s decodes with null versions',
+    (vector) => {
+      const { messages } = decodePacket(fromHex(aliveHex.replace('a6010502000000', vector)))
+      expect(messages).toMatchObject([{ type: 'alive', versions: null }])
+    },
+  )
 
-  it('that has no versions is never sent with a short vector', () => {
+  it('with null versions is encoded with a full six-byte vector', () => {
     expect(toHex(new Part({ ...aliveMessage, versions: null }).bytes)).toBe(
       aliveHex.replace('010502000000', '000000000000'),
     )

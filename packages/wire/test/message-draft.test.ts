@@ -27,7 +27,7 @@ it.each<[MessageDraft, Partial<PacketMessage>]>([
   [{ type: 'ack', seqNo: 1 }, { payload: null }],
   [{ type: 'alive', node: 'a', incarnation: 1, address: target, port: 7946, versions }, { meta: null }],
   [{ type: 'nack', seqNo: 1 }, {}],
-])('%j is sent with what was left out', (draft, rest) => {
+])('the message draft %j is sent with defaults for its omitted fields', (draft, rest) => {
   const opened = openPacket(sealPacket(encodePacket([Part.of(draft)])))
   if (!opened.ok) throw new Error(opened.drop.detail)
   expect(decodePacket(opened.payload).messages).toEqual([{ ...draft, ...rest }])

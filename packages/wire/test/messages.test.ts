@@ -73,17 +73,17 @@ const vectors: readonly (readonly [string, PacketMessage, string])[] = [
 ]
 
 describe.each(vectors)('%s', (_name, message, hex) => {
-  it('is encoded as Go does, in exactly the announced size', () => {
+  it('encodes to the same bytes as in Go, with the predicted size', () => {
     const part = new Part(message)
     expectSameBytes(part.bytes, hex, { kind: 'packet' })
     expect(part.sizeBytes).toBe(hex.length / 2)
   })
 
-  it('is decoded', () => {
+  it('is decoded from the bytes that Go produces', () => {
     expect(decodePacket(fromHex(hex))).toMatchObject({ messages: [message], drops: [] })
   })
 
-  it('cut anywhere or flipped anywhere, becomes messages or counted drops, never an exception', () => {
+  it('yields messages or drops without throwing when truncated or corrupted at any offset', () => {
     const bytes = fromHex(hex)
     for (let length = 0; length < bytes.length; length++) {
       const { messages, drops } = decodePacket(bytes.subarray(0, length))
@@ -103,13 +103,13 @@ describe('packets', () => {
   const ack = new Part({ type: 'ack', seqNo: 42, payload: null })
   const nack = new Part({ type: 'nack', seqNo: 100 })
 
-  it('of two messages are a compound', () => {
+  it('with two messages are encoded as a compound message', () => {
     expect(toHex(encodePacket([ack, nack], { compression: 'none', checksum: false }))).toBe(
       '0702001200090282a75061796c6f6164c0a55365714e6f2a0b81a55365714e6f64',
     )
   })
 
-  it('carry a checksum where asked', () => {
+  it('carry a checksum when the option is set', () => {
     const packet = encodePacket([ack], { compression: 'none', checksum: true })
     expect(toHex(packet)).toBe('0ced14719a0282a75061796c6f6164c0a55365714e6f2a')
     expect(decodePacket(packet).messages).toHaveLength(1)
@@ -139,11 +139,11 @@ describe('packets', () => {
     ['an unknown algorithm', '0982a4416c676f07a3427566a100', 'compression'],
     ['an empty compressed message', '0982a4416c676f00a3427566a3000302', 'empty'],
     ['a ping that is no map', '00ff', 'malformed'],
-  ])('with %s are refused', (_name, hex, reason) => {
+  ])('with %s are rejected', (_name, hex, reason) => {
     expect(decodePacket(fromHex(hex))).toMatchObject({ messages: [], drops: [{ reason }] })
   })
 
-  it('nested beyond the bound are refused', () => {
+  it('nested beyond the depth limit are rejected', () => {
     let bytes = ack.bytes
     for (let depth = 0; depth < 12; depth++)
       bytes = Uint8Array.of(7, 1, bytes.length >>> 8, bytes.length & 0xff, ...bytes)
@@ -198,7 +198,7 @@ describe('streams', () => {
     }
   })
 
-  it('are read the same one byte at a time', () => {
+  it('decode to the same result when received one byte at a time', () => {
     for (const compression of ['none', 'lzw'] as const) {
       const slow = reader()
       let result: StreamResult = { kind: 'need-more' }
@@ -211,7 +211,7 @@ describe('streams', () => {
     }
   })
 
-  it('cut at every length, are closed without an answer', () => {
+  it('are closed without a reply when truncated at any length', () => {
     const bytes = fromHex(hex)
     for (let length = 0; length < bytes.length; length++) {
       const cut = reader()
@@ -227,7 +227,7 @@ describe('streams', () => {
     ['a suspect', '0383', false],
     ['a user message of negative length', '0881aa557365724d73674c656eff', false],
     ['a push/pull of too many entries', '0683a44a6f696ec3a54e6f646573d27fffffffac5573657253746174654c656e00', false],
-  ])('with %s fail; answered: %s', (_name, bytes, answered) => {
+  ])('with %s fail (error reply: %s)', (_name, bytes, answered) => {
     const bad = reader()
     bad.push(fromHex(bytes))
     const result = bad.next()

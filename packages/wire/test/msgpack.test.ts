@@ -11,7 +11,7 @@ const key = (name: string): string => toHex(Uint8Array.of(0xa0 | name.length, ..
 const read = (type: string, name: string, value: string) => decodePacket(fromHex(`${type}81${key(name)}${value}`))
 const dropped = { messages: [], drops: [{ reason: 'malformed' }] }
 
-describe('a number of 32 bits', () => {
+describe('a uint32 field', () => {
   const seqNo = (value: string) => read('0b', 'SeqNo', value)
 
   it.each([
@@ -46,17 +46,17 @@ describe('a number of 32 bits', () => {
     ['a map', '80'],
     ['an array', '90'],
     ['the reserved byte', 'c1'],
-  ])('is not read from %s', (_name, value) => {
+  ])('rejects %s', (_name, value) => {
     expect(seqNo(value)).toMatchObject(dropped)
   })
 
-  it('is bounded by 16 bits where Go has a uint16', () => {
+  it('is limited to 16 bits where Go declares a uint16', () => {
     expect(read('00', 'SourcePort', 'ce0000ffff').messages).toMatchObject([{ sourcePort: 65_535 }])
     expect(read('00', 'SourcePort', 'ce00010000')).toMatchObject(dropped)
   })
 })
 
-describe('text', () => {
+describe('a string field', () => {
   const node = (value: string) => read('00', 'Node', value)
 
   it.each([
@@ -79,7 +79,7 @@ describe('text', () => {
     ['false', 'c2'],
     ['a map', '80'],
     ['an array of more than bytes', '91cd0100'],
-  ])('is not read from %s', (_name, value) => {
+  ])('rejects %s', (_name, value) => {
     expect(node(value)).toMatchObject(dropped)
   })
 })
@@ -104,16 +104,16 @@ describe('a byte field', () => {
     expect(message?.type === 'ack' && message.payload && toHex(message.payload)).toBe(expected)
   })
 
-  it('is null where nil came', () => {
+  it('decodes nil as null', () => {
     expect(payload('c0').messages).toEqual([{ type: 'ack', seqNo: 0, payload: null }])
   })
 
-  it.each(['01', 'c3', '91cd0100', '91ff'])('is not read from %s', (value) => {
+  it.each(['01', 'c3', '91cd0100', '91ff'])('rejects %s', (value) => {
     expect(payload(value)).toMatchObject(dropped)
   })
 
   it.each(['dbffffffff00', 'ddffffffff00', 'c6ffffffff00'])(
-    'of a length that never came (%s) costs nothing',
+    'with a huge declared length and no data (%s) is rejected without allocating',
     (value) => {
       expect(payload(value)).toMatchObject({ messages: [], drops: [{ reason: 'truncated' }] })
     },
@@ -132,12 +132,12 @@ describe('a boolean', () => {
     expect(packet.messages).toMatchObject([{ type: 'indirect-ping', nack }])
   })
 
-  it.each(['02', 'ff', 'cc01', 'a0', 'cb3ff0000000000000'])('is not read from %s', (value) => {
+  it.each(['02', 'ff', 'cc01', 'a0', 'cb3ff0000000000000'])('rejects %s', (value) => {
     expect(decodePacket(fromHex(`0182${key('Target')}a40a000001${key('Nack')}${value}`))).toMatchObject(dropped)
   })
 })
 
-describe('a body', () => {
+describe('a message body', () => {
   const zero = { type: 'nack', seqNo: 0 }
   const seven = { type: 'nack', seqNo: 7 }
   const field = `${key('SeqNo')}07`
@@ -158,7 +158,7 @@ describe('a body', () => {
     ['an unknown extension', `0b82a178c7020501ff${field}`, seven],
     ['an unknown fixed extension', `0b82a178d80100112233445566778899aabbccddeeff${field}`, seven],
     ['a time of 8 bytes', `0b82a178d7ff0011223344556677${field}`, seven],
-  ])('may be or have %s', (_name, hex, message) => {
+  ])('is accepted with %s', (_name, hex, message) => {
     expect({ ...decodePacket(fromHex(hex)) }).toEqual({ messages: [message], drops: [] })
   })
 
@@ -172,17 +172,17 @@ describe('a body', () => {
     ['a time of 1 byte', `0b82a178d4ff00${key('SeqNo')}07`, 'malformed'],
     ['fewer entries than it says', `0b82${key('SeqNo')}07`, 'truncated'],
     ['an unknown array that never came', '0b81a178ddffffffff', 'truncated'],
-  ])('may not be or have %s', (_name, hex, reason) => {
+  ])('is rejected with %s', (_name, hex, reason) => {
     expect(decodePacket(fromHex(hex))).toMatchObject({ messages: [], drops: [{ reason }] })
   })
 
-  it('may nest 1,022 arrays in an unknown field and not 1,023', () => {
+  it('allows 1,022 nested arrays in an unknown field, but not 1,023', () => {
     const nested = (depth: number) => decodePacket(fromHex(`0b82a178${'91'.repeat(depth)}c0${field}`))
     expect(nested(1022).messages).toEqual([seven])
     expect(nested(1023)).toMatchObject({ messages: [], drops: [{ reason: 'too-deep' }] })
   })
 
-  it('is read from what another MessagePack library writes, str8 and bin included', () => {
+  it('is decoded from the output of another MessagePack library, including str8 and bin', () => {
     const node = 'n'.repeat(40)
     const bytes = encode({
       SeqNo: 70_000,
@@ -203,7 +203,7 @@ describe('a body', () => {
     ])
   })
 
-  it('reads fields in any order', () => {
+  it('is decoded with its fields in any order', () => {
     const swapped = `0282${ackHex.slice(-14)}${ackHex.slice(4, -14)}`
     expect(decodePacket(fromHex(swapped)).messages).toEqual([{ type: 'ack', seqNo: 42, payload: null }])
     expect(decodePacket(fromHex(pingHex)).drops).toEqual([])

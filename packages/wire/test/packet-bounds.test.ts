@@ -15,12 +15,12 @@ const repeat = (count: number, part: Uint8Array): Uint8Array =>
   ])
 
 describe('a packet', () => {
-  it('full of the smallest messages is delivered: that much a datagram can hold', () => {
+  it('filled with the smallest messages up to the datagram size is fully delivered', () => {
     const { messages, drops } = decodePacket(repeat(85, repeat(255, Uint8Array.of(8))))
     expect([messages.length, drops]).toEqual([85 * 255, []])
   })
 
-  it('that expands to millions of messages delivers those within the bound, and reports the rest once', () => {
+  it('that expands to millions of messages delivers them up to the limit, and reports the rest as one drop', () => {
     const bomb = repeat(40, wrap(compressLzw(repeat(100, repeat(255, Uint8Array.of(8))))))
     expect(bomb.length).toBeLessThan(65_536)
     const { messages, drops } = decodePacket(bomb)
@@ -28,21 +28,21 @@ describe('a packet', () => {
     expect(drops.map(({ reason }) => reason)).toEqual(['too-many-messages'])
   })
 
-  it('brings fewer messages if it is told so', () => {
+  it('delivers fewer messages with a lower maxMessages', () => {
     const packet = repeat(2, repeat(100, Uint8Array.of(8)))
     expect(decodePacket(packet, { maxMessages: 202 }).messages).toHaveLength(200)
     const { messages, drops } = decodePacket(packet, { maxMessages: 100 })
     expect([messages.length, drops.map(({ reason }) => reason)]).toEqual([99, ['too-many-messages']])
   })
 
-  it('of nothing but refusals is refused once for the rest', () => {
+  it('of only invalid messages reports all drops beyond the limit as one', () => {
     const { messages, drops } = decodePacket(repeat(200, repeat(255, new Uint8Array(0))))
     expect(messages).toEqual([])
     expect(drops).toHaveLength(MAX_PACKET_MESSAGES)
     expect(drops.at(-1)?.reason).toBe('too-many-messages')
   })
 
-  it('with many compressed parts that fail late does not expand each of them to the bound', () => {
+  it('with many compressed parts that fail late charges them all to one decompression limit', () => {
     const whole = compressLzw(new Uint8Array(MAX_DECOMPRESSED_BYTES))
     const cut = wrap(whole.subarray(0, whole.length - 3))
     const [first, ...others] = decodePacket(repeat(4, cut)).drops
@@ -52,7 +52,7 @@ describe('a packet', () => {
     expect(others).toMatchObject([refused, refused, refused])
   })
 
-  it('with one small compressed part that fails still reads the others', () => {
+  it('with one small corrupt compressed part still delivers the other parts', () => {
     const bad = wrap(Uint8Array.of(0, 0x83, 4))
     const good = wrap(compressLzw(Uint8Array.of(8, 1, 2, 3)))
     const { messages, drops } = decodePacket(compound(bad, good, bad, good))

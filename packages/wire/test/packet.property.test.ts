@@ -28,7 +28,7 @@ function receive(datagram: Uint8Array, around: Surroundings): DecodedPacket {
 const hex = ({ messages }: DecodedPacket): string[] => messages.map(canonical)
 
 describe('a packet', () => {
-  it('brings all messages in their order, whatever is around them', () => {
+  it('delivers all messages in order with any combination of wrappers', () => {
     fc.assert(
       fc.property(packets, (packet) => {
         const received = receive(build(packet), packet[2])
@@ -39,7 +39,7 @@ describe('a packet', () => {
     )
   })
 
-  it('cut anywhere gives its first messages, or none, and a reason', () => {
+  it('truncated at any offset yields a prefix of its messages and a drop reason', () => {
     fc.assert(
       fc.property(packets, (packet) => {
         const [messages, { compression, checksum }, around] = packet
@@ -66,7 +66,7 @@ describe('a packet', () => {
     )
   })
 
-  it('that is damaged is read or dropped, and what is read has one shortest form', () => {
+  it('that is corrupt is dropped, or yields messages with a stable canonical encoding', () => {
     const reasons = new Set<DropReason | 'none'>()
     fc.assert(
       fc.property(packets, packets, damage, damage, (packet, other, harm, moreHarm) => {
@@ -99,7 +99,7 @@ describe('a packet', () => {
       expect([...reasons]).toContain(reason)
   })
 
-  it('of nothing but compounds has no more outcomes than its bytes can hold', () => {
+  it('of nested compound messages yields a number of results bounded by its size', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(4), (body, depth) => {
         let payload: Uint8Array = body
@@ -112,7 +112,7 @@ describe('a packet', () => {
     )
   })
 
-  it('that was damaged under encryption brings nothing', () => {
+  it('that is corrupted after encryption yields no messages', () => {
     fc.assert(
       fc.property(packets, fc.nat(), fc.integer({ min: 1, max: 255 }), (packet, spot, mask) => {
         const around = packet[2]
@@ -133,7 +133,7 @@ describe('a label header', () => {
     .string({ unit: 'binary', minLength: 1, maxLength: 200 })
     .filter((label) => Buffer.byteLength(label) <= MAX_LABEL_BYTES)
 
-  it('is read before anything, and cut anywhere it waits', () => {
+  it('is parsed ahead of any payload, and reports need-more when truncated', () => {
     fc.assert(
       fc.property(labels, fc.uint8Array({ maxLength: 20 }), (label, rest) => {
         const header = labelHeader(label)
@@ -161,7 +161,7 @@ describe('a label header', () => {
     )
   })
 
-  it('of any bytes is a label, a wait or a refusal', () => {
+  it('parsed from arbitrary bytes yields a label, need-more or malformed', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         for (const input of [bytes, join(Uint8Array.of(244), bytes)]) {

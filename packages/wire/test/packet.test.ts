@@ -35,12 +35,12 @@ const reasons = (packet: Uint8Array | string, maxDecompressedBytes?: number): [n
 const threeAlives =
   '0982a4416c676f00a3427566da008d000f0c00d0832041028648052143460e29050000045895c4cd983072dc84a193e68d9b00a49a94a113061829276fc89429e526659918a4a0bc9143a7d90705a3accc71632a40010111012054c8d0214489142d62d4c8d1234891244da254c9d2254c99346de2d4c9d327d0884317367c187162c58b193776fc187264c9932eabaabc3ab3e6cd9c3b7bfe0c1a10'
 
-describe('a compound', () => {
+describe('a compound message', () => {
   it.each([
     ['an ack and a nack', [ackMessage, nackMessage], `070200120009${ackHex}${nackHex}`],
     ['two user messages', [user('a'), user('bc')], '07020002000308610862 63'],
     ['three alives', [aliveMessage, aliveMessage, aliveMessage], `0703003d003d003d${aliveHex.repeat(3)}`],
-  ])("of %s has Go's bytes and comes apart again", (_name, messages, hex) => {
+  ])('of %s encodes to the same bytes as in Go, and decodes to its parts', (_name, messages, hex) => {
     const packet = encodePacket(
       messages.map((message) => new Part(message)),
       plain,
@@ -49,11 +49,11 @@ describe('a compound', () => {
     expect({ ...decodePacket(packet) }).toEqual({ messages, drops: [] })
   })
 
-  it('is not made for a single message', () => {
+  it('is not used for a single message', () => {
     expect(toHex(encodePacket([new Part(ackMessage)], plain))).toBe(ackHex)
   })
 
-  it('holds 255 parts of up to 65,535 bytes and refuses more', () => {
+  it('holds 255 parts of up to 65,535 bytes and throws for more', () => {
     const small = new Part(user('x'))
     const sized = (size: number) => new Part({ type: 'user', payload: new Uint8Array(size - 1) })
     expect(decodePacket(encodePacket(Array(MAX_COMPOUND_PARTS).fill(small), plain)).messages.length).toBe(255)
@@ -77,21 +77,21 @@ describe('a compound', () => {
     ['with a part that is no message', `07030012000200 09${ackHex}0eff${nackHex}`, [2, 'unknown-type']],
     ['with a body that cannot be read', `07030012000200 09${ackHex}00ff${nackHex}`, [2, 'malformed']],
     ['in a compound', `0701001d0702000900 12${nackHex}${ackHex.slice(0, 36)}`, [1, 'compound-truncated']],
-  ])('%s gives what is whole and counts the rest', (_name, hex, expected) => {
+  ])('%s delivers its valid parts and reports the rest as drops', (_name, hex, expected) => {
     expect(reasons(hex.replace(' ', ''))).toEqual(expected)
   })
 
-  it('in a compound is read, as is a compressed part', () => {
+  it('is decoded inside another compound message, as is a compressed part', () => {
     const inner = compound(part(nackHex), compressWrapper(0, compressLzw(part(ackHex))))
     expect(decodePacket(compound(part(pingHex), inner)).messages).toEqual([pingMessage, nackMessage, ackMessage])
   })
 
-  it('says where in the packet a refused part began', () => {
+  it('reports the packet offset of a rejected part', () => {
     const { drops } = decodePacket(fromHex(`070300120002 0009${ackHex}0eff${nackHex}`))
     expect(drops).toMatchObject([{ reason: 'unknown-type', offset: 8 + 18 }])
   })
 
-  it('nested to the bound is read and beyond is not', () => {
+  it('is decoded up to the nesting limit and rejected beyond it', () => {
     const nested = (depth: number): Uint8Array => (depth === 0 ? part(ackHex) : compound(nested(depth - 1)))
     expect(reasons(nested(MAX_WRAPPER_DEPTH))).toEqual([1])
     expect(reasons(nested(MAX_WRAPPER_DEPTH + 1))).toEqual([0, 'too-deep'])
@@ -106,9 +106,9 @@ describe('a compound', () => {
   })
 })
 
-describe('a packet of any messages', () => {
+describe('a packet of arbitrary messages', () => {
   it.each(['none', 'lzw', 'snappy'] as const)(
-    'comes back in order, compression %s, with and without a checksum',
+    'round-trips in order with compression %s, with and without a checksum',
     (compression) => {
       fc.assert(
         fc.property(fc.array(packetMessages, { minLength: 1, maxLength: 6 }), fc.boolean(), (messages, checksum) => {
@@ -125,7 +125,7 @@ describe('a packet of any messages', () => {
   )
 
   it.each(['none', 'lzw', 'snappy'] as const)(
-    'cut or flipped anywhere becomes messages and drops, compression %s',
+    'yields only messages and drops when truncated or corrupted, with compression %s',
     (compression) => {
       const messages = [aliveMessage, aliveMessage, suspectMessage, indirectPingMessage]
       for (const checksum of [false, true]) {
@@ -151,13 +151,13 @@ describe('a checksum', () => {
   it.each([
     [ackMessage, `0ced14719a${ackHex}`],
     [user('hello'), '0cada372550868656c6c6f'],
-  ])("is Go's", (message, hex) => {
+  ])('matches the one that Go computes', (message, hex) => {
     const packet = encodePacket([new Part(message)], { compression: 'none', checksum: true })
     expect(toHex(packet)).toBe(hex)
     expect({ ...decodePacket(packet) }).toEqual({ messages: [message], drops: [] })
   })
 
-  it("covers the compressed form, as in Go's full stack", () => {
+  it('covers the compressed message, as in Go', () => {
     const parts = Array(3).fill(new Part(aliveMessage))
     expect(toHex(encodePacket(parts, { compression: 'lzw', checksum: true }))).toBe(`0cc7bef883${threeAlives}`)
   })
@@ -169,11 +169,11 @@ describe('a checksum', () => {
     ['of something else', `0ced14719b${ackHex}`, [0, 'checksum-mismatch']],
     ['of a changed message', `0ced14719a${ackHex.slice(0, -2)}2b`, [0, 'checksum-mismatch']],
     ['in a compound', `070100170ced14719a${ackHex}`, [0, 'unknown-type']],
-  ])('%s', (_name, hex, expected) => {
+  ])('%s yields the expected messages and drops', (_name, hex, expected) => {
     expect(reasons(hex)).toEqual(expected)
   })
 
-  it('in a checksum or in a compressed message is no message', () => {
+  it('is rejected inside another checksum or a compressed message', () => {
     const inner = encodePacket([new Part(ackMessage)], { compression: 'none', checksum: true })
     expect(reasons(compressWrapper(0, compressLzw(inner)))).toEqual([0, 'unknown-type'])
     expect(reasons(encodePacket([{ bytes: inner } as Part], { compression: 'none', checksum: true }))).toEqual([
@@ -195,13 +195,13 @@ describe('a compressed message', () => {
       '0982a4416c676f00a3427566da004700119c7933674e1a382d06163c9890a041840a1f365c08d121c388172d56a4385122c68d1e3576ccc8f1e3489024439614 69b225cb972b63aa9c99b226ca9b2773ba9469b34540',
     ],
     ['snappy', gossip, '0982a4416c676f01a3427566ba99021c08676f737369702dfe0700fe0700fe0700fe0700420700'],
-  ] as const)("in %s has Go's bytes and comes back", (compression, message, hex) => {
+  ] as const)('in %s encodes to the same bytes as in Go, and round-trips', (compression, message, hex) => {
     const packet = encodePacket([new Part(message)], { compression, checksum: false })
     expect(toHex(packet)).toBe(hex.replace(' ', ''))
     expect({ ...decodePacket(packet) }).toEqual({ messages: [message], drops: [] })
   })
 
-  it("of three alives has Go's bytes", () => {
+  it('of three alive messages encodes to the same bytes as in Go', () => {
     expect(toHex(encodePacket(Array(3).fill(new Part(aliveMessage)), { compression: 'lzw', checksum: false }))).toBe(
       threeAlives,
     )
@@ -222,7 +222,7 @@ describe('a compressed message', () => {
       '0982a4416c676f00a3427566da0063000f080030044009008548397943a64c29370ccbc82835a54c9c852a544d795347ce983241c89091434a010000013472f4586661c3871163a8ecf811ca1b39749a7d50306010292372deb481d930c6aa246ec68491e3260c9d346fdc0c501891a8c480',
       [pingMessage, suspectMessage],
     ],
-  ])('that is larger than %s is read all the same', (_name, hex, messages) => {
+  ])('that is larger than %s is still decoded', (_name, hex, messages) => {
     expect({ ...decodePacket(fromHex(hex)) }).toEqual({ messages, drops: [] })
   })
 
@@ -239,20 +239,23 @@ describe('a compressed message', () => {
     ['in a compressed one', compressWrapper(0, lzwLiterals(compressWrapper(0, compressLzw(part(ackHex))))), [1]],
     ['that is no struct', fromHex('0901'), [0, 'malformed']],
     ['of a push/pull', compressWrapper(0, compressLzw(fromHex('0683'))), [0, 'unknown-type']],
-  ])('%s', (_name, packet, expected) => {
+  ])('%s yields the expected messages and drops', (_name, packet, expected) => {
     expect(reasons(packet)).toEqual(expected)
   })
 
   it.each([
     ['LZW', 0, compressLzw],
     ['snappy', 1, compressSnappy],
-  ] as const)('expands to exactly the bound and not one byte further, in %s', (_name, algorithm, compress) => {
-    const packet = compressWrapper(algorithm, compress(new Uint8Array(1000).fill(8)))
-    expect(reasons(packet, 1000)).toEqual([1])
-    expect(reasons(packet, 999)).toEqual([0, 'too-large'])
-  })
+  ] as const)(
+    'decompresses up to exactly the limit and is rejected one byte above it, in %s',
+    (_name, algorithm, compress) => {
+      const packet = compressWrapper(algorithm, compress(new Uint8Array(1000).fill(8)))
+      expect(reasons(packet, 1000)).toEqual([1])
+      expect(reasons(packet, 999)).toEqual([0, 'too-large'])
+    },
+  )
 
-  it('shares the bound with all others of its packet', () => {
+  it('shares the decompression limit with the other messages in its packet', () => {
     const bomb = compressWrapper(0, compressLzw(new Uint8Array(600).fill(8)))
     expect(reasons(compound(bomb, bomb), 1200)).toEqual([2])
     expect(reasons(compound(bomb, bomb, part(ackHex)), 1199)).toEqual([2, 'too-large'])
@@ -265,7 +268,7 @@ describe('a compressed message', () => {
 describe('a type byte', () => {
   const allowed = new Set([0, 1, 2, 3, 4, 5, 7, 8, 9, 11])
   it.each(Array.from({ length: 256 }, (_, type) => type).filter((type) => !allowed.has(type)))(
-    '%i stands in no packet',
+    'of %i is rejected in a packet',
     (type) => {
       expect(reasons(Uint8Array.of(type, 0x80))).toEqual([0, 'unknown-type'])
       expect(reasons(compound(Uint8Array.of(type), part(ackHex)))).toEqual([1, 'unknown-type'])
@@ -273,7 +276,7 @@ describe('a type byte', () => {
   )
 })
 
-describe('single messages', () => {
+describe('decoding a single-message packet', () => {
   it.each<readonly [string, string, [number, ...string[]]]>([
     ['nothing at all', '', [0, 'empty']],
     ['a ping without a body', '00', [0, 'truncated']],
@@ -284,24 +287,24 @@ describe('single messages', () => {
     ['an indirect ping without a target', '01c0', [0, 'malformed']],
     ['an indirect ping with a target of five bytes', '0181a6546172676574a50a00000102', [0, 'malformed']],
     ['an alive without an address', '0481a44e6f6465a16e', [1]],
-  ])('%s', (_name, hex, expected) => {
+  ])('yields the expected messages and drops for %s', (_name, hex, expected) => {
     expect(reasons(hex)).toEqual(expected)
   })
 
-  it.each(['00c0', '0080'])('%s is a ping of which everything is zero', (hex) => {
+  it.each(['00c0', '0080'])('decodes %s as a ping with zero values in all fields', (hex) => {
     expect(decodePacket(fromHex(hex)).messages).toEqual([
       { type: 'ping', seqNo: 0, node: '', sourceAddress: null, sourcePort: 0, sourceNode: '' },
     ])
   })
 
-  it('may carry more metadata than a sender may send', () => {
+  it('accepts metadata above the size limit for senders', () => {
     const { messages } = decodePacket(new Part({ ...aliveMessage, meta: new Uint8Array(600) }).bytes)
     expect(messages).toMatchObject([{ type: 'alive', meta: { length: 600 } }])
   })
 })
 
-describe('parts', () => {
-  it('keep their bytes, however many and however large ones are made after them', () => {
+describe('encoded parts', () => {
+  it('keep their bytes intact after any number of further parts are encoded', () => {
     const named = (node: string) => new Part({ type: 'suspect', incarnation: 1, node, from: 'x' })
     const names = Array.from({ length: 600 }, (_, index) => `node-${index}${index % 97 === 0 ? 'é'.repeat(5000) : ''}`)
     const parts = names.map(named)

@@ -67,8 +67,8 @@ const damaged: fc.Arbitrary<Uint8Array> = fc
   .tuple(formed, fc.constantFrom(...harms), fc.nat(3000), strange)
   .map(([bytes, harm, at, value]) => harm(bytes, at, value))
 
-describe('an entry', () => {
-  it('is written as the schema has it, in the room that it asks for', () => {
+describe('a push/pull entry', () => {
+  it('is encoded as by the schema, within its estimated size', () => {
     fc.assert(
       fc.property(entries, fc.nat(30), (node, start) => {
         const bytes = new Uint8Array(start + entryRoom(node))
@@ -79,7 +79,7 @@ describe('an entry', () => {
     )
   })
 
-  it('is read by hand where everybody writes it so, and never before all of it is there', () => {
+  it('in canonical form is accepted by the fast path only once it is complete', () => {
     fc.assert(
       fc.property(entries, fc.uint8Array({ maxLength: 3 }), (node, tail) => {
         const bytes = bySchema(node)
@@ -92,7 +92,7 @@ describe('an entry', () => {
     )
   })
 
-  it('that is read by hand is what the schema reads, whatever was done to it', () => {
+  it('accepted by the fast path decodes as by the schema, even after mutation', () => {
     let byHand = 0
     fc.assert(
       fc.property(damaged, fc.option(versions, { nil: null }), (bytes, latest) => {
@@ -108,7 +108,7 @@ describe('an entry', () => {
     expect(byHand).toBeGreaterThan(500)
   })
 
-  it('that speaks what the one before spoke has the very same versions', () => {
+  it('reuses the versions object of the previous entry if the versions are equal', () => {
     fc.assert(
       fc.property(nodeStates, versions, (node, latest) => {
         const { state, versions } = node
@@ -178,8 +178,8 @@ function visited(nodes: NodeStates, known: KnownNames): NodeState[] {
   return seen
 }
 
-describe('the entries of a message', () => {
-  it('are packed as the schema has each, and are read again', () => {
+describe('the entries of a push/pull', () => {
+  it('are packed as the schema encodes them, and round-trip', () => {
     fc.assert(
       fc.property(fc.array(entries, { maxLength: 20 }), fc.nat(20), (nodes, guess) => {
         const packed = new PackedStates(guess)
@@ -191,7 +191,7 @@ describe('the entries of a message', () => {
     )
   })
 
-  it('are those that the schema reads, and fail for the same reason at the same place', () => {
+  it('decode as by the schema, or fail with the same reason and offset', () => {
     const outcomes = { message: 0, truncated: 0, malformed: 0 } as Record<string, number>
     fc.assert(
       fc.property(messages, pieceBytes, (bytes, size) => {
@@ -219,7 +219,7 @@ describe('the entries of a message', () => {
     for (const count of Object.values(outcomes)) expect(count).toBeGreaterThan(30)
   })
 
-  it('have a few among them that stand for the versions and the state of all', () => {
+  it('expose a subset that covers every combination of state and versions', () => {
     const few = fc.record({ state: fc.nat(2), protocolCurrent: fc.nat(2) })
     fc.assert(
       fc.property(fc.array(fc.tuple(few, forms), { maxLength: 40 }), (kinds) => {
@@ -258,7 +258,7 @@ describe('the entries of a message', () => {
     )
   })
 
-  it('are the same for a visitor who knows some of the names, in any order', () => {
+  it('are visited with the same values for any set and order of known names', () => {
     const names = fc.oneof(
       fc.nat(9).map(String),
       fc.constantFrom('', 'é', 'Ã©', 'member-27-bytes-long-name-0', 'member-27-bytes-long-name-1'),
@@ -288,7 +288,7 @@ describe('the entries of a message', () => {
     )
   })
 
-  it('make no text of names that come in a known order, and find it again', () => {
+  it('reuse known name strings while the order matches, and resynchronize after a mismatch', () => {
     const list = Array.from({ length: 100 }, (_, index) => `member-27-bytes-long-name-${index}`)
     const sent = [...list.slice(50, 80), 'stranger', ...list.slice(80), ...list.slice(0, 50)]
     const pieces = sent.map((name) =>
@@ -312,7 +312,7 @@ describe('the entries of a message', () => {
     expect(asked).toHaveLength(sent.length)
   })
 
-  it('that are all of one kind have one that stands for them', () => {
+  it('expose a single representative if all have the same state and versions', () => {
     const node = { name: 'n', address: null, port: 1, meta: null, incarnation: 1, state: 0, versions: null }
     const result = streamed(
       message(

@@ -66,7 +66,7 @@ const kinds = {
   streams: ['push-pull of a join', 'push-pull', 'push-pull of many members', 'user message', 'ping', 'error reply'],
 }
 
-it('five versions are recorded', () => {
+it('vectors are recorded for five versions of memberlist', () => {
   expect(libraries.map(({ module, version }) => `${module}@${version}`)).toEqual(pinned)
 })
 
@@ -74,16 +74,16 @@ describe.each(libraries)('$vectors', (library) => {
   const lines: readonly Vector[] = files.flatMap((file) => vectorsOf(library, file))
   const recorded = new Set(lines.map(({ id }) => id.split('/').slice(0, 2).join('/')))
 
-  it.each(Object.entries(kinds))('has all kinds of %s', (file, names) => {
+  it.each(Object.entries(kinds))('has every required kind of vector for %s', (file, names) => {
     expect(names.filter((name) => !recorded.has(`${file}/${name}`))).toEqual([])
   })
 
-  it('names itself in each line', () => {
+  it('records the library name in each vector', () => {
     expect(new Set(lines.map(({ lib }) => lib))).toEqual(new Set([`${library.module}@${library.version}`]))
   })
 })
 
-it('the fork has Snappy: alone, in packets and on streams', () => {
+it('the Grafana fork has Snappy vectors for blocks, packets and streams', () => {
   const fork = libraries.find(({ module }) => module.includes('grafana'))!
   expect(vectorsOf(fork, 'layers').some(({ id }) => id === 'layers/snappy')).toBe(true)
   for (const file of ['packets', 'streams'])

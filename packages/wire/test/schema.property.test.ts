@@ -147,7 +147,7 @@ describe.each(Object.keys(codecs))('the body of %s', (name) => {
     return { ...(type !== undefined && { type }), ...plainRecord(codec, entries) }
   }
 
-  it('is read as a plain reader reads it, whatever order its fields are in', () => {
+  it('decodes as with a reference decoder, for any field order', () => {
     fc.assert(
       fc.property(fc.oneof(inOrder(codec), inAnyOrder(codec)), (entries) => {
         const reader = new ByteReader(Uint8Array.of(...plainMap(codec, entries), 0xc1))
@@ -158,7 +158,7 @@ describe.each(Object.keys(codecs))('the body of %s', (name) => {
     )
   })
 
-  it('is written as a plain writer writes it, with exactly the room it needs and in a shared block', () => {
+  it('encodes as with a reference encoder, into an exact-size buffer and into a shared block', () => {
     fc.assert(
       fc.property(inOrder(codec), fc.nat(60), (entries, used) => {
         const body = recordOf(entries)

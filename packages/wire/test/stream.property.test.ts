@@ -63,7 +63,7 @@ const sizes = fc.array(fc.integer({ min: 1, max: 300 }), { minLength: 1, maxLeng
 const WHOLE = [Number.MAX_SAFE_INTEGER]
 
 describe('a stream', () => {
-  it('brings its message, in whatever pieces it comes and whatever follows', () => {
+  it('yields its message for any chunking and any trailing bytes', () => {
     fc.assert(
       fc.property(samples, sizes, fc.uint8Array({ maxLength: 30 }), (sample, pieces, tail) => {
         const sent = plain(sample.message)
@@ -76,7 +76,7 @@ describe('a stream', () => {
     )
   })
 
-  it('cut anywhere waits, and at its end fails without a message', () => {
+  it('truncated at any offset waits for more data, and fails when it ends', () => {
     fc.assert(
       fc.property(samples, (sample) => {
         const { bytes } = sample
@@ -94,7 +94,7 @@ describe('a stream', () => {
     )
   })
 
-  it('that is damaged says the same in any pieces, and a message in it has one shortest form', () => {
+  it('that is corrupt yields the same result for any chunking, and any message has a stable canonical encoding', () => {
     const kinds = new Map<string, number>()
     fc.assert(
       fc.property(samples, samples, damage, sizes, fc.boolean(), (sample, other, harm, pieces, end) => {
@@ -116,7 +116,7 @@ describe('a stream', () => {
     for (const kind of ['message', 'need-more', 'failed']) expect(kinds.get(kind) ?? 0, kind).toBeGreaterThan(20)
   })
 
-  it('of any bytes behind a known beginning says the same in any pieces', () => {
+  it('of arbitrary bytes after a valid prefix yields the same result for any chunking', () => {
     const begin = fc.constantFrom([], [0], [6], [8], [9], [10], [10, 0, 0], [13], [244], [0, 0xdf], [9, 0x82])
     fc.assert(
       fc.property(samples, begin, fc.uint8Array({ maxLength: 80 }), sizes, (sample, head, tail, pieces) => {

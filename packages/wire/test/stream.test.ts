@@ -60,39 +60,45 @@ describe.each<readonly [string, StreamMessage, string]>([
     '0683a44a6f696ec2a54e6f64657300ac5573657253746174654c656e00',
   ],
 ])('%s', (_name, message, hex) => {
-  it("has Go's bytes", () => {
+  it('encodes to the same bytes as in Go', () => {
     expect(toHex(encodeStreamMessage(message, plain))).toBe(hex)
   })
 
-  it('is read at once, byte by byte, and with bytes behind it', () => {
+  it('is decoded from one chunk, byte by byte, and with trailing bytes', () => {
     const read = { kind: 'message', message }
     expect(readAll(readerFor(message), hex)).toEqual(read)
     expect(readSlowly(readerFor(message), hex)).toEqual(read)
     expect(readAll(readerFor(message), `${hex}${pingHex}`)).toEqual(read)
   })
 
-  it.each([0, 1] as const)('leaves what follows it, plain, compressed or encrypted (%s)', (version) => {
-    const encryption = { keyring: new Keyring([new Uint8Array(16).fill(7)]), version }
-    for (const options of [plain, { compression: 'lzw', when: 'always' }, { encryption }] as const) {
-      const bytes = encodeStreamMessage(message, options)
-      const role = message.type === 'ack' || message.type === 'error' ? 'initiator' : 'acceptor'
-      const reader = new StreamReader({ role, ...options })
-      reader.push(Uint8Array.of(...bytes, 1, 2))
-      reader.push(Uint8Array.of(3))
-      expect(reader.next().kind).toBe('message')
-      expect(toHex(reader.rest)).toBe('010203')
-    }
-  })
+  it.each([0, 1] as const)(
+    'preserves the bytes that follow it, whether plain, compressed or encrypted (version %s)',
+    (version) => {
+      const encryption = { keyring: new Keyring([new Uint8Array(16).fill(7)]), version }
+      for (const options of [plain, { compression: 'lzw', when: 'always' }, { encryption }] as const) {
+        const bytes = encodeStreamMessage(message, options)
+        const role = message.type === 'ack' || message.type === 'error' ? 'initiator' : 'acceptor'
+        const reader = new StreamReader({ role, ...options })
+        reader.push(Uint8Array.of(...bytes, 1, 2))
+        reader.push(Uint8Array.of(3))
+        expect(reader.next().kind).toBe('message')
+        expect(toHex(reader.rest)).toBe('010203')
+      }
+    },
+  )
 
-  it.each(['lzw', 'snappy'] as const)('is read compressed in %s, at once and byte by byte', (compression) => {
-    const bytes = encodeStreamMessage(message, { compression, when: 'always' })
-    expect(bytes[0]).toBe(9)
-    expect(readAll(readerFor(message), bytes)).toEqual({ kind: 'message', message })
-    expect(readSlowly(readerFor(message), bytes)).toEqual({ kind: 'message', message })
-  })
+  it.each(['lzw', 'snappy'] as const)(
+    'is decoded when compressed with %s, from one chunk and byte by byte',
+    (compression) => {
+      const bytes = encodeStreamMessage(message, { compression, when: 'always' })
+      expect(bytes[0]).toBe(9)
+      expect(readAll(readerFor(message), bytes)).toEqual({ kind: 'message', message })
+      expect(readSlowly(readerFor(message), bytes)).toEqual({ kind: 'message', message })
+    },
+  )
 
   it.each(['none', 'lzw', 'snappy'] as const)(
-    'cut anywhere waits, and at its end fails without an answer, compression %s',
+    'waits for more data when truncated, and fails without a reply when the stream ends, with compression %s',
     (compression) => {
       const bytes = encodeStreamMessage(message, { compression, when: 'always' })
       for (let length = 0; length < bytes.length; length++) {
@@ -105,7 +111,7 @@ describe.each<readonly [string, StreamMessage, string]>([
     },
   )
 
-  it('with any byte flipped is read, awaited or refused', () => {
+  it('is decoded, left incomplete or rejected when any byte is flipped', () => {
     for (const compression of ['none', 'lzw', 'snappy'] as const)
       for (const flipped of flips(encodeStreamMessage(message, { compression, when: 'always' }).subarray(0, 400)))
         expect(readAll(readerFor(message), flipped, true).kind).toMatch(/^(message|failed)$/)
@@ -118,13 +124,13 @@ describe('a stream', () => {
     expect(readAll(acceptor(), compressedPushPull)).toEqual({ kind: 'message', message: pushPullMessage })
   })
 
-  it('compresses always, as Go does, or only where that is smaller', () => {
+  it('is compressed always, as in Go, or only if it shrinks, depending on the when option', () => {
     const larger = '0982a4416c676f00a3427566b70005083a05254c1e366fc29001566a4a99384edea80808'
     expect(toHex(encodeStreamMessage(ackMessage, { compression: 'lzw', when: 'always' }))).toBe(larger)
     expect(toHex(encodeStreamMessage(ackMessage, { compression: 'lzw' }))).toBe(ackHex)
   })
 
-  it('of which the first 64 KiB do not shrink is not compressed, unless always', () => {
+  it('whose first 64 KiB do not shrink is compressed only with when: always', () => {
     let state = 1
     const noise = Uint8Array.from({ length: 65_536 }, () => {
       state = (Math.imul(state, 1103515245) + 12345) >>> 0
@@ -139,14 +145,17 @@ describe('a stream', () => {
     expect(sizeOf(mixed.toReversed(), 'if-smaller')).toBeLessThan(150_000)
   })
 
-  it.each(['always', 'if-smaller'] as const)('is not compressed when some would not expand it (%s)', (when) => {
-    const message = { ...pushPullMessage, userState: new Uint8Array(22_020_096) } as StreamMessage
-    const sent = encodeStreamMessage(message, { compression: 'lzw', when })
-    expect(sent.length).toBeGreaterThan(22_020_096)
-    expect(readAll(acceptor({ limits: { maxDecompressedBytes: 22_020_096 } }), sent).kind).toBe('message')
-  })
+  it.each(['always', 'if-smaller'] as const)(
+    'is not compressed above the decompression limit of the Grafana fork (%s)',
+    (when) => {
+      const message = { ...pushPullMessage, userState: new Uint8Array(22_020_096) } as StreamMessage
+      const sent = encodeStreamMessage(message, { compression: 'lzw', when })
+      expect(sent.length).toBeGreaterThan(22_020_096)
+      expect(readAll(acceptor({ limits: { maxDecompressedBytes: 22_020_096 } }), sent).kind).toBe('message')
+    },
+  )
 
-  it('announces counts above 127 in the signed families, and reads the unsigned ones too', () => {
+  it('encodes counts above 127 as signed integers, and also decodes unsigned ones', () => {
     const [node] = pushPullMessage.type === 'push-pull' ? pushPullMessage.nodes : []
     const message: StreamMessage = {
       type: 'push-pull',
@@ -161,7 +170,7 @@ describe('a stream', () => {
     expect(readAll(acceptor(), older)).toEqual({ kind: 'message', message })
   })
 
-  it('of any request is read the same whole and byte by byte', () => {
+  it('with any request decodes identically from one chunk and byte by byte', () => {
     fc.assert(
       fc.property(
         requests,
@@ -183,7 +192,7 @@ describe('a stream', () => {
     )
   })
 
-  it('of random bytes is read the same whole and byte by byte', () => {
+  it('of random bytes yields the same result from one chunk and byte by byte', () => {
     const start = fc.constantFrom(
       '',
       '06',
@@ -205,13 +214,13 @@ describe('a stream', () => {
     )
   })
 
-  it('keeps its result, whatever comes later', () => {
+  it('keeps its result when more data arrives', () => {
     const reader = acceptor()
     const first = readAll(reader, pingHex)
     expect(readAll(reader, 'ffff', true)).toBe(first)
   })
 
-  it('reads push/pulls of 2,000 entries in small pieces', () => {
+  it('decodes a push/pull of 2,000 entries from small chunks', () => {
     const [node] = pushPullMessage.type === 'push-pull' ? pushPullMessage.nodes : []
     const message: StreamMessage = {
       type: 'push-pull',
@@ -228,7 +237,7 @@ const header = (nodes: string, userState: string): string =>
 const sized = (size: string): string => `0881aa557365724d73674c656e${size}`
 const wrapped = (hex: string): Uint8Array => compressWrapper(0, compressLzw(fromHex(hex)))
 
-describe('an acceptor closes without an answer', () => {
+describe('an acceptor closes the stream without a reply', () => {
   it.each<readonly [string, string | Uint8Array, DropReason]>([
     ['nothing', '', 'empty'],
     ['a label of no bytes', 'f400', 'label-malformed'],
@@ -271,7 +280,7 @@ describe('an acceptor closes without an answer', () => {
     },
   )
 
-  it('for a second label, a missing one, and one with nothing behind it', () => {
+  it('for a second label, a missing label, and a label without a message', () => {
     const labelled = { label: 'prod' }
     const failed = (reason: DropReason) => ({ kind: 'failed', drop: { reason }, reply: undefined })
     expect(readAll(acceptor(labelled), 'f40470726f64f40470726f64')).toMatchObject(failed('unknown-type'))
@@ -282,7 +291,7 @@ describe('an acceptor closes without an answer', () => {
   })
 })
 
-describe('an acceptor answers with an error', () => {
+describe('an acceptor replies with an error', () => {
   it.each<readonly [string, string | Uint8Array, DropReason]>([
     ['an encrypted frame', '0a00000030', 'encrypted'],
     ['a compress message that is no map', '0901', 'malformed'],
@@ -303,7 +312,7 @@ describe('an acceptor answers with an error', () => {
     })
   })
 
-  it('for more than it lets a message expand to', () => {
+  it('for a message that exceeds the decompression limit', () => {
     const bytes = wrapped(pushPullHex)
     const limited = (maxDecompressedBytes: number) => readAll(acceptor({ limits: { maxDecompressedBytes } }), bytes)
     expect(limited(172).kind).toBe('message')
@@ -311,8 +320,8 @@ describe('an acceptor answers with an error', () => {
   })
 })
 
-describe('bounds', () => {
-  it('let the greatest user message through, and wait for one that is announced', () => {
+describe('stream limits', () => {
+  it('allow a user message of the maximum size, and wait for one whose size is declared', () => {
     const message = user(new Uint8Array(MAX_STREAM_USER_BYTES))
     const result = readAll(acceptor(), encodeStreamMessage(message, plain))
     expect(result.kind === 'message' && result.message.type === 'user' && result.message.payload.length).toBe(
@@ -328,7 +337,7 @@ describe('bounds', () => {
     expect(readAll(acceptor({ limits: { maxNodeStates: 1 } }), states)).toMatchObject({ drop: { reason: 'too-large' } })
   })
 
-  it('on entries are lower for those that are not as every peer writes them', () => {
+  it('on entries are lower for non-canonical encodings', () => {
     const nothings = (count: number) =>
       fromHex(header(`ce${count.toString(16).padStart(8, '0')}`, '00') + 'c0'.repeat(count))
     expect(readAll(acceptor(), nothings(16_384)).kind).toBe('message')
@@ -350,7 +359,7 @@ describe('bounds', () => {
     expect(reader.next().kind).toBe('message')
   })
 
-  it('on user state are as configured, and looked at after the entries', () => {
+  it('on user state are configurable, and checked after the entries', () => {
     const limits = { maxUserStateBytes: 4 }
     expect(readAll(acceptor({ limits }), pushPullHex)).toMatchObject({
       kind: 'failed',
@@ -361,7 +370,7 @@ describe('bounds', () => {
     expect(readAll(acceptor({ limits }), pushPullHex.slice(0, 200))).toEqual({ kind: 'need-more' })
   })
 
-  it('on one message hold whether it comes whole or in pieces', () => {
+  it('on message size apply whether it arrives in one chunk or many', () => {
     const pingOf = (nameBytes: number): Uint8Array =>
       encodeStreamMessage({ ...pingMessage, type: 'ping', node: 'n'.repeat(nameBytes) } as StreamMessage, plain)
     const overhead = pingOf(70_000).length - 70_000
@@ -380,7 +389,7 @@ describe('bounds', () => {
     }
   })
 
-  it('on the work hold for unknown fields, however small the pieces are', () => {
+  it('on decoding work hold for unknown fields, even with tiny chunks', () => {
     // The wrapper declares four billion fields, which arrive three bytes at a time.
     const fields = new Uint8Array(120_000).fill(0xa1)
     for (let at = 0; at < fields.length; at += 3) fields.set([0xa1, 0x61, 0x00], at)
@@ -404,7 +413,7 @@ describe('bounds', () => {
     expect(reads).toBeLessThan(20_000_000)
   })
 
-  it('end the wait for a small message that never ends', () => {
+  it('reject a small message that stays incomplete beyond its size limit', () => {
     const zeros = new Uint8Array(MAX_SMALL_MESSAGE_BYTES)
     const endless = Buffer.concat([fromHex('0081a44e6f6465db00fffff0'), zeros])
     expect(readAll(acceptor(), endless)).toMatchObject({ kind: 'failed', drop: { reason: 'too-large' } })
@@ -412,7 +421,7 @@ describe('bounds', () => {
     expect(readAll(acceptor(), entry)).toMatchObject({ kind: 'failed', drop: { reason: 'too-large' } })
   })
 
-  it('let a state outside 0 to 3 and a short version vector through, for the merge to judge', () => {
+  it('accept a state outside 0 to 3 and a short version vector, leaving validation to the merge', () => {
     const odd = pushPullHex.replace('a5537461746503a356736ea6010502000000', 'a55374617465d0c8a356736ea101')
     const result = readAll(acceptor(), odd)
     expect(result).toMatchObject({
@@ -437,7 +446,7 @@ describe('an initiator', () => {
     expect(readAll(initiator({ label: 'prod' }), hex, true)).toMatchObject({ kind: 'failed', drop: { reason } })
   })
 
-  it('reads the remote error, a push/pull and an ack, all without a label', () => {
+  it('decodes error, push/pull and ack replies without a label header', () => {
     const error = { type: 'error', error: 'boom' }
     expect(readAll(initiator({ label: 'prod' }), '0d81a54572726f72a4626f6f6d')).toEqual({
       kind: 'message',
@@ -448,11 +457,11 @@ describe('an initiator', () => {
   })
 })
 
-describe('a hello', () => {
+describe('a persistent stream hello', () => {
   it.each([
     [64, 'message'],
     [65, 'failed'],
-  ])('of %i bytes: %s', (length, kind) => {
+  ])('of %i bytes yields the result: %s', (length, kind) => {
     const ping = encodeStreamMessage({ ...pingMessage, connection: new Uint8Array(length) }, plain)
     const ack = encodeStreamMessage({ ...ackMessage, connection: new Uint8Array(length) }, plain)
     expect(readAll(acceptor(), ping).kind).toBe(kind)

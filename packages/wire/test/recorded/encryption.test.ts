@@ -18,7 +18,7 @@ function opened(body: Uint8Array, key: Uint8Array, aad: Uint8Array): string | un
 }
 
 describe.each(libraries)('$vectors', (library) => {
-  it('bodies: opened, made again, and refused with any part of them changed', () => {
+  it('encrypted bodies are decrypted, reproduced exactly, and rejected if any part is changed', () => {
     for (const { in: fields, settings, out } of vectorsOfType(library, 'encryption', 'body')) {
       const [plaintext, key, aad] = [bytesOf(fields.plaintext)!, keyOf(settings.keyBytes), fromHex(settings.aad)]
       const body = fromHex(out)
@@ -34,7 +34,7 @@ describe.each(libraries)('$vectors', (library) => {
     }
   })
 
-  it('frames of streams: opened, made again, and refused under another label or size', () => {
+  it('encrypted stream frames are decrypted, reproduced exactly, and rejected with a different label or size', () => {
     for (const { in: fields, settings, out } of vectorsOfType(library, 'encryption', 'frame')) {
       const [plaintext, key, frame] = [bytesOf(fields.plaintext)!, keyOf(settings.keyBytes), fromHex(out)]
       const nonce = frame.slice(FRAME_HEADER_BYTES + NONCE_AT, FRAME_HEADER_BYTES + CIPHERTEXT_AT)
@@ -50,7 +50,7 @@ describe.each(libraries)('$vectors', (library) => {
     }
   })
 
-  it('keys in turn, and all that no key opens', () => {
+  it('decryption tries each key, and rejects the bodies that no key decrypts', () => {
     let refused = 0
     for (const { id, in: fields, out } of vectorsOfType(library, 'encryption', 'open')) {
       const plain = openBody(fromHex(fields.body), (fields.keys as string[]).map(fromHex), fromHex(fields.aad))
@@ -60,7 +60,7 @@ describe.each(libraries)('$vectors', (library) => {
     expect(refused).toBeGreaterThan(0)
   })
 
-  it('every kind of line of this file is compared above', () => {
+  it('every type of encryption vector is covered by a test', () => {
     expect(new Set(vectorsOf(library, 'encryption').map(({ in: { type } }) => type))).toEqual(
       new Set(['body', 'frame', 'open']),
     )
@@ -68,8 +68,8 @@ describe.each(libraries)('$vectors', (library) => {
 })
 
 // Go crashes on these, so there is nothing to record.
-describe('what crashes Go', () => {
-  it('a body of version 1 under version 0 is as long as its last byte says, or refused', () => {
+describe('encrypted input that crashes Go', () => {
+  it('a version 1 body marked as version 0 is unpadded by its last byte, or rejected', () => {
     const under0 = (plaintext: Uint8Array) => {
       const body = sealBody(plaintext, key, aad, 1, nonce)
       body[0] = 0
@@ -95,23 +95,23 @@ describe('what crashes Go', () => {
     return plaintext
   }
 
-  it('a padding of 0 bytes takes nothing off', () => {
+  it('a padding length of 0 removes no bytes', () => {
     expect(opened(padded(ending(16, 0)), key, aad)).toBe(toHex(ending(16, 0)))
   })
 
-  it('a padding above the size of a block is taken off as it says', () => {
+  it('a padding length above the block size is removed as declared', () => {
     expect(opened(padded(ending(32, 17)), key, aad)).toBe('01'.repeat(15))
   })
 
-  it('a padding of all there is leaves nothing', () => {
+  it('a padding length equal to the plaintext length leaves an empty message', () => {
     expect(opened(padded(ending(16, 16)), key, aad)).toBe('')
   })
 
-  it.each([17, 128, 255])('a padding of %i bytes on 16 is refused', (last) => {
+  it.each([17, 128, 255])('a padding length of %i in a 16-byte plaintext is rejected', (last) => {
     expect(openBody(padded(ending(16, last)), [key], aad)).toBeUndefined()
   })
 
-  it.each([0, 1] as const)('a frame of version %i with nothing inside is an error, and answered', (version) => {
+  it.each([0, 1] as const)('an empty frame of version %i fails with an error reply', (version) => {
     const reader = readerWith(key)
     reader.push(sealFrame(new Uint8Array(0), '', { key, version, nonce }))
     expect(reader.next()).toMatchObject({ kind: 'failed', drop: { reason: 'empty' }, reply: expect.any(String) })

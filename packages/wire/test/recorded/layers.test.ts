@@ -53,7 +53,7 @@ function once<T>(what: string, form: BytesForm, act: (input: Uint8Array) => T): 
 }
 
 describe.each(libraries)('$vectors: compression', (library) => {
-  it('LZW', () => {
+  it('LZW matches the recorded vectors', () => {
     for (const { in: fields, out } of of(library, 'lzw')) {
       const ours = once('lzw', fields.input, (input) => {
         const compact = compressLzw(input)
@@ -64,7 +64,7 @@ describe.each(libraries)('$vectors: compression', (library) => {
     }
   })
 
-  it('LZW that Go does not write: the same bytes come out, or it is refused alike', () => {
+  it('unusual LZW streams are decoded or rejected as in Go', () => {
     for (const { id, in: fields, out } of of(library, 'lzw-expand'))
       expect(
         unlessRefused(() => formOf(uncompressLzw(fromHex(fields.bytes), 1 << 20))),
@@ -72,7 +72,7 @@ describe.each(libraries)('$vectors: compression', (library) => {
       ).toEqual(out)
   })
 
-  it('messages in their wrapper, and whether packets use it', () => {
+  it('compressed messages match Go, including when packets use compression', () => {
     for (const { in: fields, settings, out } of of(library, 'compress')) {
       const message = bytesOf(fields.message)!
       const wrapped = compressMessage(message, settings.compression ?? 'lzw')
@@ -92,7 +92,7 @@ describe.each(libraries)('$vectors: compression', (library) => {
     }
   })
 
-  it('the bound of what comes out', { timeout: 120_000 }, () => {
+  it('the decompressed size limit matches the recorded vectors', { timeout: 120_000 }, () => {
     const lines = of(library, 'limit')
     const disagreeing = lines.filter(({ in: fields, out }) => {
       const ours = once('limit', fields.input, (input) => {
@@ -108,7 +108,7 @@ describe.each(libraries)('$vectors: compression', (library) => {
 })
 
 describe.each(forks)('$vectors: Snappy', (library) => {
-  it('blocks', () => {
+  it('blocks match the recorded vectors', () => {
     for (const { in: fields, settings, out } of of(library, 'snappy')) {
       const input = bytesOf(fields.input)!
       expect(settings.algorithm).toBe(1)
@@ -118,7 +118,7 @@ describe.each(forks)('$vectors: Snappy', (library) => {
     }
   })
 
-  it('damaged blocks are refused alike', () => {
+  it('corrupt blocks are rejected as in Go', () => {
     for (const { in: fields, out } of of(library, 'snappy-expand'))
       expect(
         unlessRefused(() => formOf(uncompressSnappy(fromHex(fields.bytes), 22_020_096))),
@@ -128,7 +128,7 @@ describe.each(forks)('$vectors: Snappy', (library) => {
 })
 
 describe.each(libraries)('$vectors: checksums', (library) => {
-  it('around what a recipient of version 5 gets', () => {
+  it('match the recorded packets for protocol version 5 recipients', () => {
     for (const { in: fields, settings, out } of of(library, 'message')) {
       const message = bytesOf(fields.message)!
       const { messages, drops } = decodePacket(message)
@@ -148,7 +148,7 @@ describe.each(libraries)('$vectors: checksums', (library) => {
     }
   })
 
-  it('a ping with any bit flipped is not answered, a whole one is', () => {
+  it('reject a ping with any bit flipped, and accept an intact one', () => {
     for (const { id, in: fields, out } of of(library, 'answer')) {
       const answers = decodePacket(fromHex(fields.bytes)).messages.flatMap((message) =>
         message.type === 'ping' ? toHex(new Part({ type: 'ack', seqNo: message.seqNo, payload: null }).bytes) : [],
@@ -159,7 +159,7 @@ describe.each(libraries)('$vectors: checksums', (library) => {
 })
 
 describe.each(libraries)('$vectors: compounds', (library) => {
-  it('put together', () => {
+  it('are encoded as in Go', () => {
     for (const { in: fields, out } of of(library, 'compound')) {
       const parts = (fields.parts as []).map((form) => bytesOf(form)!)
       // hearsay sends a single message without a compound wrapper, and never sends an empty part.
@@ -172,7 +172,7 @@ describe.each(libraries)('$vectors: compounds', (library) => {
     }
   })
 
-  it('taken apart, also when they are cut short or their count is wrong', () => {
+  it('are split as in Go, even if truncated or with an incorrect part count', () => {
     for (const { in: fields, out } of of(library, 'split')) {
       const { messages, drops } = decodePacket(fromHex(fields.bytes))
       const each = ((out?.parts ?? []) as string[]).map((one) => decodePacket(fromHex(one)))
@@ -189,7 +189,7 @@ describe.each(libraries)('$vectors: compounds', (library) => {
 
   const numbered = (index: number) => part(Uint8Array.of(8, index >> 8, index & 0xff))
 
-  it('more parts than one holds, in gossip', () => {
+  it('are split across packets when gossip exceeds the part limit', () => {
     for (const { in: fields, out } of of(library, 'many'))
       compare(
         Array.from({ length: fields.count }, (_, index) => numbered(index)),
@@ -197,7 +197,7 @@ describe.each(libraries)('$vectors: compounds', (library) => {
       )
   })
 
-  it('more parts than one holds, beside another message', () => {
+  it('are split across packets when piggybacked broadcasts exceed the part limit', () => {
     const ack = new Part({ type: 'ack', seqNo: 7, payload: null })
     for (const { in: fields, out } of of(library, 'piggyback')) {
       // Among broadcasts of equal length, the newest is sent first.
@@ -208,7 +208,7 @@ describe.each(libraries)('$vectors: compounds', (library) => {
     }
   })
 
-  it('a part that is too long for one', () => {
+  it('handle a part above the maximum part size', () => {
     for (const { in: fields, out } of of(library, 'large')) {
       const parts = (fields.sizes as number[]).map((size) => part(new Uint8Array(size).fill(8)))
       expect(() => encodePacket(parts, plain)).toThrow(RangeError)
@@ -230,7 +230,7 @@ describe.each(libraries)('$vectors: compounds', (library) => {
 })
 
 describe.each(libraries)('$vectors: labels', (library) => {
-  it('before a message', () => {
+  it('are prepended to a message as in Go', () => {
     for (const { in: fields, out } of of(library, 'label')) {
       const label = textOf(fields.label)
       if (out === null) {
@@ -242,7 +242,7 @@ describe.each(libraries)('$vectors: labels', (library) => {
     }
   })
 
-  it('taken off', () => {
+  it('are removed from a message as in Go', () => {
     for (const { in: fields, out } of of(library, 'unlabel')) {
       const packet = fromHex(fields.bytes)
       const result = readLabel(packet)
@@ -253,7 +253,7 @@ describe.each(libraries)('$vectors: labels', (library) => {
   })
 })
 
-it('every kind of line of these files is compared above', () => {
+it('every type of compression, checksum, compound and label vector is covered by a test', () => {
   const known =
     'lzw lzw-expand compress limit snappy snappy-expand message answer compound split many piggyback large label unlabel'
   for (const library of libraries)

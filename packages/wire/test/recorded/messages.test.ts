@@ -14,7 +14,7 @@ import { formOf, libraries, textOf, type Vector, vectorsOfType } from './vectors
 const isOld = ({ lib }: Vector) => lib.endsWith('memberlist@v0.5.0')
 
 describe.each(libraries)('$vectors', (library) => {
-  it.each(messageTypes)('%s: encoded and decoded alike', (type) => {
+  it.each(messageTypes)('%s messages are encoded and decoded as in Go', (type) => {
     for (const { in: fields, out } of vectorsOfType(library, 'messages', type)) {
       const message = messageOf(type, fields)
       if (typeof out === 'string') expect(decodeMessage(fromHex(out)), JSON.stringify(fields)).toEqual(decoded(message))
@@ -24,7 +24,7 @@ describe.each(libraries)('$vectors', (library) => {
     }
   })
 
-  it('error', () => {
+  it('error messages match the recorded vectors', () => {
     for (const { in: fields, out } of vectorsOfType(library, 'messages', 'error')) {
       const message = { type: 'error' as const, error: textOf(fields.error) }
       expect(formOf(encodeStreamMessage(message, { compression: 'none' }))).toEqual(out)
@@ -32,7 +32,7 @@ describe.each(libraries)('$vectors', (library) => {
     }
   })
 
-  it('headers of streams', () => {
+  it('stream headers match the recorded vectors', () => {
     const headers = {
       'user-header': [userHeader, userHeaderOf],
       'push-pull-header': [pushPullHeader, pushPullHeaderOf],
@@ -53,7 +53,7 @@ describe.each(libraries)('$vectors', (library) => {
       }
   })
 
-  it('entries of push/pulls', () => {
+  it('push/pull entries match the recorded vectors', () => {
     for (const { in: fields, out } of vectorsOfType(library, 'messages', 'node-state')) {
       const state = nodeStateOf(fields)
       const writer = new ByteWriter(256)
@@ -63,7 +63,7 @@ describe.each(libraries)('$vectors', (library) => {
     }
   })
 
-  it('accepts what the library accepts, with the same result, and refuses the rest', () => {
+  it('decoding accepts the same inputs as the library, with the same results, and rejects the rest', () => {
     const lines = vectorsOfType(library, 'messages', 'decode')
     expect(lines.filter((line) => !agrees(line)).map(({ id }) => id)).toEqual(differing(library, lines))
   })

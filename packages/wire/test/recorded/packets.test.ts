@@ -71,7 +71,7 @@ describe.each(libraries)('$vectors', (library) => {
       ).toHaveLength(3 * 2 * 3 * 2 * 2 * 2)
   })
 
-  it.each(scenarios)('%s', (scenario) => {
+  it.each(scenarios)('packets match the recording for the scenario: %s', (scenario) => {
     for (const line of of(library, 'packet').filter((each) => each.in.scenario === scenario)) {
       const { settings, out } = line
       const packet = fromHex(out)
@@ -93,7 +93,7 @@ describe.each(libraries)('$vectors', (library) => {
     }
   })
 
-  it('encrypted packets are not read under another label or key, and plain ones not where encryption is insisted on', () => {
+  it('encrypted packets are rejected with a different label or key, and plaintext when encryption is required', () => {
     const encrypted = of(library, 'packet').filter(({ settings }) => settings.keyBytes > 0 && settings.verifyOutgoing)
     expect(encrypted.length).toBeGreaterThan(0)
     for (const line of encrypted) {
@@ -110,7 +110,7 @@ describe.each(libraries)('$vectors', (library) => {
     }
   })
 
-  it('40 broadcasts in packets of 1400 bytes: as many bytes as ours with the same parts', () => {
+  it('40 broadcasts in 1400-byte packets have the same size as in hearsay with the same parts', () => {
     for (const line of of(library, 'filling')) {
       const { settings, in: fields, out } = line
       const checksum = settings.recipientProtocolMax >= 5
@@ -127,7 +127,7 @@ describe.each(libraries)('$vectors', (library) => {
     }
   })
 
-  it('40 broadcasts in packets of 1400 bytes: the longest that fit, by our sizes of what surrounds them', () => {
+  it('40 broadcasts in 1400-byte packets are packed longest first, as the calculated overheads predict', () => {
     for (const { settings, in: fields, out } of of(library, 'filling')) {
       const overhead = ENCRYPTION_OVERHEAD_BYTES[settings.protocol === 1 ? 0 : 1]
       const around = COMPOUND_HEADER_BYTES + labelOverheadBytes(settings.label)
@@ -145,7 +145,7 @@ describe.each(libraries)('$vectors', (library) => {
     }
   })
 
-  it('every kind of line of this file is compared above', () => {
+  it('every type of packet vector is covered by a test', () => {
     expect(new Set(vectorsOf(library, 'packets').map(({ in: { type } }) => type))).toEqual(
       new Set(['content', 'packet', 'filling']),
     )

@@ -75,26 +75,29 @@ function plain(value: unknown): unknown {
 }
 
 describe.each(libraries)('$vectors', (library) => {
-  it.each(['push-pull of a join', 'push-pull', 'push-pull of many members'])('%s', (kind) => {
-    const lines = of(library, 'push-pull').filter((line) => line.id === `streams/${kind}`)
-    expect(lines.length).toBeGreaterThanOrEqual(12)
-    for (const line of lines) {
-      const side = ({ nodes, userState }: Vector['in']): StreamMessage => ({
-        type: 'push-pull',
-        join: line.in.join,
-        nodes: nodes.map(nodeStateOf),
-        userState: bytesOf(userState) ?? new Uint8Array(0),
-      })
-      compare(library, line, side(line.in.initiator), side(line.in.acceptor))
-    }
-  })
+  it.each(['push-pull of a join', 'push-pull', 'push-pull of many members'])(
+    'streams match the recording for: %s',
+    (kind) => {
+      const lines = of(library, 'push-pull').filter((line) => line.id === `streams/${kind}`)
+      expect(lines.length).toBeGreaterThanOrEqual(12)
+      for (const line of lines) {
+        const side = ({ nodes, userState }: Vector['in']): StreamMessage => ({
+          type: 'push-pull',
+          join: line.in.join,
+          nodes: nodes.map(nodeStateOf),
+          userState: bytesOf(userState) ?? new Uint8Array(0),
+        })
+        compare(library, line, side(line.in.initiator), side(line.in.acceptor))
+      }
+    },
+  )
 
-  it('user messages', () => {
+  it('user messages on streams match the recording', () => {
     for (const line of of(library, 'user-stream'))
       compare(library, line, { type: 'user', payload: bytesOf(line.in.payload)! })
   })
 
-  it('pings: answered for the own name or none, else closed', () => {
+  it('stream pings are acknowledged for a matching or empty name, and otherwise closed', () => {
     const lines = of(library, 'ping-stream')
     expect(new Set(lines.map(({ in: { ping, answered } }) => `${ping.node || 'nobody'} ${answered}`))).toEqual(
       new Set(['node2 true', 'nobody true', 'node3 false']),
@@ -105,7 +108,7 @@ describe.each(libraries)('$vectors', (library) => {
     }
   })
 
-  it('error replies: read, and written again; the same requests are answered with an error here too', () => {
+  it('error replies round-trip, and the same requests cause an error reply in hearsay', () => {
     for (const { id, in: fields, settings, out } of of(library, 'error-reply')) {
       const where = `${id} ${JSON.stringify(settings)}`
       const result = readAs('initiator', fromHex(out.reply), settings, fromHex(out.reply).length)
@@ -129,7 +132,7 @@ describe.each(libraries)('$vectors', (library) => {
     }
   })
 
-  it('a request under another label is closed without an answer', () => {
+  it('a request with a different label is closed without a reply', () => {
     for (const { settings, out } of of(library, 'ping-stream')) {
       const other = { ...settings, label: settings.label === '' ? 'prod' : 'other' }
       const reader = new StreamReader({
@@ -143,7 +146,7 @@ describe.each(libraries)('$vectors', (library) => {
     }
   })
 
-  it('every kind of line of this file is compared above', () => {
+  it('every type of stream vector is covered by a test', () => {
     expect(new Set(vectorsOf(library, 'streams').map(({ in: { type } }) => type))).toEqual(
       new Set(['push-pull', 'user-stream', 'ping-stream', 'error-reply']),
     )
