@@ -103,16 +103,16 @@ describe('snappy', () => {
 
   it.each([
     ['no size', '', 'truncated'],
-    ['a size cut short', '80', 'truncated'],
+    ['a truncated size', '80', 'truncated'],
     ['a size above 32 bits', '808080801061', 'malformed'],
     ['offset zero', '0604616201 00', 'malformed'],
     ['an offset before the output', '0604616201 03', 'malformed'],
-    ['more output than announced', '01046162', 'malformed'],
-    ['a copy beyond the announced size', '0504616201 02', 'malformed'],
-    ['less output than announced', '03046162', 'truncated'],
+    ['more output than declared', '01046162', 'malformed'],
+    ['a copy beyond the declared size', '0504616201 02', 'malformed'],
+    ['less output than declared', '03046162', 'truncated'],
     ['a literal beyond the block', '05f00461', 'truncated'],
-    ['a copy cut short', '060461620e02', 'truncated'],
-    ['a promise that its bytes cannot keep', 'ffffff7f0061', 'malformed'],
+    ['a truncated copy', '060461620e02', 'truncated'],
+    ['a declared size that its data cannot produce', 'ffffff7f0061', 'malformed'],
   ])('rejects a block with %s', (_name, block, reason) => {
     expect(reasonOf(() => uncompressSnappy(fromHex(block), 2 ** 31))).toBe(reason)
   })

@@ -34,13 +34,13 @@ describe('text', () => {
   })
 
   it.each([
-    ['a loose byte', 'ff', '\udcff'],
-    ['a sequence cut short', 'e282', '\udce2\udc82'],
+    ['an invalid byte', 'ff', '\udcff'],
+    ['a truncated sequence', 'e282', '\udce2\udc82'],
     ['an overlong form', 'c080', '\udcc0\udc80'],
     ['an encoded surrogate', 'edb280', '\udced\udcb2\udc80'],
     ['a point above U+10FFFF', 'f4908080', '\udcf4\udc90\udc80\udc80'],
     ['a byte order mark', 'efbbbf', '\ufeff'],
-    ['a character before a loose byte', 'f09f988080', '😀\udc80'],
+    ['a character followed by an invalid byte', 'f09f988080', '😀\udc80'],
   ])('preserves %s in a round trip', (_name, hex, text) => {
     expect(decodeText(fromHex(hex))).toBe(text)
     expect(toHex(encodeText(text))).toBe(hex)

@@ -70,14 +70,19 @@ describe('tlsProblems', () => {
   it.each([
     ['a certificate without its key', { cert: first.cert }, 'keyPath', /^is missing/],
     ['a key without its certificate', { key: first.key }, 'certPath', /^is missing/],
-    ['a key of another certificate', { cert: first.cert, key: second.key }, 'key', /^does not match/],
-    ['a text that is no certificate', { cert: 'hello', key: first.key }, 'cert', /no PEM certificate/],
+    ['a key that does not match the certificate', { cert: first.cert, key: second.key }, 'key', /^does not match/],
+    ['a string that is not a certificate', { cert: 'hello', key: first.key }, 'cert', /no PEM certificate/],
     ['a key where a certificate should be', { cert: first.key, key: first.key }, 'cert', /no PEM certificate/],
-    ['a damaged certificate', { cert: damage(first.cert), key: first.key }, 'cert', /^certificate 1 of 1 .* malformed/],
-    ['a damaged authority after a good one', { ca: ca.cert + damage(ca.cert) }, 'ca', /^certificate 2 of 2/],
-    ['a damaged key', { cert: first.cert, key: damage(first.key) }, 'key', /malformed/],
-    ['text and file at once', { ca: ca.cert, caPath: 'ca.pem' }, 'ca', /not both/],
-    ['clients verified against the whole world', { ...first, clientAuth: 'require' as const }, 'caPath', /^is missing/],
+    ['a corrupt certificate', { cert: damage(first.cert), key: first.key }, 'cert', /^certificate 1 of 1 .* malformed/],
+    ['a corrupt CA certificate after a valid one', { ca: ca.cert + damage(ca.cert) }, 'ca', /^certificate 2 of 2/],
+    ['a corrupt key', { cert: first.cert, key: damage(first.key) }, 'key', /malformed/],
+    ['both PEM data and a path for one option', { ca: ca.cert, caPath: 'ca.pem' }, 'ca', /not both/],
+    [
+      'client authentication without an explicit CA',
+      { ...first, clientAuth: 'require' as const },
+      'caPath',
+      /^is missing/,
+    ],
   ] as const)('reports %s', (_what, options, path, message) => {
     expect(tlsProblems(options)).toEqual([{ path, message: expect.stringMatching(message) }])
   })

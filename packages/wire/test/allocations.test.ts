@@ -40,8 +40,8 @@ describe('decoding a packet', () => {
       { type: 'ping', seqNo: 1, node: 'a', sourceAddress: null, sourcePort: 0, sourceNode: '' },
       0,
     ],
-    ['alives: the address', alive(1), 1],
-    ['user messages: the payload', { type: 'user', payload: ip(1) }, 1],
+    ['alive messages (the address)', alive(1), 1],
+    ['user messages (the payload)', { type: 'user', payload: ip(1) }, 1],
   ] as const)('creates views only for the byte fields of %s', (_, message, views) => {
     const packet = packetOf(...Array.from({ length: 16 }, () => message))
     // The one extra view is the range that the checksum covers.

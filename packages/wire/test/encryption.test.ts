@@ -120,7 +120,7 @@ describe('an encrypted packet', () => {
       'f40470726f6401a0a1a2a3a4a5a6a7a8a9aaaba66b2ccae48bb1adda19cc6c2973d4a0f6bd4679cd78178249f601f9aeae84f9321d2c9a194791',
     ],
     [
-      'everything there is',
+      'all layers',
       'f40470726f6401a0a1a2a3a4a5a6a7a8a9aaaba6418643fd80b1aecb14d26f46b1f21535342385831831aff59351da400bc7adbbe0033f26efec6d7b867700624339a260d0eddad50c0ded26ac1a6bf6631c54d65e7b464293b7a7490b2b12e5b8062795be5f8dd32dfac23b5b2839bb792c14ce3b5f58b877f3ded6a961561d70bfe293cc9d580d3df4e1be64da601f3b1df8c1f695846c16b6e727ad84e16435d92157fcbe1bd513610a07c6fbe300562fbec5f36b19321b4720b3b0d2196abe93da56',
     ],
   ])('recorded from Go with %s is decrypted', (_name, hex) => {
@@ -246,25 +246,31 @@ describe('an encrypted frame', () => {
   }
 
   it.each<[string, Uint8Array, string, Encryption, string]>([
-    ['of another key', frame, 'prod', { keyring: new Keyring([keyOf(32)]) }, 'decrypt-failed'],
-    ['under another label', frame, 'prov', fixed(), 'decrypt-failed'],
-    ['where no key is installed', frame, 'prod', { keyring: new Keyring() }, 'encrypted'],
-    ['that claims more than the bound', fromHex('0a01400001'), '', fixed(), 'too-large'],
+    ['with an unknown key', frame, 'prod', { keyring: new Keyring([keyOf(32)]) }, 'decrypt-failed'],
+    ['with a different label', frame, 'prov', fixed(), 'decrypt-failed'],
+    ['received with no key installed', frame, 'prod', { keyring: new Keyring() }, 'encrypted'],
+    ['that declares a size above the limit', fromHex('0a01400001'), '', fixed(), 'too-large'],
     ['too short for any body', fromHex('0a0000000100'), '', fixed(), 'decrypt-failed'],
-    ['around nothing, where Go crashes', around(noBytes), '', fixed(), 'empty'],
-    ['around a compressed nothing', around(fromHex('0982a4416c676f00a3427566a3000302')), '', fixed(), 'empty'],
-    ['around an unknown compression', around(fromHex('0982a4416c676f07a3427566a3000302')), '', fixed(), 'compression'],
-    ['that is none, where one is insisted on', fromHex(ackHex), '', fixed(), 'not-encrypted'],
+    ['with an empty plaintext, which crashes Go,', around(noBytes), '', fixed(), 'empty'],
+    ['with an empty compressed message', around(fromHex('0982a4416c676f00a3427566a3000302')), '', fixed(), 'empty'],
+    [
+      'with an unknown compression algorithm',
+      around(fromHex('0982a4416c676f07a3427566a3000302')),
+      '',
+      fixed(),
+      'compression',
+    ],
+    ['that is missing although encryption is required', fromHex(ackHex), '', fixed(), 'not-encrypted'],
   ])('%s causes an error reply', (_name, bytes, label, encryption, reason) => {
     const result = read(bytes, reader('acceptor', label, encryption))
     expect(result).toMatchObject({ kind: 'failed', drop: { reason }, reply: expect.any(String) })
   })
 
   it.each<[string, Uint8Array, string, string]>([
-    ['cut short', frame.subarray(0, 40), 'prod', 'truncated'],
-    ['around another frame', around(around(noBytes)), '', 'unknown-type'],
-    ['around a compression cut short', around(fromHex('0982a4416c676f00a3427566a300')), '', 'truncated'],
-    ['around half a message', around(fromHex('0682a4')), '', 'truncated'],
+    ['that is truncated', frame.subarray(0, 40), 'prod', 'truncated'],
+    ['that contains another frame', around(around(noBytes)), '', 'unknown-type'],
+    ['that contains a truncated compressed message', around(fromHex('0982a4416c676f00a3427566a300')), '', 'truncated'],
+    ['that contains a truncated message', around(fromHex('0682a4')), '', 'truncated'],
   ])('%s closes the stream without a reply', (_name, bytes, label, reason) => {
     const result = read(bytes, reader('acceptor', label), true)
     expect(result).toMatchObject({ kind: 'failed', drop: { reason }, reply: undefined })

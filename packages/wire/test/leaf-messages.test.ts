@@ -34,7 +34,11 @@ const vectors: readonly (readonly [name: string, message: PacketMessage, hex: st
   ['a ping numbered 200', { ...minimalPing, seqNo: 200 }, '0082a44e6f6465a162a55365714e6fccc8'],
   ['a ping numbered 300', { ...minimalPing, seqNo: 300 }, '0082a44e6f6465a162a55365714e6fcd012c'],
   ['a ping numbered 70000', { ...minimalPing, seqNo: 70_000 }, '0082a44e6f6465a162a55365714e6fce00011170'],
-  ['a ping with the last number', { ...minimalPing, seqNo: 2 ** 32 - 1 }, '0082a44e6f6465a162a55365714e6fceffffffff'],
+  [
+    'a ping with the maximum sequence number',
+    { ...minimalPing, seqNo: 2 ** 32 - 1 },
+    '0082a44e6f6465a162a55365714e6fceffffffff',
+  ],
   ['an indirect ping', indirectPingMessage, indirectPingHex],
   ['an ack', ackMessage, ackHex],
   [
@@ -48,21 +52,21 @@ const vectors: readonly (readonly [name: string, message: PacketMessage, hex: st
     '0282a75061796c6f6164a0a55365714e6f2a',
   ],
   ['a nack', nackMessage, nackHex],
-  ['a suspicion', suspectMessage, suspectHex],
-  ['a death', { ...suspectMessage, type: 'dead' }, `05${suspectHex.slice(2)}`],
+  ['a suspect message', suspectMessage, suspectHex],
+  ['a dead message', { ...suspectMessage, type: 'dead' }, `05${suspectHex.slice(2)}`],
   [
     'a leave',
     { type: 'dead', incarnation: 3, node: 'node2', from: 'node2' },
     '0583a446726f6da56e6f646532ab496e6361726e6174696f6e03a44e6f6465a56e6f646532',
   ],
   [
-    'a suspicion of a name of 32 bytes',
+    'a suspect message with a 32-byte name',
     { type: 'suspect', incarnation: 0, node: 'a'.repeat(32), from: 'x' },
     `0383a446726f6da178ab496e6361726e6174696f6e00a44e6f6465da0020${'61'.repeat(32)}`,
   ],
   ['an alive', aliveMessage, aliveHex],
   [
-    'an alive with metadata, at an address that is no UTF-8',
+    'an alive with metadata and an address that is not valid UTF-8',
     { ...aliveMessage, incarnation: 7, node: 'node3', address: Uint8Array.of(192, 168, 1, 10), meta: utf8('v1') },
     '0486a441646472a4c0a8010aab496e6361726e6174696f6e07a44d657461a27631a44e6f6465a56e6f646533a4506f7274cd1f0aa356736ea6010502000000',
   ],

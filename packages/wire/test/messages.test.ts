@@ -138,7 +138,7 @@ describe('packets', () => {
     ['a second label', 'f40161', 'unknown-type'],
     ['an unknown algorithm', '0982a4416c676f07a3427566a100', 'compression'],
     ['an empty compressed message', '0982a4416c676f00a3427566a3000302', 'empty'],
-    ['a ping that is no map', '00ff', 'malformed'],
+    ['a ping that is not a map', '00ff', 'malformed'],
   ])('with %s are rejected', (_name, hex, reason) => {
     expect(decodePacket(fromHex(hex))).toMatchObject({ messages: [], drops: [{ reason }] })
   })
@@ -223,7 +223,7 @@ describe('streams', () => {
 
   it.each([
     ['an encrypted frame', '0a00000030', true],
-    ['a compressed one of an unknown algorithm', '0982a4416c676f07a3427566a100', true],
+    ['an unknown compression algorithm', '0982a4416c676f07a3427566a100', true],
     ['a suspect', '0383', false],
     ['a user message of negative length', '0881aa557365724d73674c656eff', false],
     ['a push/pull of too many entries', '0683a44a6f696ec3a54e6f646573d27fffffffac5573657253746174654c656e00', false],

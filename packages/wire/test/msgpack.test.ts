@@ -69,7 +69,7 @@ describe('a string field', () => {
     ['bin32', 'c6000000016e', 'n'],
     ['nil', 'c0', ''],
     ['an array of bytes', '926ecc6f', 'no'],
-    ['bytes that are no UTF-8', 'a2c0a8', '\udcc0\udca8'],
+    ['invalid UTF-8', 'a2c0a8', '\udcc0\udca8'],
   ])('is read from %s', (_name, value, expected) => {
     expect(node(value).messages).toMatchObject([{ type: 'ping', node: expected }])
   })
@@ -78,7 +78,7 @@ describe('a string field', () => {
     ['an integer', '01'],
     ['false', 'c2'],
     ['a map', '80'],
-    ['an array of more than bytes', '91cd0100'],
+    ['an array with a non-byte element', '91cd0100'],
   ])('rejects %s', (_name, value) => {
     expect(node(value)).toMatchObject(dropped)
   })
@@ -149,9 +149,9 @@ describe('a message body', () => {
     ['nil', '0bc0', zero],
     ['a key in str8', '0b81d9055365714e6f07', seven],
     ['a key in bin8', '0b81c4055365714e6f07', seven],
-    ['bytes behind it', `0b81${field}ffff`, seven],
-    ['a field twice, of which the last counts', `0b82${key('SeqNo')}05${field}`, seven],
-    ['a key in other letters', `0b82a57365716e6f05${field}`, seven],
+    ['trailing bytes', `0b81${field}ffff`, seven],
+    ['a duplicate field, of which the last wins', `0b82${key('SeqNo')}05${field}`, seven],
+    ['a key in different letter case', `0b82a57365716e6f05${field}`, seven],
     ['an unknown scalar', `0b82a178cb3ff0000000000000${field}`, seven],
     ['an unknown map of maps', `0b82a17881c081a161c2${field}`, seven],
     ['an unknown array', `0b82a178dc0003c0a161c3${field}`, seven],
@@ -170,8 +170,8 @@ describe('a message body', () => {
     ['a key that is nil', '0b81c007', 'malformed'],
     ['the reserved byte in an unknown field', `0b82a178c1${key('SeqNo')}07`, 'malformed'],
     ['a time of 1 byte', `0b82a178d4ff00${key('SeqNo')}07`, 'malformed'],
-    ['fewer entries than it says', `0b82${key('SeqNo')}07`, 'truncated'],
-    ['an unknown array that never came', '0b81a178ddffffffff', 'truncated'],
+    ['fewer entries than declared', `0b82${key('SeqNo')}07`, 'truncated'],
+    ['a truncated unknown array', '0b81a178ddffffffff', 'truncated'],
   ])('is rejected with %s', (_name, hex, reason) => {
     expect(decodePacket(fromHex(hex))).toMatchObject({ messages: [], drops: [{ reason }] })
   })

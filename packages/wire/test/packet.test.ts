@@ -72,9 +72,9 @@ describe('a compound message', () => {
     ['with a first part that is too long', `07020fff0009${ackHex}${nackHex}`, [0, 'compound-truncated']],
     ['of no parts', '0700', [0]],
     ['of no parts and some bytes', '0700ffff', [0]],
-    ['with bytes behind its parts', `070200120009${ackHex}${nackHex}ffff`, [2]],
+    ['with trailing bytes', `070200120009${ackHex}${nackHex}ffff`, [2]],
     ['with an empty part', `0703001200000009${ackHex}${nackHex}`, [2, 'empty']],
-    ['with a part that is no message', `07030012000200 09${ackHex}0eff${nackHex}`, [2, 'unknown-type']],
+    ['with a part that is not a valid message', `07030012000200 09${ackHex}0eff${nackHex}`, [2, 'unknown-type']],
     ['with a body that cannot be read', `07030012000200 09${ackHex}00ff${nackHex}`, [2, 'malformed']],
     ['in a compound', `0701001d0702000900 12${nackHex}${ackHex.slice(0, 36)}`, [1, 'compound-truncated']],
   ])('%s delivers its valid parts and reports the rest as drops', (_name, hex, expected) => {
@@ -163,10 +163,10 @@ describe('a checksum', () => {
   })
 
   it.each<readonly [string, string, [number, ...string[]]]>([
-    ['cut short', '0c', [0, 'unknown-type']],
-    ['cut short after three bytes', '0c000000', [0, 'unknown-type']],
-    ['of nothing', '0c00000000', [0, 'empty']],
-    ['of something else', `0ced14719b${ackHex}`, [0, 'checksum-mismatch']],
+    ['that is truncated', '0c', [0, 'unknown-type']],
+    ['that is truncated after three bytes', '0c000000', [0, 'unknown-type']],
+    ['of an empty payload', '0c00000000', [0, 'empty']],
+    ['that does not match', `0ced14719b${ackHex}`, [0, 'checksum-mismatch']],
     ['of a changed message', `0ced14719a${ackHex.slice(0, -2)}2b`, [0, 'checksum-mismatch']],
     ['in a compound', `070100170ced14719a${ackHex}`, [0, 'unknown-type']],
   ])('%s yields the expected messages and drops', (_name, hex, expected) => {
@@ -232,12 +232,16 @@ describe('a compressed message', () => {
     ['whose data is nil', fromHex('0982a4416c676f00a3427566c0'), [0, 'compression']],
     ['without its End code', compressWrapper(0, compressLzw(part(ackHex)).subarray(0, -2)), [0, 'compression']],
     ['with a code that is not defined', compressWrapper(0, fromHex('00055a02')), [0, 'compression']],
-    ['cut short in its wrapper', compressWrapper(0, compressLzw(part(ackHex))).subarray(0, -1), [0, 'truncated']],
-    ['with bytes behind its End code', compressWrapper(0, Uint8Array.of(...compressLzw(part(ackHex)), 0xff, 0)), [1]],
-    ['of nothing', fromHex('0982a4416c676f00a3427566a3000302'), [0, 'empty']],
-    ['of nothing, in snappy', compressWrapper(1, fromHex('00')), [0, 'empty']],
-    ['in a compressed one', compressWrapper(0, lzwLiterals(compressWrapper(0, compressLzw(part(ackHex))))), [1]],
-    ['that is no struct', fromHex('0901'), [0, 'malformed']],
+    ['with a truncated wrapper', compressWrapper(0, compressLzw(part(ackHex))).subarray(0, -1), [0, 'truncated']],
+    ['with bytes after its End code', compressWrapper(0, Uint8Array.of(...compressLzw(part(ackHex)), 0xff, 0)), [1]],
+    ['with empty contents', fromHex('0982a4416c676f00a3427566a3000302'), [0, 'empty']],
+    ['with empty contents, in snappy', compressWrapper(1, fromHex('00')), [0, 'empty']],
+    [
+      'inside another compressed message',
+      compressWrapper(0, lzwLiterals(compressWrapper(0, compressLzw(part(ackHex))))),
+      [1],
+    ],
+    ['that is not a map', fromHex('0901'), [0, 'malformed']],
     ['of a push/pull', compressWrapper(0, compressLzw(fromHex('0683'))), [0, 'unknown-type']],
   ])('%s yields the expected messages and drops', (_name, packet, expected) => {
     expect(reasons(packet)).toEqual(expected)
@@ -278,10 +282,10 @@ describe('a type byte', () => {
 
 describe('decoding a single-message packet', () => {
   it.each<readonly [string, string, [number, ...string[]]]>([
-    ['nothing at all', '', [0, 'empty']],
+    ['an empty packet', '', [0, 'empty']],
     ['a ping without a body', '00', [0, 'truncated']],
-    ['a ping whose body is no map', '00ff', [0, 'malformed']],
-    ['a ping with bytes behind it', `${pingHex}ffff`, [1]],
+    ['a ping whose body is not a map', '00ff', [0, 'malformed']],
+    ['a ping with trailing bytes', `${pingHex}ffff`, [1]],
     ['a ping with a port and no address', '0081aa536f75726365506f7274cd1f0a', [1]],
     ['a ping with an address of five bytes', '0081aa536f7572636541646472a50a00000102', [1]],
     ['an indirect ping without a target', '01c0', [0, 'malformed']],

@@ -55,7 +55,7 @@ describe.each<readonly [string, StreamMessage, string]>([
   ['a user message of 300 bytes', user(new Uint8Array(300)), `0881aa557365724d73674c656ed1012c${'00'.repeat(300)}`],
   ['a push/pull', pushPullMessage, pushPullHex],
   [
-    'a push/pull of nothing',
+    'an empty push/pull',
     { type: 'push-pull', join: false, nodes: [], userState: new Uint8Array(0) },
     '0683a44a6f696ec2a54e6f64657300ac5573657253746174654c656e00',
   ],
@@ -240,30 +240,30 @@ const wrapped = (hex: string): Uint8Array => compressWrapper(0, compressLzw(from
 describe('an acceptor closes the stream without a reply', () => {
   it.each<readonly [string, string | Uint8Array, DropReason]>([
     ['nothing', '', 'empty'],
-    ['a label of no bytes', 'f400', 'label-malformed'],
-    ['a label cut short', 'f405616263', 'label-malformed'],
+    ['an empty label', 'f400', 'label-malformed'],
+    ['a truncated label', 'f405616263', 'label-malformed'],
     ['a label without its length', 'f4', 'label-malformed'],
     ['a label where none is configured', `f40161${pingHex}`, 'label-mismatch'],
-    ['a compressed message cut short', wrapped(pushPullHex).subarray(0, 50), 'truncated'],
+    ['a truncated compressed message', wrapped(pushPullHex).subarray(0, 50), 'truncated'],
     ['a compressed message in a compressed one', compressWrapper(0, compressLzw(wrapped(pingHex))), 'unknown-type'],
     ['an encrypted frame in a compressed message', wrapped('0a00000030'), 'unknown-type'],
     ['a compressed body that ends early', wrapped(pushPullHex.slice(0, -2)), 'truncated'],
     ['a compressed body that cannot be read', wrapped('00ff'), 'malformed'],
     ['a compressed user message that ends early', wrapped(`${sized('04')}616263`), 'truncated'],
-    ['a ping that is no map', '00ff', 'malformed'],
-    ['a ping with a wrong field', '0081a55365714e6fc3', 'malformed'],
+    ['a ping that is not a map', '00ff', 'malformed'],
+    ['a ping with an invalid field', '0081a55365714e6fc3', 'malformed'],
     ['a user message of negative length', sized('ff'), 'too-large'],
     ['a user message of very negative length', sized('d38000000000000001'), 'too-large'],
     ['a user message of 20 MiB and a byte', sized('d201400001'), 'too-large'],
     ['a user message without its last byte', `${sized('04')}616263`, 'truncated'],
-    ['a user header that is no map', '08a0', 'malformed'],
+    ['a user header that is not a map', '08a0', 'malformed'],
     ['a push/pull of −1 entries', header('ff', '00'), 'too-large'],
     ['a push/pull of 1,048,577 entries', header('d200100001', '00'), 'too-large'],
     ['a push/pull with a user state of −1 bytes', header('00', 'ff'), 'too-large'],
     ['a push/pull with a user state of 64 MiB and a byte', header('00', 'd204000001'), 'too-large'],
-    ['a push/pull cut short in an entry', pushPullHex.slice(0, 120), 'truncated'],
-    ['a push/pull cut short in its user state', pushPullHex.slice(0, -2), 'truncated'],
-    ['a push/pull with an entry that is no map', `${header('01', '00')}01`, 'malformed'],
+    ['a push/pull truncated in an entry', pushPullHex.slice(0, 120), 'truncated'],
+    ['a push/pull truncated in its user state', pushPullHex.slice(0, -2), 'truncated'],
+    ['a push/pull with an entry that is not a map', `${header('01', '00')}01`, 'malformed'],
   ])('for %s', (_name, input, reason) => {
     const refused = { kind: 'failed', drop: { reason }, reply: undefined }
     expect(readAll(acceptor(), input, true)).toMatchObject(refused)
@@ -294,14 +294,14 @@ describe('an acceptor closes the stream without a reply', () => {
 describe('an acceptor replies with an error', () => {
   it.each<readonly [string, string | Uint8Array, DropReason]>([
     ['an encrypted frame', '0a00000030', 'encrypted'],
-    ['a compress message that is no map', '0901', 'malformed'],
-    ['a compress message with a wrong field', '0981a3427566c3', 'malformed'],
+    ['a compress message that is not a map', '0901', 'malformed'],
+    ['a compress message with an invalid field', '0981a3427566c3', 'malformed'],
     ['an unknown algorithm', compressWrapper(2, compressLzw(fromHex(pingHex))), 'compression'],
     ['damaged LZW', compressWrapper(0, fromHex('00055a02')), 'compression'],
     ['LZW without its End code', compressWrapper(0, fromHex('008304')), 'compression'],
     ['damaged snappy', compressWrapper(1, fromHex('0604616203')), 'compression'],
     ['no compressed data', '0982a4416c676f00a3427566c0', 'compression'],
-    ['a compressed message of nothing', '0982a4416c676f00a3427566a3000302', 'empty'],
+    ['an empty compressed message', '0982a4416c676f00a3427566a3000302', 'empty'],
   ])('for %s', (_name, input, reason) => {
     const result = readAll(acceptor(), input)
     expect(result).toMatchObject({ kind: 'failed', drop: { reason }, reply: expect.stringMatching(/./) })
@@ -441,7 +441,7 @@ describe('an initiator', () => {
     ['damaged LZW', '0982a4416c676f00a3427566a3008304', 'compression'],
     ['too many entries', header('d200100001', '00'), 'too-large'],
     ['a user state of −1 bytes', header('00', 'ff'), 'too-large'],
-    ['a push/pull cut short', pushPullHex.slice(0, 120), 'truncated'],
+    ['a truncated push/pull', pushPullHex.slice(0, 120), 'truncated'],
   ])('fails on %s', (_name, hex, reason) => {
     expect(readAll(initiator({ label: 'prod' }), hex, true)).toMatchObject({ kind: 'failed', drop: { reason } })
   })
