@@ -25,7 +25,7 @@ function endOf(isDialler: boolean): { sealer: BatchSealer; reader: BatchReader }
   return { sealer: new BatchSealer(sealing), reader: new BatchReader(sealing) }
 }
 
-it('authenticates the label, the connection, the direction and the number of each batch', async () => {
+it('an encrypted batch authenticates its label, connection, direction and sequence number', async () => {
   const { sealer } = endOf(true)
   for (let number = 1; number <= 300; number++) {
     const batch = Buffer.from(sealer.seal(frames))
@@ -38,7 +38,7 @@ it('authenticates the label, the connection, the direction and the number of eac
   }
 })
 
-it('creates the ciphers of a round trip after each write, and not on the way of a batch', async () => {
+it('batch ciphers are created ahead of time after each write, not while a batch is sealed or opened', async () => {
   const [a, b] = [endOf(true), endOf(false)]
   const createdOnTheWay: number[] = []
   for (let trip = 0; trip < 4; trip++)

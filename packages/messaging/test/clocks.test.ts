@@ -17,7 +17,7 @@ function clocksOf(origins: readonly (number | undefined)[], ownOriginMs = 0): Pe
 }
 
 describe('the cluster time', () => {
-  it('is the median, in which an older release counts as the local clock, whatever that has stepped to', () => {
+  it('is the median of all clocks, counting a peer of an older release as the local clock even after a step', () => {
     const choices = [undefined, -HOUR_MS, 0, HOUR_MS]
     let lists: (number | undefined)[][] = [[]]
     for (let size = 0; size <= 4; size++) {
@@ -33,14 +33,14 @@ describe('the cluster time', () => {
   it.each([
     ['the local clock', -HOUR_MS, 0],
     ['the only peer', 0, -HOUR_MS],
-  ])('stays what two members had agreed on when %s is set back', (_, ownOriginMs, peerOriginMs) => {
+  ])('keeps the time that two members agreed on when %s is set back', (_, ownOriginMs, peerOriginMs) => {
     const clocks = clocksOf([0], 0)
     clocks.record('p0', peerOriginMs, 0, 0)
     clocks.update(ownOriginMs)
     expect(clocks.clusterOriginMs(ownOriginMs)).toBe(0)
   })
 
-  it('outvotes a local clock that is ahead of a majority, unless it was confirmed before the others went back', () => {
+  it('outvotes a local clock that is ahead of the majority, unless a peer confirmed it before the other clocks stepped back', () => {
     const outvoted = (origins: number[]) => {
       const clocks = new PeerClocks()
       return (...next: number[]) => {
@@ -61,7 +61,7 @@ describe('the cluster time', () => {
     ['two peers agreed on it', [0, 0], 0],
     ['there was one peer', [0], HOUR_MS],
     ['the peers disagreed', [0, -HOUR_MS], HOUR_MS],
-  ])('after the last peer has gone, when %s', (_, origins, expected) => {
+  ])('is kept after the last peer is removed only if two peers agreed on it: %s', (_, origins, expected) => {
     const clocks = clocksOf(origins, HOUR_MS)
     for (const index of origins.keys()) {
       clocks.delete(`p${index}`)
@@ -79,7 +79,7 @@ describe('the cluster time', () => {
   })
 })
 
-describe('an estimate', () => {
+describe('a peer clock estimate', () => {
   it.each([
     ['survives a slow round trip that is consistent with it', 8100, 8100, 0],
     ['is replaced by a slow round trip that contradicts it', HOUR_MS + 4100, 8100, HOUR_MS],
@@ -90,7 +90,7 @@ describe('an estimate', () => {
     expect(clocks.all.get('p0')!.estimate!.originMs).toBe(expected)
   })
 
-  it('makes way for a new peer in a full table only if its connection has closed', () => {
+  it('is evicted from a full table for a new peer only if its connection has closed', () => {
     const clocks = clocksOf(Array.from({ length: MAX_CLOCK_PEERS + 1 }, () => 0))
     clocks.add('new', true, (member) => member !== 'p7')
     const isTracked = ['p7', 'new', `p${MAX_CLOCK_PEERS}`].map((member) => clocks.all.has(member))
@@ -121,7 +121,7 @@ describe('a clock frame', () => {
     expect(readFrames(bytes)).toMatchObject({ clock: undefined, unknown: 1 })
   })
 
-  it('is malformed when it is short or has no time, and cannot request a long exchange', () => {
+  it('is malformed if it is truncated or has an invalid time, and its reply count is capped', () => {
     expect(readFrames(Uint8Array.of(17, 0, 0, 0, 1, 0), true, true)).toBeUndefined()
     expect(readFrames(encodeFrame({ ...frame, wallMs: Number.NaN }), true, true)).toBeUndefined()
     expect(readFrames(encodeFrame({ ...frame, replies: 255 }), true, true)?.clock?.replies).toBe(2)

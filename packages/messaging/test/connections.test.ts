@@ -52,7 +52,7 @@ const ignored = (effects: readonly Effect[]) =>
   effects.flatMap((effect) => (effect.kind === 'ignored' ? [[effect.reason, effect.count]] : []))
 
 describe('a connection', () => {
-  it('is ended by a confirmation of what was never sent, and by one that goes back', () => {
+  it('is closed on an acknowledgement of unsent batches, or one that decreases', () => {
     const each = new Alone()
     each.open(1)
     expect(closes(each.get(1, { kind: 'taken', count: 1 }))).toEqual([[1, 'malformed']])
@@ -63,7 +63,7 @@ describe('a connection', () => {
     expect(closes(each.get(2, { kind: 'taken', count: 0 }))).toEqual([[2, 'malformed']])
   })
 
-  it('ignores and counts unknown frames, answers that nobody waits for, and requests that are being answered', () => {
+  it('ignores and counts unknown frames, unexpected answers and duplicate requests', () => {
     const each = new Alone()
     each.open(1)
     const unknown = batch(message('x'))
@@ -78,7 +78,7 @@ describe('a connection', () => {
     expect(texts(effects)).toEqual(['?', 'y'])
   })
 
-  it('is ended by more frames than a batch may have', () => {
+  it('is closed when a batch exceeds the frame limit', () => {
     const each = new Alone()
     each.open(1)
     const many = Array.from({ length: MAX_FRAMES_PER_BATCH }, () => message(''))
@@ -86,7 +86,7 @@ describe('a connection', () => {
     expect(closes(each.get(1, ...many, message('')))).toEqual([[1, 'malformed']])
   })
 
-  it('that is not read gets errors instead of answers when too much waits, and is ended when those are too many', () => {
+  it('replaces answers with errors when the peer does not read, and is closed when the errors exceed the queue limit', () => {
     const each = new Alone()
     each.open(1)
     const body = new Uint8Array(MAX_WAITING_BYTES / 4)
@@ -107,7 +107,7 @@ describe('a connection', () => {
   })
 })
 
-describe('a member that confirms nothing', () => {
+describe('a connection without acknowledgements', () => {
   /** Returns the time after which a connection with an unacknowledged message is closed. */
   const endsAfterMs = (sizeBytes: number) => {
     const each = new Alone()
@@ -118,14 +118,14 @@ describe('a member that confirms nothing', () => {
     return each.now
   }
 
-  it('is given up after half a minute, and later when a large message may still be under way', () => {
+  it('is closed after 30 s, or later if a large message may still be in flight', () => {
     expect(endsAfterMs(100)).toBeLessThanOrEqual(35_000)
     // 20 MB take 160 s at a megabit a second.
     expect(endsAfterMs(20_000_000)).toBeGreaterThan(160_000)
     expect(endsAfterMs(20_000_000)).toBeLessThan(300_000)
   })
 
-  it('is not blamed when this process stood still', () => {
+  it('is not closed when the local process was paused', () => {
     const each = new Alone()
     each.open(1)
     each.do({ kind: 'send', member: 'b', frame: message('x'), call: 'x' })
@@ -136,8 +136,8 @@ describe('a member that confirms nothing', () => {
   })
 })
 
-describe('a member that has not answered a request', () => {
-  it('must confirm something from time to time, or it is given up', () => {
+describe('a connection with an unanswered request', () => {
+  it('is closed unless the peer acknowledges keepalives', () => {
     const each = new Alone()
     each.open(1)
     each.do({ kind: 'send', member: 'b', frame: request(1), call: 'x' })
@@ -164,8 +164,8 @@ describe('a member that has not answered a request', () => {
   })
 })
 
-describe('what arrives from a member', () => {
-  it('on a connection that it has given up is too late once it went on elsewhere', () => {
+describe('multiple connections to one member', () => {
+  it('rejects frames on an old connection after the peer has moved to a newer epoch', () => {
     const each = new Alone()
     each.open(1)
     each.open(2)
@@ -175,7 +175,7 @@ describe('what arrives from a member', () => {
     expect([texts(late), closes(late)]).toEqual([[], [[1, 'replaced']]])
   })
 
-  it('on connections of an earlier run is not awaited', () => {
+  it('closes the old connection and fails its calls when the member restarts', () => {
     const each = new Alone()
     each.open(1, { run: 'first' })
     each.do({ kind: 'send', member: 'b', frame: message('x'), call: 'x' })
@@ -186,15 +186,15 @@ describe('what arrives from a member', () => {
     expect(each.flush()).toMatchObject([{ kind: 'message' }])
   })
 
-  it('goes over a bounded number of connections', () => {
+  it('limits the number of open connections', () => {
     const each = new Alone()
     for (let id = 1; id <= 100; id++) each.open(id)
     expect(each.machine.openCount).toBe(MAX_CONNECTIONS_PER_MEMBER)
   })
 })
 
-describe('what waits for a connection', () => {
-  it('ends when none can be opened, also while an older one is being closed', () => {
+describe('a call queued for a connection', () => {
+  it('fails when no connection can be opened, even while an older one is closing', () => {
     const each = new Alone()
     each.open(1)
     for (; each.now <= 70_000; each.now += 5000) each.do({ kind: 'deadline' })
@@ -205,7 +205,7 @@ describe('what waits for a connection', () => {
     expect(effects).toMatchObject([{ kind: 'not-taken', calls: ['x'] }])
   })
 
-  it('does not depend on an attempt from before the member was gone', () => {
+  it('is not failed by a connection attempt that started before the member died', () => {
     const each = new Alone()
     const send = (call: string) => each.do({ kind: 'send', member: 'b', frame: message('x'), call })
     send('before')
@@ -219,7 +219,7 @@ describe('what waits for a connection', () => {
     expect(each.flush()).toEqual([message('x')])
   })
 
-  it('gets an attempt that began after it was sent', () => {
+  it('gets a new connection attempt if it was queued during a failed one', () => {
     const each = new Alone()
     const send = (call: string) => each.do({ kind: 'send', member: 'b', frame: message(call), call })
     const fail = (attempt: number) =>
@@ -234,14 +234,14 @@ describe('what waits for a connection', () => {
     expect(each.machine.members()).toEqual([])
   })
 
-  it('leaves nothing behind when nobody has the name', () => {
+  it('leaves no active peer record when the member is unknown', () => {
     const each = new Alone()
     each.do({ kind: 'send', member: 'b', frame: message('x'), call: 'x' })
     each.do({ kind: 'not-opened', member: 'b', attempt: 1, problem: 'unknown-member', detail: '' })
     expect(each.machine.members()).toEqual([])
   })
 
-  it('has room again for what was cancelled', () => {
+  it('frees its queue capacity when it is cancelled', () => {
     const each = new Alone()
     const body = new Uint8Array(MAX_WAITING_BYTES / 2)
     for (let id = 1; id <= 10; id++) {
@@ -254,7 +254,7 @@ describe('what waits for a connection', () => {
   })
 })
 
-it('a member that spoke only memberlist is asked again after some seconds', () => {
+it('a member that supported only the memberlist protocol is redialled after a delay', () => {
   const each = new Alone()
   const send = () => each.do({ kind: 'send', member: 'b', frame: message('x'), call: 'x' }).map(({ kind }) => kind)
   expect(send()).toEqual(['connect'])
@@ -268,7 +268,7 @@ it('a member that spoke only memberlist is asked again after some seconds', () =
 it.each([
   { silentMs: 100, closedAtMs: 100 },
   { silentMs: 4000, closedAtMs: undefined },
-])('the end of a connection dates a crash only if it was working: $silentMs ms of silence', (row) => {
+])('a closed connection records a crash time only if it was responsive: $silentMs ms of silence', (row) => {
   const each = new Alone()
   each.do({ kind: 'opened', connection: 1, member: 'b', run: 'run', attempt: undefined, hasSessions: true })
   each.do({ kind: 'send', member: 'b', frame: message('x'), call: 'x' })

@@ -15,7 +15,7 @@ const plain = (all: ReturnType<typeof singly>) =>
   all.map((each) => ('body' in each ? { ...each, body: [...each.body] } : each))
 
 describe('a batch', () => {
-  it.each(frames)('keeps a long frame behind a short one: $kind', (frame) => {
+  it.each(frames)('round-trips a large frame written after a small one: $kind', (frame) => {
     const writer = new BatchWriter(16)
     const first: Frame = { kind: 'store', body: Uint8Array.of(1) }
     writer.write(first)
@@ -23,7 +23,7 @@ describe('a batch', () => {
     expect(plain(singly(readFrames(writer.finish())!.frames))).toEqual(plain([first, frame]))
   })
 
-  it('gives messages that follow each other together, and each of them with its own body', () => {
+  it('decodes consecutive messages as one group, each with its own body', () => {
     const writer = new BatchWriter(16)
     const message = (fill: number, size: number): Frame => ({
       kind: 'message',

@@ -22,12 +22,12 @@ const wire = (entries: readonly (readonly [string, string])[]) =>
   ])
 const anyHeaders = fc.dictionary(fc.stringMatching(/^[\w!#$%&'*+.^`|~-]{1,20}$/), fc.string({ unit: 'binary' }))
 
-describe('the codec of headers', () => {
+describe('the header codec', () => {
   it('writes the documented format', () => {
     expect([...encodeHeaders({ a: 'é', Bc: '' })]).toEqual([2, 1, 0x61, 0, 2, 0xc3, 0xa9, 2, 0x42, 0x63, 0, 0])
   })
 
-  it('reads what it wrote, from any offset, and says where it ends', () => {
+  it('round-trips headers at any offset, and returns the end offset', () => {
     fc.assert(
       fc.property(anyHeaders, fc.uint8Array(), fc.uint8Array(), (headers, before, after) => {
         const bytes = encodeHeaders(headers)
@@ -38,7 +38,7 @@ describe('the codec of headers', () => {
     )
   })
 
-  it('treats the names of Object.prototype like any other', () => {
+  it('treats Object.prototype property names as ordinary header names', () => {
     const { headers } = decodeHeaders(wire([['__proto__', 'x']]))!
     expect([Object.entries(headers), headers.constructor]).toEqual([[['__proto__', 'x']], undefined])
   })
@@ -57,7 +57,7 @@ describe('the codec of headers', () => {
       { ['n'.repeat(MAX_HEADER_NAME_BYTES + 1)]: '' },
       'INVALID_ARGUMENT',
     ],
-  ])('has the same limit of the %s in both directions', (_limit, within, beyond, code) => {
+  ])('enforces the same limit on the %s when encoding and decoding', (_limit, within, beyond, code) => {
     expect(decodeHeaders(encodeHeaders(within))?.headers).toEqual(within)
     expect(() => encodeHeaders(beyond)).toThrow(expect.objectContaining({ code }))
     expect(decodeHeaders(wire(Object.entries(beyond)))).toBeUndefined()
@@ -87,7 +87,7 @@ describe('the codec of headers', () => {
       expect(decodeHeaders(bytes.subarray(0, length))).toBeUndefined()
   })
 
-  it('reads damaged bytes as valid headers or not at all', () => {
+  it('decodes corrupted bytes to valid headers or to undefined', () => {
     fc.assert(
       fc.property(anyHeaders, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 }), (headers, changes) => {
         const bytes = encodeHeaders(headers)

@@ -11,7 +11,7 @@ beforeEach(() => {
 afterEach(() => members.close())
 
 describe('messages', () => {
-  it('arrive in order, and the sender is told when they are taken', async () => {
+  it('arrive in order, and send() resolves on acknowledgement', async () => {
     const a = members.add('a')
     members.add('b')
     const sent = Array.from({ length: 1000 }, (_, index) => `message ${index}`)
@@ -19,7 +19,7 @@ describe('messages', () => {
     expect(members.received('b')).toEqual(sent.map((each) => ['a', each]))
   })
 
-  it('of one turn go on together, in order with everything else, and fail together', async () => {
+  it('sent in one turn are batched, stay ordered with other calls, and fail together', async () => {
     const a = members.add('a')
     const heard: string[] = []
     const b = members.add('b', {
@@ -54,7 +54,7 @@ describe('messages', () => {
     expect(a.metrics().failures.get('CONNECTION_LOST')).toBe(500)
   })
 
-  it('are written while more are sent, once many wait', async () => {
+  it('are written before the turn ends once enough are queued', async () => {
     const a = members.add('a')
     members.add('b')
     await a.send('b', text('first'))
@@ -68,7 +68,7 @@ describe('messages', () => {
     expect(members.received('b').length).toBe(2002)
   })
 
-  it('arrive in order while both sides connect at once, and go over few connections', async () => {
+  it('arrive in order when both sides dial at once, over a bounded number of connections', async () => {
     const [a, b] = [members.add('a'), members.add('b')]
     const numbers = Array.from({ length: 300 }, (_, index) => String(index))
     const sendAll = async (from: Messaging, to: string) => {
@@ -81,7 +81,7 @@ describe('messages', () => {
     expect(members.links.length).toBeLessThanOrEqual(2)
   })
 
-  it('arrive as plain bytes, which slice() copies, also when the socket gives a Buffer', async () => {
+  it('arrive as plain Uint8Arrays, even when the socket delivers a Buffer', async () => {
     const kinds: boolean[] = []
     const a = members.add('a')
     members.add('b', { onMessages: (messages) => void kinds.push(Buffer.isBuffer(messages.next())) })
@@ -90,7 +90,7 @@ describe('messages', () => {
     await expect.poll(() => kinds).toEqual([false, false])
   })
 
-  it('of a megabyte arrive whole, in pieces of any size', async () => {
+  it('of one megabyte arrive intact however the stream is fragmented', async () => {
     members.pieceBytes = 777
     const a = members.add('a')
     members.add('b')
@@ -102,7 +102,7 @@ describe('messages', () => {
   it.each([
     ['with sessions', false],
     ['without sessions', true],
-  ])('of a sender %s wait for an application that is not ready', async (_, isOlder) => {
+  ])('from a sender %s are buffered until the application accepts them', async (_, isOlder) => {
     if (isOlder) members.older.add('a')
     const [a, b] = [members.add('a'), members.add('b')]
     b.hold()
@@ -118,7 +118,7 @@ describe('messages', () => {
     expect(members.received('b').map(([, each]) => Number(each))).toEqual(sent.map((_, index) => index))
   })
 
-  it('arrive once when the connection breaks, whether they or their acknowledgement were lost', async () => {
+  it('arrive exactly once after a reconnect, whether the message or its acknowledgement was lost', async () => {
     const a = members.add('a')
     const b = members.add('b')
     await a.send('b', text('first'))
@@ -134,7 +134,7 @@ describe('messages', () => {
     expect(b.metrics().drops.get('batch-repeated')).toBe(1)
   })
 
-  it('wait for a member that does not read, up to a bound, and then go on', async () => {
+  it('are queued up to a limit while the receiver does not read, and are delivered when it resumes', async () => {
     const a = members.add('a')
     members.add('b')
     await a.send('b', text('first'))
@@ -167,7 +167,7 @@ describe('messages', () => {
     ['to nobody', 'UNKNOWN_MEMBER'],
     ['to a member that cannot be reached', 'UNREACHABLE'],
     ['to a member of memberlist', 'NOT_SUPPORTED'],
-  ])('%s are refused with a code', async (_what, code) => {
+  ])('%s are rejected with an error code', async (_what, code) => {
     const a = members.add('a')
     if (code !== 'UNKNOWN_MEMBER') members.add('b')
     if (code === 'UNREACHABLE') members.unreachable.add('b')
@@ -176,7 +176,7 @@ describe('messages', () => {
     await expect(a.request('b', 'x', text('x'))).rejects.toMatchObject({ code })
   })
 
-  it('that nobody confirmed are rejected when the member dies or the connection to an older release breaks', async () => {
+  it('that are unacknowledged are rejected when the member dies or the connection to an older release breaks', async () => {
     members.older.add('b')
     const a = members.add('a')
     members.add('b')
@@ -197,7 +197,7 @@ describe('messages', () => {
 })
 
 describe('a request that was never written', () => {
-  it('says so when the member dies while the connection is being opened', async () => {
+  it('fails with a safe-to-retry code when the member dies during the dial', async () => {
     const a = members.add('a')
     members.add('b')
     const asked = a.request('b', 'x', text('x'))
@@ -208,24 +208,27 @@ describe('a request that was never written', () => {
   it.each([
     ['the member dies', 'MEMBER_GONE', 'UNKNOWN_MEMBER'],
     ['the connection breaks', 'CONNECTION_LOST', 'UNREACHABLE'],
-  ])('says so when %s, unlike one that was written before it', async (_, writtenCode, queuedCode) => {
-    // A member with sessions would get the first request in chunks, and the second one between them.
-    members.older.add('b')
-    const a = members.add('a')
-    members.add('b')
-    await a.send('b', text('first'))
-    members.links[0]!.far.stalled = true
-    // The first request fills the window of unacknowledged bytes, so the second one stays in the queue.
-    const asked = [text('x'.repeat(MAX_UNCONFIRMED_BYTES)), text('x')].map((body) => a.request('b', 'x', body))
-    const outcomes = Promise.allSettled(asked)
-    if (writtenCode === 'MEMBER_GONE') a.memberGone('b')
-    else members.links[0]!.far.destroy()
-    expect(await outcomes).toMatchObject([{ reason: { code: writtenCode } }, { reason: { code: queuedCode } }])
-  })
+  ])(
+    'fails with a safe-to-retry code when %s, unlike a request that was already written',
+    async (_, writtenCode, queuedCode) => {
+      // A member with sessions would get the first request in chunks, and the second one between them.
+      members.older.add('b')
+      const a = members.add('a')
+      members.add('b')
+      await a.send('b', text('first'))
+      members.links[0]!.far.stalled = true
+      // The first request fills the window of unacknowledged bytes, so the second one stays in the queue.
+      const asked = [text('x'.repeat(MAX_UNCONFIRMED_BYTES)), text('x')].map((body) => a.request('b', 'x', body))
+      const outcomes = Promise.allSettled(asked)
+      if (writtenCode === 'MEMBER_GONE') a.memberGone('b')
+      else members.links[0]!.far.destroy()
+      expect(await outcomes).toMatchObject([{ reason: { code: writtenCode } }, { reason: { code: queuedCode } }])
+    },
+  )
 })
 
 describe('a member whose application is not ready', () => {
-  it('gets answers, and keeps messages and requests until it is', async () => {
+  it('receives answers, but buffers messages and requests until release()', async () => {
     const [a, b] = [members.add('a'), members.add('b')]
     const handled: string[] = []
     a.handle('echo', (body) => body)
@@ -249,7 +252,7 @@ describe('a member whose application is not ready', () => {
 })
 
 describe('requests', () => {
-  it('are answered, here and elsewhere', async () => {
+  it('are answered by local and remote handlers', async () => {
     const [a, b] = [members.add('a'), members.add('b')]
     const greet: RequestHandler = (body, { from }) => text(`${textOf(body)} from ${from}`)
     a.handle('greet', greet)
@@ -258,7 +261,7 @@ describe('requests', () => {
     expect(textOf(await a.request('a', 'greet', text('hello')))).toBe('hello from a')
   })
 
-  it('come back as errors with a code', async () => {
+  it('that fail are rejected with an error code', async () => {
     const [a, b] = [members.add('a'), members.add('b')]
     b.handle('fail', () => {
       throw Object.assign(new Error('the disk is full'), { code: 'ENOSPC' })
@@ -269,7 +272,7 @@ describe('requests', () => {
     expect(error.message).toContain('the disk is full')
   })
 
-  it('that are cancelled abort the signal of the handler, and so do timeouts and dead members', async () => {
+  it("abort the handler's signal on cancellation, timeout or the death of a member", async () => {
     const [a, b] = [members.add('a'), members.add('b')]
     const started: string[] = []
     const reasons: string[] = []
@@ -298,7 +301,7 @@ describe('requests', () => {
     await expect.poll(() => [...new Set(reasons)]).toEqual(['timeout', 'signal', 'dead'])
   })
 
-  it('beyond those that an older release answers at once wait for their turn', async () => {
+  it('above the concurrency limit of an older release are queued', async () => {
     members.older.add('b')
     const [a, b] = [members.add('a'), members.add('b')]
     let atOnce = 0
@@ -317,8 +320,8 @@ describe('requests', () => {
   })
 })
 
-describe('with keys', () => {
-  it('nothing can be read on the way, and keys can be changed while a connection is open', async () => {
+describe('with encryption', () => {
+  it('no plaintext appears on the wire, and keys can be rotated while a connection is open', async () => {
     const [old, next] = [new Uint8Array(16).fill(1), new Uint8Array(32).fill(2)]
     members.keys = [old]
     const a = members.add('a')
@@ -337,7 +340,7 @@ describe('with keys', () => {
     expect(written.includes('secret')).toBe(false)
   })
 
-  it('a recorded batch is not taken twice', async () => {
+  it('a replayed batch is rejected', async () => {
     members.keys = [new Uint8Array(16).fill(1)]
     const a = members.add('a')
     const b = members.add('b')

@@ -101,7 +101,7 @@ describe('a packet on a healthy connection', () => {
     expect([a.received, b.received, a.resent, b.resent]).toEqual([['b:1 news'], ['a:1 ping'], [], []])
   })
 
-  it('is acknowledged once a second at most if it is gossip', async () => {
+  it('requests at most one acknowledgement per second if it is gossip', async () => {
     const cluster = new Cluster()
     const [a, b] = await cluster.pair()
     const { written } = cluster.members.links[0]!
@@ -114,7 +114,7 @@ describe('a packet on a healthy connection', () => {
     expect([b.received.length, written.length - before]).toEqual([50, 55])
   })
 
-  it('does not disturb the acknowledgement of messages', async () => {
+  it('does not interfere with the acknowledgement of messages', async () => {
     const cluster = new Cluster()
     const [a, b] = await cluster.pair()
     const sent = ['1', '2', '3'].map((each) => {
@@ -127,7 +127,7 @@ describe('a packet on a healthy connection', () => {
   })
 })
 
-describe('a packet is left to the transport', () => {
+describe('a membership packet falls back to the transport', () => {
   it('when the other side has not offered to carry packets', async () => {
     const cluster = new Cluster()
     const a = cluster.add('a')
@@ -136,7 +136,7 @@ describe('a packet is left to the transport', () => {
     expect([a.send('b', 'ping', 'probe'), fallbacks(a)]).toEqual([false, { unsupported: 1 }])
   })
 
-  it('when it is too large, or for another address than the connection leads to', async () => {
+  it('when it is too large, or its address differs from that of the connection', async () => {
     const [a] = await new Cluster().pair()
     expect(a.send('b', 'x'.repeat(MAX_CARRIED_PACKET_BYTES + 1), 'gossip')).toBe(false)
     expect(a.send('b', 'ping', 'probe', 'moved:1')).toBe(false)
@@ -159,7 +159,7 @@ describe('a packet is left to the transport', () => {
 })
 
 describe('a connection that is silently dropped', () => {
-  it('has each probe resent after half the probe timeout, once, and no gossip', async () => {
+  it('has each probe resent once through the transport after half the probe timeout, but no gossip', async () => {
     const cluster = new Cluster()
     const [a] = await cluster.pair()
     cluster.dropSilently()
@@ -173,7 +173,7 @@ describe('a connection that is silently dropped', () => {
     expect([a.resent, a.messaging.isConnected('b')]).toEqual([['b:1 ping'], false])
   })
 
-  it('is avoided within two seconds of gossip alone, and used again when it recovers', async () => {
+  it('is avoided within two seconds even if it carries only gossip, and is used again when it recovers', async () => {
     const cluster = new Cluster()
     const [a] = await cluster.pair()
     cluster.dropSilently()
@@ -187,7 +187,7 @@ describe('a connection that is silently dropped', () => {
     expect(a.send('b', 'news', 'gossip')).toBe(true)
   })
 
-  it('does not hold up a leave with its packets', async () => {
+  it('does not delay a leave because of unacknowledged packets', async () => {
     const cluster = new Cluster()
     const [a] = await cluster.pair()
     cluster.dropSilently()
@@ -198,7 +198,7 @@ describe('a connection that is silently dropped', () => {
 })
 
 describe('connections for packets', () => {
-  it('resend a probe at once when they are reset', async () => {
+  it('resend a probe through the transport immediately when they are reset', async () => {
     const cluster = new Cluster()
     const [a] = await cluster.pair()
     cluster.members.links[0]!.far.destroy()
@@ -227,7 +227,7 @@ describe('connections for packets', () => {
   it.each([
     ['unreachable', REDIAL_MS],
     ['memberlistOnly', REDIAL_UNSUPPORTED_MS],
-  ] as const)('are tried again for a member that was %s after %i ms', async (problem, delayMs) => {
+  ] as const)('are redialled for a member that was %s after %i ms', async (problem, delayMs) => {
     const cluster = new Cluster()
     const a = cluster.add('a')
     cluster.add('b')
@@ -242,7 +242,7 @@ describe('connections for packets', () => {
     expect([await linksAfterPing(1), await linksAfterPing(0)]).toEqual([0, 1])
   })
 
-  it('close beyond their bound, however many packets they carry', async () => {
+  it('are closed when idle above the connection limit, even if they carry packets', async () => {
     const cluster = new Cluster()
     const a = cluster.add('a')
     cluster.memberCount = 100

@@ -37,7 +37,7 @@ describe('a receiver of presence updates', () => {
     expect(keys()).toEqual(['key-1'])
   })
 
-  it('keeps old entries until a snapshot ends without them', () => {
+  it('keeps old entries until a snapshot that omits them is complete', () => {
     const { send, keys } = receiver()
     send(1, 0, [entry(1), entry(2)])
     send(2, 0, [])
@@ -47,7 +47,7 @@ describe('a receiver of presence updates', () => {
     expect(keys()).toEqual(['key-2'])
   })
 
-  it('takes nothing from a member that is not alive', () => {
+  it('does not apply updates from a member that is not alive', () => {
     const { receivers, keys } = receiver()
     expect(receivers.receive('dead', { run: 'first', sequence: 1, after: 0, changes: [entry(1)] })).toBe('later')
     expect(keys()).toEqual([])

@@ -26,7 +26,7 @@ const plain = (...frames: readonly number[][]): Uint8Array =>
   Uint8Array.of(0, ...uint32(frames.flat().length), ...frames.flat())
 const never: RequestHandler = () => new Promise<never>(() => {})
 
-describe('bytes from a member', () => {
+describe('invalid input from a member', () => {
   it.each([
     ['a batch longer than its bound', Uint8Array.of(0, ...uint32(MAX_BATCH_BYTES + 1)), 'batch-too-large'],
     ['a batch of an unknown type', Uint8Array.of(9, ...uint32(0)), 'batch-malformed'],
@@ -37,7 +37,7 @@ describe('bytes from a member', () => {
     ['a frame of an unknown kind', plain(frame(200, 1, 2, 3)), 'frame-unknown'],
     ['an answer to nothing', plain(frame(3, ...uint32(7), 0)), 'answer-unknown'],
     ['an error for nothing', plain(frame(4, ...uint32(7), ...uint32(0), ...uint32(0), ...uint32(0))), 'answer-unknown'],
-  ])('%s is counted', async (_what, bytes, reason) => {
+  ])('%s is counted as a drop', async (_what, bytes, reason) => {
     const c = members.add('c')
     await Promise.all([a.send('b', text('first')), c.send('b', text('of c'))])
     members.links[0]!.far.arrive(bytes)
@@ -49,7 +49,7 @@ describe('bytes from a member', () => {
     expect(members.links.filter(({ far }) => far.remote === 'c').length).toBe(1)
   })
 
-  it('that end in the middle of a frame are counted, and the sender is told', async () => {
+  it("a stream that ends in the middle of a frame is counted as a drop, and fails the sender's call", async () => {
     await a.send('b', text('first'))
     const [{ near, far }] = members.links as [(typeof members.links)[0]]
     const [whole] = [plain(frame(1, 0, 65, 65, 65))]
@@ -68,7 +68,7 @@ describe('bytes from a member', () => {
 })
 
 describe('bodies and names that are too long', () => {
-  it('are refused before they are sent', async () => {
+  it('are rejected before they are sent', async () => {
     const body = { format: 0, bytes: new Uint8Array(MAX_BODY_BYTES + 1) }
     await expect(a.send('b', body)).rejects.toMatchObject({ code: 'TOO_LARGE' })
     await expect(a.request('b', 'x', body)).rejects.toMatchObject({ code: 'TOO_LARGE' })
@@ -79,7 +79,7 @@ describe('bodies and names that are too long', () => {
     expect(members.links.length).toBe(0)
   })
 
-  it('are refused as answers, and the connection goes on', async () => {
+  it('are rejected as answers without closing the connection', async () => {
     b.handle('much', () => ({ format: 0, bytes: new Uint8Array(MAX_BODY_BYTES + 1) }))
     await expect(a.request('b', 'much', text(''))).rejects.toMatchObject({ code: 'TOO_LARGE' })
     await a.send('b', text('x'))
@@ -88,20 +88,20 @@ describe('bodies and names that are too long', () => {
 })
 
 describe('a handler', () => {
-  it.each([undefined, 'text', { format: 0 }])('that returns %s fails', async (answer) => {
+  it.each([undefined, 'text', { format: 0 }])('that returns %s fails the request', async (answer) => {
     b.handle('wrong', () => answer as never)
     await expect(a.request('b', 'wrong', text(''))).rejects.toMatchObject({ code: 'HANDLER_FAILED' })
     await expect(b.request('b', 'wrong', text(''))).rejects.toMatchObject({ code: 'HANDLER_FAILED' })
     expect(b.metrics().drops.get('HANDLER_FAILED')).toBe(2)
   })
 
-  it('that never ends is given up in time, by others and here', async () => {
+  it('that never finishes causes a timeout for both local and remote callers', async () => {
     b.handle('never', never)
     for (const each of [a, b])
       await expect(each.request('b', 'never', text(''), { timeoutMs: 10 })).rejects.toMatchObject({ code: 'TIMEOUT' })
   })
 
-  it('that never ends keeps a bounded number of requests', async () => {
+  it('that never finishes accepts only a bounded number of requests', async () => {
     b.handle('never', never)
     const part = text('x'.repeat(MAX_HANDLED_BYTES / 16))
     // Fills half of the handlers' memory limit, allowing for each call's overhead.
@@ -112,7 +112,7 @@ describe('a handler', () => {
   })
 })
 
-it('a message that is aborted ends once, whatever becomes of it', async () => {
+it('an aborted message settles exactly once, whatever its delivery result', async () => {
   await a.send('b', text('first'))
   members.links[0]!.far.stalled = true
   const ends: string[] = []
@@ -134,7 +134,7 @@ it('a message that is aborted ends once, whatever becomes of it', async () => {
 })
 
 describe('requests that time out together', () => {
-  it('make room for those that wait behind them', async () => {
+  it('free their slots for the queued requests', async () => {
     members.older.add('b')
     b.handle('never', never)
     b.handle('echo', (body) => body)
@@ -149,7 +149,7 @@ describe('requests that time out together', () => {
 })
 
 describe('keys that are removed while a connection is open', () => {
-  it('end it: what was encrypted with them is counted and not taken', async () => {
+  it('close the connection, and batches encrypted with them are dropped and counted', async () => {
     const [old, next] = [new Uint8Array(16).fill(1), new Uint8Array(16).fill(2)]
     members.keys = [old]
     const [c, d] = [members.add('c'), members.add('d')]
@@ -166,7 +166,7 @@ describe('keys that are removed while a connection is open', () => {
 })
 
 describe('closing', () => {
-  it('tells everybody who waits, also when a listener closes', async () => {
+  it('rejects all pending calls, even when close() is called from a listener', async () => {
     await a.send('b', text('first'))
     members.links[0]!.far.stalled = true
     b.handle('never', never)
@@ -192,7 +192,7 @@ describe('closing', () => {
   })
 })
 
-it('bytes may be changed as soon as a call has returned, whoever made it', async () => {
+it('a caller may modify its buffer as soon as a call returns, even from within a callback', async () => {
   const bytes = Buffer.from('first')
   const sent = [a.send('b', { format: 0, bytes })]
   bytes.write('other')
@@ -212,7 +212,7 @@ it('bytes may be changed as soon as a call has returned, whoever made it', async
   expect(members.received('b').map(([, each]) => each)).toEqual(['first', 'other'])
 })
 
-it('a listener that throws does not end a connection, and is told when the last one is closed', async () => {
+it('a listener that throws does not close the connection, and is notified when the last connection closes', async () => {
   const seen: boolean[] = []
   const faults: unknown[] = []
   const c = members.add('c', {
@@ -229,7 +229,7 @@ it('a listener that throws does not end a connection, and is told when the last 
   expect([faults.length, c.metrics().drops.get('listener-failed')]).toEqual([2, 2])
 })
 
-it('an asynchronous listener that rejects is counted, and does not end the process', async () => {
+it('an asynchronous listener that rejects is counted, and does not crash the process', async () => {
   const faults: unknown[] = []
   members.add('c', { onMessages: () => Promise.reject('of a listener'), onFault: (error) => faults.push(error) })
   await a.send('c', text('x'))

@@ -98,7 +98,7 @@ function startRelay() {
   }
 }
 
-it('names the origin to the target, and forwards frames in both directions', async () => {
+it('a relay identifies the origin to the target, and forwards frames in both directions', async () => {
   const { relayed, messaging } = startRelay()
   const { origin, target } = await relayed()
   origin.send(data(3))
@@ -116,7 +116,7 @@ it.each([
   ['an origin that is no member', 'stranger', connect('b')],
   ['an offer from a relay that is no member', 'stranger', incoming('b')],
   ['an offer of an origin that is no member', 'a', incoming('stranger')],
-])('refuses %s without dialling', async (_, from, frame) => {
+])('a relay rejects %s without dialling', async (_, from, frame) => {
   const { hopFrom, dialled, drops } = startRelay()
   const hop = hopFrom(from).send(frame)
   await settled()
@@ -129,7 +129,7 @@ it.each([
   ['an oversized frame', [data(65_537)], 0, 'relay-malformed'],
   ['credit for nothing', [credit(1)], 0, 'relay-malformed'],
   ['a request for a further hop', [connect('c')], 0, 'relay-malformed'],
-])('closes both hops after %s', async (_, frames, forwardedCount, reason) => {
+])('a relay closes both hops after %s', async (_, frames, forwardedCount, reason) => {
   const { relayed, drops, messaging } = startRelay()
   const { origin, target } = await relayed()
   origin.send(...frames)
@@ -142,21 +142,21 @@ it.each([
 it.each([
   ['for one member', MAX_RELAYED_CONNECTIONS_PER_MEMBER, () => 'a'],
   ['in total', MAX_RELAYED_CONNECTIONS, (index: number) => `m${index}`],
-])('limits the relayed connections %s', async (_, limit, originOf) => {
+])('a relay limits the relayed connections %s', async (_, limit, originOf) => {
   const { hopFrom, drops, dialled } = startRelay()
   for (let index = 0; index <= limit; index++) hopFrom(originOf(index)).send(connect('b'))
   await settled()
   expect([dialled.length, drops()]).toEqual([limit, { 'relay-full': 1 }])
 })
 
-it('limits the hops that say nothing, and closes them after a timeout', async () => {
+it('a relay limits the hops with an incomplete handshake, and closes them after a timeout', async () => {
   const { hopFrom, drops, fireTimers } = startRelay()
   for (let index = 0; index <= MAX_OPENING_HOPS; index++) hopFrom('a')
   await fireTimers()
   expect(drops()).toEqual({ 'relay-full': 1, 'relay-timeout': MAX_OPENING_HOPS })
 })
 
-it('closes a relayed connection that has carried nothing for a whole period', async () => {
+it('a relay closes a connection that has been idle for the whole abandonment period', async () => {
   const { relayed, fireTimers } = startRelay()
   const { origin, target } = await relayed()
   await fireTimers()

@@ -33,7 +33,7 @@ const mixed = (call: 'request' | 'notify') =>
   outcomes([text('1'), explicit('2'), traced('3'), explicit('4'), text('5')].map((body) => a[call]('b', 'log', body)))
 
 describe.each(['request', 'notify'] as const)('%s', (call) => {
-  it('keeps its order among calls without headers', async () => {
+  it('with headers stays in order with calls without headers', async () => {
     addHandler('b')
     const expected = [
       ['1', {}],
@@ -48,7 +48,7 @@ describe.each(['request', 'notify'] as const)('%s', (call) => {
     }
   })
 
-  it('to an older release fails with explicit headers, and loses only its trace headers', async () => {
+  it('to an older release fails if it has explicit headers, and is sent without its trace headers otherwise', async () => {
     members.older.add('b')
     const b = addHandler('b')
     for (const _ of ['while connecting', 'when connected']) {
@@ -63,7 +63,7 @@ describe.each(['request', 'notify'] as const)('%s', (call) => {
     expect(a.unfinished()).toMatchObject({ requests: 0, members: [] })
   })
 
-  it('does the same when the member was rolled back while the calls were queued', async () => {
+  it('fails with explicit headers, and omits trace headers, if the member is downgraded while calls are queued', async () => {
     const before = addHandler('b')
     await a.request('b', 'log', explicit('0'))
     before.close()
@@ -94,7 +94,7 @@ describe('a retained notification with explicit headers', () => {
     [false, 'unreachable', 'retained'],
     [true, 'dead', 'NOT_SUPPORTED'],
     [true, 'unreachable', 'UNREACHABLE'],
-  ])('for a member that is older (%s) and %s ends with %s', async (isOlder, state, outcome) => {
+  ])('to a member (older release: %s) that is %s results in %s', async (isOlder, state, outcome) => {
     if (isOlder) members.older.add('b')
     addHandler('b')
     await a.request('b', 'log', text('0'))

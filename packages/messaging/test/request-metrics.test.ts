@@ -23,7 +23,7 @@ const counts = (all: ReadonlyMap<string, RequestMetrics>) =>
   Object.fromEntries(Array.from(all, ([name, { count, errors }]) => [name, [count, errors]]))
 const ask = (name: string, value = '') => a.request('b', name, text(value)).catch(() => {})
 
-it('durations fall into cumulative buckets whose bounds are inclusive', async () => {
+it('request durations are counted in cumulative buckets with inclusive bounds', async () => {
   b.handle('work', async (body) => {
     await Promise.resolve()
     nowMs += Number(Buffer.from(body.bytes).toString())
@@ -38,7 +38,7 @@ it('durations fall into cumulative buckets whose bounds are inclusive', async ()
   }
 })
 
-it('a handler is not charged for other work in its batch, or between batches', async () => {
+it("a handler's duration excludes other work in its batch and between batches", async () => {
   const system = { ...nodeSystem, now: () => nowMs }
   const spend = <T>(durationMs: number, result: T): T => {
     nowMs += durationMs
@@ -64,7 +64,7 @@ it('a handler is not charged for other work in its batch, or between batches', a
   expect(c.metrics().handledByName.get('sync')).toMatchObject({ count: 7, sumSeconds: 0.007 })
 })
 
-it('each outcome is counted once', async () => {
+it('each request outcome is counted once in the metrics', async () => {
   b.handle('fine', (body) => body)
   b.handle('throws', () => expect.fail())
   b.handle('rejects', async () => expect.fail())
@@ -79,7 +79,7 @@ it('each outcome is counted once', async () => {
   await expect.poll(() => counts(b.metrics().handledByName)).toEqual({ fine: [3, 0], ...failed, _OTHER: [1, 1] })
 })
 
-it('names beyond the limit share one entry, and earlier names keep theirs', async () => {
+it('request names above the limit share the _OTHER entry, and earlier names keep their own', async () => {
   const names = Array.from({ length: MAX_MEASURED_REQUEST_NAMES + 5 }, (_, at) => `name-${at}`)
   for (const name of names) b.handle(name, (body) => body)
   await Promise.all([...names, 'name-0'].map((name) => ask(name)))
@@ -89,7 +89,7 @@ it('names beyond the limit share one entry, and earlier names keep theirs', asyn
   }
 })
 
-it('names that would repeat a series in UTF-8 share that entry, too', async () => {
+it('request names that would collide in UTF-8 share the _OTHER entry', async () => {
   for (const name of ['\ud800', '\ud801', '_OTHER']) await ask(name)
   expect(counts(a.metrics().sentByName)).toEqual({ _OTHER: [3, 3] })
 })

@@ -24,7 +24,7 @@ function publisher() {
 
 const subscribed = (topic: string) => [topic, Interest.subscribed] as const
 
-it('rejects the 500,001st topic of a member', () => {
+it('a publisher rejects the 500,001st topic of a member', () => {
   const { routes } = publisher()
   const changes = Array.from({ length: 500_000 }, (_, index) => subscribed(String(index)))
   routes.update('b', { flags: UpdateFlag.first | UpdateFlag.last, changes })
@@ -35,7 +35,7 @@ it('rejects the 500,001st topic of a member', () => {
   expect(routes.topicCount).toBe(500_000)
 })
 
-it('holds at most 64 MiB for a member whose topics are unknown, and reports the loss until that is acknowledged', () => {
+it('a publisher holds at most 64 MiB for a member with unknown subscriptions, and reports the loss until it is acknowledged', () => {
   const { routes, route, sent } = publisher()
   const writer = new TopicWriter(TopicWriter.capacityFor(1 << 20))
   writer.write('news', 0, undefined, new Uint8Array(1 << 20))
@@ -47,7 +47,7 @@ it('holds at most 64 MiB for a member whose topics are unknown, and reports the 
   expect(sent.length).toBe(70 - 63)
 })
 
-it('rejects an update of more than 48 KiB', () => {
+it('a subscription update of more than 48 KiB is rejected', () => {
   const update = (count: number) => Uint8Array.from([0, ...Array.from({ length: count }, () => [1, 1, 97]).flat()])
   expect(decodeUpdate(update(16_383))?.changes.length).toBe(16_383)
   expect(decodeUpdate(update(16_384))).toBeUndefined()

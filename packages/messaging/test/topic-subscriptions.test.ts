@@ -44,7 +44,7 @@ function frameOf(count: number): Uint8Array {
   return writer.take().subarray(FRAME_HEADER_BYTES)
 }
 
-it('spreads slow synchronous listeners over turns of the event loop, in order', async () => {
+it('slow synchronous topic listeners are spread over event loop turns, in order', async () => {
   const { subscriptions, heard, afterIo } = subscribed()
   const frame = frameOf(100)
   subscriptions.receive('b', frame)
@@ -59,7 +59,7 @@ it('spreads slow synchronous listeners over turns of the event loop, in order', 
   expect(Math.max(...counts.slice(1).map((count, index) => count - counts[index]!))).toBeLessThan(15)
 })
 
-it('signals a gap in the place of the messages that a malformed frame hides', () => {
+it('a malformed topic frame signals a gap in place of its unreadable messages', () => {
   const { subscriptions, heard } = subscribed()
   subscriptions.receive('b', frameOf(3).subarray(0, -1))
   expect(heard).toEqual([0, 1, 'gap'])

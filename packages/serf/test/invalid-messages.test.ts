@@ -13,7 +13,7 @@ const reasonOf = (...bytes: number[]): string | undefined => {
   return decoded.ok ? undefined : decoded.drop.reason
 }
 
-describe('garbage', () => {
+describe('invalid Serf input', () => {
   it('is dropped with a reason', () => {
     expect(reasonOf()).toBe('malformed')
     expect(reasonOf(42)).toBe('malformed')
@@ -24,20 +24,20 @@ describe('garbage', () => {
     expect(reasonOf(1, 0x81, 0xa5, ...Buffer.from('LTime'), 0xd0, 0x80)).toBe('malformed')
   })
 
-  it('nesting and numbers of values meet their bounds', () => {
+  it('is dropped when it exceeds the limits on nesting depth or value count', () => {
     expect(reasonOf(1, 0x81, 0xa1, 0x78, ...new Array(100).fill(0x91), 0)).toBe('too-deep')
     const many = [2, 0x81, 0xa6, ...Buffer.from('Events'), 0xdd, 0, 0xff, 0xff, 0xff]
     expect(MAX_VALUES).toBeLessThan(0xffffff)
     expect(reasonOf(...many)).toBe('too-large')
   })
 
-  it('recordings that are cut anywhere are dropped', () => {
+  it('is dropped when a recorded message is truncated at any offset', () => {
     for (const { id } of lines.filter(({ id: name }) => !name.startsWith('meta')))
       for (let length = 0, { bytes } = recorded(id); length < bytes.length; length += 1 + (length >> 5))
         expect(decodeMessage(bytes.subarray(0, length)).ok).toBe(false)
   })
 
-  it('nothing throws', () => {
+  it('never makes the decoder throw', () => {
     const damaged = fc.tuple(fc.constantFrom(...lines), fc.nat(), fc.nat(255)).map(([{ id }, at, value]) => {
       const bytes = recorded(id).bytes.slice()
       bytes[at % bytes.length] = value
@@ -53,7 +53,7 @@ describe('garbage', () => {
     )
   })
 
-  it('expressions that could take long never match', () => {
+  it('a tag filter whose regular expression could backtrack catastrophically never matches', () => {
     const filter = (expression: string): Uint8Array =>
       Uint8Array.from([
         1,
@@ -81,7 +81,7 @@ describe('garbage', () => {
       expect(passes(expression, value), expression).toBe(false)
   })
 
-  it('metadata that are no tags are the role, as agents show them', () => {
+  it('metadata that is not a tag map becomes the role tag, as in Serf agents', () => {
     expect(decodeTags(new TextEncoder().encode('web'))).toEqual({ role: 'web' })
     expect(decodeTags(Uint8Array.of(0xff, 0x81))).toEqual({})
   })

@@ -18,12 +18,12 @@ it('each recording names the agent that made it', () => {
 })
 
 describe('tags', () => {
-  it.each(['meta', 'meta/none'])('%s is read as it was given', (id) => {
+  it.each(['meta', 'meta/none'])('%s decodes to the tags that the agent was given', (id) => {
     const { told, bytes } = recorded(id)
     expect(decodeTags(bytes)).toEqual(told.tags)
   })
 
-  it('are written as the agent does, but always in the same order', () => {
+  it('are encoded like those of the agent, but in a deterministic order', () => {
     const { told, bytes } = recorded('meta')
     expect(encodeTags(told.tags)).toHaveLength(bytes.length)
     expect(toHex(encodeTags({}))).toBe(toHex(recorded('meta/none').bytes))
@@ -31,24 +31,24 @@ describe('tags', () => {
   })
 })
 
-describe('messages', () => {
-  it.each(['event/deploy', 'event/restart', 'event/long'])('%s', (id) => {
+describe('messages recorded from a Serf agent', () => {
+  it.each(['event/deploy', 'event/restart', 'event/long'])('decodes the user event %s', (id) => {
     const { told, bytes } = recorded(id)
     const { name, payload, coalesce } = read(bytes, 'event')
     expect({ name, payload: decodeText(payload), coalesce }).toEqual(told)
   })
 
-  it('the intent to join', () => {
+  it('decodes a join intent', () => {
     const { told, bytes } = recorded('join')
     expect(read(bytes, 'join')).toMatchObject(told)
   })
 
-  it.each(['leave', 'leave/prune'])('the intent: %s', (id) => {
+  it.each(['leave', 'leave/prune'])('decodes the leave intent %s', (id) => {
     const { told, bytes } = recorded(id)
     expect(read(bytes, 'leave')).toMatchObject(told)
   })
 
-  it('a query, whom it is for and where it comes from', () => {
+  it('decodes the recipients and the source of a query', () => {
     const { told, bytes } = recorded('query/uptime')
     const query = read(bytes, 'query')
     expect(query).toMatchObject({ name: told.name, source: 'serf-1', timeoutNs: 1e9, filters: [] })
@@ -57,7 +57,7 @@ describe('messages', () => {
     expect([...query.address]).toEqual([127, 0, 0, 1])
   })
 
-  it('the filters of a query', () => {
+  it('decodes the filters of a query', () => {
     const query = read(recorded('query/filtered').bytes, 'query')
     expect(query.flags & QUERY_FLAGS.ack).toBe(QUERY_FLAGS.ack)
     expect(query.relayFactor).toBe(1)
@@ -67,7 +67,7 @@ describe('messages', () => {
     expect(matchesQuery(query, { name: 'serf-1', tags: {} })).toBe(false)
   })
 
-  it('the state of a push/pull', () => {
+  it('decodes the push/pull state', () => {
     const { told, bytes } = recorded('state')
     const state = read(bytes, 'state')
     const names = state.events.flatMap(({ events }) => events.map(({ name }) => name))
@@ -78,14 +78,14 @@ describe('messages', () => {
   })
 
   const written = lines.filter(({ id }) => !/^(meta|state)/.test(id))
-  it.each(written.map(({ id }) => id))('%s is written byte for byte', (id) => {
+  it.each(written.map(({ id }) => id))('re-encodes %s byte for byte', (id) => {
     const { bytes } = recorded(id)
     const decoded = decodeMessage(bytes)
     if (!decoded.ok || decoded.message.type === 'other' || decoded.message.type === 'relay') throw new Error('not read')
     expect(toHex(encodeMessage(decoded.message))).toBe(toHex(bytes))
   })
 
-  it('the state is written as the agent does, without the empty places of its buffer', () => {
+  it('encodes the push/pull state like the agent, without the empty slots of its event buffer', () => {
     const { bytes } = recorded('state')
     const state = read(bytes, 'state')
     const events = state.events.filter(({ time }) => time > 0)

@@ -49,7 +49,7 @@ const join = (node: string, time: number): Uint8Array => encodeMessage({ type: '
 const leave = (node: string, time: number): Uint8Array => encodeMessage({ type: 'leave', node, time, prune: false })
 
 describe('joining', () => {
-  it('is announced once, with a later time than any intent about the name', () => {
+  it('broadcasts one join intent, with a later Lamport time than any earlier intent for the member', () => {
     const us = member('serf-2')
     // The agent's state lists this member's previous process as left.
     us.delegate.mergeRemoteState(recorded('state').bytes, true, { member: 'serf-1' })
@@ -62,13 +62,13 @@ describe('joining', () => {
     expect(us.said()).toEqual([])
   })
 
-  it('is not announced by the member that was joined', () => {
+  it('does not make the seed member broadcast a join intent', () => {
     const us = member('us')
     us.delegate.mergeRemoteState(recorded('state').bytes, true, {})
     expect(us.said()).toEqual([])
   })
 
-  it('does not report earlier events', () => {
+  it('does not emit events from before the join', () => {
     const us = member('us')
     us.delegate.mergeRemoteState(recorded('state').bytes, true, { member: 'serf-1' })
     expect(us.heard).toEqual([])
@@ -78,7 +78,7 @@ describe('joining', () => {
     expect(us.heard).toEqual(['new:x'])
   })
 
-  it('later exchanges bring what was missed', () => {
+  it('emits missed events from later push/pull exchanges', () => {
     const us = member('us')
     us.delegate.mergeRemoteState(recorded('state').bytes, false, {})
     expect(us.heard.map((event) => event.split(':')[0])).toEqual(['deploy', 'restart', 'long'])
@@ -86,7 +86,7 @@ describe('joining', () => {
 })
 
 describe('leaving', () => {
-  it('is announced, and done when that was sent', async () => {
+  it('broadcasts a leave intent, and resolves when it has been sent', async () => {
     const us = member('us')
     let isDone = false
     const leaving = us.serf.leave().then(() => {
@@ -99,20 +99,20 @@ describe('leaving', () => {
     await leaving
   })
 
-  it('is not announced when there are no other members', async () => {
+  it('broadcasts no intent when there are no other members', async () => {
     const us = member('us', [])
     const leaving = us.serf.leave()
     expect(us.said()).toEqual([])
     await leaving
   })
 
-  it('is corrected by a member that is still there, and not sent on', () => {
+  it('a leave intent about a running member is refuted by that member, and not rebroadcast', () => {
     const us = member('us')
     us.delegate.onMessage(leave('us', 7))
     expect(us.said()).toEqual([{ type: 'join', node: 'us', time: 8 }])
   })
 
-  it('of another member is in the state at once, since it would look like a join otherwise', () => {
+  it("another member's leave appears in the push/pull state immediately, so that it is not mistaken for a join", () => {
     const here = ['gone']
     const us = member('us', here)
     us.delegate.onMessage(leave('gone', 3))
@@ -124,8 +124,8 @@ describe('leaving', () => {
   })
 })
 
-describe('what is passed on', () => {
-  it('is each intent that is newer, and nothing twice', () => {
+describe('forwarding', () => {
+  it('rebroadcasts each newer intent exactly once', () => {
     const us = member('us')
     for (const bytes of [join('a', 2), join('a', 2), leave('a', 2), leave('a', 3), join('a', 1)])
       us.delegate.onMessage(bytes)
@@ -135,7 +135,7 @@ describe('what is passed on', () => {
     ])
   })
 
-  it('is each event, byte for byte, once', () => {
+  it('rebroadcasts each event once, byte for byte', () => {
     const us = member('us')
     const { bytes } = recorded('event/deploy')
     us.delegate.onMessage(bytes)
@@ -144,7 +144,7 @@ describe('what is passed on', () => {
     expect(us.queued.map(({ payload }) => [...payload])).toEqual([[...bytes]])
   })
 
-  it('is not an own event that comes back', () => {
+  it("does not rebroadcast the member's own event when it is received back", () => {
     const [us, them] = [member('us'), member('them')]
     us.serf.event('deploy', encodeText('v2'))
     them.delegate.onMessage(us.queued[0]!.payload)
@@ -152,7 +152,7 @@ describe('what is passed on', () => {
     expect([us.heard, them.heard]).toEqual([[], ['deploy:v2']])
   })
 
-  it('is a message that has to be relayed', () => {
+  it('forwards a relay message to its destination', () => {
     const us = member('us')
     // The header of an agent's relay: {DestAddr: {IP, Port, Zone}, DestName}, then the message.
     const header =
@@ -163,7 +163,7 @@ describe('what is passed on', () => {
 })
 
 describe('queries', () => {
-  it('are acknowledged if wanted, and answered to the sender', () => {
+  it('are acknowledged on request, and the response goes to the sender', () => {
     const us = member('serf-1', [])
     us.delegate.onMessage(recorded('query/uptime').bytes)
     us.delegate.onMessage(recorded('query/filtered').bytes)
@@ -176,7 +176,7 @@ describe('queries', () => {
   })
 
   // The header of a relay is {DestAddr: {IP, Port, Zone}, DestName}, as Go encodes it.
-  it('are also answered through as many others as the query says', () => {
+  it('have their responses relayed through as many members as the relay factor specifies', () => {
     const us = member('us', ['serf-1', 'a', 'b'])
     const query = read(recorded('query/uptime').bytes)
     if (query.type !== 'query') throw new Error('not a query')
@@ -193,7 +193,7 @@ describe('queries', () => {
         )
   })
 
-  it('that are answered with more than agents send are refused with a code', () => {
+  it('reject a response above the size limit with an error code', () => {
     const sent: Uint8Array[] = []
     const sizes = [1, 2000, 900]
     const codes: unknown[] = []
@@ -215,7 +215,7 @@ describe('queries', () => {
   })
 
   // The message text matches that of a Serf agent, which displays it next to the keys.
-  it('for more keys than fit into a packet are answered with the first ones, and say so', () => {
+  it('that list more keys than fit in a packet return the first keys with a truncation message', () => {
     const sent: Uint8Array[] = []
     const serf = new Serf({
       name: 'us',
@@ -232,7 +232,7 @@ describe('queries', () => {
     expect(sent[0]!.length).toBeLessThan(1024)
   })
 
-  it('for other members are only sent on', () => {
+  it('whose filters do not match are rebroadcast but not answered', () => {
     const us = member('us')
     us.delegate.onMessage(recorded('query/filtered').bytes)
     expect([us.heard, us.sent, us.queued.length]).toEqual([[], [], 1])
@@ -240,7 +240,7 @@ describe('queries', () => {
 })
 
 describe('events', () => {
-  it('above what agents send, or without a name, are refused', () => {
+  it('are rejected if they exceed the size limit or have no name', () => {
     const { serf, queued } = member('us')
     for (const [name, size] of [
       ['', 1],
@@ -252,7 +252,7 @@ describe('events', () => {
 })
 
 describe('intents', () => {
-  it('about ever new members take no longer than about the first ones', () => {
+  it('are processed no more slowly once the table is full and evicts entries', () => {
     const us = member('us')
     let count = 0
     /** CPU time to process as many intents as the table holds. Unlike elapsed time, it is not affected by other processes. */

@@ -10,7 +10,7 @@ const target = (...rooms: string[]) => ({
   options: { rooms: new Set(rooms), except: new Set(['é']), flags: { volatile: true } },
 })
 
-it('keeps what JSON keeps', () => {
+it('the codec round-trips the same values as JSON', () => {
   fc.assert(
     fc.property(fc.array(fc.jsonValue(), { maxLength: 4 }), (values) => {
       expect(decode(encode(values))).toEqual([{ kind: 'values', values: JSON.parse(JSON.stringify(values)) }])
@@ -18,7 +18,7 @@ it('keeps what JSON keeps', () => {
   )
 })
 
-it('keeps bytes wherever they are, and gives them as buffers', () => {
+it('the codec preserves nested binary values, and decodes them as Buffers', () => {
   const bytes = new Uint8Array([9, 0, 255, 1, 9]).subarray(1, 4)
   const values = ['a', { at: [bytes, { empty: new Uint8Array() }], when: new Date(0) }, bytes.slice().buffer]
   const buffer = Buffer.from([0, 255, 1])
@@ -27,7 +27,7 @@ it('keeps bytes wherever they are, and gives them as buffers', () => {
   expect(decodePacket(event(...values)).data).toEqual(decoded)
 })
 
-it('tells messages apart, and gives each packet to its own clients', () => {
+it("the codec separates the messages of a body, and keeps each packet's target", () => {
   const packets = [event('news', 'é'.repeat(3000)), event('news', Buffer.from([1]), Buffer.from([2])), event('more')]
   const body = new BodyWriter()
     .addPacket(target('a'), packets[0]!)
@@ -50,12 +50,12 @@ const mixed = () =>
     .addPacket(target('a'), event('news', Buffer.from('abc')))
     .finish()
 
-it('refuses every message that ends too early', () => {
+it('the codec rejects every truncated message', () => {
   const bytes = encode([1, { packet: Buffer.from('abc'), text: 'é' }])
   for (let length = 1; length < bytes.length; length++) expect(() => decode(bytes.subarray(0, length))).toThrow(Error)
 })
 
-it('gives an array or throws an error, whatever the bytes are', () => {
+it('decoding arbitrary bytes returns an array or throws an error', () => {
   const bytes = mixed()
   fc.assert(
     fc.property(fc.nat(bytes.length - 1), fc.nat(255), (at, byte) => {

@@ -8,7 +8,7 @@ import { io as connect } from 'socket.io-client'
 import { expect, it } from 'vitest'
 import { corkPackets } from '../src/cork.ts'
 
-it('writes what goes to a client together at once, and loses nothing', async () => {
+it('packets flushed to a client together are coalesced into one write, and all arrive', async () => {
   const httpServer = createServer()
   const server = new Server(httpServer)
   corkPackets(server.engine)

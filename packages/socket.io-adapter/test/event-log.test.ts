@@ -25,7 +25,7 @@ const twoOrders = fc
   .array(fc.constantFrom('a', 'b', 'c'), { minLength: 1, maxLength: 30, size: 'max' })
   .chain((senders) => fc.tuple(fc.constant(senders), fc.shuffledSubarray(senders, { minLength: senders.length })))
 
-it('finds the missed events if it still has all of them, and refuses otherwise', () => {
+it("the event log returns a client's missed events if it still has all of them, and undefined otherwise", () => {
   fc.assert(
     fc.property(twoOrders, fc.nat(), fc.nat(), fc.integer({ min: 1, max: 40 }), ([one, two], at, cut, capacity) => {
       const [ofFirst, ofSecond] = [numbered(one), numbered(two)]
@@ -49,7 +49,7 @@ it('finds the missed events if it still has all of them, and refuses otherwise',
   )
 })
 
-it('locates no offset across a hole, or after a lost update', () => {
+it('recovery finds no offset across a sequence gap, or after a lost order update', () => {
   const log = new EventLog(10, 1e6)
   const order = new DeliveryOrder(10)
   log.append(event('a', 1))
@@ -66,7 +66,7 @@ it('locates no offset across a hole, or after a lost update', () => {
   expect(log.append(event('a', 4))).toBe(false)
 })
 
-it('bounds the bytes of events and the number of senders', () => {
+it('the event log limits the size of its events and the number of senders', () => {
   const log = new EventLog(1000, 100_000)
   for (let sender = 0; sender < 2 * MAX_REMEMBERED_SENDERS; sender++)
     log.append(event(`${sender}`, 1, 'x'.repeat(9000)))
@@ -74,7 +74,7 @@ it('bounds the bytes of events and the number of senders', () => {
   expect(log.dropped.size).toBe(MAX_REMEMBERED_SENDERS)
 })
 
-it('drops sessions when they expire, and the oldest ones when they do not fit', () => {
+it('the session table drops expired sessions, and evicts the oldest when it is full', () => {
   let now = 0
   const table = new ExpiringTable<string>({ now: () => now }, 10)
   expect([table.set('a', 'A', 4, 100), table.set('b', 'B', 4, 200), table.set('c', 'C', 4, 300)]).toEqual([0, 0, 1])

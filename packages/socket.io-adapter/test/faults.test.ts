@@ -17,7 +17,7 @@ beforeEach(async () => {
 
 const clients = () => three.map(({ client }) => client)
 
-it('counts those that it reaches while the network is cut, and all of them afterwards', async () => {
+it('serverCount() counts only reachable servers during a partition, and all servers after it heals', async () => {
   const third = nodes.all[2]!
   for (const { address } of nodes.all) if (address !== third.address) nodes.network.cut(third.address, address, 'both')
   await settled(servers.slice(0, 2), 2)
@@ -29,7 +29,7 @@ it('counts those that it reaches while the network is cut, and all of them after
   await settled(servers)
 })
 
-it('waits for no answer of a server that dies', async () => {
+it('a request does not wait for the response of a server that dies', async () => {
   const dying = await nodes.add()
   const { io: server, url, client } = await site(dying)
   await settled(servers, 4)
@@ -57,7 +57,7 @@ it('waits for no answer of a server that dies', async () => {
   await settled(servers, 3)
 })
 
-it('goes on after a listener that throws, and whatever else another member sends', async () => {
+it('a server keeps working after a listener throws or another member sends invalid messages', async () => {
   const [node, other] = nodes.all
   const { io: server, socket } = await site(node!, { key: 'strange' })
   const failures = () => node!.metrics().messaging.drops.get('HANDLER_FAILED')

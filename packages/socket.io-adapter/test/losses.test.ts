@@ -27,7 +27,7 @@ function overloaded(node: HearsayNode) {
   return { node: { ...narrow(node), notify }, state }
 }
 
-it('works with an object that has only the methods that the first release needed', async () => {
+it('the adapter works with a node that has only the methods that the first release required', async () => {
   const nodes = cluster()
   const [a, b] = [await site(narrow(await nodes.add())), await site(narrow(await nodes.add()))]
   await settled([a.io, b.io])
@@ -36,7 +36,7 @@ it('works with an object that has only the methods that the first release needed
   expect([...a.warnings, ...b.warnings]).toEqual([])
 })
 
-it.each([true, false])('tells both servers of a refused broadcast (reconnectClientsOnGap: %s)', async (reconnects) => {
+it.each([true, false])('both servers warn of a rejected broadcast (reconnectClientsOnGap: %s)', async (reconnects) => {
   const nodes = cluster()
   const { node, state } = overloaded(await nodes.add())
   const [a, b] = [await site(node), await site(await nodes.add(), { reconnectClientsOnGap: reconnects })]
@@ -54,7 +54,7 @@ it.each([true, false])('tells both servers of a refused broadcast (reconnectClie
   expect(b.socket.connected).toBe(!reconnects)
 })
 
-it('delivers what both sides of a short partition have emitted', async () => {
+it('events emitted on both sides of a short partition are delivered', async () => {
   const nodes = cluster()
   const sites = [await site(await nodes.add()), await site(await nodes.add())]
   const servers = sites.map(({ io }) => io)
@@ -68,7 +68,7 @@ it('delivers what both sides of a short partition have emitted', async () => {
   expect(sites.flatMap(({ warnings }) => warnings)).toEqual([])
 })
 
-it('makes clients reconnect when the node reports a gap from a member with a server, and only then', async () => {
+it('clients are forced to reconnect only when the node reports a gap from a member with a server', async () => {
   const nodes = cluster()
   const [other, unrelated, node] = [await nodes.add(), await nodes.add(), await nodes.add()]
   await site(other)
@@ -85,7 +85,7 @@ it('makes clients reconnect when the node reports a gap from a member with a ser
   expect((await once(client, 'disconnect'))[0]).toBe('transport close')
 })
 
-it('warns of an event that is too large, and delivers those around it', async () => {
+it('an oversized event causes a warning, and the events before and after it are delivered', async () => {
   const nodes = cluster()
   const [a, b] = [await site(await nodes.add()), await site(await nodes.add())]
   const heard: unknown[] = []
@@ -101,7 +101,7 @@ it('warns of an event that is too large, and delivers those around it', async ()
   })
 })
 
-it('delivers what an emitter has flushed before its node leaves, and warns of what it emits afterwards', async () => {
+it('an emitter delivers events flushed before its node leaves, and warns of events emitted afterwards', async () => {
   const nodes = cluster()
   const { client } = await site(await nodes.add())
   const node = await nodes.add()
@@ -118,7 +118,7 @@ it('delivers what an emitter has flushed before its node leaves, and warns of wh
   expect(warnings).toEqual(['HEARSAY_SOCKET_IO_NOT_SENT'])
 })
 
-it('warns of a session that cannot be kept', async () => {
+it('the adapter warns when a session cannot be stored for recovery', async () => {
   const nodes = cluster()
   const recovery = { connectionStateRecovery: {} }
   const circular = await site(await nodes.add(), { key: 'circular' }, recovery)
@@ -135,7 +135,7 @@ it('warns of a session that cannot be kept', async () => {
   }
 })
 
-it('forgets an acknowledgement that a client never sends', async () => {
+it('a pending acknowledgement is cleaned up if the client never sends it', async () => {
   const nodes = cluster()
   const [a, b] = [await site(await nodes.add()), await site(await nodes.add())]
   const { acks } = Object(b.socket)
@@ -145,7 +145,7 @@ it('forgets an acknowledgement that a client never sends', async () => {
   await expect.poll(() => acks.size).toBe(0)
 })
 
-it('notices that a sender came and went while this server was cut off', async () => {
+it('a server detects a loss from a sender that started and stopped while it was partitioned', async () => {
   const nodes = cluster()
   const [reached, cutOff] = [await site(await nodes.add()), await site(await nodes.add())]
   const cutFrom = ({ address }: HearsayNode) => nodes.network.cut(address, nodes.all[1]!.address, 'both')

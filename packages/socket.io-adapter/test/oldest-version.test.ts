@@ -10,7 +10,7 @@ import { Nodes, once, settled, site } from './cluster.ts'
 const nodes = new Nodes()
 afterAll(() => nodes.close())
 
-it('connects servers of the oldest version and of the newest', async () => {
+it('servers with the oldest and the newest supported Socket.IO versions interoperate', async () => {
   const newest = await site(await nodes.add())
   // The types of the oldest version cannot be imported.
   const { Server: OldestServer } = await import('socket.io-oldest' as string)

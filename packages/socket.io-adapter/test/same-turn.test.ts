@@ -37,7 +37,7 @@ async function seen(steps: Steps, options: ConstructorParameters<typeof Server>[
 
 const adapter = async () => createAdapter(await nodes.add(), { logger: false })
 
-it('does everything at once', async () => {
+it('operations on local clients take effect synchronously, as with the built-in adapter', async () => {
   const steps: Steps = (server, socket) => {
     const score = { points: 1 }
     server.emit('first', score, Buffer.from([1, 2]))
@@ -57,7 +57,7 @@ it('does everything at once', async () => {
   expect(await seen(steps, { adapter: await adapter() }, ['polling'])).toEqual(expected)
 })
 
-it('throws what cannot be sent at the caller', async () => {
+it('emit throws synchronously for a value that cannot be encoded', async () => {
   const problems: unknown[] = []
   const steps: Steps = (server) => {
     for (const act of [() => server.emit('news', 1n), () => server.serverSideEmit('news', 1n)])

@@ -17,7 +17,7 @@ beforeEach(async () => {
 
 const clients = () => three.map(({ client }) => client)
 
-it('counts and reaches a server that comes later', async () => {
+it('a server that starts later is counted and receives broadcasts', async () => {
   const { io: server, client } = await site(await nodes.add())
   await settled([...servers, server], 4)
   const heard = once(client, 'news')
@@ -26,7 +26,7 @@ it('counts and reaches a server that comes later', async () => {
   expect(await server.fetchSockets()).toHaveLength(4)
 })
 
-it('keeps servers with another key apart', async () => {
+it('servers with different keys are isolated from each other', async () => {
   const { io: server, client } = await site(nodes.all[0]!, { key: 'other' })
   const second = await site(nodes.all[1]!, { key: 'other' })
   await settled([server, second.io], 2)
@@ -39,7 +39,7 @@ it('keeps servers with another key apart', async () => {
   await settled(servers, 3)
 })
 
-it('connects two servers of one process', async () => {
+it('two servers in one process exchange broadcasts', async () => {
   const { io: server, client } = await site(nodes.all[0]!)
   await settled([...servers, server], 4)
   const heard = [client, ...clients()].map((socket) => once(socket, 'news'))
@@ -48,7 +48,7 @@ it('connects two servers of one process', async () => {
   expect(await servers[0]!.fetchSockets()).toHaveLength(4)
 })
 
-it('does not wait for servers that do not have a namespace', async () => {
+it('a request does not wait for servers that lack the namespace', async () => {
   const here = servers[0]!.of('/here')
   servers[1]!.of('/here').on('hello', (answer: (text: string) => void) => answer('well'))
   expect(await here.serverSideEmitWithAck('hello')).toEqual(['well'])
@@ -56,7 +56,7 @@ it('does not wait for servers that do not have a namespace', async () => {
   expect(await here.timeout(60_000).emitWithAck('question')).toEqual([])
 })
 
-it('encodes a packet once for all servers', async () => {
+it('a broadcast packet is encoded once for all servers', async () => {
   let calls = 0
   const packet = {
     toJSON: () => {
@@ -77,7 +77,7 @@ it('encodes a packet once for all servers', async () => {
   expect(await callsOf(servers[0]!)).toBe(withTwoOthers)
 })
 
-it('keeps the order of everything that one server does', async () => {
+it('the operations of one server are applied in order on the others', async () => {
   const heard: number[] = []
   const count = 300
   const socket = three[1]!.client
@@ -94,7 +94,7 @@ it('keeps the order of everything that one server does', async () => {
   expect(heard).toEqual(Array.from({ length: count }, (_, number) => number))
 })
 
-it('sends together what comes in quick succession, unless it is volatile', async () => {
+it('events emitted in quick succession are batched, unless they are volatile', async () => {
   const count = 200
   const received = () => nodes.all[1]!.metrics().messaging.requestsReceived
   const requests = async (emit: (number: number) => void) => {
@@ -112,7 +112,7 @@ it('sends together what comes in quick succession, unless it is volatile', async
   expect(await requests((number) => servers[0]!.volatile.emit('news', number))).toBeGreaterThanOrEqual(count)
 })
 
-it('encodes for clients of a server with a parser of its own as that parser does', async () => {
+it('a server with a custom parser encodes remote events with that parser', async () => {
   class Shouting extends Encoder {
     constructor() {
       super((_, value) => (typeof value === 'string' && value !== 'news' ? value.toUpperCase() : value))
@@ -130,7 +130,7 @@ it('encodes for clients of a server with a parser of its own as that parser does
   }
 })
 
-it('lets a process without clients emit to those of the others', async () => {
+it('a process without clients can emit to the clients of other servers', async () => {
   const emitter = new Server({ adapter: createAdapter(await nodes.add()) })
   await settled([emitter], 4)
   const heard = clients().map((socket) => once(socket, 'news'))
@@ -140,7 +140,7 @@ it('lets a process without clients emit to those of the others', async () => {
   expect(await Promise.all(heard)).toEqual([['from outside'], ['from outside'], ['from outside']])
 })
 
-it('sends nothing to members without Socket.IO', async () => {
+it('members without a Socket.IO server receive no broadcasts', async () => {
   const other = await nodes.add()
   const heard = () => {
     const { messagesReceived, requestsReceived } = other.metrics().messaging
@@ -151,7 +151,7 @@ it('sends nothing to members without Socket.IO', async () => {
   expect(heard()).toBe(0)
 })
 
-it('lists the rooms of all servers through fetchSockets', async () => {
+it('the rooms of all servers can be listed through fetchSockets', async () => {
   for (const [index, socket] of three.map(({ socket }) => socket).entries()) socket.join(`room ${index}`)
   const io = servers[0]!
   const rooms = new Set((await io.fetchSockets()).flatMap(({ rooms }) => [...rooms]))
@@ -159,7 +159,7 @@ it('lists the rooms of all servers through fetchSockets', async () => {
   expect(rooms).toEqual(new Set([...ids, 'room 0', 'room 1', 'room 2']))
 })
 
-it('takes broadcasts that were in flight when it closed without a failure', async () => {
+it('broadcasts in flight to a closed server cause no handler failure', async () => {
   const drops = () => nodes.all[1]!.metrics().messaging.drops
   servers[0]!.emit('news')
   await servers[1]!.close()
@@ -168,7 +168,7 @@ it('takes broadcasts that were in flight when it closed without a failure', asyn
   expect([...drops()].filter(([, count]) => count > 0)).toEqual([])
 })
 
-it('fetches more sockets than fit into one part of an answer', async () => {
+it('fetchSockets returns all sockets when the response is split into parts', async () => {
   const { io, socket } = three[1]!
   // Real connections would take too long.
   for (let number = 0; number < 1200; number++) {

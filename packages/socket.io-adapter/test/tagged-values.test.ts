@@ -6,12 +6,12 @@ import { fromTagged, MAX_VALUE_DEPTH, toTagged } from '../src/tagged-values.ts'
 
 const roundTrip = (value: unknown): unknown => fromTagged(decodeValues(encodeValues([toTagged(value)]))[0])
 
-it('keeps what structuredClone keeps', () => {
+it('tagged values round-trip like structuredClone', () => {
   const values = fc.anything({ withBigInt: true, withDate: true, withMap: true, withSet: true, withTypedArray: true })
   fc.assert(fc.property(values, (value) => void expect(roundTrip(value)).toEqual(structuredClone(value))))
 })
 
-it('keeps only the bytes of a view, and keys that have a meaning elsewhere', () => {
+it('tagged values keep only the viewed bytes of a typed array, and preserve special property names', () => {
   const view = new Uint16Array([1, 2, 3]).subarray(1, 2)
   expect(roundTrip(view)).toStrictEqual(new Uint16Array([2]))
   const value = [JSON.parse('{"__proto__":{"a":1},"_placeholder":true,"num":0}'), Buffer.from([1])]
@@ -21,7 +21,7 @@ it('keeps only the bytes of a view, and keys that have a meaning elsewhere', () 
   expect(bytes).toEqual(Buffer.from([1]))
 })
 
-it('refuses a value that contains itself, and received values that are too deep or unknown', () => {
+it('tagged values reject circular references, excessive depth and unknown tags', () => {
   const circular: unknown[] = []
   circular.push(circular)
   expect(() => toTagged(circular)).toThrow('Check it for circular references.')

@@ -7,7 +7,7 @@ import { Nodes, settled, site } from './cluster.ts'
 const nodes = new Nodes()
 afterAll(() => nodes.close())
 
-it('refuses what is no node, and options that it does not have', async () => {
+it('createAdapter rejects an argument that is not a node, and unknown options', async () => {
   const node = await nodes.add()
   const create = createAdapter as (...args: unknown[]) => unknown
   const redisClient = { publish() {}, subscribe() {} }
@@ -23,7 +23,7 @@ it('refuses what is no node, and options that it does not have', async () => {
   expect(() => create(node, node)).toThrow(expect.objectContaining({ code: 'CONFIG_INVALID' }))
 })
 
-it('refuses a wrong use of an emitter', async () => {
+it('an emitter rejects invalid arguments', async () => {
   const node = await nodes.add()
   expect(() => new Emitter({ publish() {} } as never)).toThrow(
     'new Emitter: the first argument must be a node: new Emitter(await createNode(…))',
@@ -32,7 +32,7 @@ it('refuses a wrong use of an emitter', async () => {
   expect(() => new Emitter(node).emit('ask', () => {})).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }))
 })
 
-it('says why a server did not answer', async () => {
+it('a failed request reports why a server did not respond', async () => {
   const [one, two] = [await site(await nodes.add(), { key: 'data' }), await site(await nodes.add(), { key: 'data' })]
   await settled([one.io, two.io])
   two.socket.data = { self: undefined as unknown }

@@ -4,7 +4,7 @@ import { both, comparisonWith, flush } from '../src/deployment.ts'
 
 const compare = comparisonWith('redis')
 
-it('selects clients by namespace, rooms and exceptions', async () => {
+it('the emitter selects clients by namespace, rooms and excluded rooms', async () => {
   const outcomes = await compare(async (deployment) => {
     const [a, b, c] = await deployment.three()
     c.io.of('/admin')
@@ -38,7 +38,7 @@ it('selects clients by namespace, rooms and exceptions', async () => {
   expect(outcomes).toEqual(both({ returned: true, names }))
 })
 
-it('joins, leaves, disconnects, and emits to servers', async () => {
+it('the emitter supports socketsJoin, socketsLeave, disconnectSockets and serverSideEmit', async () => {
   const outcomes = await compare(async (deployment) => {
     const pairs = await deployment.three()
     const [, b, c] = pairs
@@ -59,7 +59,7 @@ it('joins, leaves, disconnects, and emits to servers', async () => {
   )
 })
 
-it('does not count as a server, and reaches a server that starts later', async () => {
+it('the emitter does not count as a server, and reaches a server that starts later', async () => {
   const outcomes = await compare(async (deployment) => {
     const emitter = await deployment.emitter()
     emitter.emit('before any server')
@@ -78,7 +78,7 @@ it('does not count as a server, and reaches a server that starts later', async (
   expect(outcomes).toEqual(both({ count: 3, answers: ['pong', 'pong'], names: ['news'], warnings: [] }))
 })
 
-it('refuses reserved names and acknowledgements', async () => {
+it('the emitter rejects reserved event names and acknowledgement callbacks', async () => {
   const outcomes = await compare(async (deployment) => {
     const emitter = await deployment.emitter()
     return [() => emitter.emit('disconnect'), () => emitter.serverSideEmit('ask', () => {})].map((call) => {

@@ -5,7 +5,7 @@ import { both, comparisonWith, flush, range } from '../src/deployment.ts'
 
 const compare = comparisonWith('redis')
 
-it('delivers what disconnect handlers emit after io.close()', async () => {
+it('delivers events that disconnect handlers emit after io.close()', async () => {
   const outcomes = await compare(async (deployment) => {
     const closing = await deployment.server({}, (io) =>
       io.on('connection', (socket) =>
@@ -35,7 +35,7 @@ it('delivers what disconnect handlers emit after io.close()', async () => {
   expect(outcomes).toEqual(both({ watcher: [...ten('leaving'), ...ten('left')], auditor: ten('logged'), servers: 1 }))
 })
 
-it('reaches every client with what a new server emits in its first turn', async () => {
+it('delivers events that a new server emits in its first event loop turn to every client', async () => {
   const outcomes = await compare(async (deployment) => {
     const clients = (await deployment.three()).map(({ client }) => client)
     for (const number of range(4)) {

@@ -9,7 +9,7 @@ const clientsOf = (pairs: readonly Pair[]) => pairs.map(({ client }) => client)
 /** Numeric rooms are common, although Socket.IO's types allow only strings. */
 const SEVEN = 7 as unknown as string
 
-it('selects clients by rooms, exceptions and flags', async () => {
+it('a broadcast selects clients by rooms, excluded rooms and flags', async () => {
   const outcomes = await compare(async (deployment) => {
     const pairs = await deployment.three()
     const [a, b, c] = pairs
@@ -60,7 +60,7 @@ it('delivers a volatile event to an idle client, and drops it for a busy one', a
   expect(outcomes).toEqual(both([[['position', 1]], []]))
 })
 
-it('sends the value that an argument has at the call, to polling clients too', async () => {
+it('sends arguments with the values that they had at the time of emit(), including to polling clients', async () => {
   const outcomes = await compare(async (deployment) => {
     const [a, b] = await deployment.three({}, { transports: ['polling'] })
     const state = { count: 0, bytes: Buffer.from([0]) }
@@ -75,7 +75,7 @@ it('sends the value that an argument has at the call, to polling clients too', a
   expect(outcomes).toEqual(both(range(3).map((count) => ['state', { count, bytes: Buffer.from([count]) }])))
 })
 
-it('collects acknowledgements, and reports those that came before a timeout', async () => {
+it('collects client acknowledgements, and returns the partial results on a timeout', async () => {
   const outcomes = await compare(async (deployment) => {
     const pairs = await deployment.three()
     const [a, b] = pairs
@@ -109,7 +109,7 @@ it('completes a local broadcast with an acknowledgement, where the Redis adapter
   expect(outcomes).toEqual({ ours: [0], theirs: 'operation has timed out' })
 })
 
-it('blocks nothing behind 1,500 acknowledgements that one client never sends', async () => {
+it('1,500 acknowledgements that one client never sends do not block other operations', async () => {
   const outcomes = await compare(async (deployment) => {
     const [a, b, c] = await deployment.three()
     const answering = await deployment.client(b)
@@ -128,7 +128,7 @@ it('blocks nothing behind 1,500 acknowledgements that one client never sends', a
   expect(outcomes).toEqual(both({ ack: ['pong'], sockets: 4, servers: ['server', 'server'], ignored: 1500 }))
 })
 
-it('blocks nothing behind 1,500 questions that a server never answers', async () => {
+it('1,500 requests that a server never answers do not block other operations', async () => {
   const outcomes = await compare(async (deployment) => {
     const [a] = await deployment.three()
     for (const _ of range(1500)) a.io.serverSideEmit('ignored', () => {})
@@ -137,7 +137,7 @@ it('blocks nothing behind 1,500 questions that a server never answers', async ()
   expect(outcomes).toEqual(both(3))
 })
 
-it('joins, leaves and disconnects sockets of all servers', async () => {
+it('socketsJoin, socketsLeave and disconnectSockets apply to the sockets of all servers', async () => {
   const outcomes = await compare(async (deployment) => {
     const pairs = await deployment.three()
     const [a, b, c] = pairs
@@ -176,7 +176,7 @@ it('joins, leaves and disconnects sockets of all servers', async () => {
   )
 })
 
-it('describes remote sockets, without the session store of their handshake', async () => {
+it('fetchSockets returns remote sockets without the session store of their handshake', async () => {
   const outcomes = await compare(async (deployment) => {
     const [a, b] = await deployment.three(
       {},
@@ -197,7 +197,7 @@ it('describes remote sockets, without the session store of their handshake', asy
   expect(outcomes).toEqual(both({ data: { user: 5 }, cookie: 'c=1', counts: [0, 1, 2] }))
 })
 
-it('emits to other servers, and reports the answers that came before a timeout', async () => {
+it('serverSideEmit reaches other servers, and returns the partial responses on a timeout', async () => {
   const outcomes = await compare(async (deployment) => {
     const pairs = await deployment.three()
     const [a, b, c] = pairs
@@ -223,7 +223,7 @@ it('emits to other servers, and reports the answers that came before a timeout',
   )
 })
 
-it('delivers what a server emits before its answer first', async () => {
+it('events that a server emits before responding are delivered before its response', async () => {
   const outcomes = await compare(async (deployment) => {
     const [a, b, c] = await deployment.three()
     const order: string[] = []
@@ -242,7 +242,7 @@ it('delivers what a server emits before its answer first', async () => {
   expect(outcomes).toEqual(both(range(20).flatMap(() => ['progress', 'answer'])))
 })
 
-it('keeps namespaces apart, also dynamic ones that are removed and created again', async () => {
+it('isolates namespaces, including dynamic ones that are removed and recreated', async () => {
   const outcomes = await compare(async (deployment) => {
     const start = () => deployment.server({ cleanupEmptyChildNamespaces: true }, (io) => io.of(/^\/team-\d$/))
     const [a, b] = [await start(), await start()]

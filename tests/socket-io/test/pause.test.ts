@@ -10,7 +10,7 @@ const PAUSE_MS = 9000
 
 const hasSeenDeath = async (server: ServerProcess) => (await server.call('state')).deaths > 0
 
-it.concurrent('delivers everything to a server that was paused, in order', async () => {
+it.concurrent('delivers all events in order to a server that was paused', async () => {
   const { ours, theirs } = await compare(async (deployment) => {
     const [sender, paused] = [await deployment.process(), await deployment.process(), await deployment.process()]
     const emitter = await deployment.emitter()
@@ -59,7 +59,7 @@ it.concurrent('delivers everything to a server that was paused, in order', async
   expect({ ours, theirs }).toEqual(both({ heard: ['while paused'], warnings: [], connected: [true, false] }))
 })
 
-it.concurrent('makes clients reconnect, unrecovered, when their paused server has missed events for good', async () => {
+it.concurrent('forces clients to reconnect without recovery when their paused server has permanently missed events', async () => {
   const outcome = await withHearsay(async (deployment) => {
     const options = { connectionStateRecovery: {} }
     const [first, paused] = [await deployment.process(options), await deployment.process(options)]

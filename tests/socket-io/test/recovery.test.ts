@@ -20,7 +20,7 @@ async function interrupt({ io, client, socket }: Pair): Promise<void> {
 }
 
 describe.each(Object.entries(PARSERS))('with the %s parser', (_, parser) => {
-  it('acknowledges socket.emit', async () => {
+  it('socket.emit receives its acknowledgement when recovery is enabled', async () => {
     const outcomes = await compare(async (deployment) => {
       const [a] = await deployment.three({ ...RECOVERY, ...parser }, parser)
       a.client.answer('ask', 'yes')
@@ -61,7 +61,7 @@ describe.each(Object.entries(PARSERS))('with the %s parser', (_, parser) => {
   })
 })
 
-it('replays what was written to a connection that had already failed', async () => {
+it('replays events that were written to a connection that had already failed', async () => {
   const outcomes = await compare(async (deployment) => {
     const [a, b, c] = await deployment.three(RECOVERY)
     await flush(c.io, [a.client])
@@ -128,7 +128,7 @@ it('recovers a client that disconnected before its server was killed, but not on
   expect(outcomes).toEqual(both({ recovered: [true, false], names: ['last words'] }))
 })
 
-it('gives a new session after a deliberate disconnect, an unknown offset, or too long an absence', async () => {
+it('starts a new session after a deliberate disconnect, an unknown offset, or an expired session', async () => {
   const outcomes = await compare(async (deployment) => {
     const [a, b, c] = await deployment.three({ connectionStateRecovery: { maxDisconnectionDuration: 1000 } })
     await flush(a.io, [a.client])
@@ -146,7 +146,7 @@ it('gives a new session after a deliberate disconnect, an unknown offset, or too
   expect(outcomes).toEqual(both([false, false, false]))
 })
 
-it('gives a new session when more events were missed than are kept', async () => {
+it('starts a new session when the client missed more events than the log keeps', async () => {
   const outcomes = await compare(async (deployment) => {
     const [a, b] = await deployment.three(RECOVERY)
     await interrupt(a)

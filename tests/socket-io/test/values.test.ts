@@ -27,23 +27,26 @@ const differences = (a: Record<string, unknown>, b: Record<string, unknown>) =>
   Object.keys(VALUES).filter((name) => !isDeepStrictEqual(a[name], b[name]))
 
 describe.each(Object.entries(PARSERS))('with the %s parser', (parserName, parser) => {
-  it.each(['emit', 'emitWithAck'] as const)('%s gives remote clients what it gives local ones', async (method) => {
-    const { ours, theirs } = await compare(async (deployment) => {
-      const [a, b] = await deployment.three(parser, parser)
-      const all = a.io.to([a.client.id, b.client.id]).timeout(20_000)
-      for (const [name, make] of Object.entries(VALUES)) {
-        if (method === 'emitWithAck') for (const { client } of [a, b]) client.answer(name)
-        await all[method](name, make())
-      }
-      await flush(a.io, [a.client, b.client])
-      return { local: byName(a.client.events), remote: byName(b.client.events) }
-    })
-    expect(Object.keys(theirs.local)).toEqual(Object.keys(VALUES))
-    expect(ours).toStrictEqual({ local: theirs.local, remote: theirs.local })
-    expect(differences(theirs.local, theirs.remote)).toEqual(CHANGED_BY_REDIS[parserName])
-  })
+  it.each(['emit', 'emitWithAck'] as const)(
+    '%s delivers the same values to remote and local clients',
+    async (method) => {
+      const { ours, theirs } = await compare(async (deployment) => {
+        const [a, b] = await deployment.three(parser, parser)
+        const all = a.io.to([a.client.id, b.client.id]).timeout(20_000)
+        for (const [name, make] of Object.entries(VALUES)) {
+          if (method === 'emitWithAck') for (const { client } of [a, b]) client.answer(name)
+          await all[method](name, make())
+        }
+        await flush(a.io, [a.client, b.client])
+        return { local: byName(a.client.events), remote: byName(b.client.events) }
+      })
+      expect(Object.keys(theirs.local)).toEqual(Object.keys(VALUES))
+      expect(ours).toStrictEqual({ local: theirs.local, remote: theirs.local })
+      expect(differences(theirs.local, theirs.remote)).toEqual(CHANGED_BY_REDIS[parserName])
+    },
+  )
 
-  it('returns the acknowledgement of a remote client like that of a local one', async () => {
+  it('returns the same acknowledgement values from remote and local clients', async () => {
     const { ours, theirs } = await compare(async (deployment) => {
       const [a, b] = await deployment.three(parser, parser)
       const answers = { local: {} as Record<string, unknown>, remote: {} as Record<string, unknown> }
@@ -57,7 +60,7 @@ describe.each(Object.entries(PARSERS))('with the %s parser', (parserName, parser
     expect(ours).toStrictEqual({ local: theirs.local, remote: theirs.local })
   })
 
-  it('gives the clients what an emitter sends like what a server sends', async () => {
+  it('clients receive the same values from an emitter as from a server', async () => {
     const { ours, theirs } = await compare(async (deployment) => {
       const site = await deployment.server(parser)
       const client = await deployment.client(site, parser)
@@ -98,7 +101,7 @@ describe.each(Object.entries(PARSERS))('with the %s parser', (parserName, parser
     expect(ours.Buffer).toEqual({ data: bytes, argument: bytes, answer: bytes })
   })
 
-  it('shows remote events to listeners of outgoing packets', async () => {
+  it('passes remote events to listeners of outgoing packets', async () => {
     const outcomes = await compare(async (deployment) => {
       const [a, b] = await deployment.three(parser, parser)
       const outgoing: unknown[] = []
@@ -112,7 +115,7 @@ describe.each(Object.entries(PARSERS))('with the %s parser', (parserName, parser
   })
 })
 
-it('keeps a date for the msgpack clients of a server when the sender has the default parser', async () => {
+it('preserves a Date for msgpack clients when the sending server uses the default parser', async () => {
   const outcomes = await compare(async (deployment) => {
     const [plain, packed] = [await deployment.server(), await deployment.server(PARSERS.msgpack)]
     const clients = [await deployment.client(plain), await deployment.client(packed, PARSERS.msgpack)]
