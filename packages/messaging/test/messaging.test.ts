@@ -164,9 +164,9 @@ describe('messages', () => {
   })
 
   it.each([
-    ['to nobody', 'UNKNOWN_MEMBER'],
+    ['to an unknown member', 'UNKNOWN_MEMBER'],
     ['to a member that cannot be reached', 'UNREACHABLE'],
-    ['to a member of memberlist', 'NOT_SUPPORTED'],
+    ['to a member that supports only the memberlist protocol', 'NOT_SUPPORTED'],
   ])('%s are rejected with an error code', async (_what, code) => {
     const a = members.add('a')
     if (code !== 'UNKNOWN_MEMBER') members.add('b')

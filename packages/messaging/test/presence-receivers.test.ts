@@ -54,7 +54,7 @@ describe('a receiver of presence updates', () => {
   })
 
   it.each([
-    ['no list', 'text'],
+    ['changes that are not an array', 'text'],
     ['a negative id', [-1]],
     ['a long name', [[2, 0, 'n'.repeat(256), 'key', NO_META]]],
     ['a long key', [entry(2, 'k'.repeat(256))]],

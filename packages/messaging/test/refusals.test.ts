@@ -28,15 +28,19 @@ const never: RequestHandler = () => new Promise<never>(() => {})
 
 describe('invalid input from a member', () => {
   it.each([
-    ['a batch longer than its bound', Uint8Array.of(0, ...uint32(MAX_BATCH_BYTES + 1)), 'batch-too-large'],
+    ['an oversized batch', Uint8Array.of(0, ...uint32(MAX_BATCH_BYTES + 1)), 'batch-too-large'],
     ['a batch of an unknown type', Uint8Array.of(9, ...uint32(0)), 'batch-malformed'],
     ['an encrypted batch without keys', Uint8Array.of(1, ...uint32(0)), 'encrypted'],
     ['a frame longer than its batch', plain([1, ...uint32(100), 0]), 'connection-malformed'],
     ['a text longer than its frame', plain(frame(4, 0, 0, 0, 1, ...uint32(9), 1)), 'connection-malformed'],
-    ['a confirmation of nothing', plain(frame(6, ...uint32(7))), 'connection-malformed'],
+    ['an acknowledgement of unsent batches', plain(frame(6, ...uint32(7))), 'connection-malformed'],
     ['a frame of an unknown kind', plain(frame(200, 1, 2, 3)), 'frame-unknown'],
-    ['an answer to nothing', plain(frame(3, ...uint32(7), 0)), 'answer-unknown'],
-    ['an error for nothing', plain(frame(4, ...uint32(7), ...uint32(0), ...uint32(0), ...uint32(0))), 'answer-unknown'],
+    ['an answer to an unknown request', plain(frame(3, ...uint32(7), 0)), 'answer-unknown'],
+    [
+      'a failure for an unknown request',
+      plain(frame(4, ...uint32(7), ...uint32(0), ...uint32(0), ...uint32(0))),
+      'answer-unknown',
+    ],
   ])('%s is counted as a drop', async (_what, bytes, reason) => {
     const c = members.add('c')
     await Promise.all([a.send('b', text('first')), c.send('b', text('of c'))])

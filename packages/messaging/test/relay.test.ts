@@ -113,9 +113,9 @@ it.each([
   ['a dead target', 'a', connect('dead')],
   ['the relay as the target', 'a', connect('self')],
   ['the origin as the target', 'a', connect('a')],
-  ['an origin that is no member', 'stranger', connect('b')],
-  ['an offer from a relay that is no member', 'stranger', incoming('b')],
-  ['an offer of an origin that is no member', 'a', incoming('stranger')],
+  ['an origin that is not a member', 'stranger', connect('b')],
+  ['an offer from a relay that is not a member', 'stranger', incoming('b')],
+  ['an offer of an origin that is not a member', 'a', incoming('stranger')],
 ])('a relay rejects %s without dialling', async (_, from, frame) => {
   const { hopFrom, dialled, drops } = startRelay()
   const hop = hopFrom(from).send(frame)
@@ -127,7 +127,7 @@ it.each([
   ['large frames beyond the window', Array(4).fill(data(65_536)), 3, 'relay-window-exceeded'],
   ['empty frames beyond the window', Array(1025).fill(data(0)), 1024, 'relay-window-exceeded'],
   ['an oversized frame', [data(65_537)], 0, 'relay-malformed'],
-  ['credit for nothing', [credit(1)], 0, 'relay-malformed'],
+  ['credit for unsent data', [credit(1)], 0, 'relay-malformed'],
   ['a request for a further hop', [connect('c')], 0, 'relay-malformed'],
 ])('a relay closes both hops after %s', async (_, frames, forwardedCount, reason) => {
   const { relayed, drops, messaging } = startRelay()

@@ -135,7 +135,7 @@ describe('a headers frame', () => {
   it.each([
     ['at the end of a batch', headers],
     ['before a message', [...headers, ...frame(1, 0), ...request]],
-    ['before another one', [...headers, ...headers, ...request]],
+    ['before another headers frame', [...headers, ...headers, ...request]],
     ['with bytes left over', [...frame(16, 0, 0), ...request]],
     ['without content', [...frame(16), ...request]],
   ])('is malformed %s', (_where, bytes) => expect(readFrames(Uint8Array.from(bytes))).toBeUndefined())
