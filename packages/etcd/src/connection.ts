@@ -12,9 +12,9 @@ import { clock, type Endpoint, openSession, outsideHttp2Callbacks } from './syst
 
 /** A connection without calls is closed after this time, so that a client that is no longer used needs no `close()`. */
 const IDLE_MS = 60_000
-/** Bounds of {@link Connection.patienceMs}. */
-export const SHORTEST_PATIENCE_MS = 250
-const LONGEST_PATIENCE_MS = 1000
+/** Bounds of {@link Connection.responseTimeoutMs}. */
+export const MIN_RESPONSE_TIMEOUT_MS = 250
+const MAX_RESPONSE_TIMEOUT_MS = 1000
 /** HTTP/2 error codes. */
 const REFUSED_STREAM = 7
 const CANCEL = 8
@@ -59,8 +59,8 @@ export class Connection {
    * Time to wait for a response before suspecting the member. It adapts to latency, so a distant or busy member is not always
    * suspected.
    */
-  get patienceMs(): number {
-    return Math.min(Math.max(3 * this.#latencyMs, SHORTEST_PATIENCE_MS), LONGEST_PATIENCE_MS)
+  get responseTimeoutMs(): number {
+    return Math.min(Math.max(3 * this.#latencyMs, MIN_RESPONSE_TIMEOUT_MS), MAX_RESPONSE_TIMEOUT_MS)
   }
 
   /** Stops accepting calls, and closes the connection once the calls in flight have ended. */
@@ -97,7 +97,7 @@ export class Connection {
       response = message
     }
     if (!response) throw new AttemptFailure('indeterminate', 'the call ended without a response')
-    this.#latencyMs = (this.#latencyMs + Math.min(clock.now() - sentAt, LONGEST_PATIENCE_MS)) / 2
+    this.#latencyMs = (this.#latencyMs + Math.min(clock.now() - sentAt, MAX_RESPONSE_TIMEOUT_MS)) / 2
     return decode(response, decoder)
   }
 

@@ -75,7 +75,7 @@ export async function sendWithFailover<Result>(
           last = { connection, sentAt: clock.now() }
           send(connection)
         }
-        await pause(clock, connection.patienceMs, attemptFailed.signal, false)
+        await pause(clock, connection.responseTimeoutMs, attemptFailed.signal, false)
         if (done.signal.aborted) return
         if (attemptFailed.signal.aborted) await pause(clock, nextPauseMs(), done.signal, false)
         else members.suspect()

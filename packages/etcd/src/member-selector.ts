@@ -1,7 +1,7 @@
 /** Selects the etcd member that the client connects to, and fails over when it stops responding. */
 import { droppable, unlessAborted, whenAborted } from '@hearsay/runtime'
 import { backoff, messageOf, pause } from '@hearsay/runtime/internal'
-import { Connection, SHORTEST_PATIENCE_MS } from './connection.ts'
+import { Connection, MIN_RESPONSE_TIMEOUT_MS } from './connection.ts'
 import { EtcdError } from './errors.ts'
 import { hasCode, isFailure } from './failures.ts'
 import { healthRequest } from './requests.ts'
@@ -86,7 +86,7 @@ export class MemberSelector {
   async #findMember(): Promise<void> {
     const former = this.#usable
     // Each candidate is checked alone for this long before the next check starts.
-    const headStartMs = former?.patienceMs ?? SHORTEST_PATIENCE_MS
+    const headStartMs = former?.responseTimeoutMs ?? MIN_RESPONSE_TIMEOUT_MS
     const done = new AbortController()
     const stopListening = whenAborted(this.#closing, () => done.abort())
     const cancelTimer = clock.arm(SEARCH_MS, () => done.abort(), false)

@@ -101,7 +101,7 @@ export const invalidOptions =
     new RingError('OPTION_INVALID', message + where)
 
 /** Throws {@link RingError} COPY_INCOMPATIBLE if `ring` comes from a package version that is incompatible with `ours`. */
-export function demandCompatible(ring: unknown, ours: object): void {
+export function assertCompatible(ring: unknown, ours: object): void {
   if (areIncompatible(ring, ours))
     throw new RingError('COPY_INCOMPATIBLE', `the ring cannot be read: ${INCOMPATIBLE_COPY}`)
 }

@@ -156,7 +156,7 @@ export const heartbeatPeriodOf = ({
 }: RingOptions): number => heartbeatPeriodMs
 
 /** Throws {@link RingError} OPTION_INVALID if the options or their store are missing, since nothing else can be validated then. */
-export function demandStore(options: { readonly store: RingStore }): void {
+export function assertStore(options: { readonly store: RingStore }): void {
   const problems = new OptionProblems()
   if (problems.group(options, 'options')) checkStore(problems, options.store, 'store')
   throwIfAny(problems, invalidOptions())
@@ -164,7 +164,7 @@ export function demandStore(options: { readonly store: RingStore }): void {
 
 /** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
 export function checkRingOptions(options: RingOptions): void {
-  demandStore(options)
+  assertStore(options)
   const { key, instance, heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS, autoForgetAfterMs = 1 } = options
   const periodMs = heartbeatPeriodOf(options)
   const problems = new OptionProblems()

@@ -32,7 +32,7 @@ import {
   tokenOf,
   type ViewOptions,
 } from './lookup/ring-view.ts'
-import { askOwner, type OwnerRequestOptions } from './requests/owner-request.ts'
+import { type OwnerRequestOptions, requestFromOwner } from './requests/owner-request.ts'
 import { changeBetween, changeStream, DeadInstances, type RingChange, type RingMoment } from './ring-changes.ts'
 import {
   checkJoinOptions,
@@ -167,7 +167,7 @@ export class Ring {
         const { signal } = options
         const leaves = this.#leaves
         if (this.#registration?.isLeaving) await this.#registration.leave({}).catch(() => {})
-        this.#demandOpen()
+        this.#assertOpen()
         if (this.#registration !== undefined)
           throw new RingError('ALREADY_JOINED', `${this.instance.id} has already joined ${this.key}`)
         if (signal?.aborted || this.#leaves > leaves)
@@ -224,8 +224,8 @@ export class Ring {
    */
   claimTokens(from: string): Promise<void> {
     return cancellable(undefined, async () => {
-      this.#demandRegistration()
-      if (this.#demandInstance(from).stateNumber !== InstanceState.LEAVING) throw notLeaving(from, this.key)
+      this.#requireRegistration()
+      if (this.#requireInstance(from).stateNumber !== InstanceState.LEAVING) throw notLeaving(from, this.key)
       await this.#request({ kind: 'claim-tokens', from })
     })
   }
@@ -274,8 +274,8 @@ export class Ring {
    */
   forget(id: string, { evenIfHealthy = false }: { readonly evenIfHealthy?: boolean | undefined } = {}): Promise<void> {
     return cancellable(undefined, async () => {
-      this.#demandOpen()
-      const { isHeartbeatHealthy, state } = this.#demandInstance(id, { followsMembership: true })
+      this.#assertOpen()
+      const { isHeartbeatHealthy, state } = this.#requireInstance(id, { followsMembership: true })
       if (isHeartbeatHealthy && !evenIfHealthy)
         throw new RingError('INSTANCE_HEALTHY', `instance ${id} of ${this.key} is ${state} and has a recent heartbeat`)
       const { store } = this.#options
@@ -369,10 +369,10 @@ export class Ring {
         new RingError('OPTION_INVALID', 'ask: this option is required for requests. Rings created by a node have it.'),
       )
     const owner = (): InstanceView | undefined => {
-      this.#demandOpen()
+      this.#assertOpen()
       return this.#alive().preferred(key, 1)[0]
     }
-    return askOwner(
+    return requestFromOwner(
       owner,
       (instance, time) => {
         const answer = ask(instance, name, body, time, tokenOf(key))
@@ -418,7 +418,7 @@ export class Ring {
    * Read the initial ownership after {@link join}: a process that restarts and takes over its former entry causes no change.
    */
   changes({ signal }: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<RingChange> {
-    this.#demandOpen()
+    this.#assertOpen()
     const { deaths, store } = this.#options
     let before = this.#moment()
     let disarm: Disarm = () => {}
@@ -476,23 +476,23 @@ export class Ring {
   }
 
   #request(request: EntryRequest): Promise<void> {
-    return this.#demandRegistration().request(request)
+    return this.#requireRegistration().request(request)
   }
 
-  #demandRegistration(): Registration {
-    this.#demandOpen()
+  #requireRegistration(): Registration {
+    this.#assertOpen()
     const registration = this.#registration
     if (registration === undefined) throw new RingError('NOT_JOINED', `${this.instance.id} has not joined ${this.key}`)
     return registration
   }
 
-  #demandInstance(id: string, reading?: Reading): InstanceView {
+  #requireInstance(id: string, reading?: Reading): InstanceView {
     const instance = this.view(reading).instance(id)
     if (instance === undefined) throw new RingError('INSTANCE_UNKNOWN', `there is no instance ${id} in ${this.key}`)
     return instance
   }
 
-  #demandOpen(): void {
+  #assertOpen(): void {
     if (this.#closing.signal.aborted) throw new RingError('CLOSED', `the ring ${this.key} was closed`)
   }
 }

@@ -12,7 +12,7 @@ import { SimulatedLifecycler } from './simulated-lifecycler.ts'
 describe('BasicLifecycler joining', () => {
   it('registers its address, zone, state and tokens, with the current heartbeat and registration timestamps', () => {
     const it = SimulatedLifecycler.basic()
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.me).toMatchObject({
       id: 'me',
       addr: 'me:1',
@@ -37,7 +37,7 @@ describe('BasicLifecycler joining', () => {
       },
     })
     it.ring = ring({ a: I(900, 'ACTIVE', [0, 2]), b: I(900, 'LEFT', [1]) })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect([...it.me!.tokens]).toEqual([1, 3])
   })
 
@@ -45,7 +45,7 @@ describe('BasicLifecycler joining', () => {
     const it = SimulatedLifecycler.basic()
     const found = I(900, 'LEAVING', [5, 6], { registeredTimestamp: 0, readOnly: true, readOnlyUpdatedTimestamp: 8 })
     it.ring = ring({ me: found })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.me).toMatchObject({
       state: InstanceState.ACTIVE,
       timestamp: 1000,
@@ -60,21 +60,21 @@ describe('BasicLifecycler joining', () => {
   it('keeps the surplus tokens of an existing entry', () => {
     const it = SimulatedLifecycler.basic({ tokenCount: 1 })
     it.ring = ring({ me: I(900, 'ACTIVE', [5, 6, 7]) })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect([...it.me!.tokens]).toEqual([5, 6, 7])
   })
 
   it('sets the configured state on an entry that a crash left JOINING', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(900, 'JOINING') })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.me!.state).toBe(InstanceState.ACTIVE)
   })
 
   it('replaces its own tombstone of the same second without waiting', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(1000, 'LEFT') })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.kinds).toEqual([])
     it.pass(0)
     expect(it.kinds).toEqual(['joined'])
@@ -84,7 +84,7 @@ describe('BasicLifecycler joining', () => {
   it('replaces a tombstone from a clock that is minutes ahead after some attempts', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(1300, 'LEFT') })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(60)
     expect(it.kinds).toEqual(['joined'])
   })
@@ -92,7 +92,7 @@ describe('BasicLifecycler joining', () => {
   it('immediately replaces its own entry dated ten years ahead with a current one', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(1000 + 10 * 31_536_000, 'ACTIVE', [5]) })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.me).toMatchObject({ timestamp: 1000, state: InstanceState.ACTIVE })
     expect(it.kinds).toEqual(['joined'])
   })
@@ -100,11 +100,11 @@ describe('BasicLifecycler joining', () => {
   it('fails after ten attempts, a second apart, when the store rejects all of them', () => {
     const it = SimulatedLifecycler.basic()
     it.isStoreBroken = true
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(8.5)
     expect(it.kinds).toEqual([])
     it.pass(1)
-    expect(it.told).toEqual([{ kind: 'failed', during: 'join', cause: expect.any(Error) }])
+    expect(it.reported).toEqual([{ kind: 'failed', during: 'join', cause: expect.any(Error) }])
     expect(it.edits).toBe(MAX_EDIT_ATTEMPTS)
     expect(it.machine.nextDeadline()).toBeUndefined()
   })
@@ -112,7 +112,7 @@ describe('BasicLifecycler joining', () => {
   it('succeeds when the store accepts a later attempt', () => {
     const it = SimulatedLifecycler.basic()
     it.isStoreBroken = true
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(3)
     it.isStoreBroken = false
     it.pass(1)
@@ -132,7 +132,7 @@ describe('BasicLifecycler joining', () => {
 describe('BasicLifecycler observe period', () => {
   it('delays the join until a full period passes without a lost token', () => {
     const it = SimulatedLifecycler.basic({ observePeriodMs: 5000 })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(4.9)
     expect(it.kinds).toEqual([])
     it.pass(0.2)
@@ -141,12 +141,12 @@ describe('BasicLifecycler observe period', () => {
 
   it('replaces three lost tokens with three new ones, and restarts the period', () => {
     const it = SimulatedLifecycler.basic({ observePeriodMs: 5000 })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     const before = [...it.me!.tokens]
     it.pass(1)
     it.ring = it.ring.with([['a', I(1001, 'ACTIVE', before.slice(0, 3))]])
     it.pass(4)
-    expect(it.told).toEqual([{ kind: 'tokens-lost', count: 3 }])
+    expect(it.reported).toEqual([{ kind: 'tokens-lost', count: 3 }])
     const after = [...it.me!.tokens]
     expect(after).toHaveLength(4)
     expect(after.filter((token) => before.includes(token))).toEqual(before.slice(3))
@@ -160,7 +160,7 @@ describe('BasicLifecycler observe period', () => {
 describe('BasicLifecycler heartbeat', () => {
   it('is written every period, and changes the timestamp only', () => {
     const it = SimulatedLifecycler.basic()
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     const { timestamp: _first, ...before } = it.me!.fields()
     it.pass(45)
     const { timestamp, ...after } = it.me!.fields()
@@ -171,16 +171,16 @@ describe('BasicLifecycler heartbeat', () => {
 
   it('is not written when a timer fires early', () => {
     const it = SimulatedLifecycler.basic()
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.time += 14.999
-    it.say({ kind: 'deadline' })
+    it.send({ kind: 'deadline' })
     expect(it.edits).toBe(1)
     expect(it.machine.nextDeadline()!.at).toBe(1_015_000)
   })
 
   it('is written once after a stall', () => {
     const it = SimulatedLifecycler.basic()
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.time += 100
     it.pass(0)
     expect(it.edits).toBe(2)
@@ -189,7 +189,7 @@ describe('BasicLifecycler heartbeat', () => {
 
   it('continues from the stored time after the clock was set back', () => {
     const it = SimulatedLifecycler.basic()
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.wallAhead = -20
     it.pass(15)
     expect(it.me!.timestamp).toBe(1001)
@@ -199,7 +199,7 @@ describe('BasicLifecycler heartbeat', () => {
 
   it('keeps its timestamp close to the clock with a sub-second period', () => {
     const it = SimulatedLifecycler.basic({ heartbeatPeriodMs: 100 })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(10)
     expect(it.me!.timestamp).toBeGreaterThanOrEqual(1010)
     expect(it.me!.timestamp).toBeLessThanOrEqual(1011)
@@ -208,7 +208,7 @@ describe('BasicLifecycler heartbeat', () => {
   it('is never dated further ahead than peers accept', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(1000 + 3600, 'ACTIVE', [5]) })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.me!.timestamp).toBe(4600)
     it.pass(15)
     expect(it.me!.timestamp).toBe(4601)
@@ -217,7 +217,7 @@ describe('BasicLifecycler heartbeat', () => {
   it('restores a removed entry with its tokens and flags, and a new registration time', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(900, 'ACTIVE', [5], { readOnly: true, readOnlyUpdatedTimestamp: 8 }) })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     const tokens = [...it.me!.tokens]
     it.pass(1)
     it.ring = ringDesc.replace(it.ring, RingDesc.empty, it.wallNow).state
@@ -229,11 +229,11 @@ describe('BasicLifecycler heartbeat', () => {
 
   it('replaces tokens lost to another instance, and reports the loss', () => {
     const it = SimulatedLifecycler.basic()
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     const before = [...it.me!.tokens]
     it.ring = it.ring.with([['a', I(1001, 'ACTIVE', before.slice(0, 1))]])
     it.pass(15)
-    expect(it.told.at(-1)).toEqual({ kind: 'tokens-lost', count: 1 })
+    expect(it.reported.at(-1)).toEqual({ kind: 'tokens-lost', count: 1 })
     expect(it.me!.tokens).toHaveLength(4)
     expect([...it.me!.tokens]).toEqual(expect.arrayContaining(before.slice(1)))
     expect([...it.me!.tokens]).not.toContain(before[0])
@@ -241,7 +241,7 @@ describe('BasicLifecycler heartbeat', () => {
 
   it('does not replace lost tokens when replaceLostTokens is false, like dskit', () => {
     const it = SimulatedLifecycler.basic({ replaceLostTokens: false })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     const before = [...it.me!.tokens]
     it.ring = it.ring.with([['a', I(1001, 'ACTIVE', before.slice(0, 1))]])
     it.pass(15)
@@ -250,7 +250,7 @@ describe('BasicLifecycler heartbeat', () => {
 
   it('restores address and state after another process changed them', () => {
     const it = SimulatedLifecycler.basic()
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.ring = it.ring.with([['me', it.me!.with({ timestamp: 1001, addr: 'other', state: InstanceState.LEAVING })]])
     it.pass(15)
     expect(it.me).toMatchObject({ addr: 'me:1', state: InstanceState.ACTIVE })
@@ -258,7 +258,7 @@ describe('BasicLifecycler heartbeat', () => {
 
   it('is reported when it fails, and written again a period later', () => {
     const it = SimulatedLifecycler.basic()
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.isStoreBroken = true
     it.pass(15)
     it.isStoreBroken = false
@@ -269,8 +269,8 @@ describe('BasicLifecycler heartbeat', () => {
 
   it('is written immediately when the state changes', () => {
     const it = SimulatedLifecycler.basic({ state: InstanceState.PENDING })
-    it.say({ kind: 'start' })
-    it.say({ kind: 'set-state', state: InstanceState.ACTIVE })
+    it.send({ kind: 'start' })
+    it.send({ kind: 'set-state', state: InstanceState.ACTIVE })
     expect(it.me).toMatchObject({ state: InstanceState.ACTIVE, timestamp: 1001 })
   })
 
@@ -288,7 +288,7 @@ describe('BasicLifecycler heartbeat', () => {
   it('includes the configured component versions', () => {
     const versions = new Map([[1n, 2n]])
     const it = SimulatedLifecycler.basic({ instance: { id: 'me', address: 'me:1', versions } })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect([...it.me!.versions]).toEqual([[1n, 2n]])
   })
 })
@@ -298,9 +298,9 @@ describe('BasicLifecycler with an invalid existing entry', () => {
     const it = SimulatedLifecycler.basic()
     const found = I(900, 'ACTIVE', [5], { registeredTimestamp: 1000 + 7200, state: 9 })
     it.ring = ring({ me: found })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.me).toMatchObject({ state: InstanceState.ACTIVE, registeredTimestamp: 1000 })
-    expect(it.told).toEqual([
+    expect(it.reported).toEqual([
       { kind: 'repaired', what: 'registered-timestamp' },
       { kind: 'repaired', what: 'state' },
       { kind: 'joined' },
@@ -310,7 +310,7 @@ describe('BasicLifecycler with an invalid existing entry', () => {
   it('keeps the registration time when the clock was set back by minutes', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(1300, 'ACTIVE', [5], { registeredTimestamp: 1300 }) })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.me).toMatchObject({ timestamp: 1301, registeredTimestamp: 1300 })
     expect(it.kinds).toEqual(['joined'])
   })
@@ -319,20 +319,20 @@ describe('BasicLifecycler with an invalid existing entry', () => {
 describe('BasicLifecycler read-only flag', () => {
   it('is written with its timestamp only when it changes, and survives a restart', () => {
     const first = SimulatedLifecycler.basic()
-    first.say({ kind: 'start' })
+    first.send({ kind: 'start' })
     first.time = 1005
-    first.say({ kind: 'set-read-only', readOnly: true })
+    first.send({ kind: 'set-read-only', readOnly: true })
     expect(first.me).toMatchObject({ readOnly: true, readOnlyUpdatedTimestamp: 1005, timestamp: 1005 })
     const { edits } = first
     first.time = 1006
-    first.say({ kind: 'set-read-only', readOnly: true })
+    first.send({ kind: 'set-read-only', readOnly: true })
     expect(first.edits).toBe(edits)
     const second = SimulatedLifecycler.basic()
     second.ring = first.ring
     second.time = 1100
-    second.say({ kind: 'start' })
+    second.send({ kind: 'start' })
     expect(second.me).toMatchObject({ readOnly: true, readOnlyUpdatedTimestamp: 1005, timestamp: 1100 })
-    second.say({ kind: 'set-read-only', readOnly: false })
+    second.send({ kind: 'set-read-only', readOnly: false })
     expect(second.me).toMatchObject({ readOnly: false, readOnlyUpdatedTimestamp: 1100 })
     second.pass(30)
     expect(second.me).toMatchObject({ readOnly: false, readOnlyUpdatedTimestamp: 1100, timestamp: 1130 })
@@ -366,7 +366,7 @@ describe('BasicLifecycler delegates', () => {
     const it = SimulatedLifecycler.basic({}, (next) => autoForget('me', 600_000, next))
     it.ring = ring({ b: I(990, 'ACTIVE', [9]), c: I(400, 'ACTIVE', [10]), d: I(399, 'ACTIVE', [11]) })
     it.time = 985
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(15)
     expect(it.time).toBe(1000)
     expect(it.visible.names()).toEqual(['b', 'c', 'me'])
@@ -378,7 +378,7 @@ describe('BasicLifecycler delegates', () => {
   it.each([[['b']], [['b', 'c', 'd']]])('autoForget removes %j even if no other instance remains', (names) => {
     const it = SimulatedLifecycler.basic({}, (next) => autoForget('me', 600_000, next))
     it.ring = ring(Object.fromEntries(names.map((name, at) => [name, I(990 + at, 'ACTIVE', [at])])))
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(500)
     expect(it.visible.names()).toEqual([...names, 'me'])
     it.pass(200)
@@ -398,11 +398,11 @@ describe('BasicLifecycler delegates', () => {
     const saved = Uint32Array.of(1, 2, 3, 4)
     const wrap = (next: Parameters<typeof tokensPersistency>[2]) => tokensPersistency(saved, InstanceState.ACTIVE, next)
     const fresh = SimulatedLifecycler.basic({}, wrap)
-    fresh.say({ kind: 'start' })
+    fresh.send({ kind: 'start' })
     expect([...fresh.me!.tokens]).toEqual([1, 2, 3, 4])
     const known = SimulatedLifecycler.basic({}, wrap)
     known.ring = ring({ me: I(900, 'ACTIVE', [5, 6, 7, 8]) })
-    known.say({ kind: 'start' })
+    known.send({ kind: 'start' })
     expect([...known.me!.tokens]).toEqual([5, 6, 7, 8])
   })
 
@@ -410,7 +410,7 @@ describe('BasicLifecycler delegates', () => {
     const saved = Uint32Array.of(1, 2, 3, 4)
     const it = SimulatedLifecycler.basic({ observePeriodMs: 1000 }, (next) => tokensPersistency(saved, 0, next))
     it.ring = ring({ a: I(990, 'ACTIVE', [2]) })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(2)
     expect(it.me!.tokens).toHaveLength(4)
     expect([...it.me!.tokens]).toEqual(expect.arrayContaining([1, 3, 4]))
@@ -421,9 +421,9 @@ describe('BasicLifecycler delegates', () => {
 describe('BasicLifecycler leaving', () => {
   it('advertises LEAVING with heartbeats, then writes a tombstone', () => {
     const it = SimulatedLifecycler.basic({ finalSleepMs: 20_000 })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(1)
-    it.say({ kind: 'leave' })
+    it.send({ kind: 'leave' })
     expect(it.me).toMatchObject({ state: InstanceState.LEAVING, timestamp: 1001 })
     it.pass(16)
     expect(it.me).toMatchObject({ state: InstanceState.LEAVING, timestamp: 1016 })
@@ -436,9 +436,9 @@ describe('BasicLifecycler leaving', () => {
 
   it('writes a tombstone that peers accept even within the same second as the join', () => {
     const it = SimulatedLifecycler.basic()
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     const joined = it.ring
-    it.say({ kind: 'leave' })
+    it.send({ kind: 'leave' })
     expect(it.me!.isTombstone).toBe(true)
     expect(ringDesc.merge(joined, it.ring, it.wallNow).state.get('me')!.isTombstone).toBe(true)
     expect(it.kinds).toEqual(['joined', 'left'])
@@ -447,11 +447,11 @@ describe('BasicLifecycler leaving', () => {
   it('continues heartbeats until the data was handed over', () => {
     const it = SimulatedLifecycler.basic({ finalSleepMs: 5000 })
     it.handsOverAt = Number.POSITIVE_INFINITY
-    it.say({ kind: 'start' })
-    it.say({ kind: 'leave' })
+    it.send({ kind: 'start' })
+    it.send({ kind: 'leave' })
     it.pass(40)
     expect(it.me).toMatchObject({ state: InstanceState.LEAVING, timestamp: 1030 })
-    it.say({ kind: 'handed-over' })
+    it.send({ kind: 'handed-over' })
     it.pass(4)
     expect(it.me!.state).toBe(InstanceState.LEAVING)
     it.pass(1)
@@ -460,8 +460,8 @@ describe('BasicLifecycler leaving', () => {
 
   it('keeps the LEAVING entry with keepOnLeave', () => {
     const it = SimulatedLifecycler.basic({ keepOnLeave: true })
-    it.say({ kind: 'start' })
-    it.say({ kind: 'leave' })
+    it.send({ kind: 'start' })
+    it.send({ kind: 'leave' })
     expect(it.me!.state).toBe(InstanceState.LEAVING)
     expect(it.kinds).toEqual(['joined', 'left'])
     it.pass(60)
@@ -471,9 +471,9 @@ describe('BasicLifecycler leaving', () => {
   it('removes any entry that it may have written if the join has not completed', () => {
     const it = SimulatedLifecycler.basic()
     it.isStoreBroken = true
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.isStoreBroken = false
-    it.say({ kind: 'leave' })
+    it.send({ kind: 'leave' })
     expect(it.kinds).toEqual(['left'])
     expect(it.me).toBeUndefined()
   })
@@ -491,21 +491,21 @@ describe('BasicLifecycler leaving', () => {
 
   it('fails when the store rejects every attempt', () => {
     const it = SimulatedLifecycler.basic()
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.isStoreBroken = true
-    it.say({ kind: 'leave' })
+    it.send({ kind: 'leave' })
     it.pass(20)
-    expect(it.told.at(-1)).toMatchObject({ kind: 'failed', during: 'leave' })
+    expect(it.reported.at(-1)).toMatchObject({ kind: 'failed', during: 'leave' })
     expect(it.machine.phase).toBe('gone')
   })
 
   it('happens only once, and later inputs are ignored', () => {
     const it = SimulatedLifecycler.basic({ finalSleepMs: 1000 })
-    it.say({ kind: 'start' })
-    it.say({ kind: 'leave' })
-    it.say({ kind: 'leave' })
+    it.send({ kind: 'start' })
+    it.send({ kind: 'leave' })
+    it.send({ kind: 'leave' })
     it.pass(2)
-    it.say({ kind: 'set-state', state: 0 })
+    it.send({ kind: 'set-state', state: 0 })
     expect(it.kinds).toEqual(['joined', 'left'])
     expect(it.me!.isTombstone).toBe(true)
   })

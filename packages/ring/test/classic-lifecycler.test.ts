@@ -13,7 +13,7 @@ const inOrder = spreadMinimizingTokens('ingester-zone-a-3', 'z', ['z'], { joinIn
 describe('ClassicLifecycler joining', () => {
   it('writes PENDING without tokens, then ACTIVE with all tokens, with increasing timestamps and one registration time', () => {
     const it = SimulatedLifecycler.classic()
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.written.map(({ state, tokens, registered }) => ({ state, tokens, registered }))).toEqual([
       { state: 'PENDING', tokens: 0, registered: 1000 },
       { state: 'ACTIVE', tokens: 4, registered: 1000 },
@@ -25,7 +25,7 @@ describe('ClassicLifecycler joining', () => {
 
   it('stays JOINING while the tokens are observed, replaces three lost ones, and is ACTIVE a full period later', () => {
     const it = SimulatedLifecycler.classic({ observePeriodMs: 5000 })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.me!.state).toBe(InstanceState.JOINING)
     const before = [...it.me!.tokens]
     it.pass(1)
@@ -43,7 +43,7 @@ describe('ClassicLifecycler joining', () => {
 
   it('stays PENDING with heartbeats for joinAfterMs', () => {
     const it = SimulatedLifecycler.classic({ joinAfterMs: 20_000 })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(19.9)
     expect(it.me).toMatchObject({ state: InstanceState.PENDING, timestamp: 1015 })
     it.pass(0.1)
@@ -52,7 +52,7 @@ describe('ClassicLifecycler joining', () => {
 
   it('waits for a missing predecessor, and checks every second', () => {
     const it = SimulatedLifecycler.classic({ generator: inOrder })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(100)
     expect(it.me!.state).toBe(InstanceState.PENDING)
     it.ring = it.ring.with([['ingester-zone-a-2', I(1100, 'ACTIVE', [7])]])
@@ -62,7 +62,7 @@ describe('ClassicLifecycler joining', () => {
 
   it('joins after five minutes without the predecessor', () => {
     const it = SimulatedLifecycler.classic({ generator: inOrder })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(299)
     expect(it.me!.state).toBe(InstanceState.PENDING)
     it.pass(1)
@@ -71,14 +71,14 @@ describe('ClassicLifecycler joining', () => {
 
   it('becomes ACTIVE immediately with enough saved tokens', () => {
     const it = SimulatedLifecycler.classic({ savedTokens: Uint32Array.of(1, 2, 3, 4), observePeriodMs: 5000 })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.written).toMatchObject([{ state: 'ACTIVE', tokens: 4 }])
     expect([...it.me!.tokens]).toEqual([1, 2, 3, 4])
   })
 
   it('keeps an incomplete set of saved tokens while PENDING, then adds the missing ones', () => {
     const it = SimulatedLifecycler.classic({ savedTokens: Uint32Array.of(1, 2), joinAfterMs: 60_000 })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(59)
     expect(it.me).toMatchObject({ state: InstanceState.PENDING })
     expect([...it.me!.tokens]).toEqual([1, 2])
@@ -92,7 +92,7 @@ describe('ClassicLifecycler after a restart', () => {
   it('resumes a LEAVING entry as ACTIVE, keeping its 64 tokens and filling up to 128', () => {
     const it = SimulatedLifecycler.classic({ tokenCount: 128 })
     it.ring = ring({ me: I(900, 'LEAVING', many(64)) })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.me).toMatchObject({ state: InstanceState.ACTIVE })
     expect(it.me!.tokens).toHaveLength(128)
     expect([...it.me!.tokens]).toEqual(expect.arrayContaining(many(64)))
@@ -101,7 +101,7 @@ describe('ClassicLifecycler after a restart', () => {
   it('trims an entry with 256 tokens to the configured 128', () => {
     const it = SimulatedLifecycler.classic({ tokenCount: 128 })
     it.ring = ring({ me: I(900, 'LEAVING', many(256)) })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.me!.tokens).toHaveLength(128)
     expect(many(256)).toEqual(expect.arrayContaining([...it.me!.tokens]))
   })
@@ -109,7 +109,7 @@ describe('ClassicLifecycler after a restart', () => {
   it.each([0, 5000])('becomes ACTIVE after a crash while JOINING (observing for %i ms)', (observePeriodMs) => {
     const it = SimulatedLifecycler.classic({ observePeriodMs })
     it.ring = ring({ me: I(1000, 'JOINING', [1, 2, 3, 4]) })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     it.pass(6)
     expect(it.me!.state).toBe(InstanceState.ACTIVE)
     expect([...it.me!.tokens]).toEqual([1, 2, 3, 4])
@@ -119,7 +119,7 @@ describe('ClassicLifecycler after a restart', () => {
   it.each([1, 4, 8])('resumes an ACTIVE entry of %i tokens with the configured 4', (before) => {
     const it = SimulatedLifecycler.classic({ tokenCount: 4 })
     it.ring = ring({ me: I(900, 'ACTIVE', many(before), { registeredTimestamp: 3 }) })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.written).toEqual([{ state: 'ACTIVE', tokens: 4, timestamp: 1000, registered: 3 }])
     const kept = [...it.me!.tokens].filter((token) => many(before).includes(token))
     expect(kept).toHaveLength(Math.min(before, 4))
@@ -127,7 +127,7 @@ describe('ClassicLifecycler after a restart', () => {
 
   it('trims the saved tokens to the configured count', () => {
     const it = SimulatedLifecycler.classic({ tokenCount: 4, savedTokens: Uint32Array.from(many(8)) })
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     expect(it.written).toMatchObject([{ state: 'ACTIVE', tokens: 4 }])
   })
 })
@@ -135,7 +135,7 @@ describe('ClassicLifecycler after a restart', () => {
 describe('ClassicLifecycler while running', () => {
   it('restores a removed entry on the next heartbeat, with its tokens and a new registration time', () => {
     const it = SimulatedLifecycler.classic()
-    it.say({ kind: 'start' })
+    it.send({ kind: 'start' })
     const tokens = [...it.me!.tokens]
     it.time = 1001
     it.ring = RingDesc.empty
@@ -146,8 +146,8 @@ describe('ClassicLifecycler while running', () => {
 
   it('rejects a state transition that ingesters do not allow', () => {
     const it = SimulatedLifecycler.classic()
-    it.say({ kind: 'start' })
-    expect(() => it.say({ kind: 'set-state', state: InstanceState.PENDING })).toThrow(
+    it.send({ kind: 'start' })
+    expect(() => it.send({ kind: 'set-state', state: InstanceState.PENDING })).toThrow(
       expect.objectContaining({
         code: 'STATE_CHANGE_REFUSED',
         message: 'changing instance state from ACTIVE -> PENDING is disallowed',
@@ -159,8 +159,8 @@ describe('ClassicLifecycler while running', () => {
 describe('ClassicLifecycler leaving', () => {
   it('advertises LEAVING with heartbeats until the final sleep ends, then writes a tombstone', () => {
     const it = SimulatedLifecycler.classic({ finalSleepMs: 20_000 })
-    it.say({ kind: 'start' })
-    it.say({ kind: 'leave' })
+    it.send({ kind: 'start' })
+    it.send({ kind: 'leave' })
     it.pass(19)
     expect(it.me).toMatchObject({ state: InstanceState.LEAVING, timestamp: 1015 })
     it.pass(1)
@@ -169,24 +169,24 @@ describe('ClassicLifecycler leaving', () => {
 
   it('keeps the LEAVING entry with keepOnLeave, and the next start takes it over', () => {
     const first = SimulatedLifecycler.classic({ keepOnLeave: true, finalSleepMs: 1000 })
-    first.say({ kind: 'start' })
+    first.send({ kind: 'start' })
     const tokens = [...first.me!.tokens]
-    first.say({ kind: 'leave' })
+    first.send({ kind: 'leave' })
     first.pass(60)
     expect(first.me!.state).toBe(InstanceState.LEAVING)
     expect(first.kinds).toEqual(['joined', 'left'])
     const second = SimulatedLifecycler.classic()
     second.ring = first.ring
     second.time = 1060
-    second.say({ kind: 'start' })
+    second.send({ kind: 'start' })
     expect(second.written).toMatchObject([{ state: 'ACTIVE', registered: 1000 }])
     expect([...second.me!.tokens]).toEqual(tokens)
   })
 
   it('removes an entry that is still PENDING', () => {
     const it = SimulatedLifecycler.classic({ joinAfterMs: 60_000 })
-    it.say({ kind: 'start' })
-    it.say({ kind: 'leave' })
+    it.send({ kind: 'start' })
+    it.send({ kind: 'leave' })
     expect(it.me!.isTombstone).toBe(true)
     expect(it.kinds).toEqual(['left'])
   })

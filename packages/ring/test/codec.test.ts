@@ -160,7 +160,7 @@ describe('ring codec edge cases', () => {
     ['a truncated length', '0a05 0a01'],
     ['wire type 4', '0c'],
     ['field number 0', '02 00'],
-    ['a wrong wire type of a known field', '0a05 0a0161 1001'],
+    ['a known field with an invalid wire type', '0a05 0a0161 1001'],
   ])('rejects %s', (_what, text) => {
     expect(() => decodeRingMessage(hex(text))).toThrow(DecodeError)
   })

@@ -52,9 +52,9 @@ it('cluster merge detection warns once when Go members arrive with long-register
 it.each<[string, Story]>([
   ['instances that have just registered', { otherAgeSeconds: 10 }],
   ['a group that has just started and finds its cluster', { ownAgeSeconds: 10 }],
-  ['what arrives with the first join', { afterMs: 1000 }],
+  ['instances that arrive with the first join', { afterMs: 1000 }],
   ['members that joined the other side of a partition', { lostMemberReturns: true }],
-  ['members of hearsay, which membership reports', { runsHearsay: true }],
+  ['hearsay members, whose merges membership reports', { runsHearsay: true }],
 ])('cluster merge detection does not warn about %s', (_, story) => {
   expect(warningsOf(story)).toEqual([])
 })

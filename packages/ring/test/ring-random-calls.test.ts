@@ -9,7 +9,7 @@ import type { JoinOptions } from '../src/ring-options.ts'
 import { VirtualStore, VirtualSystem } from './virtual-store.ts'
 
 /** A store that adds delays before and after each update and fails one in ten, all driven by `random`. */
-class MoodyStore extends VirtualStore {
+class FlakyStore extends VirtualStore {
   random = (): number => 0
 
   override async update<State>(key: string, type: ValueType<State>, fn: (state: State) => State) {
@@ -46,7 +46,7 @@ it('a ring settles every call and leaks no timer, for any order of calls', async
   await fc.assert(
     fc.asyncProperty(course, fc.boolean(), async (steps, hasFile) => {
       const system = new VirtualSystem()
-      const store = new MoodyStore(system)
+      const store = new FlakyStore(system)
       store.random = system.random
       const load = () => store.pause().then(() => Uint32Array.of(5, 9))
       const tokenStore = { load, save: () => store.pause(), remove: () => store.pause() }

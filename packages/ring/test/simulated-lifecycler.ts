@@ -15,12 +15,12 @@ import { instanceRegister, type LifecyclerDelegate, leaveOnStopping } from '../s
 import { randomTokens } from '../src/tokens.ts'
 import { at } from './rings.ts'
 
-type Told = Exclude<LifecyclerEffect, { kind: 'edit' | 'written' | 'leaving' }>
+type ReportedEffect = Exclude<LifecyclerEffect, { kind: 'edit' | 'written' | 'leaving' }>
 
-/** A lifecycler harness. `told` records the reported effects, and `written` records the stored entry after each edit. */
+/** A lifecycler harness. `reported` records the reported effects, and `written` records the stored entry after each edit. */
 export class SimulatedLifecycler {
   readonly machine: Lifecycler
-  readonly told: Told[] = []
+  readonly reported: ReportedEffect[] = []
   readonly written: { state: string; tokens: number; timestamp: number; registered: number }[] = []
   /** The stored ring, including tombstones. */
   ring = RingDesc.empty
@@ -51,12 +51,12 @@ export class SimulatedLifecycler {
     return new SimulatedLifecycler(new ClassicLifecycler({ ...usual(), ...options }))
   }
 
-  say(input: LifecyclerInput | { kind: 'deadline' }): void {
+  send(input: LifecyclerInput | { kind: 'deadline' }): void {
     const heard = input.kind === 'deadline' ? { kind: input.kind, ring: this.visible } : input
     for (const effect of this.machine.handle(heard, this.time * 1000, this.wallNow)) {
       if (effect.kind === 'edit') this.#edit(effect.edit)
       else if (effect.kind === 'leaving') {
-        if (this.handsOverAt <= this.time) this.say({ kind: 'handed-over' })
+        if (this.handsOverAt <= this.time) this.send({ kind: 'handed-over' })
       } else if (effect.kind === 'written') {
         const { state, tokens, timestamp, registeredTimestamp } = effect.entry
         this.written.push({
@@ -65,7 +65,7 @@ export class SimulatedLifecycler {
           timestamp: Number(timestamp),
           registered: Number(registeredTimestamp),
         })
-      } else this.told.push(effect)
+      } else this.reported.push(effect)
     }
   }
 
@@ -76,7 +76,7 @@ export class SimulatedLifecycler {
       const deadline = this.machine.nextDeadline()
       if (deadline === undefined || deadline.at > end * 1000) break
       this.time = Math.max(this.time, deadline.at / 1000)
-      this.say({ kind: 'deadline' })
+      this.send({ kind: 'deadline' })
     }
     this.time = end
   }
@@ -95,19 +95,19 @@ export class SimulatedLifecycler {
   }
 
   get kinds(): string[] {
-    return this.told.map(({ kind }) => kind)
+    return this.reported.map(({ kind }) => kind)
   }
 
   #edit(edit: (ring: RingDesc) => RingDesc): void {
     this.edits++
     if (this.isStoreBroken) {
-      this.say({ kind: 'edit-failed', cause: new Error('broken'), isFinal: false })
+      this.send({ kind: 'edit-failed', cause: new Error('broken'), isFinal: false })
       return
     }
     // The edit runs twice, as it would after a write conflict, and must tolerate that.
     edit(this.visible)
     this.ring = ringDesc.replace(this.ring, edit(this.visible), this.wallNow).state
-    this.say({ kind: 'edited', ring: this.visible })
+    this.send({ kind: 'edited', ring: this.visible })
   }
 }
 

@@ -62,14 +62,14 @@ export class Claims {
   async isLastHost(): Promise<boolean> {
     const members = this.#shards.placement.liveMembers()
     const others = members.filter((member) => member !== this.#node.name)
-    const replies = await Promise.all(others.map((member) => this.#ask(member, { shards: [], members })))
+    const replies = await Promise.all(others.map((member) => this.#request(member, { shards: [], members })))
     // With `save`, ignoring an unresponsive member loses no state.
     return replies.every((reply) => (reply ? !reply.isHost : this.#settings.save !== undefined))
   }
 
   /** Returns the `hosts` that are leaving or unresponsive. They may have notified their callers before this member started. */
   async findLeaving(hosts: readonly string[]): Promise<string[]> {
-    const replies = await Promise.all(hosts.map((host) => this.#ask(host, { shards: [], members: [] })))
+    const replies = await Promise.all(hosts.map((host) => this.#request(host, { shards: [], members: [] })))
     return hosts.filter((_, at) => replies[at] !== uninvolved && !replies[at]?.isHost)
   }
 
@@ -83,7 +83,7 @@ export class Claims {
     const members = placement.liveMembers()
     const free = new Set(missing.map(({ index }) => index))
     const poll = async (member: string, first: ClaimReply | undefined): Promise<ClaimReply | undefined> => {
-      const reply = await this.#ask(member, { shards: Array.from(free), members, since: first?.version })
+      const reply = await this.#request(member, { shards: Array.from(free), members, since: first?.version })
       if (reply === undefined || (first && first.bootId !== reply.bootId)) free.clear()
       else for (const index of reply.busy) free.delete(index)
       return reply
@@ -103,7 +103,7 @@ export class Claims {
   }
 
   /** Sends a claim request. Resolves with `undefined` if the member does not respond. */
-  async #ask(member: string, claim: Claim): Promise<ClaimReply | undefined> {
+  async #request(member: string, claim: Claim): Promise<ClaimReply | undefined> {
     try {
       const name = requestName(this.#settings.name, 'claim')
       const reply = await this.#node.request<ClaimReply>(member, name, claim, { timeoutMs: CLAIM_TIMEOUT_MS })

@@ -129,8 +129,8 @@ export class Host {
   async #stopCallers(): Promise<void> {
     const name = requestName(this.#settings.name, 'leaving')
     const others = this.shards.placement.liveMembers().filter((member) => member !== this.#node.name)
-    const tell = (member: string): Promise<unknown> =>
+    const notify = (member: string): Promise<unknown> =>
       this.#node.request(member, name, undefined, { timeoutMs: LEAVING_TIMEOUT_MS })
-    await Promise.allSettled(others.map(tell))
+    await Promise.allSettled(others.map(notify))
   }
 }

@@ -15,8 +15,8 @@ interface Transfer {
   readonly from: string
   readonly accepted: readonly number[]
   readonly awaited: Map<string, Entry>
-  heardAtMs: number
-  isAsking: boolean
+  lastActivityMs: number
+  isCheckingStatus: boolean
 }
 
 export class Incoming {
@@ -57,7 +57,7 @@ export class Incoming {
       shard.setHeld(shard.isHeld || isHeld)
       shard.resume()
     }
-    const transfer = { from, accepted, awaited, heardAtMs: this.#settings.system.now(), isAsking: false }
+    const transfer = { from, accepted, awaited, lastActivityMs: this.#settings.system.now(), isCheckingStatus: false }
     this.#unfinished.set(id, transfer)
     if (awaited.size === 0) this.#finish(id, transfer)
     return accepted
@@ -69,7 +69,7 @@ export class Incoming {
     const transfer = this.#unfinished.get(id)
     if (transfer === undefined) return this.#finished.get(id)?.isComplete === true // mutant: remember-delivery
     const now = this.#settings.system.now()
-    transfer.heardAtMs = now
+    transfer.lastActivityMs = now
     for (const [key, snapshot, lineage] of keys) {
       const entry = transfer.awaited.get(key)
       transfer.awaited.delete(key)
@@ -84,18 +84,19 @@ export class Incoming {
     const now = this.#settings.system.now()
     for (const [id, transfer] of this.#unfinished)
       if (!this.#shards.placement.isLive(transfer.from)) this.#finish(id, transfer)
-      else if (now - transfer.heardAtMs >= STATUS_AFTER_MS && !transfer.isAsking) void this.#askStatus(id, transfer)
+      else if (now - transfer.lastActivityMs >= STATUS_AFTER_MS && !transfer.isCheckingStatus)
+        void this.#checkStatus(id, transfer)
   }
 
-  async #askStatus(id: string, transfer: Transfer): Promise<void> {
+  async #checkStatus(id: string, transfer: Transfer): Promise<void> {
     const { name, system } = this.#settings
-    transfer.isAsking = true
+    transfer.isCheckingStatus = true
     const isKnown = await this.#node
       .request(transfer.from, requestName(name, 'status'), id)
       .catch(({ code }: MessagingError) => (code === 'NO_HANDLER' ? false : undefined))
-    transfer.isAsking = false
-    if (isKnown === true) transfer.heardAtMs = system.now()
-    else if (isKnown === false || system.now() - transfer.heardAtMs >= 2 * HANDOVER_TIMEOUT_MS)
+    transfer.isCheckingStatus = false
+    if (isKnown === true) transfer.lastActivityMs = system.now()
+    else if (isKnown === false || system.now() - transfer.lastActivityMs >= 2 * HANDOVER_TIMEOUT_MS)
       this.#finish(id, transfer)
   }
 

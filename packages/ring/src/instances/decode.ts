@@ -9,7 +9,7 @@ import {
   uncompressSnappy,
   WireType,
 } from '@hearsay/encoding'
-import { GOES_ON, LONG, MapField } from './encode.ts'
+import { CONTINUATION_BITS, LONG, MapField } from './encode.ts'
 import {
   Field,
   INSTANCES,
@@ -33,17 +33,17 @@ const INSTANCES_A_STEP = 32
 const BYTES_A_STEP = 96 * 1024
 
 // Scratch buffer for decompressing heartbeats, whose bytes are not retained. Allocating one per message would double the time.
-const room = new Uint8Array(HEARTBEAT_BYTES)
+const scratch = new Uint8Array(HEARTBEAT_BYTES)
 
 /**
  * Decodes a ring written by {@link encodeRing} or by a Go peer. `known`, an earlier version, only saves time and memory. The result
  * does not reference `bytes`. Throws `DecodeError`.
  */
 export function decodeRing(bytes: Uint8Array, known: RingDesc = RingDesc.empty): RingDesc {
-  const message = uncompressSnappy(bytes, MAX_RING_BYTES, room)
+  const message = uncompressSnappy(bytes, MAX_RING_BYTES, scratch)
   const heartbeat = readHeartbeat(message, known)
   if (heartbeat !== undefined) return heartbeat
-  const reader = new RingReader(message.buffer === room.buffer ? message.slice() : message, known)
+  const reader = new RingReader(message.buffer === scratch.buffer ? message.slice() : message, known)
   while (reader.next());
   return reader.finish()
 }
@@ -236,7 +236,11 @@ function readInto(tokens: Uint32Array, first: number, view: DataView, start: num
     const lastOfB = view.getUint8(at + 9)
     const lastOfC = view.getUint8(at + 14)
     const lastOfD = view.getUint8(at + 19)
-    if ((a & b & c & d & GOES_ON) !== GOES_ON || (lastOfA | lastOfB | lastOfC | lastOfD) > MAX_LAST_BYTE) return -1
+    if (
+      (a & b & c & d & CONTINUATION_BITS) !== CONTINUATION_BITS ||
+      (lastOfA | lastOfB | lastOfC | lastOfD) > MAX_LAST_BYTE
+    )
+      return -1
     const first = joined(a, lastOfA)
     const second = joined(b, lastOfB)
     const third = joined(c, lastOfC)
@@ -253,7 +257,7 @@ function readInto(tokens: Uint32Array, first: number, view: DataView, start: num
     const word = view.getInt32(at, true)
     const last = view.getUint8(at + 4)
     const token = joined(word, last)
-    if ((word & GOES_ON) !== GOES_ON || last > MAX_LAST_BYTE || token <= before) return -1
+    if ((word & CONTINUATION_BITS) !== CONTINUATION_BITS || last > MAX_LAST_BYTE || token <= before) return -1
     tokens[index++] = token
     before = token
   }
@@ -273,7 +277,7 @@ function joined(word: number, last: number): number {
 const MAX_ENTRY_BYTES: number = 512 * 1024
 
 /** Throws `DecodeError` ('too-large') for an entry above {@link MAX_ENTRY_BYTES}. */
-export function demandEntrySize(size: number): void {
+export function assertEntrySize(size: number): void {
   if (size > MAX_ENTRY_BYTES)
     throw new DecodeError('too-large', 0, `the entry is too large: ${size} bytes, and the limit is ${MAX_ENTRY_BYTES}`)
 }
@@ -310,14 +314,15 @@ export class InstanceReader {
   read(start: number, end: number, known?: InstanceDesc): InstanceDesc {
     const timestamp = known?.received?.dateIn(this.#bytes, start, end)
     if (known !== undefined && timestamp !== undefined) return known.withDate(timestamp)
-    demandEntrySize(end - start)
-    const isOrderly = this.#readFields(start, end)
+    assertEntrySize(end - start)
+    const isInFieldOrder = this.#readFields(start, end)
     const ascending = this.#usualTokens(start, known)
     const tokens = ascending ?? asKnown(this.#anyTokens(start, end), known)
     this.#draft.tokens = tokens
     const entry = new InstanceDesc(this.#draft, ascending)
     // The canonical-form check is deferred until needed, because a newer entry usually arrives first.
-    if (isOrderly && (entry.tokens === tokens || tokens.length === 0)) entry.received = this.#receivedBytes(start, end)
+    if (isInFieldOrder && (entry.tokens === tokens || tokens.length === 0))
+      entry.received = this.#receivedBytes(start, end)
     return entry
   }
 
@@ -332,11 +337,11 @@ export class InstanceReader {
     let versions: Map<bigint, bigint> | undefined
     let unknown: Uint8Array[] | undefined
     let last = 0
-    let isOrderly = true
+    let isInFieldOrder = true
     fields.moveTo(start, end)
     while (fields.next()) {
       const { number } = fields
-      if (number < last || (number === last && number < Field.versions)) isOrderly = false
+      if (number < last || (number === last && number < Field.versions)) isInFieldOrder = false
       last = number
       switch (number) {
         case Field.addr:
@@ -383,7 +388,7 @@ export class InstanceReader {
     }
     if (versions !== undefined) draft.versions = versions
     if (unknown !== undefined) draft.unknown = concatBytes(unknown)
-    return isOrderly
+    return isInFieldOrder
   }
 
   #passTokens(start: number): void {

@@ -24,7 +24,7 @@ import type { RingDesc } from './ring-desc.ts'
 export const MapField = { key: 1, value: 2 } as const
 
 /** The varint continuation bits of the four bytes in a word. */
-export const GOES_ON = 0x80808080 | 0
+export const CONTINUATION_BITS = 0x80808080 | 0
 /** Smallest token whose varint takes five bytes. The fifth byte holds four bits. */
 export const LONG = 0x1000_0000
 
@@ -173,7 +173,7 @@ export function packSpreadTokens(tokens: Uint32Array): Uint8Array | undefined {
 /** Encodes the lower 28 bits of a token as the first four bytes of a varint. */
 function spread(token: number): number {
   const pairs = (token & 0x3fff) | ((token & 0x0fff_c000) << 2)
-  return (pairs & 0x007f_007f) | ((pairs & 0x3f80_3f80) << 1) | GOES_ON
+  return (pairs & 0x007f_007f) | ((pairs & 0x3f80_3f80) << 1) | CONTINUATION_BITS
 }
 
 function writeTail(fields: FieldWriter, entry: InstanceDesc): void {

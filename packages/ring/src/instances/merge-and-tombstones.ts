@@ -38,8 +38,8 @@ export const ringDesc: ValueType<RingDesc, RingDescJson> = {
 export function mergeRings(state: RingDesc, incoming: RingDesc, wallNow: UnixMs): Merged<RingDesc> {
   const changes = winners(state, incoming, wallNow)
   // If every incoming entry wins, the message is forwarded as received, unless it also had entries that every store rejects.
-  const isAllNews = changes.length > 0 && changes.length === incoming.size && !incoming.isAbridged
-  if (isAllNews) return { state: state.with(changes), change: incoming }
+  const isAllNew = changes.length > 0 && changes.length === incoming.size && !incoming.isAbridged
+  if (isAllNew) return { state: state.with(changes), change: incoming }
   return applied(state, changes)
 }
 

@@ -28,9 +28,9 @@ export interface ClassicLifecyclerOptions extends Omit<BasicLifecyclerOptions, '
 }
 
 /** Interval between checks that the preceding instance, named by `waitsFor`, has registered. */
-const CHECK_EVERY_MS = 1000
+const PREDECESSOR_POLL_MS = 1000
 /** Maximum wait for the preceding instance to register. The instance then joins regardless. */
-const CHECK_FOR_MS = 300_000
+const PREDECESSOR_TIMEOUT_MS = 300_000
 
 const { PENDING, JOINING, ACTIVE, LEAVING } = InstanceState
 
@@ -102,7 +102,7 @@ export class ClassicLifecycler implements Lifecycler {
       const { joinAfterMs = 0, generator } = this.#options
       const checkAt = now + joinAfterMs
       if (joinAfterMs <= 0 && generator.waitsFor === undefined) return this.#claim(now, wallNow)
-      this.#stage = { name: 'pending', checkAt, joinBy: checkAt + CHECK_FOR_MS }
+      this.#stage = { name: 'pending', checkAt, joinBy: checkAt + PREDECESSOR_TIMEOUT_MS }
       return []
     }
     if (this.#basic.state === JOINING) {
@@ -117,7 +117,7 @@ export class ClassicLifecycler implements Lifecycler {
     const stage = this.#stage
     if (stage.name !== 'pending') return []
     if (now >= stage.joinBy || this.#options.generator.waitsFor?.(ring) === undefined) return this.#claim(now, wallNow)
-    this.#stage = { ...stage, checkAt: now + CHECK_EVERY_MS }
+    this.#stage = { ...stage, checkAt: now + PREDECESSOR_POLL_MS }
     return []
   }
 

@@ -304,7 +304,7 @@ export class BasicLifecycler implements Lifecycler {
         if (written?.isAsWritten) {
           this.#entry.state = written.entry.state
           this.#observe(written.entry.tokens.length === 0 ? 0 : phase.by.observePeriodMs)
-        } else this.#tryAgain(undefined)
+        } else this.#scheduleRetry(undefined)
         break
       case 'observing':
         if (!hasLostTokens && this.#now >= phase.until) this.#joined()
@@ -315,7 +315,7 @@ export class BasicLifecycler implements Lifecycler {
         break
       case 'removing':
         if (phase.keeps ? written?.isAsWritten : written === undefined) this.#end({ kind: 'left' })
-        else this.#tryAgain(undefined)
+        else this.#scheduleRetry(undefined)
         break
     }
   }
@@ -335,7 +335,7 @@ export class BasicLifecycler implements Lifecycler {
     const { name } = this.#phase
     if (name === 'registering' || name === 'removing') {
       if (isFinal) this.#giveUp(cause)
-      else if (!this.#isDirty) this.#tryAgain(cause)
+      else if (!this.#isDirty) this.#scheduleRetry(cause)
     } else {
       this.#effects.push({ kind: 'heartbeat-failed', cause })
       if (!this.#isDirty) this.#showLeaving()
@@ -375,7 +375,7 @@ export class BasicLifecycler implements Lifecycler {
   }
 
   /** Schedules a retry after a write lost against a newer entry or was rejected. */
-  #tryAgain(cause: unknown): void {
+  #scheduleRetry(cause: unknown): void {
     const phase = this.#phase
     if (phase.name !== 'registering' && phase.name !== 'removing') return
     const attempts = phase.attempts + 1

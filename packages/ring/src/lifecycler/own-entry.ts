@@ -13,7 +13,7 @@ import {
 import { isPlausible, nextSecond } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { TokenSet } from '../lookup/token-set.ts'
-import { holdsInstead } from '../lookup/topology.ts'
+import { winsTokenConflict } from '../lookup/topology.ts'
 import type { RingInstanceOptions } from '../ring-options.ts'
 import type { TokenGenerator } from '../tokens.ts'
 
@@ -183,7 +183,7 @@ export class OwnEntry {
     })
     // Each heartbeat adds at least a second, so sub-second heartbeats are skipped to keep the timestamp from outrunning the clock.
     const isAhead =
-      heartbeatPeriodMs < 1000 && known !== undefined && known.timestamp > now && saysTheSame(known, entry)
+      heartbeatPeriodMs < 1000 && known !== undefined && known.timestamp > now && differsOnlyInTimestamp(known, entry)
     const next = isAhead ? ring : ring.with([[id, entry]])
     const repairs: Repair[] = []
     if (known !== undefined && !isRegistered) repairs.push('registered-timestamp')
@@ -208,7 +208,7 @@ export class OwnEntry {
       ours ??= new TokenSet([own.tokens])
       const common = ours.commonWith(entry.tokens)
       if (common.length === 0) without.add(entry.tokens)
-      else if (holdsInstead([name, entry], [id, own])) for (const token of common) lost.add(token)
+      else if (winsTokenConflict([name, entry], [id, own])) for (const token of common) lost.add(token)
     })
     return lost.size === 0 ? own.tokens : own.tokens.filter((token) => !lost.has(token))
   }
@@ -238,7 +238,7 @@ function liveEntry(ring: RingDesc, id: string): InstanceDesc | undefined {
 }
 
 /** Whether two versions of an entry differ only in their timestamp. */
-const saysTheSame = (a: InstanceDesc, b: InstanceDesc): boolean =>
+const differsOnlyInTimestamp = (a: InstanceDesc, b: InstanceDesc): boolean =>
   equalBytes(encodeInstance(a), encodeInstance(b.with({ timestamp: a.timestamp })))
 
 /*

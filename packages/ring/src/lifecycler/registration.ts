@@ -209,19 +209,19 @@ export class Registration {
   async #measure(
     op: ShutdownStep['op'],
     hook: Hook | undefined,
-    complaint: string,
+    warning: string,
     code: ProblemFields['code'],
   ): Promise<boolean> {
     if (hook === undefined) return false
     const { system = nodeSystem } = this.#options
     const since = system.now()
-    const isDone = await this.#run(hook, complaint, code)
+    const isDone = await this.#run(hook, warning, code)
     this.shutdown.push({ op, status: isDone ? 'success' : 'fail', seconds: (system.now() - since) / 1000 })
     return isDone
   }
 
   /** Runs a hook until it settles or time runs out, and returns whether it succeeded. An error is logged, and the leave continues. */
-  async #run(hook: Hook | undefined, complaint: string, code: ProblemFields['code']): Promise<boolean> {
+  async #run(hook: Hook | undefined, warning: string, code: ProblemFields['code']): Promise<boolean> {
     if (hook === undefined) return true
     const { signal } = this.#outOfTime
     const outOfTime = new Promise<false>((resolve) => {
@@ -231,7 +231,7 @@ export class Registration {
     try {
       return await Promise.race([detached(async () => hook(signal)).then(() => true), outOfTime])
     } catch (error) {
-      this.#warn(complaint, { error: stringOf(error), code })
+      this.#warn(warning, { error: stringOf(error), code })
       return false
     }
   }

@@ -226,16 +226,16 @@ export class ReplicaLookup {
   }
 
   /** See `RingView.get`. */
-  replicas(token: number, operation: Operation, asked: number): ReplicationSet {
+  replicas(token: number, operation: Operation, requested: number): ReplicationSet {
     const search = this.#ringSearch()
     if (search === undefined) throw new RingError('EMPTY_RING', 'no instance in the ring has tokens')
     const { strategy, replicationFactor: configured } = this.#rules
     // NaN is treated as no override.
-    const replicationFactor = Math.max(asked || 0, configured)
+    const replicationFactor = Math.max(requested || 0, configured)
     if (replicationFactor > configured && !strategy.supportsExpansion)
       throw new RingError(
         'REPLICATION_FACTOR_UNSUPPORTED',
-        `replication factor ${asked} exceeds the ring's factor of ${configured}, which its replication strategy does not support`,
+        `replication factor ${requested} exceeds the ring's factor of ${configured}, which its replication strategy does not support`,
       )
     const known =
       knownPlan(this.#plans, operation, replicationFactor) ?? this.#plan(search, operation, replicationFactor)
@@ -373,7 +373,8 @@ function completePlan(search: ReplicaSearch, { roles, wanted, perGroup }: Wanted
   const holders = new Uint32Array(search.groupCount)
   for (let instance = 0; instance < roles.length; instance++)
     if (search.isHolder(instance) && roles[instance] !== Role.ABSENT) holders[search.groupOf[instance]!]!++
-  const isSimple = perGroup === 1 && search.unlimited < 0 && search.groupCount <= MAX_BITS && !roles.some(needsCare)
+  const isSimple =
+    perGroup === 1 && search.unlimited < 0 && search.groupCount <= MAX_BITS && !roles.some(needsFullSearch)
   const firstOfEach = isSimple ? holders.reduce((bits, count, group) => bits | (Number(count > 0) << group), 0) : 0
   return { roles, wanted, perGroup, holders, openGroups: openAmong(holders), certainCandidates: 0, firstOfEach }
 }
@@ -382,7 +383,7 @@ function completePlan(search: ReplicaSearch, { roles, wanted, perGroup }: Wanted
 const MAX_BITS = 30
 
 /** Whether an instance with this role extends the set or is skipped, which rules out the fast path. */
-const needsCare = (role: number): boolean => (role & ~Role.SERVES) !== 0
+const needsFullSearch = (role: number): boolean => (role & ~Role.SERVES) !== 0
 
 /**
  * Builds a plan that ignores zones in which every instance extends the set and none serves, such as a LEAVING zone for writes. If the

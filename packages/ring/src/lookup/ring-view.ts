@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import type { UnixMs } from '@hearsay/kv/contract'
 import { type Given, shown } from '@hearsay/runtime'
 import { assertOptions, count, must } from '@hearsay/runtime/internal'
-import { demandCompatible, invalidOptions, RingError } from '../errors.ts'
+import { assertCompatible, invalidOptions, RingError } from '../errors.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
 import type { MemberMarks } from '../members/marks.ts'
 import type { InstanceView } from './instance-view.ts'
@@ -79,7 +79,7 @@ export class RingView {
     this.wallNow = wallNow
     this.#rules = viewRules(options)
     const isDesc = ring instanceof RingDesc
-    if (!isDesc) demandCompatible(ring, RingDesc.empty)
+    if (!isDesc) assertCompatible(ring, RingDesc.empty)
     // A view from another copy of this package has other private members.
     const earlier = previous !== undefined && #whole in previous ? previous : undefined
     this.#whole = isDesc ? Roster.of(ring, wallNow, this.#rules, earlier ? earlier.#whole : undefined) : ring

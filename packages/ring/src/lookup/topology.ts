@@ -308,7 +308,7 @@ export interface FormerOwnership {
 const MAX_MOVED = 1 / 8
 
 /**
- * Determines the holder of each token by {@link holdsInstead}. `instances` are the live entries in byte order of their names. If few of
+ * Determines the holder of each token by {@link winsTokenConflict}. `instances` are the live entries in byte order of their names. If few of
  * them changed since `former`, only their tokens are updated.
  */
 export function resolveTokens(instances: readonly InstanceDesc[], former?: FormerOwnership): TokenOwnership {
@@ -380,7 +380,7 @@ function renamed(owners: Uint32Array, places: Int32Array): Uint32Array {
 }
 
 /** Whether the first instance wins a token conflict: an instance that is not LEAVING wins, then the smaller name. */
-export function holdsInstead([name, entry]: NamedInstance, [otherName, other]: NamedInstance): boolean {
+export function winsTokenConflict([name, entry]: NamedInstance, [otherName, other]: NamedInstance): boolean {
   const order = isLeaving(entry) - isLeaving(other)
   return order === 0 ? compareText(name, otherName) < 0 : order < 0
 }

@@ -11,9 +11,9 @@ const OLD_INSTANCE_SECONDS = 60
 /** Time after which a new member is assumed to have sent its rings. Until then, every instance looks new. */
 const SETTLED_MS = 5000
 /** Window in which another cluster's members and instances arrive. Rings may lag until a heartbeat or a push/pull. */
-const MEETING_MS = 60_000
+const MERGE_WINDOW_MS = 60_000
 /** Delay before the warning. If a failed member returns meanwhile, the event is treated as a healed partition. */
-const VERDICT_DELAY_MS = 2000
+const WARNING_DELAY_MS = 2000
 /** Minimum fraction of all members that counts as another cluster. In a large cluster, gossip about a few members may just be late. */
 const LEAST_SHARE = 0.25
 /**
@@ -33,8 +33,8 @@ export interface RingMergesOptions {
   readonly warnOfMerge: (message: string, fields: { readonly instances: string }) => void
 }
 
-/** Evidence of a cluster merge, collected since {@link Meeting.sinceMs}. */
-interface Meeting {
+/** Evidence of a cluster merge, collected since {@link MergeEvidence.sinceMs}. */
+interface MergeEvidence {
   readonly sinceMs: number
   /** Whether the local cluster had been running for a while. A group that has just started is expected to find an older one. */
   readonly wasEstablished: boolean
@@ -56,7 +56,7 @@ export class RingMerges {
   readonly #joinedAt = new Map<string, number>()
   readonly #lost = new Set<string>()
   #returnedAt = Number.NEGATIVE_INFINITY
-  #meeting: Meeting | undefined
+  #evidence: MergeEvidence | undefined
   #disarm: Disarm | undefined
   #isClosed = false
 
@@ -72,9 +72,9 @@ export class RingMerges {
     if (this.#lost.size > MAX_LOST_MEMBERS) this.#lost.delete(this.#lost.values().next().value!)
     if (type !== 'join') return
     if (this.#lost.delete(name)) this.#returnedAt = system.now()
-    else if (!runsHearsay(incarnation) && this.#isSettled) this.#currentMeeting().goMemberCount++
+    else if (!runsHearsay(incarnation) && this.#isSettled) this.#currentEvidence().goMemberCount++
     this.#joinedAt.set(name, system.now())
-    this.#planVerdict()
+    this.#scheduleWarning()
   }
 
   storeChanged({
@@ -90,14 +90,14 @@ export class RingMerges {
     const before = this.#rings.get(key) ?? RingDesc.empty
     // Heartbeats, which are nearly all changes, add no instance.
     if (value.size > before.size && this.#isSettled) {
-      const strangers: string[] = []
+      const unknownIds: string[] = []
       value.forEachUnlike(before, (id, instance, known) => {
-        if (known === undefined && isOld(instance) && strangers.length < MAX_NAMED) strangers.push(id)
+        if (known === undefined && isOld(instance) && unknownIds.length < MAX_NAMED) unknownIds.push(id)
       })
-      if (strangers.length > 0) {
-        const { instances } = this.#currentMeeting()
-        for (const id of strangers) if (instances.size < MAX_NAMED) instances.add(id)
-        this.#planVerdict()
+      if (unknownIds.length > 0) {
+        const { instances } = this.#currentEvidence()
+        for (const id of unknownIds) if (instances.size < MAX_NAMED) instances.add(id)
+        this.#scheduleWarning()
       }
     }
     this.#rings.set(key, value)
@@ -118,32 +118,32 @@ export class RingMerges {
     return false
   }
 
-  #currentMeeting(): Meeting {
+  #currentEvidence(): MergeEvidence {
     const now = this.#options.system.now()
-    if (!this.#meeting || now - this.#meeting.sinceMs > MEETING_MS)
-      this.#meeting = {
+    if (!this.#evidence || now - this.#evidence.sinceMs > MERGE_WINDOW_MS)
+      this.#evidence = {
         sinceMs: now,
         wasEstablished: this.#hasOldInstance(),
         goMemberCount: 0,
         instances: new Set(),
         isReported: false,
       }
-    return this.#meeting
+    return this.#evidence
   }
 
-  #planVerdict(): void {
-    const meeting = this.#meeting
-    if (!meeting?.wasEstablished || meeting.isReported || this.#disarm || this.#isClosed) return
-    if (meeting.instances.size < 2 || meeting.goMemberCount < Math.max(2, LEAST_SHARE * this.#joinedAt.size)) return
-    this.#disarm = this.#options.system.arm(VERDICT_DELAY_MS, () => {
+  #scheduleWarning(): void {
+    const evidence = this.#evidence
+    if (!evidence?.wasEstablished || evidence.isReported || this.#disarm || this.#isClosed) return
+    if (evidence.instances.size < 2 || evidence.goMemberCount < Math.max(2, LEAST_SHARE * this.#joinedAt.size)) return
+    this.#disarm = this.#options.system.arm(WARNING_DELAY_MS, () => {
       this.#disarm = undefined
-      meeting.isReported = true
-      if (this.#returnedAt > meeting.sinceMs - MEETING_MS) return
+      evidence.isReported = true
+      if (this.#returnedAt > evidence.sinceMs - MERGE_WINDOW_MS) return
       this.#options.warnOfMerge(
-        `this cluster has merged with another cluster of ${meeting.goMemberCount} members, and the rings contain the instances of both. ` +
+        `this cluster has merged with another cluster of ${evidence.goMemberCount} members, and the rings contain the instances of both. ` +
           'If that is unintended, stop the members of one cluster, restart them with their own label (-memberlist.cluster-label), and ' +
           'forget their instances',
-        { instances: [...meeting.instances].join(', ') },
+        { instances: [...evidence.instances].join(', ') },
       )
     })
   }

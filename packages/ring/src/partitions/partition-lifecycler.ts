@@ -226,7 +226,7 @@ export class PartitionLifecycler {
       this.#at = this.#now
       this.#effects.push({ kind: 'joined' })
     } else if (this.#phase === 'removing' && !isOwner) this.#end({ kind: 'left' })
-    else if (this.#phase === 'joining' || this.#phase === 'removing') this.#tryAgain(undefined)
+    else if (this.#phase === 'joining' || this.#phase === 'removing') this.#scheduleRetry(undefined)
     else {
       this.#checkLater()
       if (hasPartition(ring, partition)) this.#effects.push({ kind: 'reconciled' })
@@ -240,7 +240,7 @@ export class PartitionLifecycler {
   #editFailed(cause: unknown, isFinal: boolean): void {
     if (this.#phase === 'joining' || this.#phase === 'removing') {
       if (isFinal) this.#giveUp(cause)
-      else this.#tryAgain(cause)
+      else this.#scheduleRetry(cause)
     } else {
       this.#checkLater()
       this.#effects.push({ kind: 'reconcile-failed', what: 'all', cause })
@@ -249,7 +249,7 @@ export class PartitionLifecycler {
   }
 
   /** Schedules a retry after a write lost against a newer entry from the same second or was rejected. */
-  #tryAgain(cause: unknown): void {
+  #scheduleRetry(cause: unknown): void {
     if (this.#attempts >= MAX_EDIT_ATTEMPTS) return this.#giveUp(cause)
     this.#attempts++
     this.#at = this.#now + RETRY_AFTER_MS

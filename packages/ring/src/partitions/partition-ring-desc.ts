@@ -2,7 +2,7 @@ import { ByteWriter, compressSnappy, DecodeError, FieldReader, FieldWriter, unco
 import type { UnixMs } from '@hearsay/kv/contract'
 import { brandValue } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
-import { demandEntrySize, MAX_RING_BYTES } from '../instances/decode.ts'
+import { assertEntrySize, MAX_RING_BYTES } from '../instances/decode.ts'
 import { MapField } from '../instances/encode.ts'
 import { type Int64, tokenList } from '../instances/instance-desc.ts'
 import { boolean, fail, int32, int64ToJson, mapOf, object, show, text, timestamp, tokens } from '../instances/json.ts'
@@ -279,7 +279,7 @@ export function decodePartitionRing(bytes: Uint8Array): PartitionRingDesc {
   while (fields.next()) {
     if (fields.number === RingField.partitions) {
       const { key: id, value } = readMapEntry(fields.message(), (entry) => entry.int32(), 0)
-      demandEntrySize(value.length)
+      assertEntrySize(value.length)
       // The map key takes precedence over the id in the message.
       partitions.set(id, { ...partitionRecord.decode(value), id })
     } else if (fields.number === RingField.owners) {

@@ -1,7 +1,7 @@
 /** A read-only snapshot of a partition ring: key lookups, tenant shards, and the instances that serve each partition. */
 import { compareText } from '@hearsay/encoding'
 import type { UnixMs } from '@hearsay/kv/contract'
-import { demandCompatible, RingError } from '../errors.ts'
+import { assertCompatible, RingError } from '../errors.ts'
 import { rangesOfTokens, type TokenRanges } from '../lookup/key-ranges.ts'
 import type { Operation, ReplicationSet } from '../lookup/replicas.ts'
 import { type InstanceView, type RingView, tokenOf } from '../lookup/ring-view.ts'
@@ -67,7 +67,7 @@ export class PartitionRingView {
   ) {
     this.#onNumericKey = onNumericKey
     const isDesc = ring instanceof PartitionRingDesc
-    if (!isDesc) demandCompatible(ring, PartitionRingDesc.empty)
+    if (!isDesc) assertCompatible(ring, PartitionRingDesc.empty)
     this.#owners = isDesc ? ownersByPartition(ring) : undefined
     this.partitions = isDesc ? livePartitions(ring, this.#owners!) : ring
     this.activeCount = this.partitions.reduce((count, { isActive }) => count + Number(isActive), 0)

@@ -7,7 +7,7 @@ import { driveLifecycler, joinAdvice } from '../lifecycler/driver.ts'
 import { deferred } from '../lifecycler/registration.ts'
 import { NumericKeys } from '../lookup/numeric-keys.ts'
 import { changeStream } from '../ring-changes.ts'
-import { demandStore, type RingLogger, type RingStore, ringLoggerOf } from '../ring-options.ts'
+import { assertStore, type RingLogger, type RingStore, ringLoggerOf } from '../ring-options.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 import { partitionRingDesc } from './merge-and-tombstones.ts'
 import {
@@ -62,7 +62,7 @@ export class PartitionRing {
 
   constructor(options: WithPlainClock<ClockedPartitionRingOptions>) {
     const settings = options as ClockedPartitionRingOptions
-    demandStore(settings)
+    assertStore(settings)
     const { key, store, logger, system } = settings
     this.key = key
     this.#store = store

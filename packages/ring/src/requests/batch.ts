@@ -61,13 +61,13 @@ export function doBatch<Instance extends { readonly address: string }>(options: 
     }
     if (calls.length === 0) return cleanUp()
     return new Promise((resolve, reject) => {
-      let underWay = calls.length
+      let inFlight = calls.length
       const stopListening = signal && whenAborted(signal, () => reject(signal.reason))
       const settle = (outcome: BatchOutcome): void => {
         if (outcome !== undefined) stopListening?.()
         if (outcome === 'succeeded') resolve()
         else if (outcome !== undefined) reject(outcome.error)
-        if (--underWay === 0) cleanUp()
+        if (--inFlight === 0) cleanUp()
       }
       const call = async ({ instance, indexes }: Call<Instance>): Promise<void> => {
         try {

@@ -64,7 +64,7 @@ const codeOf = (error: unknown): string | undefined => textProperty(error, 'code
 type Ask = (owner: InstanceView, time: RequestTime) => Promise<unknown>
 
 /** Sends a request to the current owner, retrying until it responds, the timeout expires, or a retry would be unsafe. */
-export function askOwner(
+export function requestFromOwner(
   owner: () => InstanceView | undefined,
   ask: Ask,
   options: OwnerRequestOptions,
@@ -72,11 +72,11 @@ export function askOwner(
 ): Promise<unknown> {
   return droppableIf(
     (error) => !mistakes.includes(codeOf(error)!),
-    () => askUntilAnswered(owner, ask, options, system),
+    () => requestWithRetries(owner, ask, options, system),
   )
 }
 
-async function askUntilAnswered(
+async function requestWithRetries(
   owner: () => InstanceView | undefined,
   ask: Ask,
   options: OwnerRequestOptions,

@@ -122,7 +122,7 @@ class QuorumRun<Instance extends InZone, Result> {
   /** Abort controllers by instance position, for calls in flight and for results still in use. */
   readonly #calls = new Map<number, AbortController>()
   readonly #results = new Map<number, Result>()
-  #isOver = false
+  #isSettled = false
   #disarm: (() => void) | undefined
   #stopListening: (() => void) | undefined
   #resolve!: (results: Result[]) => void
@@ -147,7 +147,7 @@ class QuorumRun<Instance extends InZone, Result> {
       if (this.#quorum.isReached) return this.#succeed()
       this.#stopListening = signal && whenAborted(signal, () => this.end(signal.reason))
       this.#hedge()
-      this.#ask(this.#quorum.start())
+      this.#callAll(this.#quorum.start())
     })
   }
 
@@ -159,8 +159,8 @@ class QuorumRun<Instance extends InZone, Result> {
     this.#reject(reason)
   }
 
-  #ask(positions: readonly number[]): void {
-    for (const position of positions) if (!this.#isOver) void this.#call(position)
+  #callAll(positions: readonly number[]): void {
+    for (const position of positions) if (!this.#isSettled) void this.#call(position)
   }
 
   async #call(position: number): Promise<void> {
@@ -175,10 +175,10 @@ class QuorumRun<Instance extends InZone, Result> {
     try {
       result = await this.#options.call(this.#instances[position]!, context)
     } catch (error) {
-      if (!this.#isOver) this.#failed(position, error)
+      if (!this.#isSettled) this.#failed(position, error)
       return
     }
-    if (this.#isOver) return cleanUp(this.#options, result)
+    if (this.#isSettled) return cleanUp(this.#options, result)
     this.#results.set(position, result)
     this.#quorum.succeeded(position)
     if (this.#quorum.isReached) this.#succeed()
@@ -194,7 +194,7 @@ class QuorumRun<Instance extends InZone, Result> {
     const reason = notNeeded('this instance, or another in its zone, has failed', error)
     for (const spoiled of this.#quorum.zoneOf(position)) this.#abort(spoiled, reason)
     if (this.#quorum.isLost) this.end(error)
-    else this.#ask(others)
+    else this.#callAll(others)
   }
 
   #succeed(): void {
@@ -214,17 +214,17 @@ class QuorumRun<Instance extends InZone, Result> {
   #hedge(): void {
     const { minimizeRequests = false, hedgeAfterMs = 0, system = nodeSystem } = this.#options
     if (!minimizeRequests || hedgeAfterMs === 0) return
-    const askNext = () => {
+    const callNext = () => {
       this.#hedge()
-      this.#ask(this.#quorum.next())
+      this.#callAll(this.#quorum.next())
     }
-    this.#disarm = system.arm(hedgeAfterMs, inCurrentContext(askNext), true)
+    this.#disarm = system.arm(hedgeAfterMs, inCurrentContext(callNext), true)
   }
 
   /** Marks the run as settled. Returns false if it already was. */
   #close(): boolean {
-    if (this.#isOver) return false
-    this.#isOver = true
+    if (this.#isSettled) return false
+    this.#isSettled = true
     this.#disarm?.()
     this.#release()
     return true
@@ -239,7 +239,7 @@ class QuorumRun<Instance extends InZone, Result> {
 
   /** Stops listening to the caller's signal, which would keep this run in memory, once nothing is left to abort. */
   #release(): void {
-    if (this.#isOver && this.#calls.size === 0) this.#stopListening?.()
+    if (this.#isSettled && this.#calls.size === 0) this.#stopListening?.()
   }
 }
 
@@ -426,10 +426,10 @@ export function doForReplicas<Instance extends InZone, Result>(
           else ask(others)
         }
       }
-      const askSpared = (): void => {
+      const callSpares = (): void => {
         for (let next = quorum.next(); next.length > 0; next = quorum.next()) ask(next)
       }
-      const disarm = spareForMs > 0 ? system.arm(spareForMs, inCurrentContext(askSpared), true) : undefined
+      const disarm = spareForMs > 0 ? system.arm(spareForMs, inCurrentContext(callSpares), true) : undefined
       const stopListening = signal && whenAborted(signal, () => end(() => reject(signal.reason)))
       const end = (settle: () => void): void => {
         disarm?.()
