@@ -8,7 +8,7 @@ import { healthRequest } from './requests.ts'
 import { revisionResponse } from './responses.ts'
 import { clock, type Endpoint } from './system.ts'
 
-/** Delay after the head start until a search opens a second connection to the current member, in case only the first connection is broken. */
+/** Delay after the head start before a search opens a second connection to the current member, in case only the first is broken. */
 const RECONNECT_AFTER_MS = 750
 /** Duration of a search. The next search starts over with new connections. */
 const SEARCH_MS = 5000

@@ -12,7 +12,7 @@ export type HiddenEntries = ReadonlyMap<string, Uint8Array>
 const KEY_FIELD = 1
 const VALUE_FIELD = 2
 
-/** Returns copies of the entries in a ring's message that are not among `visible`. `mapCount` is the number of its leading fields that are maps. */
+/** Returns copies of the entries in a ring's message that are not in `visible`. `mapCount` is the number of leading map fields. */
 export function hiddenEntries(message: Uint8Array, mapCount: number, visible: readonly string[]): HiddenEntries {
   const hidden = new Map<string, Uint8Array>()
   const fields = new FieldReader(message)

@@ -122,7 +122,7 @@ describe('the replicas of a key', () => {
     expect(replaced).toBeLessThan(300)
   })
 
-  it('require three zones in a zone-aware ring, and only one otherwise', () => {
+  it('cannot form a quorum within a single zone if the ring is zone-aware, but can otherwise', () => {
     const one = RingDesc.of(
       Array.from({ length: 16 }, (_, index) => [`i-${index}`, I(1000, 'ACTIVE', [index], { zone: 'z' })]),
     )

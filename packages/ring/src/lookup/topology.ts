@@ -308,7 +308,7 @@ export interface FormerOwnership {
 const MAX_MOVED = 1 / 8
 
 /**
- * Determines the holder of each token by {@link winsTokenConflict}. `instances` are the live entries in byte order of their names. If few of
+ * Determines the holder of each token by {@link winsTokenConflict}. `instances` are the live entries, sorted by name. If few of
  * them changed since `former`, only their tokens are updated.
  */
 export function resolveTokens(instances: readonly InstanceDesc[], former?: FormerOwnership): TokenOwnership {

@@ -37,7 +37,10 @@ export function withMark(versions: Versions | undefined, mark: number | undefine
 /** `versions` that identify an entry as hearsay's in a ring that other programs may share. */
 export const withOrigin = (versions: Versions | undefined): Versions => new Map(versions).set(ORIGIN_COMPONENT, 1n)
 
-/** Whether hearsay is known to have written an entry. Those of earlier releases and of the `mimir` profile are known only by their member. */
+/**
+ * Whether hearsay is known to have written an entry. Entries of earlier releases and of the `mimir` profile are recognized only by
+ * their member.
+ */
 export const isOfHearsay = (
   id: string,
   { versions, addr }: { readonly versions: Versions; readonly addr: string },
