@@ -369,13 +369,13 @@ export function resolveOptions(options: NodeOptions): Settings {
     ...problems.all,
     ...portRangeProblems(given),
     ...tlsOptionProblems(given.tls, settings.transport),
-    ...memberlistProblems(withoutWrong(settings, problems)),
+    ...memberlistProblems(withoutInvalid(settings, problems)),
   ])
   return settings
 }
 
 /** Removes the options already known to be invalid, so that the remaining ones can be validated too. */
-function withoutWrong(settings: Settings, problems: OptionProblems): Settings {
+function withoutInvalid(settings: Settings, problems: OptionProblems): Settings {
   const wrong = new Set(problems.all.map(({ path }) => path.split(/[.[]/)[0]))
   return Object.fromEntries(Object.entries(settings).filter(([name]) => !wrong.has(name))) as unknown as Settings
 }

@@ -11,11 +11,11 @@ import { soon, statuses } from './nodes.ts'
 
 const CONNECTIONS = 1100
 /** The stream timeout in this test, which is longer than any wait of the test. */
-const PATIENCE_MS = 120_000
+const STREAM_TIMEOUT_MS = 120_000
 const patience = {
-  firstByteTimeoutMs: PATIENCE_MS,
-  receiveIdleTimeoutMs: PATIENCE_MS,
-  receiveTotalTimeoutMs: PATIENCE_MS,
+  firstByteTimeoutMs: STREAM_TIMEOUT_MS,
+  receiveIdleTimeoutMs: STREAM_TIMEOUT_MS,
+  receiveTotalTimeoutMs: STREAM_TIMEOUT_MS,
 }
 const anyPort = { bindAddress: '127.0.0.1', bindPort: 0 }
 
@@ -74,7 +74,7 @@ it.concurrent.for([
         join,
         transport: profile === 'mimir' ? tcpTransport({ ...anyPort, ...patience }) : udpTcpTransport(anyPort),
         // Faster than the default: an unresponsive member would be declared dead after about two seconds.
-        tuning: { probe: { intervalMs: 500, timeoutMs: 250 }, streamTimeoutMs: PATIENCE_MS },
+        tuning: { probe: { intervalMs: 500, timeoutMs: 250 }, streamTimeoutMs: STREAM_TIMEOUT_MS },
       })
       onTestFinished(() => node.close())
       return node
