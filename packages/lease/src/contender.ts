@@ -193,9 +193,9 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
   }
 
   /** Handles the store's report that this contender no longer holds the lease. */
-  #taken(holder: string | undefined): void {
+  #onTakenOver(holder: string | undefined): void {
     this.#effects.push({ kind: 'lost', holder })
-    this.#over()
+    this.#finish()
   }
 
   #answered(id: number, state: LeaseState, now: number): void {
@@ -203,12 +203,12 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     if (request?.id !== id) return // mutant: answer-is-current
     this.#request = undefined
     this.#failures = 0
-    if (request.operation === 'release') return this.#over()
+    if (request.operation === 'release') return this.#finish()
     const isOurs = state.holder === this.#options.holder // mutant: is-ours
     const phase = this.#phase
     if (phase.name === 'holding') {
       // mutant: is-taken
-      if (!isOurs || state.fence < phase.fence) this.#taken(state.holder)
+      if (!isOurs || state.fence < phase.fence) this.#onTakenOver(state.holder)
       else if (state.fence === phase.fence) {
         this.#hold(state.fence, request.sentAt) // mutant: renewed
       } else {
@@ -251,7 +251,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     if (phase.name !== 'releasing') this.#effects.push({ kind: 'store-failed', cause, isFinal })
     if (phase.name === 'holding') this.#phase = { ...phase, renewAt: retryAt }
     else if (phase.name === 'releasing') {
-      if (phase.attempts >= MAX_RELEASES || isFinal) this.#over()
+      if (phase.attempts >= MAX_RELEASES || isFinal) this.#finish()
       else this.#phase = { ...phase, attempts: phase.attempts + 1, tryAt: retryAt }
     } else if (phase.name === 'waiting') {
       if (isFinal || this.#isEnding) this.#end(now)
@@ -273,7 +273,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     const isFree = state.holder === undefined
     const isOurs = state.holder === this.#options.holder
     // Notifications can be stale, but a greater fence proves that another holder acquired the lease after us.
-    if (phase.name === 'holding' && !isFree && !isOurs && state.fence > phase.fence) this.#taken(state.holder)
+    if (phase.name === 'holding' && !isFree && !isOurs && state.fence > phase.fence) this.#onTakenOver(state.holder)
     if (phase.name !== 'waiting') return
     if (isFree) this.#isFreed = true // mutant: freed-meanwhile
     if (isFree || isOurs) this.#phase = { name: 'waiting', tryAt: Math.min(phase.tryAt, now + this.#delay()) }
@@ -307,10 +307,10 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     else if (this.#mayHold) {
       this.#phase = { name: 'releasing', attempts: 1, tryAt: now }
       this.#sendRelease(now)
-    } else this.#over()
+    } else this.#finish()
   }
 
-  #over(): void {
+  #finish(): void {
     this.#phase = { name: 'ended' }
     this.#request = undefined
     this.#effects.push({ kind: 'ended' })

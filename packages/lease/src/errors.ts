@@ -68,7 +68,7 @@ export const invalidOptions =
     new LeaseError('CONFIG_INVALID', `${caller ? `${caller}: ` : ''}${asSentences(problems)}`)
 
 /** Throws one error that lists all invalid options of `caller`, plus the `problems` found in its other arguments. */
-export function refuseWrongOptions<Options>(
+export function assertValidOptions<Options>(
   caller: string,
   options: Options,
   checks: Checks<Options>,

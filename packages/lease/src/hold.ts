@@ -148,8 +148,8 @@ export class Hold implements HeldLease, AsyncDisposable {
         this.#request.abort()
         this.#request = new AbortController()
         // Renewals belong to no caller, and would each start a trace.
-        if (effect.operation === 'renew') untraced(() => void this.#ask(effect, this.#request.signal))
-        else void this.#ask(effect, this.#request.signal)
+        if (effect.operation === 'renew') untraced(() => void this.#send(effect, this.#request.signal))
+        else void this.#send(effect, this.#request.signal)
         break
       case 'acquired':
         this.#fence = effect.fence
@@ -206,7 +206,7 @@ export class Hold implements HeldLease, AsyncDisposable {
     void watchLease(store, name, listener, { signal, system })
   }
 
-  async #ask(effect: RequestEffect, signal: AbortSignal): Promise<void> {
+  async #send(effect: RequestEffect, signal: AbortSignal): Promise<void> {
     const { name: lease, store, holder, durationMs, system, onReleased } = this.#settings
     const sentAt = system.now()
     const { id } = effect

@@ -97,10 +97,10 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
   async #lead(signal: AbortSignal): Promise<void> {
     for (let held = await this.#acquire(signal); held !== undefined; held = await this.#acquire(signal)) {
       this.#hold = held
-      this.#tell(changeOf(held))
+      this.#emit(changeOf(held))
       await unlessAborted(undefined, held.signal, signal).catch(() => {})
       this.#hold = undefined
-      this.#tell({ isLeader: false })
+      this.#emit({ isLeader: false })
       // After a loss, wait out the rest of the lease, because the work may need that time to stop.
       await (held.loss ? held.ended : held.release())
     }
@@ -108,7 +108,7 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
     if (!signal.aborted) this.#closing.abort()
   }
 
-  #tell(change: LeadershipChange): void {
+  #emit(change: LeadershipChange): void {
     for (const stream of this.#streams) stream.push(change)
   }
 }

@@ -15,7 +15,7 @@ export interface LeaseListener {
 }
 
 /** Interval between attempts to watch, and between reads if the store sends no notifications. */
-const AGAIN_MS = 1000
+const RETRY_INTERVAL_MS = 1000
 
 /** Watches a lease until `signal` aborts. With `reads`, it polls every second while the store sends no notifications. */
 export async function watchLease(
@@ -43,6 +43,6 @@ export async function watchLease(
     if (isWatching) listener.onWatching?.(false)
     if (reads) await untraced(async () => store.read({ lease, signal })).then(listener.onChange, () => {})
     else if (!store.watch) return
-    await pause(system, AGAIN_MS, signal)
+    await pause(system, RETRY_INTERVAL_MS, signal)
   }
 }

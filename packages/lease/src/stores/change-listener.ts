@@ -30,9 +30,9 @@ export abstract class ChangeListener<Message> {
     onChange: (message: Message) => void,
     signal: AbortSignal,
   ): Promise<never> {
-    let hasHeard = false
+    let wasNotified = false
     const watcher = (message: Message): void => {
-      hasHeard = true
+      wasNotified = true
       onChange(message)
     }
     this.#cancelIdle()
@@ -43,7 +43,7 @@ export abstract class ChangeListener<Message> {
       await unlessAborted(channel.subscribed, signal, this.closing)
       const message = await read()
       // A notification received during the read is either newer, or will be followed by a newer one.
-      if (!hasHeard) onChange(message)
+      if (!wasNotified) onChange(message)
       return await unlessAborted<never>(undefined, signal, this.closing)
     } finally {
       channel.watchers.delete(watcher)

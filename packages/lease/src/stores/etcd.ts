@@ -2,7 +2,7 @@
 import { createEtcdClient, type EtcdClientOptions, EtcdError } from '@hearsay/etcd'
 import { OptionProblems } from '@hearsay/runtime'
 import { type Checks, checkedLater, each, hasMethods, text } from '@hearsay/runtime/internal'
-import { LeaseError, refuseWrongOptions, requireClient } from '../errors.ts'
+import { assertValidOptions, LeaseError, requireClient } from '../errors.ts'
 import type { LeaseStore } from '../lease-store.ts'
 import { directAccess } from './etcd-direct.ts'
 import { type EtcdClient, etcd3Access } from './etcd-etcd3.ts'
@@ -48,7 +48,7 @@ export function etcdLeases(target: EtcdClusterOptions | EtcdClient, options: Etc
   const problems = new OptionProblems()
   const expected = 'an object with `endpoints`, or an `Etcd3` client from `etcd3`'
   requireClient(problems, Object(target).kv ?? target, 'client', ['txn'], expected)
-  refuseWrongOptions('etcdLeases', options, checks, problems)
+  assertValidOptions('etcdLeases', options, checks, problems)
   return new EtcdStore(etcd3Access(target), options.prefix ?? DEFAULT_PREFIX)
 }
 
@@ -60,7 +60,7 @@ const isOptions = (target: unknown): target is EtcdClusterOptions =>
   !hasMethods(target, 'then')
 
 function storeOfCluster(options: EtcdClusterOptions): LeaseStore {
-  refuseWrongOptions('etcdLeases', options, clusterChecks, new OptionProblems())
+  assertValidOptions('etcdLeases', options, clusterChecks, new OptionProblems())
   const { prefix = DEFAULT_PREFIX, ...clientOptions } = options
   try {
     return new EtcdStore(directAccess(createEtcdClient(clientOptions)), prefix)

@@ -1,6 +1,6 @@
 /** Stores leases as Kubernetes `Lease` objects in client-go's leader election format, so Go programs can compete for them. */
 import { nodeClock, OptionProblems, shown, whenAborted } from '@hearsay/runtime'
-import { LeaseError, refuseWrongOptions } from '../errors.ts'
+import { assertValidOptions, LeaseError } from '../errors.ts'
 import type {
   AcquireRequest,
   LeaseState,
@@ -193,7 +193,7 @@ class KubernetesLeases implements LeaseStore {
     if (ageMs < this.#keepUnusedMs) return this.#keepUnusedMs - ageMs
     const { uid, resourceVersion } = seen.object.metadata
     const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid, resourceVersion } }
-    const answer = await this.#ask({ method: 'DELETE', path: this.#pathOf(lease), body, signal })
+    const answer = await this.#request({ method: 'DELETE', path: this.#pathOf(lease), body, signal })
     // 404 and 409: another process has removed or acquired it meanwhile.
     if (![200, 404, 409].includes(answer.status)) throw failure(answer)
     if (this.#seen.get(lease) === seen) this.#seen.delete(lease)
@@ -224,11 +224,11 @@ class KubernetesLeases implements LeaseStore {
   #openWatch(lease: string): Watch {
     const closing = new AbortController()
     const listeners: Watch['listeners'] = new Set()
-    const tell = (state: LeaseState): void => {
+    const notify = (state: LeaseState): void => {
       watch.isReady = true
       for (const listener of listeners) listener(state)
     }
-    const ended = this.#listen(lease, tell, closing.signal).finally(() => this.#closeWatch(lease, watch))
+    const ended = this.#listen(lease, notify, closing.signal).finally(() => this.#closeWatch(lease, watch))
     const watch: Watch = { listeners, closing, ended, isReady: false }
     this.#watches.set(lease, watch)
     return watch
@@ -240,34 +240,40 @@ class KubernetesLeases implements LeaseStore {
   }
 
   /** Reports the changes of a lease through successive watches until one fails, and caches a denied permission. */
-  async #listen(lease: string, tell: (state: LeaseState) => void, signal: AbortSignal): Promise<never> {
+  async #listen(lease: string, notify: (state: LeaseState) => void, signal: AbortSignal): Promise<never> {
     if (this.#refusal && nodeClock.now() < this.#refusal.until) throw this.#refusal.cause
     try {
-      return await this.#follow(lease, tell, signal)
+      return await this.#follow(lease, notify, signal)
     } catch (cause) {
       if (cause instanceof LeaseError) this.#refusal = { cause, until: nodeClock.now() + REFUSED_MS }
       throw cause
     }
   }
 
-  async #follow(lease: string, tell: (state: LeaseState) => void, signal: AbortSignal): Promise<never> {
+  async #follow(lease: string, notify: (state: LeaseState) => void, signal: AbortSignal): Promise<never> {
     const query = `${this.#path}?fieldSelector=metadata.name%3D${encodeURIComponent(lease)}`
-    const list = await this.#ask({ method: 'GET', path: query, signal })
+    const list = await this.#request({ method: 'GET', path: query, signal })
     if (list.status !== 200) throw failure(list)
     const { metadata, items } = JSON.parse(list.text) as { metadata: LeaseObject['metadata']; items: LeaseObject[] }
     let version = metadata.resourceVersion
-    tell(stateOf(this.#saw(lease, items[0])))
+    notify(stateOf(this.#observe(lease, items[0])))
     const onLine = (line: string): void => {
       const { type, object } = JSON.parse(line) as { type: string; object: LeaseObject }
       // For example, the resource version has expired. The caller then starts a new watch.
       if (type === 'ERROR') throw new Error(`Kubernetes ended a watch: ${explanation(JSON.stringify(object))}`)
       version = object.metadata.resourceVersion
-      if (type !== 'BOOKMARK') tell(stateOf(this.#saw(lease, type === 'DELETED' ? undefined : object)))
+      if (type !== 'BOOKMARK') notify(stateOf(this.#observe(lease, type === 'DELETED' ? undefined : object)))
     }
     for (;;) {
       const startedAt = nodeClock.now()
       const path = `${query}&watch=true&allowWatchBookmarks=true&timeoutSeconds=${WATCH_SECONDS}&resourceVersion=${version}`
-      const answer = await this.#ask({ method: 'GET', path, signal, silenceMs: (WATCH_SECONDS + 30) * 1000, onLine })
+      const answer = await this.#request({
+        method: 'GET',
+        path,
+        signal,
+        silenceMs: (WATCH_SECONDS + 30) * 1000,
+        onLine,
+      })
       if (answer.status !== 200) throw failure(answer)
       if (nodeClock.now() - startedAt < SHORTEST_WATCH_MS) throw new Error('Kubernetes closed a watch immediately')
     }
@@ -297,10 +303,10 @@ class KubernetesLeases implements LeaseStore {
   }
 
   async #get(lease: string, signal: AbortSignal): Promise<Seen | undefined> {
-    const answer = await this.#ask({ method: 'GET', path: this.#pathOf(lease), signal })
-    if (answer.status === 404) return this.#saw(lease, undefined)
+    const answer = await this.#request({ method: 'GET', path: this.#pathOf(lease), signal })
+    if (answer.status === 404) return this.#observe(lease, undefined)
     if (answer.status !== 200) throw failure(answer)
-    return this.#saw(lease, JSON.parse(answer.text) as LeaseObject)
+    return this.#observe(lease, JSON.parse(answer.text) as LeaseObject)
   }
 
   /** Creates or updates a `Lease` object. Resolves to `undefined` if another writer changed it first. */
@@ -317,7 +323,7 @@ class KubernetesLeases implements LeaseStore {
     const metadata = seen
       ? { ...seen.object.metadata, annotations: { ...seen.object.metadata.annotations, ...annotations, ...record } }
       : { name: lease, annotations: record }
-    const answer = await this.#ask({
+    const answer = await this.#request({
       method: seen ? 'PUT' : 'POST',
       path: seen ? this.#pathOf(lease) : this.#path,
       body: { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata, spec },
@@ -327,11 +333,11 @@ class KubernetesLeases implements LeaseStore {
     if (answer.status === 404)
       throw new LeaseError('STORE_UNUSABLE', `create the namespace ${this.#namespace}: ${explanation(answer.text)}`)
     if (answer.status !== 200 && answer.status !== 201) throw failure(answer)
-    return this.#saw(lease, JSON.parse(answer.text) as LeaseObject)
+    return this.#observe(lease, JSON.parse(answer.text) as LeaseObject)
   }
 
   /** Records when a version was first observed. Remote clocks are not trusted: a lease expires when it is unchanged for its duration. */
-  #saw(lease: string, object: LeaseObject | undefined): Seen | undefined {
+  #observe(lease: string, object: LeaseObject | undefined): Seen | undefined {
     const last = this.#seen.get(lease)
     if (object && last?.object.metadata.resourceVersion === object.metadata.resourceVersion) return last
     this.#seen.delete(lease)
@@ -347,7 +353,7 @@ class KubernetesLeases implements LeaseStore {
   }
 
   /** Sends a request. A starting server returns 403 until it has loaded the roles, so a 403 is final only once the server is ready. */
-  async #ask(request: ApiRequest): Promise<ApiAnswer> {
+  async #request(request: ApiRequest): Promise<ApiAnswer> {
     const first = await ask(this.#config, request)
     if (first.status !== 403) return first
     const { status } = await ask(this.#config, { method: 'GET', path: '/readyz', signal: request.signal })
@@ -445,6 +451,6 @@ export function kubernetesLeases(
   const place = namespace ?? config.getContextObject(config.getCurrentContext())?.namespace ?? 'default'
   if (typeof place !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(place))
     throw new LeaseError('CONFIG_INVALID', `namespace must be the name of a namespace, not ${shown(place)}`)
-  refuseWrongOptions('kubernetesLeases', { cleanup, keepUnusedMs }, cleanupChecks, new OptionProblems())
+  assertValidOptions('kubernetesLeases', { cleanup, keepUnusedMs }, cleanupChecks, new OptionProblems())
   return new KubernetesLeases(config, place, keepMsOf({ cleanup, keepUnusedMs }))
 }

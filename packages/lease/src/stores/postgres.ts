@@ -4,7 +4,7 @@
  */
 import { type Logger, loggerOf, nodeClock, OptionProblems, ThrottledLogger } from '@hearsay/runtime'
 import { type Checks, callable, checkedLater, flag, loggerWith } from '@hearsay/runtime/internal'
-import { refuseWrongOptions, requireClient } from '../errors.ts'
+import { assertValidOptions, requireClient } from '../errors.ts'
 import type {
   AcquireRequest,
   LeaseState,
@@ -75,7 +75,7 @@ export function postgresLeases(pool: PostgresPool | PostgresJs, options: Postgre
       problems.require(!('connectionParameters' in given), path, 'must be a `Pool` of `pg`, not a `Client`')
     }
   }
-  refuseWrongOptions('postgresLeases', options, checks, problems)
+  assertValidOptions('postgresLeases', options, checks, problems)
   return new PostgresLeases(pool, options)
 }
 

@@ -9,7 +9,7 @@ export const FORGOTTEN = 'a holder from before the start of Redis'
  * rejected, and is rolled back if publishing is denied. Versions are strictly increasing, and equal the time in milliseconds unless the
  * clock was set back, so they are not reused after Redis loses data.
  */
-const BEGINNING = `
+const PRELUDE = `
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local entry = redis.call('HMGET', KEYS[1], 'holder', 'fence', 'version', 'duration')
@@ -33,7 +33,7 @@ local function store()
 end
 `
 
-export const READ = `${BEGINNING}
+export const READ = `${PRELUDE}
 return record()`
 
 /**
@@ -42,7 +42,7 @@ return record()`
  * Redis has lost the previous one. `ARGV[5]` is the greatest fence of any removed name, which a new key must exceed even if the clock was
  * set back. If that argument is needed but empty, the script returns an empty string.
  */
-export const ACQUIRE = `${BEGINNING}
+export const ACQUIRE = `${PRELUDE}
 if holder == '' or string.format('%.0f', version) == ARGV[4] then
   local info = redis.pcall('INFO', 'server')
   local uptime = type(info) == 'string' and tonumber(string.match(info, 'uptime_in_seconds:(%d+)'))
@@ -57,13 +57,13 @@ duration = tonumber(ARGV[3])
 return store()`
 
 /** Renews a lease. A fence greater than the stored one means that Redis has lost later writes, so the caller's state is restored. */
-export const RENEW = `${BEGINNING}
+export const RENEW = `${PRELUDE}
 local given = tonumber(ARGV[4])
 if given < fence or given == fence and holder ~= ARGV[2] then return record() end
 holder, fence, duration = ARGV[2], given, tonumber(ARGV[3])
 return store()`
 
-export const RELEASE = `${BEGINNING}
+export const RELEASE = `${PRELUDE}
 if holder ~= ARGV[2] then return record() end
 holder = ''
 return store()`
@@ -72,11 +72,11 @@ return store()`
 const CREATE = `if version == 0 then redis.call('HSET', KEYS[1], 'fence', '0', 'version', '0', 'duration', '0') end`
 
 /** Returns the durable record of a lease, or an empty string. */
-export const READ_RECORD = `${BEGINNING}
+export const READ_RECORD = `${PRELUDE}
 return redis.call('HMGET', KEYS[1], 'record')[1] or ''`
 
 /** Compare-and-swap of the record. `ARGV[2]` is the expected record or an empty string, and `ARGV[3]` is the new record. */
-export const SWAP_RECORD = `${BEGINNING}
+export const SWAP_RECORD = `${PRELUDE}
 local stored = redis.call('HMGET', KEYS[1], 'record')[1] or ''
 if stored ~= ARGV[2] then return stored end
 ${CREATE}
@@ -87,18 +87,18 @@ return ARGV[3]`
 const IS_REMOVABLE = `redis.call('HLEN', KEYS[1]) == 4 and not redis.call('HMGET', KEYS[1], 'record')[1]`
 
 /** Like {@link READ}, but returns an empty string for a key that is missing or has to stay. */
-export const READ_REMOVABLE = `${BEGINNING}
+export const READ_REMOVABLE = `${PRELUDE}
 if ${IS_REMOVABLE} then return record() end
 return ''`
 
 /** Raises the fence of the key that remembers removed fences to `ARGV[2]`. Its `record` field protects that key from removal. */
-export const RAISE_FENCE = `${BEGINNING}
+export const RAISE_FENCE = `${PRELUDE}
 ${CREATE}
 redis.call('HSET', KEYS[1], 'record', 'removed fences', 'version', '1', 'fence', string.format('%.0f', math.max(fence, tonumber(ARGV[2]))))
 return ''`
 
 /** Deletes a lease that still has the version `ARGV[2]`. An expiry cannot do this: older releases would acquire the key and leave the expiry on it. */
-export const REMOVE = `${BEGINNING}
+export const REMOVE = `${PRELUDE}
 if string.format('%.0f', version) == ARGV[2] and ${IS_REMOVABLE} then redis.call('DEL', KEYS[1]) end
 return ''`
 

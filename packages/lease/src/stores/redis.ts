@@ -4,7 +4,7 @@
  */
 import { OptionProblems, unlessAborted, whenAborted } from '@hearsay/runtime'
 import { text } from '@hearsay/runtime/internal'
-import { LeaseError, refuseWrongOptions, requireClient } from '../errors.ts'
+import { assertValidOptions, LeaseError, requireClient } from '../errors.ts'
 import type {
   AcquireRequest,
   LeaseState,
@@ -54,7 +54,7 @@ export function redisLeases(client: IoredisClient | NodeRedisClient, options: Re
   const { prefix = 'hearsay:lease:' } = options
   const problems = new OptionProblems()
   requireClient(problems, client, 'client', ['eval', 'duplicate'], 'a client of `ioredis` or `redis`')
-  refuseWrongOptions('redisLeases', options, { prefix: text(0, MAX_PREFIX_BYTES), ...cleanupChecks }, problems)
+  assertValidOptions('redisLeases', options, { prefix: text(0, MAX_PREFIX_BYTES), ...cleanupChecks }, problems)
   return new RedisLeases(client, prefix, keepMsOf(options))
 }
 
@@ -82,7 +82,7 @@ class RedisLeases implements LeaseStore {
 
   async acquire({ lease, holder, durationMs, signal }: AcquireRequest): Promise<LeaseState> {
     const ask = (removedFence: number | ''): Promise<string> =>
-      this.#ask(
+      this.#eval(
         scripts.ACQUIRE,
         lease,
         signal,
@@ -111,11 +111,11 @@ class RedisLeases implements LeaseStore {
   }
 
   async readRecord({ lease, signal }: ReadRequest): Promise<string | undefined> {
-    return (await this.#ask(scripts.READ_RECORD, lease, signal)) || undefined
+    return (await this.#eval(scripts.READ_RECORD, lease, signal)) || undefined
   }
 
   async swapRecord({ lease, expected = '', value, signal }: SwapRecordRequest): Promise<string | undefined> {
-    return (await this.#ask(scripts.SWAP_RECORD, lease, signal, expected, value)) || undefined
+    return (await this.#eval(scripts.SWAP_RECORD, lease, signal, expected, value)) || undefined
   }
 
   async removeUnused(signal: AbortSignal): Promise<number> {
@@ -133,9 +133,9 @@ class RedisLeases implements LeaseStore {
     this.#listener ??= new RedisListener(this.#client, () => {
       this.#listener = undefined
     })
-    const tell = (text: string): void => onChange(this.#silence.stateOf(lease, recordOf(text)))
+    const notify = (text: string): void => onChange(this.#silence.stateOf(lease, recordOf(text)))
     try {
-      await this.#listener.hear(this.#channelOf(lease), () => this.#ask(scripts.READ, lease, signal), tell, signal)
+      await this.#listener.hear(this.#channelOf(lease), () => this.#eval(scripts.READ, lease, signal), notify, signal)
     } catch (error) {
       if (!signal.aborted) throw error
     }
@@ -150,7 +150,7 @@ class RedisLeases implements LeaseStore {
   /** Returns the greatest fence of any removed lease, or 0 if that key holds application data, in which case nothing was removed. */
   async #removedFence(signal: AbortSignal): Promise<number> {
     try {
-      return recordOf(await this.#ask(scripts.READ, REMOVED_FENCES, signal)).fence
+      return recordOf(await this.#eval(scripts.READ, REMOVED_FENCES, signal)).fence
     } catch (error) {
       if (isRefusal(error, /\bWRONGTYPE\b/)) return 0
       throw error
@@ -159,7 +159,7 @@ class RedisLeases implements LeaseStore {
 
   async #scanNames(signal: AbortSignal): ReturnType<NameRemover['scan']> {
     const { via, cursor } = this.#scan ?? { via: this.#lastReleased, cursor: '0' }
-    const page = await this.#ask(scripts.SCAN, via, signal, via, cursor, SCANNED_KEYS_PER_STEP)
+    const page = await this.#eval(scripts.SCAN, via, signal, via, cursor, SCANNED_KEYS_PER_STEP)
     const [next = '0', ...names] = JSON.parse(page) as string[]
     this.#scan = next === '0' ? undefined : { via, cursor: next }
     return { names, isComplete: next === '0' }
@@ -167,7 +167,7 @@ class RedisLeases implements LeaseStore {
 
   /** Older releases take the fence of a new key from the clock alone, so a key stays until the clock is `keepUnusedMs` past its last change. */
   async #remove(lease: string, signal: AbortSignal): Promise<number | undefined> {
-    const text = await this.#ask(scripts.READ_REMOVABLE, lease, signal).catch((error) => {
+    const text = await this.#eval(scripts.READ_REMOVABLE, lease, signal).catch((error) => {
       if (isRefusal(error, /\bWRONGTYPE\b/)) return ''
       throw error
     })
@@ -177,16 +177,16 @@ class RedisLeases implements LeaseStore {
     if (holder !== undefined) return isOverdue ? expiresInMs : undefined
     const ageMs = record.ageMs - Math.max(0, record.fence - Number(record.version))
     if (ageMs < this.#keepUnusedMs) return this.#keepUnusedMs - ageMs
-    await this.#ask(scripts.RAISE_FENCE, REMOVED_FENCES, signal, record.fence)
-    await this.#ask(scripts.REMOVE, lease, signal, record.version)
+    await this.#eval(scripts.RAISE_FENCE, REMOVED_FENCES, signal, record.fence)
+    await this.#eval(scripts.REMOVE, lease, signal, record.version)
     return undefined
   }
 
   async #run(script: string, lease: string, signal: AbortSignal, ...more: (string | number)[]): Promise<LeaseState> {
-    return this.#silence.stateOf(lease, recordOf(await this.#ask(script, lease, signal, ...more)))
+    return this.#silence.stateOf(lease, recordOf(await this.#eval(script, lease, signal, ...more)))
   }
 
-  async #ask(script: string, lease: string, signal: AbortSignal, ...more: (string | number)[]): Promise<string> {
+  async #eval(script: string, lease: string, signal: AbortSignal, ...more: (string | number)[]): Promise<string> {
     signal.throwIfAborted()
     const key = `${this.#prefix}${lease}`
     const values = [this.#channelOf(lease), ...more.map(String)]

@@ -14,9 +14,9 @@ export const TOO_MANY_CONNECTIONS = '53300'
 const UNTRANSLATABLE_CHARACTER = '22P05'
 const INVALID_SCHEMA = '3F000'
 /** SQLSTATEs for an invalid user, password or database. */
-const WRONG_CREDENTIALS = /^(28000|28P01|3D000)$/
+const INVALID_CREDENTIALS = /^(28000|28P01|3D000)$/
 /** SQLSTATE classes for invalid data, a violated constraint, or a missing column or privilege. */
-const WRONG_TABLE = /^(22|23|42)/
+const INVALID_TABLE = /^(22|23|42)/
 
 /** Returns the SQLSTATE of a server error. Requiring a digit distinguishes it from a system error such as `EPIPE`. */
 export function codeOf(error: unknown): string | undefined {
@@ -27,7 +27,7 @@ export function codeOf(error: unknown): string | undefined {
 /** Whether the connection can be reused after an error. Unlisted errors may mean that it is dead, or leads to a demoted primary. */
 export function isConnectionUsableAfter(error: unknown): boolean {
   const code = codeOf(error) ?? ''
-  return code === LOCK_NOT_AVAILABLE || WRONG_TABLE.test(code)
+  return code === LOCK_NOT_AVAILABLE || INVALID_TABLE.test(code)
 }
 
 export class PoolEndedError extends Error {
@@ -51,10 +51,10 @@ function remedyFor(error: unknown): string | undefined {
   if (code === INVALID_SCHEMA) return 'create its schema first, or pass another `table`'
   if (error instanceof PoolEndedError || /after calling end on the pool/.test(clientMessage))
     return 'call `leases.close()` before `pool.end()`, and await both'
-  if (WRONG_CREDENTIALS.test(code) || /client password must be/.test(clientMessage))
+  if (INVALID_CREDENTIALS.test(code) || /client password must be/.test(clientMessage))
     return 'check the user, password and database of the pool'
   if (code === UNTRANSLATABLE_CHARACTER) return "use only characters of the database's encoding in names"
-  if (WRONG_TABLE.test(code))
+  if (INVALID_TABLE.test(code))
     return 'it must match the definition from `postgresLeasesSql()`; rename the existing table, or pass another `table`'
   return undefined
 }

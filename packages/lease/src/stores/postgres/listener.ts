@@ -18,9 +18,9 @@ export class PostgresListener extends ChangeListener<LeaseRecord | undefined> {
   /** The schema of the table. A table of the same name in another schema uses the same channels. */
   schema = ''
   readonly #connection: Connection
-  readonly #heard = new AbortController()
+  readonly #tokenReceived = new AbortController()
   /** The tail of the statement queue. Statements run one at a time. */
-  #asked: Promise<unknown> = Promise.resolve()
+  #queue: Promise<unknown> = Promise.resolve()
   #disarm: () => void = () => {}
 
   /** The listener closes when `ended` aborts. */
@@ -41,14 +41,14 @@ export class PostgresListener extends ChangeListener<LeaseRecord | undefined> {
 
   /** Whether the token arrives before `signal` aborts. */
   async isHearing(signal: AbortSignal): Promise<boolean> {
-    await unlessAborted(undefined, signal, this.#heard.signal, this.closing).catch(ignore)
+    await unlessAborted(undefined, signal, this.#tokenReceived.signal, this.closing).catch(ignore)
     this.closing.throwIfAborted()
-    return this.#heard.signal.aborted
+    return this.#tokenReceived.signal.aborted
   }
 
   ask(text: string): Promise<unknown> {
-    const answer = this.#asked.then(() => this.#connection.query(text))
-    this.#asked = answer.catch(ignore)
+    const answer = this.#queue.then(() => this.#connection.query(text))
+    this.#queue = answer.catch(ignore)
     return answer
   }
 
@@ -62,7 +62,7 @@ export class PostgresListener extends ChangeListener<LeaseRecord | undefined> {
   }
 
   #notified(channel: string, payload: string): void {
-    if (payload === this.token) return this.#heard.abort()
+    if (payload === this.token) return this.#tokenReceived.abort()
     const watchers = this.watchersOf(channel)
     if (watchers.length === 0) return
     try {
