@@ -17,7 +17,7 @@ import { SimulatorError } from './errors.ts'
 import { Network, type NetworkOptions, type Port } from './network.ts'
 import { type Birth, type Maker, type NodeHooks, SimNode } from './node.ts'
 import { type Observer, Observers } from './observer.ts'
-import { badOption, clusterChecks, demandOptions, formChecks, nodeChecks } from './options.ts'
+import { assertValidOptions, badOption, clusterChecks, formChecks, nodeChecks } from './options.ts'
 import { Cards, CHUNK_MASK, CHUNK_SHIFT, Chunk, State } from './overlay/storage.ts'
 import { type Base, OverlayTable } from './overlay/table.ts'
 import { Life, ProcessDelegates, processSystem, type Stage } from './process.ts'
@@ -105,7 +105,7 @@ export class Cluster {
   /** Throws `BAD_OPTION` for invalid options. */
   constructor(init: WithTuningOverrides<ClusterOptions> = {}) {
     const options = completeTuning<ClusterOptions>(init, lan)
-    demandOptions(options, clusterChecks)
+    assertValidOptions(options, clusterChecks)
     this.#options = options
     this.#policy = { ...improved, ...given(options.policy ?? {}) }
     this.nodes = this.#nodes
@@ -135,19 +135,19 @@ export class Cluster {
     const options = completeTuning<FormOptions>(init, this.#options.tuning ?? lan)
     const problems = new OptionProblems()
     problems.count(size, 'size', 0)
-    demandOptions(options, formChecks, problems)
+    assertValidOptions(options, formChecks, problems)
     if (this.#nodes.length > 0)
       throw new SimulatorError('BAD_STATE', 'form() must be called before any member is added')
     const names = this.#newNames(0, size)
     const ports = names.map(() => this.#newPort())
-    this.#base = this.#commonBeliefs(names, ports, options)
+    this.#base = this.#sharedBase(names, ports, options)
     for (const [index, port] of ports.entries()) this.#add(names[index]!, port, options, true)
   }
 
   /** Adds and starts a member that knows only itself. Call its `join` to connect it to others. Throws `BAD_OPTION`. */
   add(init: WithTuningOverrides<NodeOptions> = {}): SimNode {
     const options = completeTuning<NodeOptions>(init, this.#options.tuning ?? lan)
-    demandOptions(options, nodeChecks)
+    assertValidOptions(options, nodeChecks)
     const { name, address } = options
     const port = address === undefined ? this.#newPort() : this.#portAt(address)
     if (port.life !== undefined) throw new SimulatorError('BAD_OPTION', `address: ${port.endpoint} is already in use`)
@@ -252,7 +252,7 @@ export class Cluster {
     })
   }
 
-  #commonBeliefs(
+  #sharedBase(
     names: readonly string[],
     ports: readonly Port[],
     { meta = noBytes, versions = defaultVersions }: FormOptions,

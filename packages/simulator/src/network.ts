@@ -6,7 +6,7 @@ import { type Codec, packetBytes } from './codec.ts'
 import { Blockade, type Ends, type Link, type LinkFaults, type LinkOptions, Links, listed, logNormal } from './links.ts'
 import type { SimNode } from './node.ts'
 import type { Observers, PacketFate } from './observer.ts'
-import { demandOptions, linkChecks } from './options.ts'
+import { assertValidOptions, linkChecks } from './options.ts'
 import type { Life } from './process.ts'
 import type { Task, World } from './world.ts'
 
@@ -169,7 +169,7 @@ export class Network {
 
   /** Updates the given options of some links. `all` includes members that are added later. */
   setLink(from: Ends, to: Ends, options: LinkOptions): void {
-    demandOptions(options, linkChecks)
+    assertValidOptions(options, linkChecks)
     this.#links.set(from, to, given(options))
   }
 

@@ -74,7 +74,7 @@ export class SimNode {
 
   /** Starts the first process. Called by its cluster, once. */
   begin(): void {
-    this.#tell('start')
+    this.#emit('start')
     const { trace } = this.#maker.stage
     trace.add(this.name, this.endpoint, this.machine.self.meta)
     this.#life.turn.input({ kind: 'start' })
@@ -128,7 +128,7 @@ export class SimNode {
   /** Announces a graceful leave. The member keeps responding until `retire`. */
   leave(): void {
     this.input({ kind: 'leave', request: ++this.#lastRequest, timeoutMs: SPREAD_TIMEOUT_MS })
-    this.#tell('leave')
+    this.#emit('leave')
   }
 
   updateMeta(meta: Uint8Array): void {
@@ -139,7 +139,7 @@ export class SimNode {
   crash(): void {
     if (!this.#life.isRunning) return
     this.#end()
-    this.#tell('crash')
+    this.#emit('crash')
   }
 
   /** Stops the process after it has left. Does nothing if no process is running. */
@@ -148,7 +148,7 @@ export class SimNode {
     this.#life.turn.input({ kind: 'stop' })
     this.#end()
     this.#hasRetired = true
-    this.#tell('retire')
+    this.#emit('retire')
   }
 
   /** Starts a new process, crashing the current one first if it is still running. */
@@ -163,7 +163,7 @@ export class SimNode {
     this.#hasRetired = false
     this.#life = this.#maker.make(this, this.#clock, { port, incarnation: next, life: this.#lives, isFormed: false })
     port.life = this.#life
-    this.#tell('restart')
+    this.#emit('restart')
     this.#life.turn.input({ kind: 'start' })
     if (seeds && seeds.length > 0) this.join(seeds)
   }
@@ -179,20 +179,20 @@ export class SimNode {
     if (!this.#isStalled) {
       this.#isStalled = true
       life.stall()
-      this.#tell('stall')
+      this.#emit('stall')
     }
     world.post(durationMs, () => this.#resume(until))
   }
 
   /** Runs the monotonic clock at `rate` times world speed, unless a fault overrides the rate. */
   setClockRate(rate: number): void {
-    this.#ownRate = soundRate(rate)
+    this.#ownRate = assertValidRate(rate)
     this.#retime()
   }
 
   /** Sets the clock rate on behalf of a fault plan. `undefined` ends the fault. */
   setClockFault(rate: number | undefined): void {
-    this.#faultRate = rate === undefined ? undefined : soundRate(rate)
+    this.#faultRate = rate === undefined ? undefined : assertValidRate(rate)
     this.#retime()
   }
 
@@ -214,7 +214,7 @@ export class SimNode {
   #resume(until: number): void {
     if (!this.#isStalled || until < this.#stalledUntil) return
     this.#isStalled = false
-    this.#tell('resume')
+    this.#emit('resume')
     this.#life.resume()
   }
 
@@ -231,7 +231,7 @@ export class SimNode {
     return this.#life
   }
 
-  #tell(what: LifecycleStep): void {
+  #emit(what: LifecycleStep): void {
     const { observers, world, trace } = this.#maker.stage
     trace.begin(world.now * TICKS_PER_MS, this.index, what.length)
     observers.lifecycle(this, what, world.now)
@@ -252,7 +252,7 @@ export interface NodeHooks {
   readonly onEffect?: ((effect: Effect) => void) | undefined
 }
 
-function soundRate(rate: number): number {
+function assertValidRate(rate: number): number {
   if (rate > 0 && rate < Number.POSITIVE_INFINITY) return rate
   throw new SimulatorError('BAD_OPTION', `invalid clock rate: ${rate}`)
 }

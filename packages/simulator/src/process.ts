@@ -98,9 +98,9 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
   /** `afterIo` callbacks that became due during a stall. */
   #soon: (() => void)[] = []
   /** `afterIo` callbacks that are scheduled in the world, which runs one per call. */
-  readonly #asked: (() => void)[] = []
-  readonly #nextAsked = (): void => {
-    const callback = this.#asked.shift()!
+  readonly #scheduledAfterIo: (() => void)[] = []
+  readonly #runNextAfterIo = (): void => {
+    const callback = this.#scheduledAfterIo.shift()!
     if (this.#stalled) this.#soon.push(callback)
     else if (this.isRunning) callback()
   }
@@ -151,8 +151,8 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
   }
 
   afterIo(callback: () => void): void {
-    this.#asked.push(callback)
-    this.#stage.world.afterIo(this.#nextAsked)
+    this.#scheduledAfterIo.push(callback)
+    this.#stage.world.afterIo(this.#runNextAfterIo)
   }
 
   /** Sets an additional timer. Returns a function that cancels it. */

@@ -75,7 +75,7 @@ export class Exchange {
   readonly #effect: Open
   readonly #to: Port
   readonly #onOver: () => void
-  readonly #told = new Set<StreamFate>()
+  readonly #reported = new Set<StreamFate>()
   #acceptor: Life | undefined
   #acceptedAt = 0
   #disarm: () => void = () => {}
@@ -92,43 +92,43 @@ export class Exchange {
   dial(): void {
     const { timeoutMs, to } = this.#effect
     this.#arm(() => this.#fail(false, `${to} did not answer within ${timeoutMs} ms.`))
-    this.#there(DIAL_RETRY_MS, () => this.#knock())
+    this.#sendToAcceptor(DIAL_RETRY_MS, () => this.#onConnectRequest())
   }
 
   /** Sends the acceptor's reply, or closes the stream if there is none. */
   answer(reply: StreamMessage | undefined): void {
     const read = reply && this.#ground.codec.stream(reply, 'initiator')
-    this.#back(DATA_RETRY_MS, () => this.#replied(read?.()))
+    this.#sendToInitiator(DATA_RETRY_MS, () => this.#replied(read?.()))
   }
 
   /** Resets the stream from the acceptor's side. */
   reset(): void {
-    this.#back(DATA_RETRY_MS, () => this.#fail(true, `${this.#effect.to} closed the stream: it was reset`))
+    this.#sendToInitiator(DATA_RETRY_MS, () => this.#fail(true, `${this.#effect.to} closed the stream: it was reset`))
   }
 
   /** Handles the arrival of the connection request (SYN). */
-  #knock(): void {
+  #onConnectRequest(): void {
     const acceptor = this.#to.life
     const refused =
       acceptor === undefined || this.#ground.network.isBlocked(this.#initiator.node, acceptor.node, Blockade.refuse)
     if (refused) {
       const reason = `${this.#effect.to} refused the connection`
-      return this.#back(DIAL_RETRY_MS, () => this.#fail(false, reason, 'refused'))
+      return this.#sendToInitiator(DIAL_RETRY_MS, () => this.#fail(false, reason, 'refused'))
     }
     // The operating system accepts connections even for a stalled process.
     this.#acceptor = acceptor
     this.#acceptedAt = this.#ground.world.now
-    this.#back(DIAL_RETRY_MS, () => this.#connected())
+    this.#sendToInitiator(DIAL_RETRY_MS, () => this.#connected())
   }
 
   #connected(): void {
     if (this.#over) return
     const { timeoutMs, to, message } = this.#effect
-    this.#tell('opened')
+    this.#report('opened')
     this.#disarm()
     this.#arm(() => this.#fail(true, `${to} did not answer within ${timeoutMs} ms`))
     const read = this.#ground.codec.stream(message, 'acceptor')
-    this.#there(DATA_RETRY_MS, () => {
+    this.#sendToAcceptor(DATA_RETRY_MS, () => {
       const acceptor = this.#acceptor!
       acceptor.deliver(
         () => this.#requested(acceptor, read),
@@ -153,7 +153,7 @@ export class Exchange {
         `${to} closed the stream without replying; it may use a different cluster label or version`,
       )
     this.end()
-    this.#tell('answered')
+    this.#report('answered')
     const { turn } = this.#initiator
     if (expectReply) turn.input({ kind: 'stream-reply', exchange, message: message! })
     else turn.input({ kind: 'stream-done', exchange })
@@ -162,7 +162,7 @@ export class Exchange {
   #fail(contacted: boolean, reason: string, fate: StreamFate = 'failed'): void {
     if (this.#over) return
     this.end()
-    this.#tell(fate)
+    this.#report(fate)
     this.#initiator.turn.input({ kind: 'stream-failed', exchange: this.#effect.exchange, contacted, reason })
   }
 
@@ -172,12 +172,12 @@ export class Exchange {
     this.#onOver()
   }
 
-  #there(retryMs: number, arrived: () => void): void {
+  #sendToAcceptor(retryMs: number, arrived: () => void): void {
     this.#carry(this.#initiator.node, () => (this.#acceptor ?? this.#to.life)?.node, retryMs, arrived)
   }
 
   /** Sends a segment to the initiator. `read` is called when the initiator reads it, which a stall delays. */
-  #back(retryMs: number, read: () => void): void {
+  #sendToInitiator(retryMs: number, read: () => void): void {
     const { world, network } = this.#ground
     const arrived = (): void => this.#initiator.deliver(read)
     const from = (this.#acceptor ?? this.#to.life)?.node
@@ -194,7 +194,7 @@ export class Exchange {
     const land = (): void => {
       const obstacle = this.#obstacle(from, to(), firstRetryMs === DATA_RETRY_MS)
       if (obstacle === undefined) return arrived()
-      this.#tell(obstacle)
+      this.#report(obstacle)
       if (this.#over) return
       world.post(retryMs, () => !this.#over && attempt())
       retryMs *= 2
@@ -214,9 +214,9 @@ export class Exchange {
   }
 
   /** Counts a stream outcome and notifies the observers, once per kind of outcome. */
-  #tell(fate: StreamFate): void {
-    if (this.#told.has(fate)) return
-    this.#told.add(fate)
+  #report(fate: StreamFate): void {
+    if (this.#reported.has(fate)) return
+    this.#reported.add(fate)
     const { counts } = this.#ground.network
     counts[countOf[fate]]++
     this.#ground.observers.stream(this.#initiator.node, this.#to.life?.node, fate, this.#ground.world.now)

@@ -4,7 +4,7 @@ import { grown } from '@hearsay/membership/internal'
 import { Fifo } from '@hearsay/runtime'
 import { type MemoryNetwork, type MemoryNetworkOptions, memoryNetwork } from '@hearsay/transport'
 import { SimulatorError } from './errors.ts'
-import { demandOptions, worldChecks } from './options.ts'
+import { assertValidOptions, worldChecks } from './options.ts'
 import { labelled } from './random.ts'
 import { afterPromises } from './system.ts'
 
@@ -32,7 +32,7 @@ export class World {
   #running = false
 
   constructor(options: { readonly seed?: number | undefined } = {}) {
-    demandOptions(options, worldChecks)
+    assertValidOptions(options, worldChecks)
     this.seed = options.seed ?? 1
   }
 
@@ -89,7 +89,7 @@ export class World {
 
   /** Advances time up to and including `untilMs`. Throws `BAD_TIME`. */
   run(untilMs: number): void {
-    demandTime(untilMs)
+    assertValidTime(untilMs)
     this.#guarded(() => {
       while (this.#step(untilMs));
       this.now = Math.max(this.now, untilMs)
@@ -101,7 +101,7 @@ export class World {
    * events remain.
    */
   runUntil(holds: () => boolean, limitMs: number): boolean {
-    demandLimit(limitMs)
+    assertValidLimit(limitMs)
     return this.#guarded(() => {
       while (!holds()) {
         if (this.#step(limitMs)) continue
@@ -114,8 +114,8 @@ export class World {
 
   /** Advances time by `durationMs`, letting promises settle before each event. Use it for whole applications. */
   async advance(durationMs: number): Promise<void> {
-    const end = this.now + demandTime(durationMs)
-    demandTime(end)
+    const end = this.now + assertValidTime(durationMs)
+    assertValidTime(end)
     for (;;) {
       await afterPromises()
       if (!this.#guarded(() => this.#step(end))) break
@@ -128,7 +128,7 @@ export class World {
    * and no events remain.
    */
   async until(holds: () => boolean, limitMs = 60_000): Promise<void> {
-    const end = this.now + demandLimit(limitMs)
+    const end = this.now + assertValidLimit(limitMs)
     for (;;) {
       await afterPromises()
       if (holds()) return
@@ -210,14 +210,14 @@ export class World {
 }
 
 /** Returns `ms` if it is a valid virtual time. Throws `BAD_TIME` otherwise. */
-function demandTime(ms: number): number {
+function assertValidTime(ms: number): number {
   if (typeof ms !== 'number' || !(Math.abs(ms) <= MAX_MS))
     throw new SimulatorError('BAD_TIME', `invalid time to run until: ${ms} ms`)
   return ms
 }
 
 /** Validates a time limit, which is a valid virtual time or `Infinity`. */
-const demandLimit = (ms: number): number => (ms === Number.POSITIVE_INFINITY ? ms : demandTime(ms))
+const assertValidLimit = (ms: number): number => (ms === Number.POSITIVE_INFINITY ? ms : assertValidTime(ms))
 
 function found<T>(table: ReadonlyMap<string, T>, name: string): T {
   const entry = table.get(name)
@@ -261,7 +261,7 @@ const INITIAL_SLOTS = 1024
 export class EventHeap {
   #size = 0
   #live = 0
-  #asked = 0
+  #lastOrderIssued = 0
   /** The heap, as parallel arrays: due time, scheduling order, and task slot. */
   #at = new Float64Array(INITIAL_SLOTS)
   #order = new Float64Array(INITIAL_SLOTS)
@@ -295,7 +295,7 @@ export class EventHeap {
   push(at: number, task: Task | (() => void)): void {
     if (this.#size === this.#at.length) this.#grow()
     const slot = this.#freeCount > 0 ? this.#free[--this.#freeCount]! : this.#tasks.length
-    const order = ++this.#asked
+    const order = ++this.#lastOrderIssued
     this.#tasks[slot] = task
     this.#orderOf[slot] = order
     this.lastSlot = slot

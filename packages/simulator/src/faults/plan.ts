@@ -225,7 +225,7 @@ export const fairKinds: readonly FaultKind[] = faultKinds.filter((kind) =>
 )
 
 /** Maximum number of faults of one kind in a random plan. */
-const MOST_OF_A_KIND = 6
+const FAULTS_PER_KIND = 6
 /** Probability that a random plan includes a given fault kind. */
 const KIND_SHARE = 0.45
 
@@ -237,6 +237,6 @@ export function randomPlan(random: () => number, options: PlanOptions): FaultPla
     return { kind, ...details[kind](fault), atMs: fault.atMs } as Fault
   }
   return kinds
-    .flatMap((kind) => Array.from({ length: 1 + Math.floor(random() * MOST_OF_A_KIND) }, () => draw(kind)))
+    .flatMap((kind) => Array.from({ length: 1 + Math.floor(random() * FAULTS_PER_KIND) }, () => draw(kind)))
     .sort((a, b) => a.atMs - b.atMs)
 }

@@ -162,7 +162,7 @@ export class Beliefs implements Observer {
     this.facts = this.#factsOf(view, input, effects, claims.length)
     if ((this.facts & Interest.changes) === 0) this.touched = untouched
     else {
-      const evidence = this.#believe(view, claims, effects, now)
+      const evidence = this.#applyClaims(view, claims, effects, now)
       this.touched = this.#compare(view, effects, claims, evidence, now)
       view.score = node.machine.healthScore
     }
@@ -229,7 +229,7 @@ export class Beliefs implements Observer {
   }
 
   /** Applies the claims to the reference model. Returns the highest accepted incarnation of each name before the claims. */
-  #believe(
+  #applyClaims(
     { reference, self }: OwnView,
     claims: readonly Claim[],
     effects: readonly Effect[],

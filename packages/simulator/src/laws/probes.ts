@@ -63,7 +63,7 @@ export class Probes {
   readonly #unsettled: ProbeRound[] = []
   #round: ProbeRound | undefined
   /** The recently sent pings and their send times, by sequence number. */
-  readonly #asked = new Map<number, { readonly atMs: number; readonly isProbe: boolean }>()
+  readonly #sentPings = new Map<number, { readonly atMs: number; readonly isProbe: boolean }>()
   /** The time at which old pings are next pruned. */
   #forgetsAtMs = 0
 
@@ -79,18 +79,18 @@ export class Probes {
   /** Returns whether a reply with this sequence number can still matter. Call it before passing the reply to `take`. */
   awaits(seqNo: number): boolean {
     if (this.#round?.seqNo === seqNo || this.#unsettled.some((each) => each.seqNo === seqNo)) return true
-    const asked = this.#asked.get(seqNo)
+    const asked = this.#sentPings.get(seqNo)
     return asked !== undefined && !asked.isProbe
   }
 
   /** Processes one input and its effects. */
   take(input: Input, due: Deadline | undefined, effects: readonly Effect[], view: ProbingView, now: number): ProbeStep {
-    const step = this.#hear(input, due)
+    const step = this.#applyInput(input, due)
     const { began, overlapping } = effects.length === 0 ? idleStep : this.#watch(input, due, effects, view, now)
     return began.length === 0 ? step : { ...step, began, overlapping }
   }
 
-  #hear(input: Input, due: Deadline | undefined): ProbeStep {
+  #applyInput(input: Input, due: Deadline | undefined): ProbeStep {
     const round = this.#round
     switch (input.kind) {
       case 'packet':
@@ -167,7 +167,7 @@ export class Probes {
       if (message.type !== 'ping') continue
       onBehalf ??= new Map()
       const isProbe =
-        due?.reason !== 'suspect-probe' && !explained(input, message.node, onBehalf) && !asksWhoLeft(effect.parts)
+        due?.reason !== 'suspect-probe' && !explained(input, message.node, onBehalf) && !verifiesDeparture(effect.parts)
       this.#remember(message.seqNo, isProbe, now)
       if (!isProbe) continue
       const round: ProbeRound = {
@@ -192,19 +192,19 @@ export class Probes {
   }
 
   #remember(seqNo: number, isProbe: boolean, now: number): void {
-    this.#asked.set(seqNo, { atMs: now, isProbe })
+    this.#sentPings.set(seqNo, { atMs: now, isProbe })
     if (now < this.#forgetsAtMs) return
     const longest = this.#tuning.probe.intervalMs * this.#tuning.probe.awarenessMaxMultiplier + LONGEST_STALL_MS
     this.#forgetsAtMs = now + longest
-    for (const [old, { atMs }] of this.#asked) {
+    for (const [old, { atMs }] of this.#sentPings) {
       if (now - atMs <= longest) break
-      this.#asked.delete(old)
+      this.#sentPings.delete(old)
     }
   }
 }
 
 /** Whether a ping carries its target's leave message. Such a ping verifies the departure when another member claims the name. */
-function asksWhoLeft([ping, farewell]: readonly Part[]): boolean {
+function verifiesDeparture([ping, farewell]: readonly Part[]): boolean {
   const target = ping?.message.type === 'ping' ? ping.message.node : undefined
   return farewell?.message.type === 'dead' && farewell.message.node === target && farewell.message.from === target
 }

@@ -131,7 +131,7 @@ export class Reference {
     if (!record) return this.#newcomer(name, incarnation, address, now)
     const moved = record.address !== address
     if (moved ? !this.#moves(record, claim, now) : incarnation <= record.evidence) return
-    if (record.status === 'dead' || record.status === 'left') this.#crowd(address)
+    if (record.status === 'dead' || record.status === 'left') this.#contestAddress(address)
     if (record.status !== 'alive') record.sinceMs = now
     record.status = 'alive'
     record.episode = undefined
@@ -147,13 +147,13 @@ export class Reference {
     // Ignore a stale claim about a reaped member.
     if (stone && stone.untilMs > now && stone.address === address && incarnation <= stone.evidence) return
     this.#forgotten.delete(name)
-    this.#crowd(address)
+    this.#contestAddress(address)
     const evidence = incarnation
     this.records.set(name, { name, status: 'alive', incarnation, evidence, address, sinceMs: now, episode: undefined })
   }
 
   /** Marks the members recorded at an address as contested, because another member has appeared there. */
-  #crowd(address: string): void {
+  #contestAddress(address: string): void {
     if (!this.#options.policy.provenTakeover) return
     for (const each of this.records.values()) if (each.address === address) this.#contest(each)
   }
