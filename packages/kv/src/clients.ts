@@ -4,7 +4,7 @@ import { cancellable, isInstance, messageOf, throwIfAny } from '@hearsay/runtime
 import type { ValueType } from './contract.ts'
 import { type CasOptions, type Decide, type UpdatedValue, type UpdateResult, withValue } from './edits.ts'
 import { KvError } from './errors.ts'
-import { demandName, type KvChange, type WatchOptions } from './events.ts'
+import { assertValidName, type KvChange, type WatchOptions } from './events.ts'
 import type { KvStore } from './kv-store.ts'
 import { invalidOptions } from './options.ts'
 
@@ -39,7 +39,7 @@ export function prefixed(client: KvClient, prefix: string): KvClient {
     delete: (key) => client.delete(wired(key)),
     watch: <State>(name: string, options: WatchOptions = {}) => {
       // The default of `options.prefix` depends on the caller's name, before the namespace is added.
-      demandName(name)
+      assertValidName(name)
       const isPrefix = options.prefix ?? (name === '' || name.endsWith('/'))
       const changes = client.watch<State>(prefix + name, { ...options, prefix: isPrefix })
       return renamed(changes, (key) => key.slice(prefix.length))

@@ -3,7 +3,7 @@
 import { asReceived } from '@hearsay/encoding/internal'
 import { isInstance, messageOf } from '@hearsay/runtime/internal'
 import type { AnyValueType, ValueType } from './contract.ts'
-import { demandCompatibleState, demandCompatibleType } from './copies.ts'
+import { assertCompatibleState, assertCompatibleType } from './copies.ts'
 import { KvError } from './errors.ts'
 import type { Counters } from './metrics.ts'
 import type { Remedies } from './remedies.ts'
@@ -104,14 +104,14 @@ export class Edits {
     fn: (state: State) => State | Promise<State>,
     options: Pick<CasOptions, 'attempts' | 'signal'>,
   ): Promise<UpdatedValue<State>> {
-    const demand = (state: State | undefined | null): State => {
+    const requireState = (state: State | undefined | null): State => {
       if (state !== undefined && state !== null) return state
       const rule = 'values are immutable, so it must return the new value'
       throw new KvError('VALUE_INVALID', `${quote(key)}: the update function returned nothing; ${rule}`)
     }
     const decide: Decide<State> = (current) => {
       const next = this.#call(key, type, fn, current ?? type.empty())
-      return next instanceof Promise ? next.then(demand) : demand(next)
+      return next instanceof Promise ? next.then(requireState) : requireState(next)
     }
     const attempts = options.attempts ?? DEFAULT_UPDATE_ATTEMPTS
     return this.#compareAndSet(key, type, decide, { ...options, attempts }, 'resolve') as Promise<UpdatedValue<State>>
@@ -133,16 +133,16 @@ export class Edits {
   }
 
   async mergeIn<State>(key: string, type: ValueType<State>, state: State): Promise<UpdateResult> {
-    this.#demandWritable(key, type)
+    this.#assertWritable(key, type)
     const { codecId } = type
-    demandLasting(key, this.#store.machine.entry(key))
+    assertNotDeleted(key, this.#store.machine.entry(key))
     return resultOf(this.#settle({ kind: 'write', mode: 'merge', key, codecId, state, expectedVersion: 0 }), codecId, 1)
   }
 
   async delete(key: string): Promise<UpdateResult> {
     const { closing, handle, machine } = this.#store
     closing.throwIfAborted()
-    demandKey(key)
+    assertValidKey(key)
     handle({ kind: 'use-hints', key })
     const settled = this.#settle({ kind: 'delete', key })
     return resultOf(settled, machine.entry(key)?.type.codecId ?? '', 1)
@@ -168,7 +168,7 @@ export class Edits {
     options: CasOptions,
     onNoChange: 'resolve' | 'retry',
   ): Promise<UpdateResult> {
-    this.#demandWritable(key, type)
+    this.#assertWritable(key, type)
     const { attempts = DEFAULT_CAS_ATTEMPTS, expectVersion, signal } = options
     const { system, counters, closing, machine } = this.#store
     const { codecId } = type
@@ -180,8 +180,8 @@ export class Edits {
         signal?.throwIfAborted()
         counters.casAttempts++
         const entry = this.#entry(key, expectVersion)
-        demandType(key, entry, type)
-        demandLasting(key, entry)
+        assertType(key, entry, type)
+        assertNotDeleted(key, entry)
 
         const decided = decide(entry === undefined || entry.isGone ? undefined : (machine.read(entry) as State))
         // A synchronous function is not awaited, so that no other write can intervene.
@@ -234,16 +234,16 @@ export class Edits {
     this.#store.closing.throwIfAborted()
     if (input.kind === 'write') {
       const declared = this.#store.machine.type(input.codecId)
-      demandCompatibleState(declared, input.state)
-      demandStateClass(input.key, declared, input.state)
+      assertCompatibleState(declared, input.state)
+      assertStateClass(input.key, declared, input.state)
     }
     return this.#store.handle(input).at(-1) as Settled
   }
 
-  #demandWritable(key: string, type: AnyValueType): void {
+  #assertWritable(key: string, type: AnyValueType): void {
     const { closing, machine, handle } = this.#store
     closing.throwIfAborted()
-    demandKey(key)
+    assertValidKey(key)
     // In plain JavaScript the argument may be missing.
     const codecId: unknown = (type as AnyValueType | undefined)?.codecId
     if (typeof codecId !== 'string')
@@ -254,7 +254,7 @@ export class Edits {
         'CODEC_UNKNOWN',
         `${quote(key)}: the value type ${quote(codecId)} was not declared. Declare it on every member, ${this.#store.remedies.declareType}.`,
       )
-    demandCompatibleType(declared, type)
+    assertCompatibleType(declared, type)
     handle({ kind: 'use-hints', key })
   }
 }
@@ -266,14 +266,14 @@ function resultOf({ key, outcome, version, cause, change }: Settled, codecId: st
 }
 
 /** Throws CODEC_MISMATCH if an entry has a different type, and COPY_INCOMPATIBLE if its type is from an incompatible version. */
-export function demandType(key: string, entry: Entry | undefined, type: AnyValueType): void {
+export function assertType(key: string, entry: Entry | undefined, type: AnyValueType): void {
   if (entry === undefined || entry.type === type || entry.isGone) return
   if (entry.type.codecId !== type.codecId)
     throw new KvError(
       'CODEC_MISMATCH',
       `${quote(key)}: the stored value has type ${entry.type.codecId}, not ${type.codecId}. Use one value type per key.`,
     )
-  demandCompatibleType(entry.type, type)
+  assertCompatibleType(entry.type, type)
 }
 
 /** The classes of built-in states, by the `empty` method of their type. */
@@ -285,7 +285,7 @@ const stateClasses = new Map<unknown, abstract new () => object>([
 ])
 
 /** Throws VALUE_INVALID for a state of the wrong class. A merge could mistake it for an empty state and remove the stored value. */
-function demandStateClass(key: string, type: AnyValueType | undefined, state: unknown): void {
+function assertStateClass(key: string, type: AnyValueType | undefined, state: unknown): void {
   const stateClass = stateClasses.get(type?.empty)
   if (type === undefined || stateClass === undefined || state instanceof stateClass) return
   if (isCopyOf(type.empty() as object, Object(state))) return
@@ -297,7 +297,7 @@ const isCopyOf = (model: object, value: object): boolean =>
   [...Object.keys(model), ...Object.getOwnPropertyNames(Object.getPrototypeOf(model))].every((name) => name in value)
 
 /** Throws KEY_DELETED if the key is deleted and its type rejects writes until the purge. */
-function demandLasting(key: string, entry: Entry | undefined): void {
+function assertNotDeleted(key: string, entry: Entry | undefined): void {
   if (!entry?.deleted || !entry.type.refusesDeletedKeys) return
   const reason =
     'was deleted, and a write now would be purged with it. To empty a value, remove its entries instead of deleting the key.'
@@ -305,7 +305,7 @@ function demandLasting(key: string, entry: Entry | undefined): void {
 }
 
 /** Throws KEY_EMPTY unless the key is a non-empty string. */
-function demandKey(key: unknown): void {
+function assertValidKey(key: unknown): void {
   if (typeof key !== 'string' || key === '') throw writeError('', '', 'empty-key', undefined)
 }
 

@@ -93,7 +93,7 @@ export interface KvStoreEvents {
 }
 
 /** Throws KEY_EMPTY if the key or prefix to watch is not a string, which is possible in plain JavaScript. */
-export function demandName(name: unknown): void {
+export function assertValidName(name: unknown): void {
   if (typeof name !== 'string')
     throw new KvError('KEY_EMPTY', `the key or prefix to watch must be a string, not ${name}`)
 }
@@ -106,11 +106,11 @@ export class Subscribers {
   readonly #listeners = new EventEmitter<KvStoreEvents>()
   /** Pending notifications, in the order in which their events occurred. */
   readonly #waiting = new Fifo<() => void>()
-  #isTelling = false
+  #isFlushing = false
   /** Changes that did not fit into the buffer of a prefix watcher, by prefix. */
   readonly dropped = new Map<string, number>()
   /** Receives the errors that no `fault` listener has handled. */
-  onUnheardFault: ((error: unknown) => void) | undefined
+  onUnhandledFault: ((error: unknown) => void) | undefined
   listenerErrors = 0
   typeErrors = 0
 
@@ -155,7 +155,7 @@ export class Subscribers {
     this.#listeners.off(name, listener as never)
   }
 
-  /** Queues the notification for an effect. {@link tell} delivers it. */
+  /** Queues the notification for an effect. {@link flush} delivers it. */
   note(effect: KvEffect): void {
     switch (effect.kind) {
       case 'notify':
@@ -177,15 +177,15 @@ export class Subscribers {
   /** Emits `rejected` for peer input that could not be decoded into a pair. */
   reject(rejection: KvRejection): void {
     this.#waiting.push(() => this.#emit('rejected', rejection))
-    this.tell()
+    this.flush()
   }
 
   /** Delivers all queued notifications. Events caused by a listener are delivered after those already queued. */
-  tell(): void {
-    if (this.#isTelling) return
-    this.#isTelling = true
+  flush(): void {
+    if (this.#isFlushing) return
+    this.#isFlushing = true
     for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) next()
-    this.#isTelling = false
+    this.#isFlushing = false
   }
 
   /** Ends all watches. */
@@ -210,8 +210,8 @@ export class Subscribers {
   readonly #listenerFailed = (error: unknown): void => {
     this.listenerErrors++
     const listeners = this.#listeners.listeners('fault') as ((error: unknown) => unknown)[]
-    if (listeners.length === 0) this.onUnheardFault?.(error)
-    for (const listener of listeners) guarded(() => listener(error), this.onUnheardFault)
+    if (listeners.length === 0) this.onUnhandledFault?.(error)
+    for (const listener of listeners) guarded(() => listener(error), this.onUnhandledFault)
   }
 
   #typeFailed(failure: KvTypeFailure): void {

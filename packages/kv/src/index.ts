@@ -75,6 +75,7 @@ export {
   type LastWriterMapType,
   lastWriterMap,
 } from './values/last-writer-map.ts'
+export { Written, type WrittenJson } from './values/lww-value.ts'
 export {
   decodeValue,
   encodeValue,
@@ -86,4 +87,3 @@ export {
 } from './values/msgpack.ts'
 export { OrSet, type OrSetJson, type OrSetType, orSet } from './values/or-set.ts'
 export { Register, type RegisterJson, type RegisterType, register } from './values/register.ts'
-export { Written, type WrittenJson } from './values/written.ts'

@@ -1,13 +1,13 @@
 import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
 import { cancellable, markUncompressed, type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
 import type { AnyValueType, ValueType } from './contract.ts'
-import { demandCompatibleType } from './copies.ts'
+import { assertCompatibleType } from './copies.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import type { KvDelegate, KvHost, KvPeers } from './delegate.ts'
 import {
+  assertType,
   type CasOptions,
   type Decide,
-  demandType,
   Edits,
   storedKey,
   type UpdatedValue,
@@ -17,8 +17,8 @@ import {
 import { EncodeAhead } from './encode-ahead.ts'
 import { KvError } from './errors.ts'
 import {
+  assertValidName,
   DEFAULT_WATCH_PREFIX_BUFFER_SIZE,
-  demandName,
   type KvChange,
   type KvStoreEvents,
   logClockSetBack,
@@ -29,7 +29,7 @@ import {
   Subscribers,
   type WatchOptions,
 } from './events.ts'
-import { Bursts } from './gossip/full-state-fallback.ts'
+import { FullStateFallback } from './gossip/full-state-fallback.ts'
 import { SentChanges } from './gossip/queue.ts'
 import { MessageHistory } from './message-history.ts'
 import { Counters, type KvMetrics, RequestTimes } from './metrics.ts'
@@ -100,7 +100,7 @@ export class KvStore {
   readonly #pairs: PairQueue
   readonly #receiver: Receiver
   readonly #sent: SentChanges
-  readonly #bursts: Bursts
+  readonly #fullStateFallback: FullStateFallback
   readonly #encodeAhead: EncodeAhead
   /** Direct replication, or `undefined` if the host offers no connections to other stores. */
   #peers: DirectReplicator | undefined
@@ -129,13 +129,13 @@ export class KvStore {
     this.#machine = machine
     this.history = new MessageHistory(settings.messageHistoryBytes ?? 0)
     this.#sent = new SentChanges(this.#counters, settings.maxGossipedBytes ?? Number.POSITIVE_INFINITY)
-    this.#bursts = new Bursts({
+    this.#fullStateFallback = new FullStateFallback({
       system,
       stateBytes: () => machine.stateBytes,
       sent: this.#sent,
       isReached: (member) => this.#peers?.isReplicatedDirectly(member) ?? false,
     })
-    this.#sent.onWaiting = () => this.#bursts.changeWaits()
+    this.#sent.onWaiting = () => this.#fullStateFallback.changeWaits()
     this.#subscribers = new Subscribers((key) => machine.entry(key), system)
     this.#propagations = new Propagations(system, remedies)
     this.#requests = new RequestTimes(() => system.now())
@@ -173,7 +173,7 @@ export class KvStore {
       {
         perform: (effect) => this.#perform(effect),
         // Watchers and listeners are notified after all other effects have been performed.
-        afterEffects: () => this.#subscribers.tell(),
+        afterEffects: () => this.#subscribers.flush(),
       },
       system,
     )
@@ -193,7 +193,7 @@ export class KvStore {
     this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
     if (this.#logger) logStoreProblems(this, this.#logger, system, remedies)
     const logFault = logFaults(loggerOf<'warn'>(settings.logger), system)
-    this.#subscribers.onUnheardFault = logFault
+    this.#subscribers.onUnhandledFault = logFault
     if (settings.logger) this.on('fault', logFault)
   }
 
@@ -206,7 +206,7 @@ export class KvStore {
     this.closing.throwIfAborted()
     const problems = valueTypeProblems(type)
     if (problems.length > 0) throw new KvError('OPTION_INVALID', `invalid value type: ${problems.join(', ')}`)
-    demandCompatibleType(this.#machine.type(type.codecId), type)
+    assertCompatibleType(this.#machine.type(type.codecId), type)
     const effects = this.#driver.handle({ kind: 'declare', type })
     if (effects.length > 0) this.#sent.host?.requestPushPull?.(DECLARE_PUSH_PULL_PEERS)
   }
@@ -225,7 +225,7 @@ export class KvStore {
   get<State>(key: string, type: ValueType<State>): State | undefined
   get(key: string, type?: AnyValueType): unknown {
     const entry = this.#read(storedKey(key))
-    if (type !== undefined) demandType(key, entry, type)
+    if (type !== undefined) assertType(key, entry, type)
     return entry === undefined || entry.isGone ? undefined : this.#machine.read(entry)
   }
 
@@ -353,7 +353,7 @@ export class KvStore {
    */
   watch<State = unknown>(name: string, options: WatchOptions = {}): AsyncIterableIterator<KvChange<State>> {
     this.closing.throwIfAborted()
-    demandName(name)
+    assertValidName(name)
     checkCallOptions(options, callChecks.watch)
     const prefix = options.prefix ?? (name === '' || name.endsWith('/'))
     const maxKeys = prefix ? (this.#options.watchPrefixBufferSize ?? DEFAULT_WATCH_PREFIX_BUFFER_SIZE) : 1
@@ -438,7 +438,7 @@ export class KvStore {
       const codecId = this.#machine.entry(key)?.type.codecId ?? ''
       this.#subscribers.note({ kind: 'type-failed', failure: { key, codecId, cause } })
     }, logPair)
-    this.#subscribers.tell()
+    this.#subscribers.flush()
     return encodeSnapshot(pairs, this.#system.wallNow())
   }
 
@@ -495,8 +495,8 @@ export class KvStore {
 
   /** Resolves to true when every local change has been sent, or to false if the signal aborts first. */
   async flushed(signal?: AbortSignal): Promise<boolean> {
-    const isMailed = (await this.#peers?.flushed(signal)) ?? true
-    return (await this.#sent.flushed(signal)) && isMailed
+    const isSentDirectly = (await this.#peers?.flushed(signal)) ?? true
+    return (await this.#sent.flushed(signal)) && isSentDirectly
   }
 
   /** Sends the full state to up to eight of these members. Resolves when they have received it or the signal aborts. */
@@ -550,7 +550,7 @@ export class KvStore {
     this.quiesce()
     this.#closing.abort(new KvError('STOPPED', 'the store was closed'))
     this.#driver.stop()
-    this.#bursts.close()
+    this.#fullStateFallback.close()
     this.#peers?.close()
     this.#stopWatchingClock?.()
     this.#receiver.close()
@@ -637,8 +637,8 @@ export class KvStore {
   /** Merges a received pair. Returns true if the store now contains all of it. */
   #merge(item: QueuedPair, content?: Content, isPart?: boolean): boolean {
     const { pair, channel, source, member, message } = item
-    if (item.appliesLog) return this.#driver.handle({ kind: 'apply-log', key: pair.key }).every(isTaken)
-    if (source === 'unrouted' && message) this.#peers?.dissemination.heardByGossip(message)
+    if (item.appliesLog) return this.#driver.handle({ kind: 'apply-log', key: pair.key }).every(isAccepted)
+    if (source === 'unrouted' && message) this.#peers?.dissemination.receivedByGossip(message)
     const effects = this.#driver.handle({
       kind: 'remote-pair',
       pair,
@@ -655,7 +655,7 @@ export class KvStore {
       if (this.#peers) this.#peers.correct(member && this.#propagations.memberOf(member), effect.codecId, effect.item)
       else this.#sent.send(effect.item)
     }
-    return effects.every(isTaken)
+    return effects.every(isAccepted)
   }
 
   #perform(effect: KvEffect): void {
@@ -678,7 +678,7 @@ export class KvStore {
 }
 
 /** Whether an effect is consistent with a received pair having been accepted in full. */
-const isTaken = (effect: KvEffect): boolean =>
+const isAccepted = (effect: KvEffect): boolean =>
   effect.kind === 'received'
     ? effect.outcome === 'stored' || effect.outcome === 'shrunk' || effect.outcome === 'unchanged'
     : effect.kind !== 'implausible'

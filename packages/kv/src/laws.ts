@@ -110,9 +110,9 @@ const laws: { readonly [law in Law]: LawCheck } = {
     const decoded = type.type.decode(bytes)
     type.equivalent(decoded, a)
     // The bytes are borrowed, so overwriting them must not change the decoded state.
-    const lent = bytes.slice()
-    const kept = type.type.decode(lent)
-    lent.fill(0xff)
+    const borrowed = bytes.slice()
+    const kept = type.type.decode(borrowed)
+    borrowed.fill(0xff)
     type.same(kept, a)
     assert.deepEqual(type.type.encode(kept), type.type.encode(decoded))
     const steps = type.type.decodeInSteps?.(bytes)

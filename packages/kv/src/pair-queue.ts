@@ -36,7 +36,7 @@ export interface QueuedPair {
   /** The group of arrivals that the pair belongs to. Used only by `Receiver`. */
   readonly arrivals?: Arrivals
   /** Set for a pair received over a connection. Called with true if the pair was accepted in full. */
-  readonly onDone?: ((isTaken: boolean) => void) | undefined
+  readonly onDone?: ((isAccepted: boolean) => void) | undefined
 }
 
 /**

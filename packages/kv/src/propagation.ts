@@ -17,13 +17,13 @@ import type { Disarm, KvSystem, UnixMs } from './system.ts'
 /** Interval at which propagation waits are checked. In each round, a store requests at most one full state for all waits together. */
 export const PROOF_ROUND_MS = 250
 /** Number of rounds before full states are requested. Until then, forwarded changes may confirm the value without extra traffic. */
-const ROUNDS_BEFORE_ASKING = 2
+const ROUNDS_BEFORE_REQUESTING = 2
 /**
- * Maximum backoff, in rounds (8 s), before asking a member again. The backoff doubles after each reply that does not
+ * Maximum backoff, in rounds (8 s), before requesting a member again. The backoff doubles after each reply that does not
  * confirm the value.
  */
 const MAX_PAUSE_ROUNDS = 32
-/** Maximum number of members asked over direct connections per round, for each propagation wait. */
+/** Maximum number of confirmation requests sent over direct connections per round, for each propagation wait. */
 const MAX_ASKED_PEERS = 64
 /**
  * Maximum number of rounds (2 s) to wait for one state exchange before starting another. Large states take time to
@@ -92,7 +92,7 @@ interface Wait {
   /** For each process that has not confirmed yet, the merge of everything that it has sent. */
   readonly received: Map<string, unknown>
   /** For each process that was sent a confirmation request over a connection, the round in which the request may be repeated. */
-  readonly askedUntil: Map<string, number>
+  readonly retryAtRound: Map<string, number>
   rounds: number
   readonly resolve: (reached: Propagation) => void
   /** Rejects the wait with an error that reports the progress so far. */
@@ -100,7 +100,7 @@ interface Wait {
 }
 
 /** The last request for a member's full state. */
-interface Asked {
+interface StateRequest {
   readonly round: number
   /** Number of rounds before the request may be repeated. */
   pauseRounds: number
@@ -117,15 +117,15 @@ export class Propagations {
   /** The current round. It advances only while there are waits. */
   #round = 0
   /** The last state request to each process. Cleared when no wait is left. */
-  readonly #asked = new Map<string, Asked>()
+  readonly #requested = new Map<string, StateRequest>()
   /** The process whose full state was requested last, until it responds. */
   #awaited: string | undefined
   /** The earliest round for the next state request. */
-  #nextAskingRound = 0
+  #nextRequestRound = 0
   #disarm: Disarm | undefined
   host: KvHost | undefined
   /** Direct replication, used to request confirmations over connections. */
-  peers: Pick<DirectReplicator, 'ask' | 'isReplicatedDirectly'> | undefined
+  peers: Pick<DirectReplicator, 'requestConfirmation' | 'isReplicatedDirectly'> | undefined
 
   constructor(system: KvSystem, remedies: Remedies) {
     this.#remedies = remedies
@@ -165,7 +165,7 @@ export class Propagations {
         exchange,
         proven: new Set(),
         received: new Map(),
-        askedUntil: new Map(),
+        retryAtRound: new Map(),
         rounds: 0,
         resolve: (reached) => {
           end()
@@ -189,7 +189,7 @@ export class Propagations {
       this.#waits.add(wait)
       if (signal?.aborted) wait.abort(signal.reason)
       else if (!this.#isEnough(wait)) {
-        this.#askPeers(wait)
+        this.#requestConfirmations(wait)
         this.#arm()
       }
     })
@@ -215,10 +215,10 @@ export class Propagations {
    * affected.
    */
   answered(member: string): ((keys: ReadonlySet<string>) => void) | undefined {
-    const asked = this.#asked.get(member)
-    if (asked && member === this.#awaited) {
-      const answerRounds = this.#round - asked.round
-      this.#nextAskingRound = Math.min(this.#nextAskingRound, this.#round + answerRounds)
+    const requested = this.#requested.get(member)
+    if (requested && member === this.#awaited) {
+      const answerRounds = this.#round - requested.round
+      this.#nextRequestRound = Math.min(this.#nextRequestRound, this.#round + answerRounds)
       this.#awaited = undefined
     }
     const waits = [...this.#waits].filter(({ wanted }) => wanted.deleted)
@@ -238,8 +238,8 @@ export class Propagations {
   #prove(wait: Wait, member: string): void {
     wait.proven.add(member)
     wait.received.delete(member)
-    const asked = this.#asked.get(member)
-    if (asked) asked.pauseRounds = 1
+    const requested = this.#requested.get(member)
+    if (requested) requested.pauseRounds = 1
     this.#isEnough(wait)
   }
 
@@ -268,30 +268,30 @@ export class Propagations {
   #nextRound(): void {
     this.#disarm = undefined
     this.#round++
-    const asking: Wait[] = []
+    const requesting: Wait[] = []
     for (const wait of [...this.#waits]) {
       if (this.#isEnough(wait)) continue
-      this.#askPeers(wait)
-      if (wait.exchange && ++wait.rounds > ROUNDS_BEFORE_ASKING) asking.push(wait)
+      this.#requestConfirmations(wait)
+      if (wait.exchange && ++wait.rounds > ROUNDS_BEFORE_REQUESTING) requesting.push(wait)
     }
-    if (this.#round >= this.#nextAskingRound) this.#askFor(asking)
+    if (this.#round >= this.#nextRequestRound) this.#requestState(requesting)
     if (this.#waits.size > 0) this.#arm()
-    else this.#asked.clear()
+    else this.#requested.clear()
   }
 
   /** Sends the value to unconfirmed members over connections, with a request for a receipt after the merge. */
-  #askPeers(wait: Wait): void {
+  #requestConfirmations(wait: Wait): void {
     const { peers } = this
     if (peers === undefined) return
     const { key, type, state, deleted, deletedAt } = wait.wanted
-    const asked = (this.host?.memberNames?.() ?? []).filter((name) => {
+    const requested = (this.host?.memberNames?.() ?? []).filter((name) => {
       const process = this.processOf(name)
-      const isDue = (wait.askedUntil.get(process) ?? 0) <= this.#round
+      const isDue = (wait.retryAtRound.get(process) ?? 0) <= this.#round
       return isDue && !wait.proven.has(process) && peers.isReplicatedDirectly(name)
     })
-    if (asked.length === 0) return
-    asked.length = Math.min(asked.length, MAX_ASKED_PEERS)
-    for (const name of asked) wait.askedUntil.set(this.processOf(name), Number.POSITIVE_INFINITY)
+    if (requested.length === 0) return
+    requested.length = Math.min(requested.length, MAX_ASKED_PEERS)
+    for (const name of requested) wait.retryAtRound.set(this.processOf(name), Number.POSITIVE_INFINITY)
     let payload: Uint8Array
     try {
       const updateTimeMs = deletedAt ?? NEVER
@@ -299,35 +299,35 @@ export class Propagations {
     } catch {
       return
     }
-    peers.ask(asked, { key, codecId: type.codecId, payload }, (member, isTaken) => {
+    peers.requestConfirmation(requested, { key, codecId: type.codecId, payload }, (member, isAccepted) => {
       const process = this.processOf(member)
       if (!this.#waits.has(wait)) return
       // mutant: receipt-proves
-      if (isTaken) this.#prove(wait, process)
-      else wait.askedUntil.set(process, this.#round + (isTaken === undefined ? 1 : MAX_PAUSE_ROUNDS))
+      if (isAccepted) this.#prove(wait, process)
+      else wait.retryAtRound.set(process, this.#round + (isAccepted === undefined ? 1 : MAX_PAUSE_ROUNDS))
     })
   }
 
   /** Starts a full-state exchange with the unconfirmed member whose state was requested least recently. */
-  #askFor(waits: readonly Wait[]): void {
+  #requestState(waits: readonly Wait[]): void {
     const others = (this.host?.memberNames?.() ?? []).filter((name) => !this.peers?.isReplicatedDirectly(name))
     const names = new Map(others.map((name) => [this.processOf(name), name]))
-    for (const process of this.#asked.keys()) if (!names.has(process)) this.#asked.delete(process)
+    for (const process of this.#requested.keys()) if (!names.has(process)) this.#requested.delete(process)
     let next: string | undefined
-    let nextAsked: Asked | undefined
+    let nextRequested: StateRequest | undefined
     for (const process of names.keys()) {
-      const asked = this.#asked.get(process)
-      if (asked && this.#round < asked.round + asked.pauseRounds) continue
-      if (next !== undefined && (asked?.round ?? 0) >= (nextAsked?.round ?? 0)) continue
+      const requested = this.#requested.get(process)
+      if (requested && this.#round < requested.round + requested.pauseRounds) continue
+      if (next !== undefined && (requested?.round ?? 0) >= (nextRequested?.round ?? 0)) continue
       if (waits.every(({ proven }) => proven.has(process))) continue
       next = process
-      nextAsked = asked
+      nextRequested = requested
     }
     if (next === undefined) return
-    const pauseRounds = nextAsked ? Math.min(2 * nextAsked.pauseRounds, MAX_PAUSE_ROUNDS) : 1
-    this.#asked.set(next, { round: this.#round, pauseRounds })
+    const pauseRounds = nextRequested ? Math.min(2 * nextRequested.pauseRounds, MAX_PAUSE_ROUNDS) : 1
+    this.#requested.set(next, { round: this.#round, pauseRounds })
     this.#awaited = next
-    this.#nextAskingRound = this.#round + MAX_ANSWER_ROUNDS
+    this.#nextRequestRound = this.#round + MAX_ANSWER_ROUNDS
     this.host?.exchangeWith?.(names.get(next)!)
   }
 }

@@ -78,7 +78,7 @@ interface IncomingState {
 interface LargeValue {
   readonly item: QueuedPair
   readonly reading: Reading
-  isTaken: boolean
+  isAccepted: boolean
 }
 
 export class Receiver {
@@ -246,8 +246,8 @@ export class Receiver {
       onPair: (pair) => {
         const position = count++ + reader.skippedCount
         waitingCount++
-        const onDone = (isTaken: boolean): void => {
-          if (!isTaken) refused.push(position)
+        const onDone = (isAccepted: boolean): void => {
+          if (!isAccepted) refused.push(position)
           done()
         }
         const channel = source === 'repair' ? 'full-state' : 'broadcast'
@@ -353,7 +353,7 @@ export class Receiver {
     const reading = this.#options.reading(item.pair)
     if (reading === undefined) return this.#merge(item)
     this.#pairs.hold(item)
-    this.#largeValues.push({ item, reading, isTaken: true })
+    this.#largeValues.push({ item, reading, isAccepted: true })
   }
 
   /** Decodes one step of a large value. Returns true if the step also merged content. */
@@ -364,9 +364,9 @@ export class Receiver {
       this.#largeValues.shift()
       this.#pairs.release(item)
     }
-    if (content && !this.#options.merge(item, content, reading.isInParts)) large.isTaken = false
+    if (content && !this.#options.merge(item, content, reading.isInParts)) large.isAccepted = false
     if (reading.isDone) {
-      item.onDone?.(large.isTaken)
+      item.onDone?.(large.isAccepted)
       this.#done(item.arrivals)
     }
     return content !== undefined
@@ -374,8 +374,8 @@ export class Receiver {
 
   #merge(item: QueuedPair): void {
     this.#pairs.release(item)
-    const isTaken = this.#mergeOnce(item)
-    item.onDone?.(isTaken)
+    const isAccepted = this.#mergeOnce(item)
+    item.onDone?.(isAccepted)
     this.#done(item.arrivals)
   }
 
@@ -387,8 +387,8 @@ export class Receiver {
       this.#skip(item)
       return true
     }
-    const isTaken = merge(item)
-    if (!isTaken) return false
+    const isAccepted = merge(item)
+    if (!isAccepted) return false
     this.#recent.add(digest)
     this.#recentOrder.push(digest)
     if (this.#recent.size > MAX_RECENT_CHANGES) this.#recent.delete(this.#recentOrder.shift()!)

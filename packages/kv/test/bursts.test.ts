@@ -1,6 +1,6 @@
 // A burst of changes is replicated by full-state exchanges, since gossip would take minutes.
 import { describe, expect, it } from 'vitest'
-import { Bursts } from '../src/gossip/full-state-fallback.ts'
+import { FullStateFallback } from '../src/gossip/full-state-fallback.ts'
 import { KvStore } from '../src/kv-store.ts'
 import { register } from '../src/values/register.ts'
 import { VirtualSystem } from './virtual-system.ts'
@@ -70,7 +70,7 @@ describe('a burst of changes', () => {
         sent.lateBytes = 0
       },
     }
-    const bursts = new Bursts({ system, stateBytes: () => 8 * 1024 * 1024, sent })
+    const bursts = new FullStateFallback({ system, stateBytes: () => 8 * 1024 * 1024, sent })
     const write = (sizeBytes: number) => {
       sent.lateBytes += sizeBytes
       bursts.changeWaits()

@@ -248,7 +248,7 @@ describe('whenPropagated', () => {
     for (let i = 0; i < 300; i++) void stores[0]!.update(`other${i}`, register, (state) => state.set(i))
     const { change } = await stores[0]!.update('k', lastWriterMap, (map) => map.set('a', 1))
     // Each clock read advances the time, so that merging takes many slices.
-    system.costPerLookMs = 0.05
+    system.costPerClockReadMs = 0.05
     const has = () => stores.map((store) => store.get('k', lastWriterMap)?.get('a'))
     const wait = watched(stores[0]!.whenPropagated('k', { change }).then((reached) => ({ reached, has: has() })))
     await system.advance(200)

@@ -2,7 +2,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { ENCODE_AFTER_MS } from '../src/encode-ahead.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
-import { Written } from '../src/values/written.ts'
+import { Written } from '../src/values/lww-value.ts'
 import { StorePeer } from './store-peer.ts'
 
 const source = { from: 'peer', channel: 'stream' } as const
@@ -35,7 +35,7 @@ it.each([
       return length
     }
     // Each clock read takes a millisecond, so a slice has only a few steps.
-    peer.system.costPerLookMs = 1
+    peer.system.costPerClockReadMs = 1
     const encoded: number[] = []
     const io = peer.system.io.bind(peer.system)
     peer.system.io = () => {

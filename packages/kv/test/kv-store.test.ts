@@ -35,7 +35,7 @@ describe('a received pair', () => {
       )
     const merged: string[] = []
     peer.store.on('change', (change) => merged.push(change.key))
-    peer.system.costPerLookMs = 1
+    peer.system.costPerClockReadMs = 1
     const rounds: number[] = []
     while (peer.store.metrics().inboxPairs > 0) {
       peer.system.io()
@@ -51,9 +51,9 @@ describe('a received pair', () => {
       for (let at = 0; at < 1000; at++) peer.delegate.onMessage(broadcast(`k${at}`), source)
       const looks = { other: otherWorkMs, own: 0.1 }
       for (let turn = 0; turn < 3; turn++) {
-        peer.system.costPerLookMs = looks.other
+        peer.system.costPerClockReadMs = looks.other
         peer.system.now()
-        peer.system.costPerLookMs = looks.own
+        peer.system.costPerClockReadMs = looks.own
         peer.system.io()
       }
       return peer.store.keys().length / 3
@@ -135,7 +135,7 @@ describe('a received pair', () => {
 
   it('has been merged when idle resolves, even if more pairs keep arriving', async () => {
     const peer = new StorePeer({ mergeSliceMs: 4 })
-    peer.system.costPerLookMs = 1
+    peer.system.costPerClockReadMs = 1
     const keys = Array.from({ length: 600 }, (_, at) => `k${at}`)
     peer.delegate.mergeRemoteState(encodeFullState(keys.map((key) => broadcast(key))), true, source)
     let isIdle = false

@@ -22,7 +22,7 @@ const source = { from: 'peer', channel: 'stream' } as const
 afterEach(() => vi.restoreAllMocks())
 
 /** Counts every call of a method of an entry. */
-function countLooks(state: Any): () => number {
+function countAccesses(state: Any): () => number {
   const [[, part]] = state.parts.entries() as unknown as Iterable<[string, object]> & [[string, object]]
   const prototype = Object.getPrototypeOf(part) as Record<string, () => unknown>
   const methods = ['newsFor', 'with', 'removalBy', 'expiryAt', 'withoutTombstones', 'writtenAfter', 'encode'] as const
@@ -64,7 +64,7 @@ describe.each(kinds)('%s of ten thousand entries', (_, codec, edit) => {
     const other = new KvStore()
     other.delegate().mergeRemoteState(store.delegate().localState(false), false, source)
     await other.idle()
-    const looks = countLooks(store.get('key', type) as Any)
+    const looks = countAccesses(store.get('key', type) as Any)
     for (const name of ['one more', 'another one']) {
       await store.update('key', type, (state) => add(state, name))
       expect(looks()).toBeLessThan(50)

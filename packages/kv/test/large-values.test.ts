@@ -35,7 +35,7 @@ function slowType() {
 function peerWith(type: typeof mapType) {
   const peer = new StorePeer({ types: [type], mergeSliceMs: 4 })
   // Each reading of the clock takes a millisecond, so a slice has a few steps.
-  peer.system.costPerLookMs = 1
+  peer.system.costPerClockReadMs = 1
   return peer
 }
 

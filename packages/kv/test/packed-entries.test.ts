@@ -12,9 +12,9 @@ import { builtInTypes } from '../src/values/built-in-types.ts'
 import type { WriteOptions } from '../src/values/common.ts'
 import { type Counter, counter } from '../src/values/counter.ts'
 import { type LastWriterMap, lastWriterMap } from '../src/values/last-writer-map.ts'
+import { Written } from '../src/values/lww-value.ts'
 import { type OrSet, orSet } from '../src/values/or-set.ts'
 import { type Register, register } from '../src/values/register.ts'
-import { Written } from '../src/values/written.ts'
 import { StorePeer } from './store-peer.ts'
 
 const source = { from: 'peer', channel: 'stream' } as const

@@ -99,9 +99,9 @@ export class PeerNetwork {
         this.passed.push(passing)
         this.onPassing(passing)
         // The receiver only borrows the bytes.
-        const lent = passing.payload.slice()
-        if (!this.deaf.has(to)) target.store.delegate().onPeerMessage(lent, from)
-        lent.fill(0xff)
+        const borrowed = passing.payload.slice()
+        if (!this.deaf.has(to)) target.store.delegate().onPeerMessage(borrowed, from)
+        borrowed.fill(0xff)
         resolve()
       })
     })

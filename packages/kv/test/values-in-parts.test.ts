@@ -14,7 +14,7 @@ const names = Array.from({ length: SIZE }, (_, at) => `entry ${at}`)
 /** Creates a peer whose clock advances by one slice per read, so that it performs one step per event loop turn. */
 function slowPeer(options: { readonly types?: readonly AnyValueType[] } = {}): StorePeer {
   const peer = new StorePeer(options)
-  peer.system.costPerLookMs = 5
+  peer.system.costPerClockReadMs = 5
   return peer
 }
 

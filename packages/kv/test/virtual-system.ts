@@ -13,7 +13,7 @@ export class VirtualSystem implements KvSystem {
   readonly #timers = new Set<Timer>()
   #afterIo: (() => void)[] = []
   /** Time added by each clock read, so that time slices end. */
-  costPerLookMs = 0
+  costPerClockReadMs = 0
 
   #state = 1
 
@@ -24,7 +24,7 @@ export class VirtualSystem implements KvSystem {
   }
 
   now(): number {
-    this.#now += this.costPerLookMs
+    this.#now += this.costPerClockReadMs
     return this.#now
   }
 

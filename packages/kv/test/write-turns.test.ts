@@ -28,7 +28,7 @@ describe('a loop of writes', () => {
     const system = new VirtualSystem()
     const store = new KvStore({ system })
     // Each write reads the clock, which advances the time.
-    system.costPerLookMs = 0.1
+    system.costPerClockReadMs = 0.1
     let count = 0
     const loop = (async () => {
       for (; count < 1_000; count++) await write(store, count)

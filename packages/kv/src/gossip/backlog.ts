@@ -13,7 +13,7 @@ const TURNS = 8
 interface Waiting {
   readonly item: QueuedBroadcast
   readonly name: string
-  /** The number of calls of {@link Backlog.countNewOnes} before the change was added. */
+  /** The number of calls of {@link Backlog.resetNewBytes} before the change was added. */
   readonly generation: number
   /** False once the change has been sent, superseded or dropped. */
   isWaiting: boolean
@@ -33,13 +33,13 @@ export class Backlog {
   #generation = 0
   #newBytes = 0
 
-  /** Bytes of queued local changes that were added since the last call of {@link countNewOnes}. */
+  /** Bytes of queued local changes that were added since the last call of {@link resetNewBytes}. */
   get newBytes(): number {
     return this.#newBytes
   }
 
   /** Resets {@link newBytes}, so that the changes queued so far no longer count as new. */
-  countNewOnes(): void {
+  resetNewBytes(): void {
     this.#generation++
     this.#newBytes = 0
   }

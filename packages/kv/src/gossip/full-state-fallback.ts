@@ -15,8 +15,8 @@ const MIN_SHARE_OF_STATE = 1 / 20
 /** Pause after a burst of full-state exchanges, per byte sent: 2 s per MiB, which takes about 0.5 s to merge. */
 const PAUSE_MS_PER_BYTE = 2000 / 1024 / 1024
 
-/** The parts of a store that {@link Bursts} depends on. */
-export interface BurstsOptions {
+/** The parts of a store that {@link FullStateFallback} depends on. */
+export interface FullStateFallbackOptions {
   readonly system: Pick<KvSystem, 'arm' | 'now' | 'random'>
   /** Returns an upper bound of the size of the full state. */
   readonly stateBytes: () => number
@@ -25,14 +25,14 @@ export interface BurstsOptions {
   readonly isReached?: ((member: string) => boolean) | undefined
 }
 
-export class Bursts {
-  readonly #options: BurstsOptions
+export class FullStateFallback {
+  readonly #options: FullStateFallbackOptions
   /** Members that have yet to be sent the full state. */
   #members: string[] = []
   #notBeforeMs = 0
   #disarm: Disarm | undefined
 
-  constructor(options: BurstsOptions) {
+  constructor(options: FullStateFallbackOptions) {
     this.#options = options
   }
 

@@ -16,7 +16,7 @@ export function stateReceivers(members: readonly string[], random?: () => number
 }
 
 /** Retry interval for a full-state exchange that a member has not answered. */
-const ASK_AGAIN_MS = 500
+const EXCHANGE_RETRY_MS = 500
 
 /** Tracks this store's changes in the gossip queue and in its backlog. */
 export class SentChanges {
@@ -113,7 +113,7 @@ export class SentChanges {
 
   /** Records that a full state is being sent, which includes all changes now in the backlog. */
   sentState(): void {
-    this.#backlog.countNewOnes()
+    this.#backlog.resetNewBytes()
     this.#droppedBytes = 0
   }
 
@@ -158,11 +158,11 @@ export class SentChanges {
       const stopListening = whenAborted(signal, exchange.done)
       this.#exchanges.add(exchange)
       let disarm: Disarm = () => {}
-      const ask = (): void => {
-        disarm = arm(ASK_AGAIN_MS, ask, true)
+      const request = (): void => {
+        disarm = arm(EXCHANGE_RETRY_MS, request, true)
         for (const member of exchange.members) this.host?.exchangeWith?.(member)
       }
-      ask()
+      request()
     })
   }
 

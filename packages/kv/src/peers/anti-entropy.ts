@@ -77,7 +77,7 @@ export interface ComparedStore {
   readonly log?: DeletionLog | undefined
 }
 
-type Question = TotalsMessage | BucketsMessage | KeysMessage | DifferencesMessage
+type ComparisonMessage = TotalsMessage | BucketsMessage | KeysMessage | DifferencesMessage
 
 export type ComparisonInput =
   /** The set of reachable members has changed. */
@@ -88,7 +88,7 @@ export type ComparisonInput =
   | { readonly kind: 'learned' }
   /** The clock has stepped, so values that were rejected earlier may be accepted now. */
   | { readonly kind: 'clock-stepped' }
-  | { readonly kind: 'message'; readonly member: string; readonly message: Question }
+  | { readonly kind: 'message'; readonly member: string; readonly message: ComparisonMessage }
   | { readonly kind: 'confirmed'; readonly member: string; readonly payload: Uint8Array }
   | { readonly kind: 'failed'; readonly member: string; readonly payload: Uint8Array }
   /** Performs one step of the pending work; see {@link AntiEntropy.isWorking}. */
@@ -137,7 +137,7 @@ export class AntiEntropy {
   #nextAt: number | undefined
   #gapMs = FIRST_GAP_MS
   /** Messages waiting for a reply. Each member has at most two: one for a local comparison, and one for a comparison that it started. */
-  readonly #questions = new Map<string, { readonly member: string; readonly question: Question | undefined }>()
+  readonly #requests = new Map<string, { readonly member: string; readonly request: ComparisonMessage | undefined }>()
   #work: Iterator<void, void> | undefined
   readonly #repairs = new Map<string, Repair>()
   /** Repair attempts for each combination of member, key and pair of digests. */
@@ -179,7 +179,7 @@ export class AntiEntropy {
         this.#startOver()
         break
       case 'message':
-        this.#ask(input.member, input.message)
+        this.#enqueue(input.member, input.message)
         break
       case 'confirmed':
       case 'failed':
@@ -207,7 +207,7 @@ export class AntiEntropy {
 
   /** Whether work is pending. Each `work` input performs about a millisecond of it. */
   get isWorking(): boolean {
-    return this.#work !== undefined || this.#questions.size > 0
+    return this.#work !== undefined || this.#requests.size > 0
   }
 
   #setMembers(names: readonly string[]): void {
@@ -261,7 +261,7 @@ export class AntiEntropy {
     if (member === undefined) return
     this.#due.delete(member)
     this.#round = { member, endsAt: this.#now + ROUND_TIMEOUT_MS, isCut: false }
-    this.#ask(member, undefined)
+    this.#enqueue(member, undefined)
   }
 
   #nextMember(): string | undefined {
@@ -273,9 +273,9 @@ export class AntiEntropy {
   }
 
   /** Queues a message to be answered or, without a message, the start of a comparison. */
-  #ask(member: string, question: Question | undefined): void {
-    const isTheirs = question?.kind === 'totals' || question?.kind === 'keys'
-    if (this.#questions.size < MAX_QUESTIONS) this.#questions.set(`${isTheirs} ${member}`, { member, question })
+  #enqueue(member: string, request: ComparisonMessage | undefined): void {
+    const isTheirs = request?.kind === 'totals' || request?.kind === 'keys'
+    if (this.#requests.size < MAX_QUESTIONS) this.#requests.set(`${isTheirs} ${member}`, { member, request })
   }
 
   #endRound(): void {
@@ -318,18 +318,18 @@ export class AntiEntropy {
 
   #doWork(): void {
     if (this.#work === undefined) {
-      const [first] = this.#questions
+      const [first] = this.#requests
       if (first === undefined) return
-      const [name, { member, question }] = first
-      this.#questions.delete(name)
-      this.#work = this.#answer(member, question)
+      const [name, { member, request }] = first
+      this.#requests.delete(name)
+      this.#work = this.#answer(member, request)
     }
     if (this.#work.next().done) this.#work = undefined
   }
 
   /** Answers a member's message, or starts a comparison with the member. */
-  *#answer(member: string, question: Question | undefined): Generator<void, void> {
-    switch (question?.kind) {
+  *#answer(member: string, request: ComparisonMessage | undefined): Generator<void, void> {
+    switch (request?.kind) {
       case undefined: {
         const totals = new Map<number, number>()
         for (const [codec, sums] of yield* this.#sums()) totals.set(codec, totalOf(sums))
@@ -340,20 +340,20 @@ export class AntiEntropy {
         const types = new Map<number, BucketSums>()
         // Types that one side lacks are not compared.
         for (const [codec, sums] of yield* this.#sums()) {
-          const total = question.totals.get(codec)
+          const total = request.totals.get(codec)
           if (total !== undefined && total !== totalOf(sums)) types.set(codec, sums) // mutant: types-differ
         }
         if (types.size === 0) this.#disagreements.delete(member)
         return this.#send(member, { kind: 'buckets', types })
       }
       case 'buckets':
-        return yield* this.#answerBuckets(member, question)
+        return yield* this.#answerBuckets(member, request)
       case 'keys':
-        return yield* this.#answerKeys(member, question)
+        return yield* this.#answerKeys(member, request)
       case 'differences': {
-        const selected = yield* selectEntries(this.#store.entries(), (_, place) => question.places.has(place))
+        const selected = yield* selectEntries(this.#store.entries(), (_, place) => request.places.has(place))
         this.#repair(member, this.#sendable(selected))
-        return this.#compared(member, question.places.size)
+        return this.#compared(member, request.places.size)
       }
     }
   }
@@ -470,7 +470,7 @@ export class AntiEntropy {
     return selected.map(({ entry }) => entry).filter(({ type }) => codecs.has(type.codecId))
   }
 
-  #send(member: string, message: Question): void {
+  #send(member: string, message: ComparisonMessage): void {
     this.#effects.push({ kind: 'send', member, payload: encodeStoreMessage(message) })
   }
 

@@ -35,7 +35,7 @@ const STATE_POLL_MS = 250
 const LARGE_REPAIR_KEYS = 32
 
 /** An encoded pair whose merge members are requested to confirm. */
-export interface AskedPair {
+export interface PairToConfirm {
   readonly key: string
   readonly codecId: string
   readonly payload: Uint8Array
@@ -141,9 +141,9 @@ export class DirectReplicator {
   }
 
   /** Requests confirmation from members that they have merged a pair. */
-  ask(members: readonly string[], pair: AskedPair, onSettled: OnSettled): void {
+  requestConfirmation(members: readonly string[], pair: PairToConfirm, onSettled: OnSettled): void {
     if (this.#options.maySend(pair.codecId) && pair.payload.length <= MAX_PAIR_BYTES)
-      this.dissemination.ask(members, pair, onSettled)
+      this.dissemination.requestConfirmation(members, pair, onSettled)
   }
 
   /** Handles a message from a member. `payload` is borrowed. */
@@ -177,7 +177,7 @@ export class DirectReplicator {
    */
   correct(member: string | undefined, codecId: string, item: KvBroadcast): void {
     if (member !== undefined && this.isReplicatedDirectly(member))
-      this.ask([member], { key: item.key, codecId, payload: item.payload }, () => {})
+      this.requestConfirmation([member], { key: item.key, codecId, payload: item.payload }, () => {})
     else if (member !== undefined || this.#links.hasGossipOnlyMember) this.#options.gossip(item)
   }
 

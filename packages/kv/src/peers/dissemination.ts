@@ -26,10 +26,10 @@ const STALL_CONFIRMATION_MS = 2000
 const REPAIR_GAP_MS = 500
 
 /** Called with whether a member has merged a change, or with `undefined` if that is unknown. */
-export type OnSettled = (member: string, isTaken: boolean | undefined) => void
+export type OnSettled = (member: string, isAccepted: boolean | undefined) => void
 
 /** A request for members to confirm that they have merged a pair. */
-interface Question extends Packable {
+interface ConfirmationRequest extends Packable {
   readonly members: readonly string[]
   readonly onSettled: OnSettled
 }
@@ -37,7 +37,7 @@ interface Question extends Packable {
 /** A local change waiting for the next batch. */
 interface Outgoing extends Packable {
   readonly change: KvBroadcast
-  readonly questions: Question[]
+  readonly requests: ConfirmationRequest[]
 }
 
 export interface DisseminationOptions {
@@ -65,7 +65,7 @@ export class Dissemination {
   /** The last change of each key in `#outgoing`. */
   readonly #lastOutgoing = new Map<string, Outgoing>()
   #unrouted: KvBroadcast[] = []
-  #questions: Question[] = []
+  #requests: ConfirmationRequest[] = []
   /** Number of local changes so far. `#batchedCount` is how many of them have been put into batches. */
   #localCount = 0
   #batchedCount = 0
@@ -113,7 +113,7 @@ export class Dissemination {
    * Handles a pair received by gossip. If it arrived over a connection earlier, it is gossiped now as if it were new. Otherwise
    * the members that already have the change would stop the epidemic before it reaches the rest.
    */
-  heardByGossip(payload: Uint8Array): void {
+  receivedByGossip(payload: Uint8Array): void {
     // Skip this if the queue is full: a backlog of changes that most members have would keep gossip busy long after the fault.
     if (!this.#options.isGossipSaturated()) this.#gossipRecent(payload) // mutant: join-epidemic
   }
@@ -165,11 +165,11 @@ export class Dissemination {
   }
 
   /** Requests confirmation that members have merged a pair. The pair is sent separately unless the next batch contains it. */
-  ask(members: readonly string[], pair: Packable, onSettled: OnSettled): void {
-    const question = { key: pair.key, payload: pair.payload, members, onSettled }
+  requestConfirmation(members: readonly string[], pair: Packable, onSettled: OnSettled): void {
+    const request = { key: pair.key, payload: pair.payload, members, onSettled }
     const outgoing = this.#lastOutgoing.get(pair.key)
     const isOutgoing = outgoing !== undefined && Buffer.compare(outgoing.payload, pair.payload) === 0
-    ;(isOutgoing ? outgoing.questions : this.#questions).push(question)
+    ;(isOutgoing ? outgoing.requests : this.#requests).push(request)
     this.#flushSoon()
   }
 
@@ -209,7 +209,7 @@ export class Dissemination {
 
   #broadcast(change: KvBroadcast): void {
     const { key, payload, part } = change
-    const outgoing = { key, payload, part, change, questions: [] }
+    const outgoing = { key, payload, part, change, requests: [] }
     this.#localCount++
     this.#outgoing.push(outgoing)
     this.#lastOutgoing.set(key, outgoing)
@@ -230,33 +230,33 @@ export class Dissemination {
   }
 
   #flush(): void {
-    const [outgoing, unrouted, questions] = [this.#outgoing, this.#unrouted, this.#questions]
+    const [outgoing, unrouted, requests] = [this.#outgoing, this.#unrouted, this.#requests]
     this.#outgoing = []
     this.#unrouted = []
-    this.#questions = []
+    this.#requests = []
     this.#lastOutgoing.clear()
     this.#cancelFlush = undefined
     this.#flushedAt = this.#options.system.now()
-    this.#sendLocal(outgoing, questions)
+    this.#sendLocal(outgoing, requests)
     if (unrouted.length > 0) this.#sendUnrouted(unrouted, this.#successors())
-    this.#sendQuestions(questions)
+    this.#sendRequests(requests)
   }
 
-  /** Broadcasts local changes. Confirmation requests for members that are reached through a relay are appended to `unasked`. */
-  #sendLocal(outgoing: readonly Outgoing[], unasked: Question[]): void {
+  /** Broadcasts local changes. Confirmation requests for members that are reached through a relay are appended to `unsent`. */
+  #sendLocal(outgoing: readonly Outgoing[], unsent: ConfirmationRequest[]): void {
     const { system, gossip, onProgress } = this.#options
     for (const { changes, pairs, positions } of packBatches(outgoing, system.wallNow())) {
       const before = this.#batchedCount
       this.#inFlight.add(before)
       this.#batchedCount += changes.length
-      const questions = changes.map((each) => each.questions)
-      const isAwaited = this.isFlushing || questions.some(({ length }) => length > 0)
+      const requests = changes.map((each) => each.requests)
+      const isAwaited = this.isFlushing || requests.some(({ length }) => length > 0)
       const isGossiped = this.#links.hasGossipOnlyMember
       const batch: Batch = {
         pairs,
         isRouted: true,
         mayDetour: true,
-        onReceipt: isAwaited ? settling(questions, positions) : undefined,
+        onReceipt: isAwaited ? settling(requests, positions) : undefined,
         onUnreached: this.#fallback(pairs, () => {
           for (const { change, payload } of changes)
             if (this.#recent.take(payload, system.now()) || !isGossiped) gossip(change)
@@ -267,8 +267,8 @@ export class Dissemination {
         },
       }
       const recipients = this.#tree.broadcast(batch, [this.#links.overlay.everyone])
-      for (const question of questions.flat())
-        unasked.push({ ...question, members: question.members.filter((member) => !recipients.has(member)) })
+      for (const request of requests.flat())
+        unsent.push({ ...request, members: request.members.filter((member) => !recipients.has(member)) })
     }
   }
 
@@ -280,14 +280,14 @@ export class Dissemination {
       this.#tree.sendTo({ pairs, isRouted: false, onUnreached: this.#fallback(pairs) }, members)
   }
 
-  #sendQuestions(questions: readonly Question[]): void {
-    const byMember = new Map<string, Question[]>()
-    for (const question of questions)
-      for (const member of question.members) if (!byMember.get(member)?.push(question)) byMember.set(member, [question])
+  #sendRequests(requests: readonly ConfirmationRequest[]): void {
+    const byMember = new Map<string, ConfirmationRequest[]>()
+    for (const request of requests)
+      for (const member of request.members) if (!byMember.get(member)?.push(request)) byMember.set(member, [request])
     for (const [member, own] of byMember)
       for (const { changes, pairs, positions } of packBatches(own, this.#options.system.wallNow())) {
         const onReceipt = settling(
-          changes.map((question) => [question]),
+          changes.map((request) => [request]),
           positions,
         )
         if (this.#tree.sendTo({ pairs, isRouted: true, onReceipt }, [member]).size === 0) onReceipt(member, undefined)
@@ -350,9 +350,9 @@ function payloadsOf(pairs: Uint8Array, maxCount: number): Uint8Array[] {
 
 /** Returns a function that settles the confirmation requests of a batch from a receipt. `positions` maps each change to its pair. */
 const settling =
-  (questions: readonly (readonly Question[])[], positions: readonly number[]) =>
+  (requests: readonly (readonly ConfirmationRequest[])[], positions: readonly number[]) =>
   (member: string, receipt: ReceiptMessage | undefined): void => {
     const refused = new Set(receipt?.refused)
-    for (const [index, own] of questions.entries())
+    for (const [index, own] of requests.entries())
       for (const { onSettled } of own) onSettled(member, receipt && !refused.has(positions[index]!))
   }

@@ -37,7 +37,7 @@ export class Capacity {
   /** Rejects a local edit that would exceed the size limit, unless the edit only removes data. */
   admitEdit({ entry, change }: Merge, addedBytes: number): Refusal | undefined {
     try {
-      if (entry.deleted || this.#hasRoom(entry, addedBytes) || !hasVisible(entry.type, change)) return undefined
+      if (entry.deleted || this.#hasCapacity(entry, addedBytes) || !hasVisible(entry.type, change)) return undefined
       if (this.makeRoom(entry, addedBytes)) return undefined
       const cause = new Error(
         `the total size of all values is limited to ${this.#maxBytes} bytes, the most that other members accept. ${FEWER_BYTES}`,
@@ -69,7 +69,7 @@ export class Capacity {
   /** Whether an entry fits. `addedBytes` is the size of the change, and defaults to the size of the whole entry. */
   #fits(entry: Entry, addedBytes?: number): boolean {
     try {
-      return this.#hasRoom(entry, addedBytes ?? entry.encoded.length)
+      return this.#hasCapacity(entry, addedBytes ?? entry.encoded.length)
     } catch {
       // A value that cannot be encoded is not sent, so it does not count toward the limit.
       return true
@@ -77,7 +77,7 @@ export class Capacity {
   }
 
   /** Whether an entry fits after a change of `addedBytes`. Propagates errors from the value type. */
-  #hasRoom(entry: Entry, addedBytes: number): boolean {
+  #hasCapacity(entry: Entry, addedBytes: number): boolean {
     const entries = this.#entries
     if (entries.totalBytes + addedBytes + LENGTH_BYTES <= this.#maxBytes) return true
     for (const key of entries.unencoded) entries.measure(key)

@@ -452,7 +452,7 @@ export class KvMachine {
     const { type } = value
     const current = this.entry(key)
     const { times, logNow } = this.#clock
-    const hasOldNews = this.staleData.record(key, value, current, times.plausibleNow)
+    const hasEffectiveRemoval = this.staleData.record(key, value, current, times.plausibleNow)
     const deletedAt = asUnixMs(Math.max(value.deletedAt, current?.deletedAt ?? NEVER))
     const theirs = this.staleData.correctionOf(key, { ...value, deletedAt }, logNow)
     if (theirs && !this.#stopped && this.#maySend(type.codecId)) {
@@ -468,7 +468,7 @@ export class KvMachine {
     }
     const state = theirs ? corrected(value.state, theirs, times) : value.state
     // An old tombstone alone would also remove what has been counted locally since.
-    const ours = hasOldNews && current?.type === type && this.staleData.correctionOf(key, current, logNow)
+    const ours = hasEffectiveRemoval && current?.type === type && this.staleData.correctionOf(key, current, logNow)
     return ours ? corrected(state, ours, times) : state
   }
 
@@ -600,18 +600,18 @@ export class KvMachine {
   }
 
   /** Logs the deletions in a local edit or a restored pair. */
-  #record({ entry: { key, type, deletedAt }, change, told }: Merge, before: Entry | undefined): void {
+  #record({ entry: { key, type, deletedAt }, change, watcherChange }: Merge, before: Entry | undefined): void {
     try {
-      const state = type.changesInPlace ? told : change
+      const state = type.changesInPlace ? watcherChange : change
       this.staleData.record(key, { type, state, deletedAt }, before, this.#clock.times.plausibleNow)
     } catch (cause) {
       this.#effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause } })
     }
   }
 
-  #store({ entry, tombstones, told }: Merge, origin: ChangeOrigin, addedBytes: number): void {
+  #store({ entry, tombstones, watcherChange }: Merge, origin: ChangeOrigin, addedBytes: number): void {
     this.#entries.set(entry, tombstones, addedBytes, this.#now, this.#wallNow)
-    this.#notify(entry, told, origin)
+    this.#notify(entry, watcherChange, origin)
   }
 
   /** Encodes a change for replication, or returns `undefined` if it must not be sent. `received` is the pair that it arrived in. */

@@ -51,7 +51,7 @@ export interface Merge {
   /** Names of the parts that differ. */
   readonly names: readonly string[]
   /** The delta for watchers, which also has tombstones for the parts that a key deletion removed. */
-  readonly told: unknown
+  readonly watcherChange: unknown
   readonly tombstones: TombstoneCount | undefined
 }
 
@@ -90,14 +90,14 @@ export function mergeEntry(
   const entry = new Entry({ key, type, state, version, deleted, deletedAt, updatedAt: wallNow, isExpired })
   if (recentNames.length === 0 && !isDeletionNew) {
     if (current === undefined || !hides(type, current, joined.change)) return 'unchanged'
-    return { outcome: 'shrunk', entry, change: joined.change, names: changed, told: joined.change, tombstones }
+    return { outcome: 'shrunk', entry, change: joined.change, names: changed, watcherChange: joined.change, tombstones }
   }
   // When only the deletion is new, other members need the whole value with it.
   const isWhole = recentNames.length === 0
   const change = isWhole ? state : recent
-  const told = removed === undefined ? change : isWhole ? removed : mergeAt(type, removed, recent, times).state
-  const names = removed === undefined && !isWhole ? recentNames : type.names(told)
-  return { outcome: 'stored', entry, change, names, told, tombstones }
+  const watcherChange = removed === undefined ? change : isWhole ? removed : mergeAt(type, removed, recent, times).state
+  const names = removed === undefined && !isWhole ? recentNames : type.names(watcherChange)
+  return { outcome: 'stored', entry, change, names, watcherChange, tombstones }
 }
 
 /** Returns the time before which tombstones are dropped, or `undefined` if they are kept forever. */

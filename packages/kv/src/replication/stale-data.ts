@@ -77,12 +77,12 @@ export class StaleData {
       this.log.add(key, { part: WHOLE_KEY, upTo: deletedAt, atMs: deletedAt }, wallNow)
     if (!isLogged(type)) return false
     const before = current?.type === type ? current.state : type.empty()
-    let hasOldNews = false
+    let hasEffectiveRemoval = false
     for (const removal of type.removals?.(state, before) ?? []) {
       const isNew = this.log.add(key, { ...removal, part: partOf(type, removal.part) }, wallNow)
-      hasOldNews ||= isNew && this.#isInEffect(type, removal, wallNow)
+      hasEffectiveRemoval ||= isNew && this.#isInEffect(type, removal, wallNow)
     }
-    return hasOldNews
+    return hasEffectiveRemoval
   }
 
   /**

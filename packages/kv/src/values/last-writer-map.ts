@@ -6,11 +6,11 @@ import { KvError } from '../errors.ts'
 import { isPlausible } from '../system.ts'
 import type { ChunkedMap } from './chunked-map.ts'
 import { callable, jsonObject, type WriteOptions } from './common.ts'
+import { Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import { PartMap, partMapMethods, withParts } from './part-map.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
 import { editResult } from './unused-edits.ts'
-import { Written, type WrittenJson } from './written.ts'
 
 /**
  * Normalizes an entry name to the form that other members decode. A non-string from plain JavaScript is unchanged, and matches

@@ -48,16 +48,16 @@ export function decodeValue(bytes: Uint8Array): PlainValue {
 export function encodeJsonAt(value: unknown, path: string): Uint8Array {
   // Encode first, because that also limits the nesting depth for the recursive check below.
   const bytes = encodeValueAt(value as PlainValue, path)
-  demandFinite(value, path)
+  assertFinite(value, path)
   return bytes
 }
 
-function demandFinite(value: unknown, path: string): void {
+function assertFinite(value: unknown, path: string): void {
   if (typeof value === 'number' && !Number.isFinite(value))
     throw new KvError('VALUE_INVALID', `${path}: the number is too large; write it as a string`)
-  if (Array.isArray(value)) for (const [index, item] of value.entries()) demandFinite(item, `${path}[${index}]`)
+  if (Array.isArray(value)) for (const [index, item] of value.entries()) assertFinite(item, `${path}[${index}]`)
   else if (typeof value === 'object' && value !== null && !(value instanceof Uint8Array))
-    for (const [name, item] of Object.entries(value)) demandFinite(item, `${path}.${name}`)
+    for (const [name, item] of Object.entries(value)) assertFinite(item, `${path}.${name}`)
 }
 
 /** A decoded value with the properties of its objects in sorted order, so that equal values are encoded as equal bytes. */

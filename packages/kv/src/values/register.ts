@@ -3,10 +3,10 @@ import type { MergeContext, Merged, Trimmed, ValueType } from '../contract.ts'
 import { KvError } from '../errors.ts'
 import { isPlausible, type UnixMs } from '../system.ts'
 import { callable, type WriteOptions } from './common.ts'
+import { Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, encodeValue, type PlainValue } from './msgpack.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
 import { editResult } from './unused-edits.ts'
-import { Written, type WrittenJson } from './written.ts'
 
 /** The name of the only part of a register. */
 const NAME = 'value'
@@ -59,7 +59,7 @@ type Any = Register<PlainValue>
 const empty: Any = new Register()
 
 /** Throws VALUE_INVALID unless `state` is a register. A plain value would look like an empty register, and remove the stored value. */
-function demandRegister(state: unknown): void {
+function assertRegister(state: unknown): void {
   const written = Object(state) === state && 'written' in (state as object) ? (state as Any).written : null
   if (written !== undefined && Object(written).timestampMs === undefined)
     throw new KvError('VALUE_INVALID', 'expected a register, such as the result of register.set(value)')
@@ -72,7 +72,7 @@ const changed = (state: Any, written: Written<PlainValue> | undefined, incoming 
 }
 
 function merge(state: Any, incoming: Any, wallNow: UnixMs, writer = '', context?: MergeContext): Merged<Any> {
-  demandRegister(incoming)
+  assertRegister(incoming)
   return changed(state, incoming.written?.newsFor(state.written, wallNow, writer, context, NAME), incoming)
 }
 

@@ -1,7 +1,7 @@
 /** Deletion log records for values with timestamped writes. */
 import type { FindRemoval, Removal } from '../contract.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
-import { Written } from './written.ts'
+import { Written } from './lww-value.ts'
 
 /** Creates the record that all writes to a part up to the time `upTo` were deleted. */
 export const deletion = (part: string, upTo: number, atMs: number): Removal => ({ part: `deleted ${part}`, upTo, atMs })

@@ -203,22 +203,22 @@ export class Written<T> implements Part<Written<T>> {
    */
   static fromJson<T>(json: unknown, path: string): Written<T> {
     const { value, encoded, deleted, timestampMs, writer = '', expiresAtMs, ttlMs } = jsonObject(json, path)
-    const demand = (holds: boolean, name: string, problem: string): void => {
+    const assertField = (holds: boolean, name: string, problem: string): void => {
       if (!holds) throw malformedJson(path + name, problem)
     }
     const isEdit = timestampMs === undefined
-    demand(deleted === undefined || deleted === true, '.deleted', 'must be true if present')
-    demand(!deleted || value === undefined, '', 'cannot have both deleted and value')
-    demand(deleted === true || value !== undefined, '.value', 'missing')
-    demand(encoded === undefined || typeof encoded === 'string', '.encoded', 'must be a base64 string')
-    demand(isWriter(writer), '.writer', 'invalid writer name')
-    demand(isEdit || isTimestamp(timestampMs), '.timestampMs', 'must be a timestamp')
-    demand(
+    assertField(deleted === undefined || deleted === true, '.deleted', 'must be true if present')
+    assertField(!deleted || value === undefined, '', 'cannot have both deleted and value')
+    assertField(deleted === true || value !== undefined, '.value', 'missing')
+    assertField(encoded === undefined || typeof encoded === 'string', '.encoded', 'must be a base64 string')
+    assertField(isWriter(writer), '.writer', 'invalid writer name')
+    assertField(isEdit || isTimestamp(timestampMs), '.timestampMs', 'must be a timestamp')
+    assertField(
       expiresAtMs === undefined || (!isEdit && isTimestamp(expiresAtMs)),
       '.expiresAtMs',
       'must be a timestamp, and requires timestampMs; use ttlMs for an edit',
     )
-    demand(
+    assertField(
       ttlMs === undefined || (isEdit && isTimestamp(ttlMs)),
       '.ttlMs',
       'must be a number of milliseconds, and cannot be combined with timestampMs',
