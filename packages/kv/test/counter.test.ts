@@ -134,7 +134,7 @@ describe('malformed counters', () => {
         ['a', 2],
       ],
     ],
-  ] as [string, PlainValue][])('are refused: %s', (_, rows) => {
+  ] as [string, PlainValue][])('are rejected: %s', (_, rows) => {
     expect(() => counter.decode(encodeValue(rows))).toThrowError(expect.objectContaining({ code: 'VALUE_INVALID' }))
   })
 

@@ -289,7 +289,11 @@ describe('a call from plain JavaScript with an invalid argument', () => {
     ['a function that returns nothing', () => store.update('k', mapType, (() => {}) as never), 'VALUE_INVALID'],
     ['a value instead of a register', () => store.update('k', register, (() => 5) as never), 'VALUE_INVALID'],
     ['a map instead of a register', () => store.mergeIn('k', register, mapType.empty() as never), 'VALUE_INVALID'],
-    ['one that promises nothing', () => store.update('k', mapType, (async () => {}) as never), 'VALUE_INVALID'],
+    [
+      'an async function that returns nothing',
+      () => store.update('k', mapType, (async () => {}) as never),
+      'VALUE_INVALID',
+    ],
   ])('is rejected with an error code: %s', async (_, act, code) => {
     expect(await codeOf(act())).toBe(code)
     expect(store.keys()).toEqual([])

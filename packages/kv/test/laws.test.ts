@@ -77,7 +77,7 @@ describe('checkLaws', () => {
   const broken: [law: Law, what: string, type: ValueType<State>][] = [
     [
       'idempotent',
-      'news for ever',
+      'a merge that always reports a change',
       mergeLike((state, incoming, wallNow) => ({
         state: lawful.merge(state, incoming, wallNow).state,
         change: incoming,
@@ -109,7 +109,7 @@ describe('checkLaws', () => {
     ],
     [
       'change is sound',
-      'a change that forgets an entry',
+      'a change that omits an entry',
       mergeLike((state, incoming, wallNow) => {
         const merged = lawful.merge(state, incoming, wallNow)
         return { ...merged, change: merged.change && new Map([...merged.change].slice(0, 1)) }
@@ -127,7 +127,7 @@ describe('checkLaws', () => {
     ],
     [
       'codec round trip',
-      'a state that goes on reading the bytes it was lent',
+      'a state that keeps a reference to borrowed bytes',
       {
         ...lawful,
         decode: (bytes) =>
@@ -155,7 +155,7 @@ describe('checkLaws', () => {
     ['replace removes what is missing', 'replace that merges', { ...lawful, replace: lawful.merge }],
     [
       'replace removes what is missing',
-      'tombstones with the old time lose to what they bury',
+      'tombstones that keep the old timestamp and lose to the removed entry',
       {
         ...lawful,
         replace: (state, next, wallNow) => {
@@ -168,7 +168,7 @@ describe('checkLaws', () => {
     ],
     [
       'replace by itself changes nothing',
-      'tombstones are buried again',
+      'tombstones that are stamped again',
       {
         ...lawful,
         replace: (state, next, wallNow) => {
@@ -181,7 +181,7 @@ describe('checkLaws', () => {
     ],
     [
       'tombstones drop once',
-      'a copy each time',
+      'a dropTombstones that always returns a copy',
       {
         ...lawful,
         dropTombstones: (state, limit) => ({

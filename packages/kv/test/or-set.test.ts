@@ -203,7 +203,7 @@ describe('malformed sets', () => {
     ['a map', {}],
     ['an element without a value', [[]]],
     ['an element without a writer', [[encodeValue('a')]]],
-    ['a writer that is no text', [[encodeValue('a'), [1, 1]]]],
+    ['a writer that is not a string', [[encodeValue('a'), [1, 1]]]],
     ['a writer twice', [[encodeValue('a'), ['x', 1], ['x', 2]]]],
     [
       'an element twice',

@@ -93,8 +93,8 @@ describe('malformed encodings of registers and maps', () => {
     ['no time', [0, '', null]],
     ['a fraction of a time', [1.5, '', null]],
     ['a time beyond all dates', [8.64e15 + 1, '', null]],
-    ['a writer that is no text', [1, 1, null]],
-    ['a value that is no bytes', [1, '', 'x']],
+    ['a writer that is not a string', [1, 1, null]],
+    ['a value that is not a byte array', [1, '', 'x']],
     ['a value whose bytes are damaged', [1, '', Uint8Array.of(0x92, 0x01)]],
     ['a value with an extension', [1, '', Uint8Array.of(0xd4, 0x72, 0x40)]],
   ])('are rejected: %s', (_, fields) => {
