@@ -1,4 +1,4 @@
-/** `hearsay`: the commands of `@hearsay/cli`, with the signals, the version and the member of this package. */
+/** Entry point of `hearsay`: connects the commands of `@hearsay/cli` to this package's signal handling, version and member. */
 import { runCli } from '@hearsay/cli'
 import type { MainIo } from './main.ts'
 import { onSignals, versionLine } from './process.ts'
@@ -26,7 +26,7 @@ export async function command(argv: readonly string[], io: CommandIo): Promise<n
   })
 }
 
-/** Runs until a signal stops it. */
+/** Runs `work` with an `AbortSignal` that SIGINT or SIGTERM aborts. */
 async function untilStopped(io: CommandIo, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
   const stopped = new AbortController()
   const ignore = onSignals(io.signals, { leave: () => stopped.abort(), insist: () => io.exit(130) })

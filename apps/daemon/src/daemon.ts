@@ -89,7 +89,7 @@ export async function runDaemon(requested: Config, io: DaemonIo): Promise<Daemon
   try {
     config = await withFreeName(config, log)
     node = await (io.createNode ?? createNode)({ ...nodeOptions(config, log), ...stores.nodeOptions, onJoinFailed })
-    // `node.ring(key)` without options, as the API calls it, uses the last ones.
+    // The API calls `node.ring(key)` without options, which reuses the options that are set here.
     for (const { key, ...options } of config.rings) node.ring(key, options)
     instance = joinRing(node, stores, config, log)
   } catch (error) {
@@ -125,7 +125,7 @@ export async function runDaemon(requested: Config, io: DaemonIo): Promise<Daemon
   }
 }
 
-/** The log of a configuration, which begins with its warnings. */
+/** Creates the logger for a configuration and logs the configuration's warnings. */
 export function loggerOf(config: Config, { stderr, colour = false }: DaemonIo): Logger {
   const { values, lacksProfile } = config
   const { 'log.format': format, 'log.level': level, 'config.file': file } = values
@@ -174,13 +174,13 @@ async function stop(node: HearsayNode, admin: Admin, http: HttpServer, log: Logg
 
 /** The daemon's instance in a ring. */
 interface RingInstance {
-  /** Why an orchestrator should wait, in a sentence; `undefined`: it need not. */
+  /** Returns the reason why the instance is not ready, or `undefined` if it is ready. */
   whyNotReady(): string | undefined
   /** Rejects with a `StartError` when the instance could not join the ring; otherwise stays pending. */
   readonly failed: Promise<never>
 }
 
-/** Joins the ring of `-ring.key` as an ingester does; `undefined` without that flag. The node leaves it by itself. */
+/** Joins the ring named by `-ring.key` as an ingester does, or returns `undefined` if it is unset. `node.leave()` leaves the ring. */
 function joinRing(node: HearsayNode, stores: RingStores, config: Config, log: Logger): RingInstance | undefined {
   const { values } = config
   const key = values['ring.key']
@@ -231,9 +231,9 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config): Rin
     zoneAwareness: values['ring.zone-awareness-enabled'],
     excludedZones: values['ring.excluded-zones'],
     heartbeatPeriodMs: values['ring.heartbeat-period'],
-    // The API allows for slower heartbeats only in a ring that was given no timeout.
+    // The API tolerates slower heartbeats only in a ring without a configured timeout.
     heartbeatTimeoutMs: given.has('ring.heartbeat-timeout') ? values['ring.heartbeat-timeout'] : undefined,
-    // The node's default has the same period, but spares the instances of other programs.
+    // The node's default uses the same period, but never removes the instances of other programs.
     ...(given.has('ring.auto-forget-unhealthy-periods') && {
       autoForgetAfterMs: forgetAfter || Number.POSITIVE_INFINITY,
     }),
@@ -252,7 +252,7 @@ function tokenGenerator(id: string, values: Config['values']) {
   }
 }
 
-/** Errors of the transport by their code, in terms of flags. */
+/** Messages for transport errors, by error code. Each names the flag to change. */
 const transportErrors: Readonly<Record<string, string>> = {
   ADDRESS_IN_USE: 'the port is in use; choose another one with -memberlist.bind-port (0 picks a free one)',
   ADDRESS_NOT_AVAILABLE: 'this machine has no such address; choose another one with -memberlist.bind-addr',
@@ -261,7 +261,7 @@ const transportErrors: Readonly<Record<string, string>> = {
     'this machine has no address in this IP family that other members could reach; listen on IPv4 and IPv6 with -memberlist.bind-addr=::',
 }
 
-/** An error of `createNode` as one sentence that names the flag to change. */
+/** Converts an error from `createNode` to a `StartError` whose message names the flag to change. */
 export function startError(cause: unknown): StartError {
   const {
     code = '',

@@ -30,7 +30,7 @@ export class StartError extends Error {
   }
 }
 
-/** Errors of `listen` by the code of the system. */
+/** The `StartError` code and message for each system error code of `listen`. */
 const listenErrors: Readonly<Record<string, readonly [code: StartErrorCode, sentence: string]>> = {
   EADDRINUSE: [
     'HTTP_ADDRESS_IN_USE',
@@ -43,7 +43,7 @@ const listenErrors: Readonly<Record<string, readonly [code: StartErrorCode, sent
   ],
 }
 
-/** A failure to serve HTTP as one sentence that names the flag to change. */
+/** Converts an HTTP listen error to a `StartError` whose message names the flag to change. */
 export function listenError(cause: NodeJS.ErrnoException, host: string, port: number): StartError {
   const where = `${host === '' ? 'all addresses' : isIPv6(host) ? `[${host}]` : host}, port ${port}`
   const errno = cause.code === 'EAFNOSUPPORT' ? 'EADDRNOTAVAIL' : String(cause.code)

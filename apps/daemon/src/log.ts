@@ -1,4 +1,4 @@
-/** The log: one event a line, in one of three formats. */
+/** The daemon's logger. It writes one event per line, as logfmt, JSON or human-readable text. */
 import type { Logger } from '@hearsay/node'
 import { timestamp } from './process.ts'
 
@@ -71,7 +71,7 @@ const pairs = (entries: readonly (readonly [string, unknown])[]): string =>
     .map(([key, value]) => `${key.replace(/[\s="]/g, '_')}=${logfmtValue(value)}`)
     .join(' ')
 
-/** Quoted as a JSON string when it has spaces, quotes, line ends or control characters. */
+/** Formats a logfmt value, quoting it as a JSON string if it contains spaces, quotes, line breaks or control characters. */
 function logfmtValue(value: unknown): string {
   const text = plain(value)
   return text !== '' && /^[^\s"=\\\p{C}]+$/u.test(text) ? text : quoteControls(JSON.stringify(text))
@@ -97,6 +97,6 @@ function json(value: unknown): string {
   }
 }
 
-/** Escapes line ends and control characters, also those that JSON allows. */
+/** Escapes line breaks and control characters, including those that JSON leaves unescaped. */
 const quoteControls = (text: string): string =>
   text.replace(/[\p{Cc}\u2028\u2029]/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`)

@@ -1,4 +1,4 @@
-/** `hearsayd` from its arguments to its exit status. */
+/** Entry point of `hearsayd`: parses the arguments, runs the daemon and returns the exit status. */
 import { type Config, type Environment, parseConfig, problemLines } from '@hearsay/config'
 import { configNotes, configYaml } from '@hearsay/config/internal'
 import { type Daemon, type DaemonIo, runDaemon } from './daemon.ts'
@@ -37,13 +37,13 @@ export async function main(argv: readonly string[], io: MainIo): Promise<number>
         daemon = await runDaemon(request.config, io)
         return daemon
       }
-      // While the daemon starts there is nothing to reload: it has just read its files.
+      // SIGHUP is ignored during startup, because the daemon has just read its files.
       return untilSignalled(io, start, () => daemon?.reload())
     }
   }
 }
 
-/** Prints a valid configuration. */
+/** Implements `-config.check`: prints a valid configuration and its warnings. */
 export function check(config: Config, io: MainIo): number {
   io.stderr(configNotes(config))
   io.stdout(configYaml(config))
@@ -51,8 +51,8 @@ export function check(config: Config, io: MainIo): number {
 }
 
 /**
- * Starts a member, waits for a signal or a failure, and stops the member. A second signal, a second later, ends the process with 130. `reload`: what
- * SIGHUP does; by default it ends the process.
+ * Starts a member, waits for a signal or a failure, and stops the member. A second signal at least one second later exits with status 130.
+ * `reload` handles SIGHUP; without it, SIGHUP terminates the process.
  */
 export async function untilSignalled(
   io: MainIo,

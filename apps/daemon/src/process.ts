@@ -1,4 +1,4 @@
-/** This process: streams, signals, version, and the service manager. */
+/** Access to the current process: standard streams, signals, version and the service manager. */
 import { spawn } from 'node:child_process'
 import { nodeClock } from '@hearsay/runtime'
 import { isAccessDenied, messageOf, permissionRemedy } from '@hearsay/runtime/internal'
@@ -8,22 +8,22 @@ import type { CommandIo } from './command.ts'
 /** Version of this package. */
 export const version: string = manifest.version
 
-/** `hearsayd 0.1.0 (node v20.19.0, linux/x64)`. */
+/** Returns the output of `--version`, such as `hearsayd 0.1.0 (node v20.19.0, linux/x64)`. */
 export const versionLine = (program: string): string =>
   `${program} ${version} (node ${process.version}, ${process.platform}/${process.arch})`
 
-/** Now, in ISO 8601 with milliseconds. */
+/** Returns the current time in ISO 8601, with milliseconds. */
 export const timestamp = (): string => new Date(nodeClock.wallNow()).toISOString()
 
-/** How programs differ. */
+/** Options of {@link processIo}. */
 export interface ProcessIoOptions {
-  /** Whether the program ends when the reader of its output does, as in `hearsay kv watch KEY | head -1`. Default false. */
+  /** Whether the program exits when its stdout pipe is closed, as in `hearsay kv watch KEY | head -1`. Default false. */
   readonly endsWithItsReader?: boolean | undefined
 }
 
 /** Standard streams, signals and exit of this process. */
 export function processIo({ endsWithItsReader = false }: ProcessIoOptions = {}): CommandIo {
-  // Without a listener, an error of a stream would end the process with a stack trace.
+  // Without a listener, a stream error would crash the process with a stack trace.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
   if (endsWithItsReader) process.stdout.on('error', end)
   return {
@@ -38,7 +38,7 @@ export function processIo({ endsWithItsReader = false }: ProcessIoOptions = {}):
   }
 }
 
-/** Ends the program as SIGTERM would. A reader that closed the pipe is not a failure; a full disk is one. */
+/** Shuts down as on SIGTERM after a stdout error. EPIPE is not a failure; any other error, such as a full disk, sets exit status 1. */
 function end({ code }: NodeJS.ErrnoException): void {
   if (code !== 'EPIPE') {
     process.exitCode = 1
@@ -48,11 +48,11 @@ function end({ code }: NodeJS.ErrnoException): void {
   process.emit('SIGTERM', 'SIGTERM')
 }
 
-/** On a terminal that has colours, unless NO_COLOR is set (no-color.org). */
+/** Whether a stream is a colour terminal and NO_COLOR is unset (no-color.org). */
 const hasColours = (stream: { readonly isTTY?: boolean | undefined }): boolean =>
   stream.isTTY === true && !process.env.NO_COLOR && process.env.TERM !== 'dumb'
 
-/** Ends the process with the status of `work`. An error that it throws is shown as one sentence. */
+/** Exits with the status that `work` resolves with. If it rejects, prints the first line of the error and exits with status 1. */
 export async function exitWith(program: string, work: Promise<number>): Promise<void> {
   const status = await work.catch((error: unknown) => {
     const { message, stack } = error instanceof Error ? error : new Error(String(error))
@@ -60,14 +60,14 @@ export async function exitWith(program: string, work: Promise<number>): Promise<
     process.stderr.write(`${program}: ${message.split('\n')[0]}${details}\n`)
     return 1
   })
-  // Exiting discards output that a slow reader of a pipe has not read yet.
+  // Flush first, because exiting discards output that a slow pipe reader has not consumed yet.
   await Promise.all(
     [process.stdout, process.stderr].map((stream) => new Promise<void>((done) => void stream.write('', () => done()))),
   )
   process.exit(status || process.exitCode)
 }
 
-/** A terminal and a launcher both send the same signal: within this time of the first one they count as one. */
+/** Signals within this time of the first are duplicates. A terminal and a launcher may both deliver the same signal. */
 const SAME_SIGNAL_MS = 1000
 
 type Signal = 'SIGINT' | 'SIGTERM' | 'SIGHUP'
@@ -78,19 +78,19 @@ export interface SignalSource {
   off(signal: Signal, listener: () => void): unknown
 }
 
-/** What signals do. */
+/** The callbacks that {@link onSignals} invokes. */
 export interface SignalActions {
-  /** The first SIGTERM or SIGINT. Called once. */
+  /** Called once, on the first SIGTERM or SIGINT. */
   leave(): void
-  /** Another one, a second or more after the first. */
+  /** Called on each further SIGTERM or SIGINT that arrives at least one second after the first. */
   insist(): void
-  /** Each SIGHUP. Default: SIGHUP ends the process. */
+  /** Called on each SIGHUP. Default: SIGHUP terminates the process. */
   readonly reload?: (() => void) | undefined
-  /** Monotonic milliseconds. Default: the system's clock. */
+  /** Monotonic clock in milliseconds. Default: the system clock. */
   readonly nowMs?: (() => number) | undefined
 }
 
-/** Listens until the returned function is called. */
+/** Installs the signal handlers. Returns a function that removes them. */
 export function onSignals(source: SignalSource, actions: SignalActions): () => void {
   const nowMs = actions.nowMs ?? nodeClock.now
   let firstAtMs: number | undefined
@@ -113,8 +113,8 @@ export function onSignals(source: SignalSource, actions: SignalActions): () => v
 export type Notify = (...states: readonly string[]) => void
 
 /**
- * The manager at `NOTIFY_SOCKET`; `undefined` without one. Node.js has no datagram sockets of the Unix kind, so systemd-notify, a part of systemd,
- * sends the states. When that fails, `complain` is called once.
+ * Returns a notifier for the service manager at `NOTIFY_SOCKET`, or `undefined` if the variable is unset. It spawns systemd-notify,
+ * because Node.js has no Unix datagram sockets. `complain` is called for the first failure only.
  */
 export function serviceManager(socket: string | undefined, complain: (sentence: string) => void): Notify | undefined {
   if (!socket) return undefined

@@ -5,11 +5,11 @@ import type { Logger, NodeOptions, Ring } from '@hearsay/node'
 import { type KvstoreRouter, routeKvstores } from '@hearsay/ring-stores'
 
 export interface RingStores {
-  /** For `createNode`. Empty if the configuration selects only gossip. */
+  /** Options to pass to `createNode`. Empty if all rings are gossiped. */
   readonly nodeOptions: Pick<NodeOptions, 'ringStore'>
   /** Joins a ring, and waits for its store if necessary. */
   join(ring: Ring, options: Parameters<Ring['join']>[0]): Promise<void>
-  /** Keeps a store that is down from delaying the exit. */
+  /** Prevents an unavailable store from delaying shutdown. */
   beginShutdown(): void
   close(): void
 }

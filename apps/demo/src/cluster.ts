@@ -1,20 +1,20 @@
-/** The cluster of the interactive demo: its member processes, what each knows of the others, and what can be done to them. */
+/** The cluster of the interactive demo: its member processes, their membership views, and the faults that the user can inject. */
 import type { MemberStatus } from '@hearsay/node'
 import { MemberProcess } from './member-process.ts'
 import { type MemberOptions, type Notice, now } from './messages.ts'
 
-/** Long enough that the others notice it. */
+/** Duration of a stall, long enough for the other members to detect it. */
 const STALL_MS = 6000
-/** Processes that start at the same time. Twenty at once would slow each other down. */
+/** Number of processes that start concurrently. Twenty at once would slow each other down. */
 const STARTING_AT_ONCE = 4
 
-/** Faster than memberlist's LAN preset, since a person is watching. */
+/** Member settings. They are faster than memberlist's LAN preset, so that the user does not have to wait. */
 const options: Pick<MemberOptions, 'tuning' | 'ring'> = {
   tuning: {
     probe: { intervalMs: 500, timeoutMs: 250 },
     pushPull: { intervalMs: 10_000 },
     rejoin: { intervalMs: 1000 },
-    // A killed member comes back from another port. By default, others accept that only half a minute later.
+    // A killed member restarts on another port. By default, the others would reject the new address for 30 seconds.
     deadNodeReclaimMs: 1,
   },
   ring: { heartbeatPeriodMs: 2000, heartbeatTimeoutMs: 10_000 },
@@ -24,21 +24,21 @@ interface ClusterMember {
   readonly name: string
   condition: 'starting' | 'running' | 'stalled' | 'killed'
   address: string
-  /** Its side of a cut network; 0 while the network works. */
+  /** The member's side of the network partition, or 0 if there is no partition. */
   side: number
-  /** The shared value as it knows it. */
+  /** The member's copy of the shared value. */
   value: string | undefined
-  /** The status that it has for each member. */
+  /** The status of each member in this member's view, by name. */
   readonly statuses: Map<string, MemberStatus>
   readonly process: MemberProcess
 }
 
-/** A member as the demo shows it. */
+/** The fields of a member that the demo displays. */
 export type ShownMember = Readonly<Omit<ClusterMember, 'process'>>
 
 const names =
   'ada bob cleo dan eve finn gus hana ivan jo kim lea max nora otto pia quin rosa sam tess uma vic wim xena yan zoe'
-/** The values are colours, and are shown in them. */
+/** The shared value cycles through these colour names. Each is displayed in its own colour. */
 const values = ['blue', 'green', 'yellow', 'red', 'magenta', 'cyan']
 
 const SIDES_APART = 'each side has declared the other dead'
@@ -49,7 +49,7 @@ export class Cluster {
   readonly log: EventLog
   /** The URL of the live page. */
   page: string | undefined
-  /** All members have started that were asked for at first. */
+  /** Whether all initial members have started. */
   isComplete = false
   readonly #members: ClusterMember[] = []
   readonly #onChange: () => void
@@ -62,12 +62,12 @@ export class Cluster {
     this.log = new EventLog(now, onChange)
   }
 
-  /** In the order in which they were added, also those that were killed. */
+  /** All members in the order in which they were added, including killed ones. */
   get members(): readonly ShownMember[] {
     return this.#members
   }
 
-  /** Starts so many members. Resolves when they are up. */
+  /** Starts `count` members. Resolves when all of them are up. */
   async start(count: number): Promise<void> {
     await this.add()
     let started = 1
@@ -78,7 +78,7 @@ export class Cluster {
     this.isComplete = true
   }
 
-  /** Adds a member, which joins one that runs. The name of a killed member is used first, unless `isNew`. */
+  /** Starts a member that joins through a running one. It reuses the name of a killed member, unless `isNew` is set. */
   async add(isNew = false): Promise<void> {
     const killed = isNew ? undefined : this.#members.find(({ condition }) => condition === 'killed')
     const name = killed?.name ?? names.split(' ').find((each) => !this.#find(each))
@@ -116,7 +116,7 @@ export class Cluster {
     for (const each of up.report.members) member.statuses.set(each.name, each.status)
     process.tell({ do: 'register', tokens: 64 })
     if (member.side > 0) this.#cutNetwork()
-    // The member that it should join may have been killed in the meantime.
+    // The seed may have been killed while this member was starting.
     const others = this.#running().filter((other) => other !== member)
     if (up.report.members.length === 1 && others.length > 0)
       process.tell({ do: 'join', addresses: others.map(({ address }) => address) })
@@ -126,7 +126,7 @@ export class Cluster {
     if (this.#pageServer === undefined) void this.#servePage(0)
   }
 
-  /** Ends a process without leaving. */
+  /** Kills a member's process, so that it does not leave the cluster gracefully. */
   kill(name: string): void {
     const member = this.#find(name)
     if (!member || member.condition === 'killed') return this.#notRunning(name)
@@ -156,7 +156,7 @@ export class Cluster {
     }, STALL_MS).unref()
   }
 
-  /** Cuts the network in two halves. */
+  /** Partitions the network into two halves. */
   cut(): void {
     const members = this.#members.filter(({ condition }) => condition !== 'killed')
     if (members.length < 2) return
@@ -172,7 +172,7 @@ export class Cluster {
     )
   }
 
-  /** Repairs the network. */
+  /** Heals the network partition. */
   heal(): void {
     if (this.#members.every(({ side }) => side === 0)) return
     this.log.forget(SIDES_APART)
@@ -182,7 +182,7 @@ export class Cluster {
     this.log.expect(TOGETHER, () => this.#running().every(({ name }) => this.#haveAllStatus(name, 'alive')))
   }
 
-  /** One member changes the value that all share. */
+  /** Makes the named member write the next shared value. */
   setValue(name: string): void {
     const member = this.#find(name)
     if (member?.condition !== 'running') return this.#notRunning(name)
@@ -195,7 +195,7 @@ export class Cluster {
     member.process.tell({ do: 'set-value', value })
   }
 
-  /** Ends every process. */
+  /** Terminates all member processes. */
   async close(): Promise<void> {
     this.#isClosed = true
     await Promise.all(this.#members.map(({ process }) => process.end()))
@@ -230,7 +230,7 @@ export class Cluster {
     this.log.add(`${name} is not running: select another member with the arrow keys`)
   }
 
-  /** Tells each member which addresses it cannot reach. */
+  /** Sends each member the addresses that the partition blocks for it. */
   #cutNetwork(): void {
     for (const { address, side, process } of this.#members) {
       const others = this.#members.filter((other) => other.address !== '' && other.side !== side)
@@ -260,7 +260,7 @@ export interface LogLine {
 /** Maximum number of lines kept in the demo's event log. */
 const MAX_LINES = 100
 
-/** What happened, and how long it took until an expected state was reached. */
+/** The demo's event log. It also measures how long the cluster takes to reach an expected state. */
 export class EventLog {
   readonly lines: LogLine[] = []
   readonly #now: () => number
@@ -280,18 +280,18 @@ export class EventLog {
     this.#onChange()
   }
 
-  /** Logs how long it takes until something is true, unless it is already. Replaces an expectation with the same text. */
+  /** Logs the time until `isTrue` holds, unless it holds already. Replaces a pending expectation with the same text. */
   expect(text: string, isTrue: () => boolean): void {
     this.forget(text)
     if (!isTrue()) this.#expected.push({ text, isTrue, since: this.#now() })
   }
 
-  /** Does not expect it any more. */
+  /** Cancels the pending expectation with this text. */
   forget(text: string): void {
     this.#expected = this.#expected.filter((each) => each.text !== text)
   }
 
-  /** To be called when something has changed. */
+  /** Logs and removes the expectations that now hold. Call it after every state change. */
   check(): void {
     const reached = this.#expected.filter(({ isTrue }) => isTrue())
     this.#expected = this.#expected.filter((each) => !reached.includes(each))
@@ -299,5 +299,5 @@ export class EventLog {
   }
 }
 
-/** `84 ms`, `2.3 s`. */
+/** Formats a duration, such as `84 ms` or `2.3 s`. */
 export const duration = (ms: number): string => (ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`)

@@ -1,8 +1,8 @@
 import { type Address, type Transport, TransportError } from '@hearsay/transport'
 
-/** A transport that can be cut off from some addresses, in both directions, as by a broken network. */
+/** A transport that simulates a network partition by blocking traffic to and from chosen addresses. */
 export interface CuttableTransport extends Transport {
-  /** Cuts it off from these addresses, and connects it with all others. */
+  /** Blocks these addresses and unblocks all others. */
   cut(addresses: Iterable<Address>): void
 }
 
@@ -18,7 +18,7 @@ export function cuttable(inner: Transport): CuttableTransport {
         onPacket: (from, bytes) => {
           if (!unreachable.has(from)) handler.onPacket(from, bytes)
         },
-        // The port of an incoming connection does not name its member. The other side is cut off as well, and does not dial.
+        // Incoming streams are not filtered, because their source port identifies no member. The peer's transport blocks the dial.
         onStream: (stream) => handler.onStream(stream),
         onDrop: (reason, peer, detail) => handler.onDrop(reason, peer, detail),
       }),

@@ -1,6 +1,6 @@
 /**
- * `npm run demo`: in a terminal, a cluster with keys to change it. With `--tour`, `--once` or `--json`, and without a terminal, a tour that runs
- * by itself; unless `--once`, its cluster then keeps running until Ctrl-C.
+ * `npm run demo`. In a terminal, it runs an interactive cluster. With `--tour`, `--once` or `--json`, or without a terminal, it runs a
+ * scripted tour. The tour's cluster then keeps running until Ctrl-C, unless `--once` is given.
  */
 import { parseArgs } from 'node:util'
 import { jsonPrinter, textPrinter } from './output.ts'
@@ -59,7 +59,7 @@ function parse() {
       options: {
         nodes: { type: 'string', default: '5' },
         tour: { type: 'boolean', default: false },
-        /** The former name of `--tour`. */
+        /** Alias of `--tour`. */
         story: { type: 'boolean', default: false },
         once: { type: 'boolean', default: false },
         json: { type: 'boolean', default: false },

@@ -1,4 +1,4 @@
-/** Starts the process of a member, and talks to it. */
+/** Forks the process of a demo member and communicates with it over IPC. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
 import { fileURLToPath } from 'node:url'
@@ -6,7 +6,7 @@ import type { Command, MemberOptions, Notice, Request } from './messages.ts'
 
 type NoticeOf<Type extends Notice['type']> = Extract<Notice, { type: Type }>
 
-/** A process that does not end within this time is killed: one that is stalled does not react. */
+/** Time after which a process that has not exited is killed. A stalled process cannot handle SIGTERM. */
 const END_TIMEOUT_MS = 2000
 
 export class MemberProcess {
@@ -15,7 +15,7 @@ export class MemberProcess {
   readonly #notices = new EventEmitter().setMaxListeners(0)
   #nextId = 1
 
-  /** `errors`: where the process writes errors that it does not report. */
+  /** `errors` selects whether the child's stderr is inherited or discarded. */
   constructor(options: MemberOptions, errors: 'inherit' | 'ignore') {
     const script = fileURLToPath(new URL('./member.js', import.meta.url))
     this.name = options.name
@@ -24,20 +24,20 @@ export class MemberProcess {
     this.#process.on('exit', () => this.#notices.emit('exit'))
   }
 
-  /** Sends a command without waiting for it. Returns the id of the answer. */
+  /** Sends a command without waiting for the response. Returns the request ID. */
   tell(command: Command): number {
     const request: Request = { id: this.#nextId++, command }
     if (this.#process.connected) this.#process.send(request)
     return request.id
   }
 
-  /** Sends a command and waits until it is done. */
+  /** Sends a command and resolves with the response once the member has executed it. */
   ask(command: Command): Promise<NoticeOf<'answer'>> {
     const id = this.tell(command)
     return this.next('answer', (notice) => notice.id === id)
   }
 
-  /** The next notice of a type that satisfies `isWanted`. Rejects when the member reports an error, ends, or takes too long. */
+  /** Resolves with the next notice of this type that satisfies `isWanted`. Rejects on a member error, on exit or on timeout. */
   next<Type extends Notice['type']>(
     type: Type,
     isWanted: (notice: NoticeOf<Type>) => boolean = () => true,
@@ -59,7 +59,7 @@ export class MemberProcess {
     })
   }
 
-  /** Calls back for every notice of a type, until the returned function is called. */
+  /** Calls `listener` for every notice of this type. Returns a function that unsubscribes. */
   on<Type extends Notice['type']>(type: Type, listener: (notice: NoticeOf<Type>) => void): () => void {
     const inner = (notice: Notice): void => {
       if (notice.type === type) listener(notice as NoticeOf<Type>)
@@ -73,7 +73,7 @@ export class MemberProcess {
     return () => this.#notices.off('exit', listener)
   }
 
-  /** Ends the process and waits until it is gone. With `SIGKILL` it has no time to leave the cluster, as in a crash. */
+  /** Terminates the process and waits for it to exit. `SIGKILL` simulates a crash. */
   async end(signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
     if (this.#process.exitCode !== null || this.#process.signalCode !== null) return
     const exit = once(this.#process, 'exit')

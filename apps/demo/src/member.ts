@@ -1,4 +1,4 @@
-/** One member of the demo, in a process of its own: a node on loopback that does what it is told. */
+/** The child process of one demo member: a node on loopback that executes commands from the parent process. */
 import { createAdmin } from '@hearsay/admin'
 import { serveHttp } from '@hearsay/admin/internal'
 import { createNode, type HearsayNode, type RingDesc, register, ringDesc } from '@hearsay/node'
@@ -16,7 +16,7 @@ const send = (notice: Notice): void => {
 const sendError = (error: unknown): void =>
   send({ type: 'error', message: error instanceof Error ? error.message : String(error) })
 
-// No member outlives the demo. Ctrl-C reaches every process of a terminal, and the demo decides when its members end.
+// Exit with the parent. SIGINT is ignored, because Ctrl-C reaches the whole process group and the parent controls shutdown.
 process.on('disconnect', () => process.exit())
 process.on('SIGTERM', () => process.exit())
 process.on('SIGINT', () => {})
@@ -69,19 +69,19 @@ async function obey(node: HearsayNode, transport: CuttableTransport, command: Co
     case 'cut':
       return transport.cut(command.addresses)
     case 'stall':
-      // The whole process sleeps and reads nothing.
+      // Blocks the event loop, so that the process handles no I/O.
       return void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.forMs)
     case 'serve-page':
       page = `${(await serveHttp('127.0.0.1', command.port, createAdmin(node))).url}/`
       return
     case 'leave':
       await node.leave()
-      // The answer is sent before that.
+      // Deferred, so that the response is sent before the IPC channel closes.
       setImmediate(() => process.disconnect?.())
   }
 }
 
-/** The timestamp of an entry is its version, so that it must grow. */
+/** Marks an instance as read-only. The entry's timestamp is its version, so it must increase. */
 function withReadOnly(ring: RingDesc, id: string): RingDesc {
   const entry = ring.get(id)
   if (!entry) return ring

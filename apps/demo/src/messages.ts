@@ -1,7 +1,7 @@
-/** What the demo and its member processes send each other. */
+/** The IPC messages between the demo and its member processes. */
 import type { MemberStatus, NodeOptions, RingOptions } from '@hearsay/node'
 
-/** How a member is started. */
+/** Startup options of a member process. */
 export interface MemberOptions {
   readonly name: string
   readonly join: readonly string[]
@@ -9,26 +9,26 @@ export interface MemberOptions {
   readonly ring: Pick<RingOptions, 'heartbeatPeriodMs' | 'heartbeatTimeoutMs'>
 }
 
-/** What a member is told to do. */
+/** A command from the demo to a member. */
 export type Command =
   | { readonly do: 'report' }
   /** Join the ring. */
   | { readonly do: 'register'; readonly tokens: number }
-  /** Take no new work in the ring. */
+  /** Mark the member's ring instance as read-only. */
   | { readonly do: 'set-read-only' }
   /** Change the value that all members share. */
   | { readonly do: 'set-value'; readonly value: string }
   | { readonly do: 'join'; readonly addresses: readonly string[] }
-  /** Exchange nothing with these addresses, as in a broken network. */
+  /** Block all traffic to and from these addresses, to simulate a partition. */
   | { readonly do: 'cut'; readonly addresses: readonly string[] }
-  /** Stall for so long, as a process does that is swapped out. */
+  /** Block the event loop for `forMs`, like a process that is swapped out. */
   | { readonly do: 'stall'; readonly forMs: number }
-  /** Serve the live page. Port 0 picks one. */
+  /** Serve the live page. Port 0 selects a free port. */
   | { readonly do: 'serve-page'; readonly port: number }
-  /** Leave the ring and the cluster, and end. */
+  /** Leave the ring and the cluster, then exit. */
   | { readonly do: 'leave' }
 
-/** From the demo to a member. */
+/** A command with the ID that its response will carry. */
 export interface Request {
   readonly id: number
   readonly command: Command
@@ -38,10 +38,10 @@ export interface Request {
 export interface MemberReport {
   readonly name: string
   readonly address: string
-  /** The URL of its live page, if it serves one. */
+  /** The URL of the member's live page, if it serves one. */
   readonly page: string | undefined
   readonly members: readonly { readonly name: string; readonly status: MemberStatus }[]
-  /** The ring as this member knows it. */
+  /** The instances in this member's copy of the ring. */
   readonly instances: readonly {
     readonly id: string
     readonly state: string
@@ -49,10 +49,10 @@ export interface MemberReport {
     readonly healthy: boolean
     readonly readOnly: boolean
   }[]
-  /** Equal for two members that know the same ring. */
+  /** Hash of the ring. It is equal on members whose copies are equal. */
   readonly hash: string
   readonly counters: {
-    /** What the stores of other members have sent over connections. */
+    /** Number of store replication messages received over persistent connections. */
     readonly storeMessagesReceived: number
     readonly storeBytesReceived: number
   }
@@ -61,7 +61,7 @@ export interface MemberReport {
 /** Milliseconds since the epoch, comparable between the processes of a machine. */
 export const now = (): number => performance.timeOrigin + performance.now()
 
-/** From a member to the demo. `at` is by {@link now}. */
+/** A message from a member to the demo. `at` is a timestamp from {@link now}. */
 export type Notice =
   | { readonly type: 'up'; readonly at: number; readonly report: MemberReport }
   | { readonly type: 'ring'; readonly at: number; readonly report: MemberReport }
@@ -71,7 +71,7 @@ export type Notice =
       readonly at: number
       readonly event: string
       readonly name: string
-      /** `undefined`: it is not in the list any more. */
+      /** The member's new status, or `undefined` if it was removed from the member list. */
       readonly status: MemberStatus | undefined
       readonly source: string | undefined
       readonly accuser: string | undefined

@@ -23,7 +23,7 @@ export interface TourEvent {
   /** The ring's instances: a count or a list of names. */
   readonly instances?: number | string
   readonly hash?: string
-  /** What is wrong in a member's copy of the ring. */
+  /** The errors found in a member's copy of the ring. */
   readonly wrong?: string
   readonly agreed?: boolean
 }

@@ -1,4 +1,4 @@
-/** The interactive demo: a picture of a cluster in the terminal, and keys to change it. */
+/** The interactive demo: draws the cluster in the terminal and handles key presses. */
 import { once } from 'node:events'
 import { emitKeypressEvents } from 'node:readline'
 import type { ReadStream, WriteStream } from 'node:tty'
@@ -6,10 +6,10 @@ import { stripVTControlCharacters, styleText } from 'node:util'
 import type { MemberStatus } from '@hearsay/node'
 import { Cluster, duration, type LogLine, type ShownMember } from './cluster.ts'
 
-/** Time between two actions as long as no key was pressed. */
+/** Interval between automatic actions, which run until the first key press. */
 const ACTION_INTERVAL_MS = 8000
 
-/** What the interactive demo needs. */
+/** Options of {@link runInTerminal}. */
 export interface TerminalOptions {
   readonly nodes: number
   readonly input: ReadStream
@@ -17,7 +17,7 @@ export interface TerminalOptions {
   readonly hasColours: boolean
 }
 
-/** Runs until `q`, Ctrl-C or a signal, and ends all member processes. */
+/** Runs the interactive demo until `q`, Ctrl-C or a signal, then terminates all member processes. */
 export async function runInTerminal({ nodes, input, output, hasColours }: TerminalOptions): Promise<void> {
   let selected = 'ada'
   let isAutomatic = true
@@ -67,13 +67,13 @@ export async function runInTerminal({ nodes, input, output, hasColours }: Termin
   await cluster.close()
 }
 
-/** What the picture shows. */
+/** The state that one frame displays. */
 export interface Scene {
   readonly members: readonly ShownMember[]
   readonly selected: string | undefined
   readonly page: string | undefined
   readonly lines: readonly LogLine[]
-  /** No key was pressed yet. */
+  /** Whether the demo is running automatically because no key has been pressed yet. */
   readonly isAutomatic: boolean
 }
 
@@ -105,12 +105,12 @@ const keys = [
   ['q', 'quit'],
 ] as const
 
-/** Title, head of the table, a line between, and keys. */
+/** Number of rows taken by the title, the table heading, the separators and the key help. */
 const FIXED_ROWS = 6
-/** Lines of the log that are shown even with many members. */
+/** Minimum number of log rows, however many members there are. */
 const MIN_LOG_ROWS = 5
 
-/** The picture as at most `rows` lines, none wider than `columns`. */
+/** Renders a frame as at most `rows` lines, none wider than `columns`. */
 export function frame(scene: Scene, { columns, rows, hasColours }: TerminalSize): readonly string[] {
   const paint = (style: Style, text: string): string => (hasColours ? styleText(style, text) : text)
   const { members, selected } = scene
@@ -155,25 +155,25 @@ function row(
   return isSelected ? `${paint('bold', '▸')} ${text}` : `  ${text}`
 }
 
-/** The selected member is always shown. */
+/** Returns the index of the first visible member, scrolling so that the selected member is visible. */
 function firstShown(members: readonly ShownMember[], selected: string | undefined, room: number): number {
   const index = members.findIndex(({ name }) => name === selected)
   return Math.max(0, Math.min(index - room + 1, members.length - room))
 }
 
-/** Cuts a line that is too wide; then it has no colours. */
+/** Truncates a line that is too wide. A truncated line loses its colours. */
 function fit(line: string, columns: number): string {
   const plain = stripVTControlCharacters(line)
   return plain.length <= columns ? line : `${plain.slice(0, columns - 1)}…`
 }
 
-/** Shortest time between two pictures. */
+/** Minimum interval between two redraws. */
 const REFRESH_INTERVAL_MS = 80
 
 const ENTER = '\x1b[?1049h\x1b[?25l'
 const LEAVE = '\x1b[?25h\x1b[?1049l'
 
-/** Draws over the whole terminal and reads keys, until it is closed. The terminal is then as before. */
+/** Draws on the terminal's alternate screen and reads keys. Closing it restores the terminal. */
 export class Screen {
   readonly #input: ReadStream
   readonly #output: WriteStream
@@ -181,7 +181,7 @@ export class Screen {
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
 
-  /** `draw` returns the lines of the picture; `onKey` gets the name of each key, `^c` for Ctrl-C. */
+  /** `draw` returns the lines of a frame. `onKey` receives the name of each key, such as `^c` for Ctrl-C. */
   constructor(input: ReadStream, output: WriteStream, draw: () => readonly string[], onKey: (key: string) => void) {
     this.#input = input
     this.#output = output
@@ -194,17 +194,17 @@ export class Screen {
       onKey(key.ctrl ? `^${key.name}` : (key.name ?? text ?? '')),
     )
     input.resume()
-    // Otherwise the terminal would not show what is typed after a crash.
+    // Leave raw mode even after a crash, or the terminal would no longer echo input.
     process.once('exit', () => this.close())
     this.refresh()
   }
 
-  /** Draws the picture again soon. */
+  /** Schedules a redraw. */
   readonly refresh = (): void => {
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined
       if (this.#isClosed) return
-      // Drawn over the old picture line by line, so that it does not flicker.
+      // Overwrites the previous frame line by line, to avoid flicker.
       this.#output.write(`\x1b[H${this.#draw().join('\x1b[K\r\n')}\x1b[K\x1b[J`)
     }, REFRESH_INTERVAL_MS)
   }

@@ -6,21 +6,21 @@ import type { Printer } from './output.ts'
 const TOKENS = 64
 const names = ['ada', 'bob', 'cleo', 'dan', 'eve'] as const
 
-/** Faster than memberlist's LAN preset, so that the tour takes half a minute. */
+/** Probe settings that are faster than memberlist's LAN preset, so that the tour takes half a minute. */
 const quick = { probe: { intervalMs: 400, timeoutMs: 150 } }
 const gossipOnly = { ...quick, pushPull: { intervalMs: 0 } }
-/** Broadcasts are sent with probes as well, so that both have to be off. */
+/** Disables gossip. Probes are disabled too, because broadcasts are piggybacked on them. */
 const withoutGossip = { gossip: { intervalMs: 0 }, probe: { intervalMs: 0 }, pushPull: { intervalMs: 500 } }
 
 /** The running cluster at the end of the tour. */
 export interface TourResult {
   readonly members: readonly MemberProcess[]
-  /** Whether all members know the same, right ring. */
+  /** Whether all members have the same ring, and it is the expected one. */
   readonly agreed: boolean
   readonly page: string | undefined
 }
 
-/** Plays all chapters. The members keep running. */
+/** Runs all chapters of the tour and leaves the members running. */
 export async function runTour(printer: Printer): Promise<TourResult> {
   const cluster = new TourCluster(printer, gossipOnly)
   const page = await start(cluster)
@@ -58,7 +58,7 @@ class TourCluster {
     return this.members.find((member) => member.name === name)!
   }
 
-  /** Takes a member off the list. */
+  /** Removes a member from `members` and returns it. Its process keeps running. */
   remove(name: string): MemberProcess {
     const member = this.member(name)
     this.members.splice(this.members.indexOf(member), 1)
@@ -69,7 +69,7 @@ class TourCluster {
     return Promise.all(this.members.map(async (member) => (await member.ask({ do: 'report' })).report))
   }
 
-  /** Lets one member do something, and measures when the ring of each other member first satisfies `isWanted`. */
+  /** Sends a command to one member, and measures the time until each other member's ring satisfies `isWanted`. */
   async spread(name: string, command: Command, isWanted: (report: MemberReport) => boolean): Promise<Delays> {
     const others = this.members.filter((member) => member.name !== name)
     const arrivals = others.map((member) => member.next('ring', ({ report }) => isWanted(report), 30_000))
@@ -78,7 +78,7 @@ class TourCluster {
   }
 }
 
-/** Returns the URL of the live page. */
+/** Starts the cluster and resolves with the URL of the live page. */
 async function start(cluster: TourCluster): Promise<string | undefined> {
   const { printer } = cluster
   printer.chapter(
@@ -240,15 +240,15 @@ async function agreement(cluster: TourCluster): Promise<boolean> {
   return agreed
 }
 
-/** What every member should know. */
+/** The expected content of every member's ring. */
 export interface Expectation {
-  /** Instances that have registered and run. */
+  /** IDs of the instances that have registered and are running. */
   readonly living: readonly string[]
-  /** Instances whose process was killed: not in the ring any more, or unhealthy. */
+  /** IDs of the instances whose process was killed. They must be absent from the ring or unhealthy. */
   readonly killed: readonly string[]
 }
 
-/** Everything that is wrong in what one member knows. */
+/** Lists the differences between one member's ring and the expectation. */
 export function mistakes({ instances }: MemberReport, { living, killed }: Expectation): readonly string[] {
   const wrong: string[] = []
   for (const id of living) {
@@ -265,7 +265,7 @@ export function mistakes({ instances }: MemberReport, { living, killed }: Expect
   return wrong
 }
 
-/** Whether all members know the same ring, and the right one. */
+/** Whether all members have the same ring, and it matches the expectation. */
 export const agrees = (reports: readonly MemberReport[], expectation: Expectation): boolean =>
   reports.length === expectation.living.length &&
   reports.every((report) => mistakes(report, expectation).length === 0) &&
@@ -281,7 +281,7 @@ const delays = (since: number, notices: readonly { readonly at: number }[]): Del
 const sum = (reports: readonly MemberReport[], counter: Counter): number =>
   reports.reduce((total, { counters }) => total + counters[counter], 0)
 
-/** Checks again and again until it is true. Rejects after a minute. */
+/** Polls until `isTrue` resolves with true. Rejects after `timeoutMs`. */
 async function until(isTrue: () => Promise<boolean>, timeoutMs = 60_000): Promise<void> {
   const end = now() + timeoutMs
   while (!(await isTrue())) {

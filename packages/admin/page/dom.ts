@@ -1,8 +1,8 @@
-/** Elements, made and kept. Whatever comes from the cluster only ever becomes text. */
+/** Helpers that create and update DOM elements. Data from the cluster is inserted only as text, never as HTML. */
 
 type Child = Node | string
 
-/** An HTML element with attributes and children; an attribute that is `undefined` is left out. */
+/** Creates an HTML element with attributes and children. Attributes that are `undefined` are omitted. */
 export function element<Name extends keyof HTMLElementTagNameMap>(
   name: Name,
   attributes: Readonly<Record<string, string | undefined>> = {},
@@ -15,35 +15,35 @@ export function element<Name extends keyof HTMLElementTagNameMap>(
   return made
 }
 
-/** The same for the elements of a drawing. */
+/** Creates an SVG element with attributes. */
 export function shape(name: string, attributes: Readonly<Record<string, string | number>>): SVGElement {
   const made = document.createElementNS('http://www.w3.org/2000/svg', name)
   for (const [attribute, value] of Object.entries(attributes)) made.setAttribute(attribute, String(value))
   return made
 }
 
-/** The element of the page with this id. */
+/** Returns the element with this ID. */
 export const byId = (id: string): HTMLElement => document.getElementById(id) as HTMLElement
 
-/** Sets a text only if it is another one, so that nothing is drawn or read out again. */
+/** Sets an element's text only if it differs, to avoid repaints and repeated screen reader announcements. */
 export function say(target: Element, text: string): void {
   if (target.textContent !== text) target.textContent = text
 }
 
-/** Sets an attribute only if it is another one. */
+/** Sets an attribute only if its value differs. */
 export function mark(target: Element, attribute: string, value: string): void {
   if (target.getAttribute(attribute) !== value) target.setAttribute(attribute, value)
 }
 
-/** How the rows of a list become elements. */
+/** Callbacks that render the rows of a list as elements. */
 export interface Rows<Row, Made extends Element> {
   readonly key: (row: Row) => string
   readonly make: (row: Row) => Made
-  /** Brings an element up to date; also called once after it was made. */
+  /** Updates an element from its row. Also called right after the element is created. */
   readonly update?: (made: Made, row: Row) => void
 }
 
-/** Keeps the children of an element in step with rows: each row has one element for as long as it is there. */
+/** Returns a function that reconciles the children of `parent` with a list of rows, reusing one element per row key. */
 export function keeper<Row, Made extends Element>(parent: Element, { key, make, update }: Rows<Row, Made>) {
   const kept = new Map<string, Made>()
   return (rows: readonly Row[]): void => {

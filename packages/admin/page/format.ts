@@ -1,19 +1,19 @@
-/** Numbers and moments for people. */
+/** Formats numbers and times for display. */
 
-/** A whole number with thin gaps between thousands. */
+/** Formats a number as an integer, with narrow spaces as thousands separators. */
 export const count = (value: number): string => Math.round(value).toLocaleString('en-US').replaceAll(',', '\u202f')
 
-/** `one member`, `3 members`. */
+/** Formats a count with its noun, such as `1 member` or `3 members`. */
 export const counted = (value: number, noun: string): string => `${count(value)} ${noun}${value === 1 ? '' : 's'}`
 
-/** Bytes with their unit. */
+/** Formats a size in B, kB or MB. */
 export function bytes(value: number): string {
   if (value < 1000) return `${Math.round(value)} B`
   const [size, unit] = value < 1e6 ? [value / 1e3, 'kB'] : [value / 1e6, 'MB']
   return `${size < 10 ? size.toFixed(1) : count(size)} ${unit}`
 }
 
-/** The time of day in the reader's zone; of another day also which. */
+/** Formats a time in the browser's time zone. The date is included unless it is today. */
 export function clock(at: string | number): string {
   const moment = new Date(at)
   const isToday = moment.toDateString() === new Date().toDateString()
@@ -21,7 +21,7 @@ export function clock(at: string | number): string {
   return `${day}${moment.toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' })}`
 }
 
-/** A share of a whole. */
+/** Formats a fraction from 0 to 1 as a percentage. */
 export const percent = (share: number): string => {
   const value = share * 100
   return `${value === 0 || value >= 10 ? Math.round(value) : value.toFixed(1)}\u202f%`

@@ -1,4 +1,4 @@
-/** What one sees first: the verdict, and four numbers. */
+/** The top section of the live page: the cluster status and four headline figures. */
 import type { TrafficJson } from '../src/overview/overview.ts'
 import { duration } from '../src/text.ts'
 import { byId, mark, say } from './dom.ts'
@@ -6,7 +6,7 @@ import { bytes, count } from './format.ts'
 import type { State } from './state.ts'
 import { verdict } from './verdict.ts'
 
-/** Draws the verdict and the numbers, now and whenever it is called. */
+/** Returns a function that renders the cluster status and the headline figures. */
 export function glanceView(state: State): () => void {
   return () => {
     const { node } = state
@@ -46,7 +46,7 @@ function spread({ count: samples, exact, medianMs, p95Ms }: NonNullable<State['n
   )
 }
 
-/** Averages of the last seconds, and the curve of the last two minutes. */
+/** Renders the average traffic of the last five seconds, and the sparklines. */
 function traffic(rows: readonly TrafficJson[]): void {
   const last = rows.slice(-5)
   const mean = (read: (row: TrafficJson) => number) =>
@@ -71,7 +71,7 @@ function traffic(rows: readonly TrafficJson[]): void {
   )
 }
 
-/** The last minute: 60 wide, the highest value 30 high, the newest on the right; each point the mean of three seconds. */
+/** Draws a sparkline of the last 60 seconds, with the newest value on the right. Each point is a three-second average. */
 function curve(id: string, values: readonly number[]): void {
   const means = values.flatMap((value, index) =>
     index < 2 ? [] : [(value + values[index - 1]! + values[index - 2]!) / 3],

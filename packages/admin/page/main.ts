@@ -1,4 +1,4 @@
-/** The live page: one stream of updates, drawn as they come. */
+/** Entry point of the live page: subscribes to the overview stream and renders each update. */
 import type { OverviewJson, UpdateJson } from '../src/overview/overview.ts'
 import { byId, mark, say } from './dom.ts'
 import { glanceView } from './glance.ts'
@@ -46,12 +46,12 @@ function connect(): void {
   stream.addEventListener('update', ({ data }) => draw(apply(state, JSON.parse(data) as UpdateJson)))
   stream.addEventListener('error', () => {
     connection(false)
-    // After an answer that is no stream, such as 503 while the node starts, a browser does not try again by itself.
+    // Browsers do not reconnect after a response that is not an event stream, such as a 503 while the node starts.
     if (stream?.readyState === EventSource.CLOSED) retry = setTimeout(connect, 2000)
   })
 }
 
-// A browser opens few connections to one server, so a hidden page closes its own.
+// Browsers limit the connections per server, so a hidden page closes its stream.
 document.addEventListener('visibilitychange', () => {
   if (document.hidden) disconnect()
   else connect()

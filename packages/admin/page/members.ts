@@ -1,15 +1,15 @@
-/** Who is there: a field of marks for the whole, a table for each one. */
+/** The members card: a grid of status markers, and a table with one row per member. */
 import type { MemberJson } from '../src/api/members.ts'
 import { duration } from '../src/text.ts'
 import { byId, element, keeper, mark, say } from './dom.ts'
 import { count } from './format.ts'
 import type { State } from './state.ts'
 
-/** Members that need attention come first. */
+/** Sort order of the member states. Members that need attention come first. */
 const order: Readonly<Record<MemberJson['state'], number>> = { dead: 0, suspect: 1, alive: 2, left: 3 }
 const states = ['alive', 'suspect', 'dead', 'left'] as const
 
-/** Draws the members, now and whenever it is called. */
+/** Returns a function that renders the members card. */
 export function membersView(state: State): () => void {
   const search = byId('member-search') as HTMLInputElement
   const field = byId('member-field')

@@ -1,9 +1,9 @@
-/** What the page shows of the rings before the reader chooses. */
+/** Selects the ring that the page shows by default. */
 import { isIngesterRing } from '../src/checks/components.ts'
 import type { NodeJson } from '../src/overview/overview.ts'
 import type { RingPictureJson } from '../src/overview/ring-picture.ts'
 
-/** The ring with the most urgent finding, or else that of the ingesters, or else the first. */
+/** Returns the ring with the most urgent finding, falling back to the ingester ring and then to the first ring. */
 export function openingRing(
   rings: readonly RingPictureJson[],
   findings: NodeJson['findings'] = [],

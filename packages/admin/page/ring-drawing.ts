@@ -1,38 +1,38 @@
-/** The drawing of a ring: outside the key space as it lies, inside what each instance owns of it, with a circle for each zone. */
+/** The ring diagram. The outer band shows who owns each key range, and one inner band per zone shows each instance's total share. */
 import type { MemberJson } from '../src/api/members.ts'
 import type { RingPictureJson } from '../src/overview/ring-picture.ts'
 import { shape } from './dom.ts'
 
-/** Colours of zones; further ones begin again. */
+/** Number of zone colours. Further zones reuse them. */
 const HUES = 6
-/** Pieces of the key space, as the server cuts it. */
+/** Number of segments into which the server divides the key space. */
 const PIECES = 720
 const keyBand: Band = { inner: 92, outer: 98 }
-/** Where the shares are: for one zone, and for several. */
+/** Radii of the area that shows the shares, for a ring with one zone and for a ring with several. */
 const shareBands = { one: { inner: 62, outer: 88 }, several: { inner: 46, outer: 88 } }
 
-/** The radii between which something is drawn. */
+/** The inner and outer radius of a band in the diagram. */
 interface Band {
   readonly inner: number
   readonly outer: number
 }
 
-/** An instance as it is shown. */
+/** Display data for one ring instance. */
 export interface Segment {
   readonly id: string
   readonly zone: string
-  /** The share of keys that lookups give it. */
+  /** The share of keys that lookups route to the instance. */
   readonly ownership: number
-  /** The share that its tokens cover. */
+  /** The share of keys that the instance's tokens cover. */
   readonly covered: number
-  /** Classes of its colour: by zone; where there are none, each has its own. Neighbours differ in tone. */
+  /** CSS classes for the colour. The hue identifies the zone, or the instance if there are no zones. Neighbours differ in tone. */
   readonly colour: string
-  /** Its state in the ring, or why that does not count. */
+  /** The displayed state: `dead`, `unhealthy`, or otherwise the instance's ring state. */
   readonly condition: string
   readonly tone: 'alive' | 'suspect' | 'dead'
 }
 
-/** The instances of a ring. A member that is dead is shown as dead even when its last heartbeat is recent. */
+/** Returns display data for a ring's instances. An instance whose member is dead is shown as dead even if its heartbeat is recent. */
 export function segments({ instances }: RingPictureJson, members: ReadonlyMap<string, MemberJson>): readonly Segment[] {
   const zones = [...new Set(instances.map(({ zone }) => zone))]
   const places = new Map<string, number>()
@@ -53,7 +53,7 @@ export function segments({ instances }: RingPictureJson, members: ReadonlyMap<st
   })
 }
 
-/** All bands, each piece with the id of its instance. Every zone has an owner for each key, and so a circle of its own. */
+/** Yields the SVG arcs, each tagged with its instance ID. Each zone gets its own band, because every zone has an owner for each key. */
 export function* ringDrawing(all: readonly Segment[], arcs: RingPictureJson['arcs']): Generator<SVGElement> {
   const zones = [...new Set(all.map(({ zone }) => zone))]
   const { inner, outer } = zones.length > 1 ? shareBands.several : shareBands.one
@@ -79,9 +79,9 @@ function piece({ id, colour, tone }: Segment, from: number, to: number, band: Ba
   return shape('path', { d: sector(from, to, band), class: classes, 'data-of': id })
 }
 
-/** A part of a band, from one share of the full turn to another, clockwise from the top. */
+/** Returns the SVG path of a band's sector. `from` and `to` are fractions of a full turn, clockwise from the top. */
 function sector(from: number, to: number, { inner, outer }: Band): string {
-  // A full turn would end where it begins, and be nothing.
+  // SVG does not draw an arc whose start and end points coincide.
   const end = Math.min(to, from + 0.9999)
   const point = (share: number, radius: number) =>
     `${(radius * Math.sin(2 * Math.PI * share)).toFixed(2)} ${(-radius * Math.cos(2 * Math.PI * share)).toFixed(2)}`

@@ -1,4 +1,4 @@
-/** The chosen ring: its drawing, and its instances as a table. */
+/** The ring card: the diagram of the selected ring and a table of its instances. */
 import type { RingPictureJson } from '../src/overview/ring-picture.ts'
 import { byId, element, keeper, mark, say } from './dom.ts'
 import { counted, percent } from './format.ts'
@@ -6,7 +6,7 @@ import { openingRing } from './ring-choice.ts'
 import { ringDrawing, type Segment, segments } from './ring-drawing.ts'
 import type { State } from './state.ts'
 
-/** Draws the chosen ring, now and whenever it is called. */
+/** Returns a function that renders the selected ring. */
 export function ringView(state: State): () => void {
   const choice = byId('ring-choice') as HTMLSelectElement
   const drawing = byId('ring-drawing')
@@ -17,7 +17,7 @@ export function ringView(state: State): () => void {
     update: (row, segment) => updateRow(row, segment, largest),
   })
 
-  /** Leaves only the pieces of one instance in full colour. */
+  /** Dims all arcs except those of one instance. `undefined` clears the highlight. */
   function highlight(id: string | undefined): void {
     drawing.classList.toggle('searching', id !== undefined)
     for (const arc of drawing.querySelectorAll('[data-of]'))

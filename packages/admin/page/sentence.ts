@@ -1,24 +1,24 @@
-/** Membership events as sentences, with who said so and why. */
+/** Converts membership events to timeline sentences that include their evidence. */
 import type { TimelineJson } from '../src/overview/overview.ts'
 import { names, reasons } from '../src/text.ts'
 
-/** What happened to one member, or to several at once. */
+/** A timeline entry: one event, or a group of events of the same type. */
 export interface Entry {
-  /** Of the first event. */
+  /** The ID of the entry's first event. */
   readonly id: string
   readonly type: TimelineJson['type'] | 'refuted'
   readonly at: string
-  /** Whom it is about. */
+  /** Names of the affected members. */
   readonly members: readonly string[]
-  /** What happened, after the names. */
+  /** The verb phrase that follows the member names. */
   readonly what: string
-  /** How it is known; may be empty. */
+  /** The evidence for the event. May be empty. */
   readonly why: string
 }
 
-/** Events of one kind so close to each other are told as one. */
+/** Consecutive events of the same type are grouped if they are less than this far apart. */
 const TOGETHER_MS = 5000
-/** From so many on. */
+/** Minimum number of events in a group that is shown as a single entry. */
 const CROWD = 4
 
 const verbs: Readonly<Record<TimelineJson['type'], readonly [one: string, many: string]>> = {
@@ -32,7 +32,7 @@ const verbs: Readonly<Record<TimelineJson['type'], readonly [one: string, many: 
   conflict: ['has a name conflict', 'have name conflicts'],
 }
 
-/** The timeline, newest first. */
+/** Converts events to timeline entries, newest first. */
 export function timeline(events: readonly TimelineJson[]): readonly Entry[] {
   const groups: TimelineJson[][] = []
   for (const event of events) {
@@ -44,7 +44,7 @@ export function timeline(events: readonly TimelineJson[]): readonly Entry[] {
   return groups.flatMap((group) => (group.length >= CROWD ? [crowd(group)] : group.map(entry))).reverse()
 }
 
-/** Why that was last said of a member, as a sentence with a space after it; empty if the timeline does not know. */
+/** Returns the evidence for a member's latest event of this type, as a sentence with a trailing space, or `''` if there is none. */
 export function reasonFor(events: readonly TimelineJson[], type: TimelineJson['type'], name: string): string {
   const event = events.findLast((each) => each.type === type && each.member.name === name)
   const why = event ? reasons(event).join(', ') : ''

@@ -1,4 +1,4 @@
-/** What the server has told so far: the overview, kept up to date row by row. */
+/** The page's copy of the overview, updated row by row from the server's stream. */
 import {
   keyOfRow,
   type ListName,
@@ -8,31 +8,31 @@ import {
   type UpdateJson,
 } from '../src/overview/overview.ts'
 
-/** Everything that can be shown. Rows are in the order in which they came. */
+/** All data that the page can display. Rows are in order of arrival. */
 export interface State {
   node: NodeJson | undefined
   readonly rows: { readonly [List in ListName]: Map<string, OverviewJson[List][number]> }
 }
 
-/** Part of the state that may have changed. */
+/** The name of a part of the state, used to report what changed. */
 export type Part = ListName | 'node'
 
 const lists = Object.keys(rowKeys) as ListName[]
 
-/** Before anything was heard. */
+/** Returns the state before the first overview has arrived. */
 export const emptyState = (): State => ({
   node: undefined,
   rows: Object.fromEntries(lists.map((list) => [list, new Map()])) as unknown as State['rows'],
 })
 
-/** Begins again with a whole overview. */
+/** Replaces the state with a full overview. Returns all parts as changed. */
 export function reset(state: State, overview: OverviewJson): ReadonlySet<Part> {
   for (const list of lists) state.rows[list].clear()
   apply(state, overview)
   return new Set<Part>([...lists, 'node'])
 }
 
-/** Takes an update over; says what it was about. */
+/** Applies an update to the state. Returns the parts that changed. */
 export function apply(state: State, update: UpdateJson): ReadonlySet<Part> {
   const parts = new Set<Part>()
   if (update.node) {

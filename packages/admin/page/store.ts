@@ -1,11 +1,11 @@
-/** Keys of the store, and what has changed in them. */
+/** The cards that list the store's keys and their recent changes. */
 import type { KeyJson } from '../src/api/kv.ts'
 import type { ChangeJson, FieldJson } from '../src/overview/changes.ts'
 import { byId, element, keeper, mark, say } from './dom.ts'
 import { bytes, clock, count, counted } from './format.ts'
 import type { State } from './state.ts'
 
-/** Draws the keys, now and whenever it is called. */
+/** Returns a function that renders the list of keys. */
 export function keysView(state: State): () => void {
   const show = keeper<KeyJson, HTMLTableRowElement>(byId('key-rows'), {
     key: ({ key }) => key,
@@ -37,16 +37,16 @@ export function keysView(state: State): () => void {
   }
 }
 
-/** Where the value of a key can be read. */
+/** Returns the relative URL that shows a key's value. */
 const linkTo = (key: string): string => `memberlist?viewKey=${encodeURIComponent(key)}&format=json-pretty`
 
-/** Draws the changes, now and whenever it is called. */
+/** Returns a function that renders the recent changes. */
 export function changesView(state: State): () => void {
   const show = keeper<ChangeJson, HTMLLIElement>(byId('change-rows'), { key: ({ id }) => id, make: changeItem })
   return () => {
     const changes = [...state.rows.changes.values()].reverse()
     byId('change-none').hidden = changes.length > 0
-    // Heartbeats come after other changes.
+    // Heartbeats are listed after all other changes.
     show([...changes.filter(({ routine }) => !routine), ...changes.filter(({ routine }) => routine)])
   }
 }
@@ -85,7 +85,7 @@ const origins: Readonly<Record<string, string>> = {
   expiry: 'expired',
 }
 
-/** Fields under the path of the entry that they belong to. */
+/** Groups fields by the path of the entry that contains them. */
 function byEntry(fields: readonly FieldJson[]): readonly (readonly [string, readonly FieldJson[]])[] {
   const entries = new Map<string, FieldJson[]>()
   for (const field of fields) {
@@ -95,7 +95,7 @@ function byEntry(fields: readonly FieldJson[]): readonly (readonly [string, read
   return [...entries]
 }
 
-/** An entry's name, then its fields as they were and are. What merely goes with a write is not shown, but who made it. */
+/** Renders an entry's name, its writer, and the old and new values of its fields. Write metadata is not listed as fields. */
 function entryItem(entry: string, fields: readonly FieldJson[]): HTMLElement {
   const writer = fields.find(({ path }) => /(^|\.)writer$/.test(path))?.after.split('/')[0]
   const shown = fields.filter(({ path }) => !/(^|\.)(writer|timestampMs)$/.test(path))
@@ -120,5 +120,5 @@ function fieldParts({ path, before, after }: FieldJson): readonly (HTMLElement |
   ]
 }
 
-/** Dates come in seconds or milliseconds. */
+/** Formats a Unix timestamp that may be in seconds or in milliseconds. */
 const moment = (value: string): string => (Number(value) < 1e11 ? clock(Number(value) * 1000) : clock(Number(value)))

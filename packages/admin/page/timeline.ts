@@ -1,14 +1,14 @@
-/** Accusations, refutations, arrivals and farewells, newest first. */
+/** The timeline card: suspicions, refutations, joins and leaves, newest first. */
 import { names } from '../src/text.ts'
 import { byId, element, keeper } from './dom.ts'
 import { clock } from './format.ts'
 import { type Entry, timeline } from './sentence.ts'
 import type { State } from './state.ts'
 
-/** Draws the timeline, now and whenever it is called. */
+/** Returns a function that renders the timeline. */
 export function timelineView(state: State): () => void {
   const show = keeper<Entry, HTMLLIElement>(byId('event-rows'), {
-    // A crowd grows: then it is another entry.
+    // The key includes the member count, so that a group is rendered again when it grows.
     key: ({ id, members }) => `${id} ${members.length}`,
     make: ({ type, at, members, what, why }) =>
       element(

@@ -1,21 +1,21 @@
-/** Whether the cluster is well, in one sentence. */
+/** Summarizes the health of the cluster in one sentence. */
 import type { MemberJson } from '../src/api/members.ts'
 import type { NodeJson, TimelineJson } from '../src/overview/overview.ts'
 import { names } from '../src/text.ts'
 import { count } from './format.ts'
 import { reasonFor } from './sentence.ts'
 
-/** How it looks. */
+/** The cluster status that the page displays. */
 export interface Verdict {
   readonly tone: 'good' | 'calm' | 'warn' | 'bad'
   readonly headline: string
   readonly detail: string
 }
 
-/** A member that died is missed for so long, as by the alert GossipMembersDead. */
+/** How long a dead member is reported as missing. It matches the GossipMembersDead alert. */
 const MISSED_MS = 3_600_000
 
-/** Judges by what this node sees. */
+/** Determines the cluster status from this node's view. */
 export function verdict(
   node: NodeJson,
   members: readonly MemberJson[],
@@ -30,7 +30,7 @@ export function verdict(
   if (!node.joined) return notJoined(node, alive.length)
   const skews = node.problems?.filter(({ code }) => code === 'HEARSAY_CLOCK_SKEW') ?? []
   const links = node.problems?.filter(({ code }) => code === 'HEARSAY_LINK_BROKEN') ?? []
-  // A wrong clock may be another member's, and a broken link has a detour. Neither must hide a failure.
+  // Clock skew may be another member's fault, and a broken link is relayed around. Neither may hide a failure.
   const problem = node.problems?.find((each) => !skews.includes(each) && !links.includes(each))
   const warnings = [...links.slice(0, 3), ...skews.slice(0, 3)].map(({ message }) => sentence(message))
   if (problem) return { tone: 'bad', headline: 'This node needs attention', detail: sentence(problem.message) }
@@ -86,7 +86,7 @@ export function verdict(
   }
 }
 
-/** Who died and was forgotten. Newcomers take the places of as many, since a new process often has a new name. */
+/** Returns the members that died and were reaped, unless at least as many others have joined: a restart often changes the name. */
 function missed(members: readonly MemberJson[], events: readonly TimelineJson[], nowMs: number): readonly string[] {
   const known = new Set(members.map(({ name }) => name))
   const dead = new Set<string>()
@@ -101,7 +101,7 @@ function missed(members: readonly MemberJson[], events: readonly TimelineJson[],
   return missing.length > newcomers ? missing : []
 }
 
-/** The remedy of the first finding, and the next ones. */
+/** Returns the remedy of the first finding, followed by the summaries of the next two. */
 function advice({ findings = [] }: NodeJson): string {
   const further = findings.slice(1, 3).map(({ summary }) => `${summary}.`)
   return [findings[0]?.remedy, ...further, 'Run hearsay doctor for details.'].join(' ')

@@ -1,4 +1,4 @@
-/** What the handler reads and changes of a node: a structural interface, which the result of `createNode()` satisfies. */
+/** The parts of a node that the handler uses, as a structural interface that the result of `createNode()` satisfies. */
 import type { HistogramCounts, KvMetrics, KvStore } from '@hearsay/kv'
 import type { Member, MemberEvent, MemberlistMetrics, MemberProblem, ZoneRoutingMetrics } from '@hearsay/membership'
 import type { PartitionOwner, PartitionRingEditor, Ring, RingView } from '@hearsay/ring'
@@ -62,7 +62,7 @@ export interface MessagingCounters {
   readonly messagesReceived: number
   readonly requestsSent: number
   readonly requestsReceived: number
-  /** The figures of topics. Nodes of earlier releases do not have them. */
+  /** Topic counters, starting with the number of published messages. Absent on nodes of earlier releases. */
   readonly topicMessagesPublished?: number
   readonly topicMessagesDelivered?: number
   readonly topicGaps?: number
@@ -73,13 +73,13 @@ export interface MessagingCounters {
   readonly drops: ReadonlyMap<string, number>
   /** Failed calls, by error code. */
   readonly failures: ReadonlyMap<string, number>
-  /** Requests of this member, by name. Nodes of earlier releases do not have it. */
+  /** Requests sent by this member, by name. Absent on nodes of earlier releases. */
   readonly sentByName?: ReadonlyMap<string, RequestCounts>
-  /** Calls of this member's handlers, by name. Nodes of earlier releases do not have it. */
+  /** Calls of this member's handlers, by name. Absent on nodes of earlier releases. */
   readonly handledByName?: ReadonlyMap<string, RequestCounts>
-  /** How far each clock that disagrees is ahead, in milliseconds by member. Nodes of earlier releases do not have it. */
+  /** Clock offset in milliseconds of each member whose clock is skewed; positive means ahead. Absent on nodes of earlier releases. */
   readonly clockSkewsMs?: ReadonlyMap<string, number>
-  /** The figures of relaying. Nodes of earlier releases do not have them. */
+  /** Members that cannot be connected to directly. This and the relay counters are absent on nodes of earlier releases. */
   readonly brokenLinks?: readonly { readonly member: string }[]
   readonly relayedConnections?: number
   readonly bytesRelayed?: number

@@ -35,7 +35,7 @@ export interface AdminOptions {
   readonly whyNotReady?: (() => string | undefined) | undefined
   /** Returns the body of `GET /api/v1/config`: the effective configuration as plain data, without secrets. Default: the route returns 404. */
   readonly config?: (() => object) | undefined
-  /** Settings from the file of Mimir, Loki or Tempo, with which lookups follow its distributors. Default none. */
+  /** Settings from a Mimir, Loki or Tempo configuration file that make lookups match its distributors. Default none. */
   readonly distributors?: DistributorSettings | undefined
   /** Also exports metrics under this program's metric names, so that its dashboards and alerts include the node. Default none. */
   readonly metricsOf?: MetricsProgram | undefined
@@ -61,7 +61,7 @@ export interface Admin {
   close(): void
 }
 
-/** Probes and scrapers use service names, so these paths are answered under any name. */
+/** Paths that are exempt from the `Host` check, because probes and scrapers use service names. */
 const openPaths: ReadonlySet<string> = new Set(['/live', '/ready', '/metrics'])
 
 /**
@@ -145,7 +145,7 @@ export class AdminOptionsError extends Error {
   readonly code = 'OPTION_INVALID'
 }
 
-/** Values are not repeated in messages, since they may be secret. */
+/** Option validators. Their messages omit the value, which may be a secret. */
 const checks: Checks<AdminOptions> = {
   apiToken: must('a non-empty string', (value) => typeof value === 'string' && value !== ''),
   allowedHosts: must(

@@ -1,4 +1,4 @@
-/** A server of `node:http` for the handler alone, with limits on what clients can make it hold. */
+/** A standalone `node:http` server for the handler, with limits on the resources that clients can hold. */
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type RequestListener, type Server, STATUS_CODES } from 'node:http'
 import { type AddressInfo, isIPv6, type Socket } from 'node:net'
@@ -11,7 +11,7 @@ import { type NodeListener, requestListener } from './node.ts'
 const MAX_CONNECTIONS = 512
 /** Maximum number of pipelined requests on one connection. A client that sends more is disconnected. */
 const MAX_PIPELINED_REQUESTS = 16
-/** How long a client has for reading why its request was refused. */
+/** Time that a client has to read the error response to a malformed request before its connection is destroyed. */
 const REFUSAL_GRACE_MS = 1000
 /** How long requests in progress may take when the server closes. */
 const CLOSING_GRACE_MS = 500
@@ -32,7 +32,7 @@ export async function serveHttp(host: string, port: number, admin: Pick<Admin, '
     keepAliveTimeout: 5000,
     connectionsCheckingInterval: 5000,
   }
-  // The listener refuses a request without a Host itself, as a problem in JSON.
+  // The listener rejects a request without a Host header itself, so that the response is a JSON problem.
   const server = createServer({ ...timeouts, requireHostHeader: false }, oneByOne(requestListener(admin)))
   server.on('clientError', refuse)
   limitConnections(server)
@@ -51,9 +51,9 @@ export async function serveHttp(host: string, port: number, admin: Pick<Admin, '
   }
 }
 
-/** Answers each request of a connection when the client takes the answer to the one before, so that few answers wait for it. */
+/** Handles a connection's pipelined requests sequentially, so that responses do not accumulate for a client that does not read. */
 function oneByOne(listener: NodeListener): RequestListener {
-  /** For each connection with a request in progress, what is to be done after it. */
+  /** The queued requests of each connection that has a request in progress. */
   const waiting = new WeakMap<Socket, (() => void)[]>()
   return (request, response) => {
     const { socket } = request
@@ -75,9 +75,9 @@ function oneByOne(listener: NodeListener): RequestListener {
   }
 }
 
-/** Closes connections above {@link MAX_CONNECTIONS}: first those that wait for their client, so that silent clients lock nobody out. */
+/** Enforces {@link MAX_CONNECTIONS}. Evicts connections that are waiting on their client, so that idle clients cannot lock others out. */
 function limitConnections(server: Server): void {
-  /** Each with its latest request until that is answered. Those that changed last are at the end. */
+  /** Open connections, each with its request in progress, if any. The least recently active come first. */
   const open = new Map<Socket, IncomingMessage | undefined>()
   const move = (socket: Socket, request?: IncomingMessage) => open.delete(socket) && open.set(socket, request)
   server.on('connection', (socket: Socket) => {
@@ -96,7 +96,7 @@ function limitConnections(server: Server): void {
   })
 }
 
-/** Answers malformed requests with a problem in JSON, as the API does. */
+/** Responds to a malformed request with a JSON problem, as the API does. */
 function refuse({ code = '', message }: NodeJS.ErrnoException, socket: Socket): void {
   if (!socket.writable || code === 'ECONNRESET') return void socket.destroy()
   const status = { HPE_HEADER_OVERFLOW: 431, ERR_HTTP_REQUEST_TIMEOUT: 408 }[code] ?? 400

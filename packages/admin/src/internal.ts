@@ -1,4 +1,4 @@
-/** For the daemon, the command and the demo. It may change in any release. */
+/** Internal exports for the daemon, the CLI and the demo. They may change in any release. */
 export { hostOf, isIngesterRing, needsQuorum, productOf, stableName } from './checks/components.ts'
 export type {
   EntryFacts,

@@ -1,4 +1,4 @@
-/** The handler as a listener of `node:http`, which Express, Fastify and others can call, too. */
+/** Adapts the handler to a `node:http` request listener, which Express, Fastify and other frameworks can also mount. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { getRequestListener, RequestError } from '@hono/node-server'
 import type { Admin } from './admin.ts'
@@ -37,7 +37,7 @@ export function requestListener(admin: Pick<Admin, 'fetch'>, { prefix = '' }: Li
     const path = (request.url ?? '').slice(prefix.length) || '/'
     const place = placeWithoutSlash(request, path)
     if (place !== undefined) return void response.writeHead(308, { location: `./${place}/` }).end()
-    // Load balancers check the health in HTTP/1.0, which has no Host header. They have no host name, so there is none to check.
+    // Load balancers send HTTP/1.0 health checks without a Host header, so there is no host name to validate.
     if (request.httpVersion === '1.0') request.headers.host ??= 'localhost'
     response.setTimeout(IDLE_MS, () => response.destroy())
     request.url = path
@@ -45,7 +45,7 @@ export function requestListener(admin: Pick<Admin, 'fetch'>, { prefix = '' }: Li
   }
 }
 
-/** The page's links are relative to where it is mounted: `/gossip` must become `/gossip/`. */
+/** Returns the last path segment if the page was requested without a trailing slash, which its relative links need. */
 function placeWithoutSlash(request: IncomingMessage, path: string): string | undefined {
   const { originalUrl = request.url } = request as IncomingMessage & { readonly originalUrl?: string }
   const [outer = ''] = (originalUrl ?? '').split('?')

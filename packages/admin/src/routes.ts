@@ -1,4 +1,4 @@
-/** Every path of the handler, and the function that answers it. */
+/** The route table: every path that the handler serves, and the function that handles it. */
 import type { ProblemLogger } from '@hearsay/runtime'
 import { Hono } from 'hono'
 import type { Registry } from 'prom-client'
@@ -31,7 +31,7 @@ import type { AdminSystem } from './system.ts'
 /** The logger of an application may lack `info`. */
 type AdminLogger = Pick<ProblemLogger, 'error'> & Partial<Pick<ProblemLogger, 'info'>>
 
-/** What the routes work with. */
+/** The dependencies of the route handlers. */
 interface Parts {
   readonly node: () => AdminNode | undefined
   readonly options: Omit<AdminOptions, 'logger'> & { readonly logger: AdminLogger }
@@ -43,7 +43,7 @@ interface Parts {
   readonly isClosed: () => boolean
 }
 
-/** The API, the probes and the pages, with the answers to unknown paths and to errors. */
+/** Creates the router for the API, the probes and the pages, including its 404 and error handlers. */
 export function router(parts: Parts): Hono<AdminEnv> {
   const app = new Hono<AdminEnv>({ strict: true })
   for (const [path, handlers] of Object.entries(resources(parts))) route(app, path, handlers)
@@ -75,7 +75,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     '/ready': {
       GET: () => {
         const state = readiness(parts.node(), options.readyRequiresJoin ?? false)
-        // Called even when the answer is known: it may measure for how long everything has been healthy.
+        // Always call the hook, even if the node is not ready, because it may measure how long everything has been healthy.
         const reason = options.whyNotReady?.()
         const ready = state.ready && !parts.isClosed() && reason === undefined
         return Response.json(
@@ -173,7 +173,7 @@ const accepts = (request: Request, type: string): boolean => (request.headers.ge
 
 const wantsJson = (request: Request): boolean => accepts(request, 'application/json')
 
-/** The last event that a reader has before it resumes. */
+/** Returns the ID of the last event that a resuming client received. */
 const lastEventId = (request: Request): string | null => request.headers.get('last-event-id')
 
 const asset = (text: string, contentType: string): Response =>

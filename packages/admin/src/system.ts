@@ -1,4 +1,4 @@
-/** Clock and timers of this package: the only place that touches them. */
+/** The clock and timers that the handler uses, behind an interface that tests can replace. */
 import { detached } from '@hearsay/runtime/internal'
 
 /** The clock and timers that the handler uses. */

@@ -1,7 +1,7 @@
-/** Membership events in words, for the page and the command. */
+/** Describes membership events in words, for the live page and the CLI. */
 import type { MembershipEventJson } from './api/members.ts'
 
-/** A duration with about two significant digits. */
+/** Formats a duration with about two significant digits. */
 export function duration(ms: number): string {
   if (ms < 1) return `${ms.toFixed(2)} ms`
   if (ms < 10) return `${ms.toFixed(1)} ms`
@@ -13,7 +13,7 @@ export function duration(ms: number): string {
     : `${Math.floor(minutes / 60)} h ${minutes % 60} min`
 }
 
-/** Names as a phrase: `a, b and c`, or `a, b, c and 7 more`. */
+/** Joins names into a phrase, such as `a, b and c` or `a, b, c and 7 more`. */
 export function names(all: readonly string[], shown = 3): string {
   if (all.length > shown + 1) return `${all.slice(0, shown).join(', ')} and ${all.length - shown} more`
   return all.length < 2 ? (all[0] ?? '') : `${all.slice(0, -1).join(', ')} and ${all.at(-1)}`

@@ -1,4 +1,4 @@
-/** Commands that ask a daemon: `members`, `events`, `kv`, `ring`, `lookup` and `keys`. Each returns its output. */
+/** Commands that use a daemon's HTTP API: `members`, `events`, `kv`, `ring`, `lookup` and `keys`. Each returns its output. */
 
 import {
   type InstanceJson,
@@ -48,7 +48,7 @@ export function membersTable(list: readonly MemberJson[], colour: boolean): stri
   return formatTable(list, columns, colour)
 }
 
-/** The first byte of the metadata of Serf's agents, which contains their tags. */
+/** The magic first byte of Serf agent metadata that contains tags. */
 const SERF_TAGS = 0xff
 
 function metaText(base64: string): string {
@@ -59,21 +59,21 @@ function metaText(base64: string): string {
     .join(' ')
 }
 
-/** The events of one member, or of all. */
+/** The member filter and the output of `hearsay events`. */
 interface EventQuery {
   readonly member: string | undefined
   readonly view: View
   readonly write: (text: string) => void
 }
 
-/** Writes the events that the daemon has kept. Resolves with the ID of the last one. */
+/** Prints the events that the daemon has buffered. Resolves with the ID of the last one. */
 export async function pastEvents(client: Client, query: EventQuery): Promise<string | undefined> {
   const { events } = await client.json<{ events: readonly TimelineJson[] }>('/api/v1/overview')
   for (const event of events) writeEvent(event, query)
   return events.at(-1)?.id
 }
 
-/** Writes the events after that one, until `signal` aborts. */
+/** Prints the events that follow `lastId`, until `signal` aborts. */
 export async function followEvents(
   client: Client,
   query: EventQuery,
@@ -122,7 +122,7 @@ export async function kvList(client: Client, view: View): Promise<string> {
   return view.json ? jsonLine(answer) : formatTable(answer.keys, keyColumns)
 }
 
-/** One value as JSON: indented, or on one line for programs. */
+/** Returns a value as indented JSON, or on one line with `--json`. */
 export async function kvGet(client: Client, key: string, view: View): Promise<string> {
   const value = await client.json<unknown>(keyPath(key))
   return view.json ? jsonLine(value) : `${prettyJson(value)}\n`
@@ -131,7 +131,7 @@ export async function kvGet(client: Client, key: string, view: View): Promise<st
 /** Options of `hearsay kv put`. */
 export interface PutOptions {
   readonly codec?: string | undefined
-  /** Replace instead of merging, and only the version with this tag. */
+  /** If set, the value is replaced instead of merged, and only if its version has this ETag. */
   readonly ifMatch?: string | undefined
 }
 
@@ -209,9 +209,9 @@ const replicaColumns: readonly Column<ReplicaJson>[] = [
   { title: 'STATE', cell: ({ state }) => state, colourOf: colourOfState },
 ]
 
-/** The instances of a ring. */
+/** Formats the instances of a ring as a table. */
 export function ringTable(ring: RingJson, colour: boolean): string {
-  // Tokens of several zones may lie side by side, so that one zone has nearly all of the whole ring.
+  // Show per-zone shares, because the tokens of different zones may be adjacent, which gives one zone nearly the whole ring.
   const hasZones = ring.instances.some(({ zone }) => zone !== '')
   const [title, share] = hasZones ? (['OF ITS ZONE', 'zoneOwnership'] as const) : (['OWNERSHIP', 'ownership'] as const)
   const columns: readonly Column<InstanceJson>[] = [
@@ -229,7 +229,7 @@ const redIfNo = (cell: string): Colour | undefined => (cell === 'no' ? 'red' : u
 const heartbeat = (seconds: number): string =>
   seconds > 0 && seconds < 8.64e12 ? new Date(seconds * 1000).toISOString().replace('.000Z', 'Z') : '-'
 
-/** Options of `hearsay lookup`. The daemon has the defaults. */
+/** Options of `hearsay lookup`. The daemon applies the defaults. */
 export interface LookupOptions {
   readonly op?: string | undefined
   readonly rf?: string | undefined
@@ -242,7 +242,7 @@ export interface LookupOptions {
   readonly hash?: string | undefined
 }
 
-/** The replicas of a key, and why it is them. */
+/** Implements `hearsay lookup`: lists the replicas of a key and explains how they were selected. */
 export async function lookup(
   client: Client,
   ring: string,
@@ -277,12 +277,12 @@ export async function lookup(
   return `${table}${[...skipped, ...hashed, `${errors}; ${printable(answer.why)}`, ...assumed].join('\n')}\n`
 }
 
-/** What `hearsay keys` does. */
+/** The actions of `hearsay keys`. */
 export const keyActions = ['list', 'add', 'use', 'remove'] as const
 
 /**
- * Lists the encryption keys of a daemon, or changes them and lists the result. `given`: a key in base64, a fingerprint to use or remove, or `-` for
- * a key from standard input. No output shows a key, even when an argument is wrong.
+ * Lists a daemon's encryption keys, or changes them and lists the result. `given` is a base64 key, a fingerprint to use or remove, or `-`
+ * to read a key from standard input. The output never contains a key, even if an argument is invalid.
  */
 export async function keys(
   client: Client,
@@ -309,7 +309,7 @@ export async function keys(
     body: JSON.stringify({ [known]: key }),
     headers: { 'content-type': 'application/json' },
   })
-  // With its first key, a member refuses all members that have none.
+  // Once it has its first key, a member rejects all members without one.
   const isFirst = known === 'add' && answer.keys.length === 1 && answer.verifyIncoming && !view.json
   return keysText(answer, view) + (isFirst ? 'messages from members without this key are now rejected\n' : '')
 }

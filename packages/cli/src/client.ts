@@ -4,7 +4,7 @@ import { printable } from './output.ts'
 
 /** Maximum size of one event in a stream from the daemon. */
 const MAX_EVENT_BYTES = 8 * 1024 * 1024
-/** How long an answer may take. Streams have no limit. */
+/** Timeout for a request to the daemon. Event streams have no timeout. */
 const ANSWER_TIMEOUT_MS = 10_000
 
 interface RequestOptions {
@@ -14,18 +14,18 @@ interface RequestOptions {
   readonly signal?: AbortSignal
 }
 
-/** Asks a daemon. Every failure is a {@link CommandError} of one sentence. */
+/** HTTP client for a daemon. Every failure is thrown as a {@link CommandError} with a one-sentence message. */
 export class Client {
   readonly #base: string
   readonly #token: string | undefined
 
-  /** `url`: such as `http://127.0.0.1:8080`. `token`: the bearer token for what changes state. */
+  /** `url` is the daemon's address, such as `http://127.0.0.1:8080`. `token` is the bearer token for writes. */
   constructor(url: string, token: string | undefined) {
     this.#base = baseUrl(url)
     this.#token = token
   }
 
-  /** A successful answer. */
+  /** Sends a request and resolves with the response. Rejects unless the status is 2xx. */
   async request(path: string, options: RequestOptions = {}): Promise<Response> {
     const response = await fetch(this.#base + path, {
       ...options,
@@ -43,7 +43,7 @@ export class Client {
     return response
   }
 
-  /** A successful answer's JSON. */
+  /** Sends a request and resolves with the parsed JSON body. */
   async json<T>(path: string, options: RequestOptions = {}): Promise<T> {
     const response = await this.request(path, options)
     try {
@@ -54,7 +54,7 @@ export class Client {
     }
   }
 
-  /** Events of a stream, from now on or after the one with an ID, until the stream ends or `signal` aborts. */
+  /** Yields server-sent events, from now on or after `lastId`, until the stream ends or `signal` aborts. */
   async *events(
     path: string,
     signal: AbortSignal,
@@ -128,7 +128,7 @@ function baseUrl(text: string): string {
   return url.href.replace(/\/+$/, '')
 }
 
-/** Problems whose message speaks of the API, in terms of the command. */
+/** Replacement messages, in terms of CLI options, for problems whose message refers to the HTTP API. */
 const remedies: ReadonlyMap<string, string> = new Map([
   ['codec-required', 'the key is new: specify its codec with --codec, for example --codec ringDesc'],
   ['token-required', "writes require the daemon's bearer token: pass the file that contains it with --token-file"],

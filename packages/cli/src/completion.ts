@@ -1,4 +1,4 @@
-/** Completion in shells: `hearsay complete` finds the candidates, and a script for each shell calls it. */
+/** Shell completion. `hearsay complete` finds the candidates, and a script for each shell calls it. */
 import { type Flag, type FlagTable, flags } from '@hearsay/config/internal'
 import type { Command, Option } from 'commander'
 import type { Client } from './client.ts'
@@ -14,8 +14,8 @@ interface Candidate {
 }
 
 /**
- * The words that may follow a command line, one a line, each with its help after a tab. Without any, the shell completes names of files. Keys, members
- * and rings come from the daemon that the line names, if it answers. Never fails.
+ * Returns the completions for a command line, one per line, each followed by a tab and its help. If there are none, the shell completes
+ * file names. Keys, members and rings are fetched from the daemon that the line names, if it responds. Never rejects.
  */
 export async function complete(
   program: Command,
@@ -96,7 +96,7 @@ function placeOf(program: Command, words: readonly string[]): Place {
   return { command, argumentCount, awaits, options }
 }
 
-/** Where the API lists the possible values of an argument. */
+/** The API path that lists the possible values of each argument. */
 const namesAt: Readonly<Record<string, string>> = {
   key: '/api/v1/kv',
   member: '/api/v1/members',
@@ -114,7 +114,7 @@ async function namesFrom(client: () => Client, path: string): Promise<readonly C
   }
 }
 
-/** The flags of hearsayd, and their values where there are few. */
+/** Completes the flags of hearsayd, and the values of flags with a fixed set of choices. */
 function flagCandidates(table: FlagTable, before: readonly string[], current: string): readonly Candidate[] {
   const flagNamed = (name: string) => (Object.hasOwn(table, name) ? table[name] : undefined)
   const [, dashes = '-', typed = '', value] = /^(--?)([^=]*)(=.*)?$/.exec(current) ?? []
@@ -126,12 +126,12 @@ function flagCandidates(table: FlagTable, before: readonly string[], current: st
   if (awaits && !awaits.kind.isBoolean) return valuesOf(awaits, '')
   return Object.entries(table).map(([name, flag]) => ({
     word: `${dashes}${name}${flag.kind.isBoolean ? '' : '='}`,
-    // Shells have room for the first half of the sentence.
+    // Keep only the first clause of the help, because shells have little space for it.
     help: flag.help.replace(/[;:] .*/, ''),
   }))
 }
 
-/** The scripts, which call `hearsay complete`. */
+/** The completion script for each shell. Each calls `hearsay complete`. */
 export const shellScripts = {
   bash: `# Completes hearsay and hearsayd in bash.
 _hearsay() {

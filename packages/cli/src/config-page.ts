@@ -9,7 +9,7 @@ const MAX_CONFIG_PAGE_BYTES = 4 * 1024 * 1024
 
 export const isUrl = (text: string): boolean => /^https?:\/\//i.test(text)
 
-/** `timeoutMs` covers the whole download. Rejects with a {@link CommandError}. */
+/** Downloads a server's configuration page. `timeoutMs` covers the whole download. Rejects with a {@link CommandError}. */
 export async function fetchConfigPage(address: string, timeoutMs: number): Promise<string> {
   const url = URL.canParse(address) ? new URL(address) : undefined
   // Messages and suggested commands repeat the URL, so it must not hold a secret.
@@ -46,12 +46,12 @@ export async function fetchConfigPage(address: string, timeoutMs: number): Promi
   return text
 }
 
-/** Settings that every page lists, and that a handwritten file hardly sets together. */
+/** Settings that identify a `/config` page: every page lists them, and a handwritten file rarely sets all of them. */
 const pageSettings = ['memberlist.gossip-nodes', 'memberlist.leave-timeout', 'memberlist.message-history-buffer-bytes']
 
 /**
- * A page also lists the blocks that nobody configured, with dskit's default store: Consul on localhost. If the ingesters gossip, those
- * blocks are dropped, since that Consul does not exist.
+ * Drops the unconfigured `kvstore` blocks of a `/config` page if the ingesters gossip. The page lists those blocks with dskit's default
+ * store, Consul on localhost, which does not exist in such a cluster.
  */
 export function withoutUnusedStores(config: Config): Config {
   const { kvstores = [], given } = config

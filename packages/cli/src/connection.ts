@@ -7,7 +7,7 @@ import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
 import { type RingFlags, type RingOverrides, ringOverrides } from './ring-settings.ts'
 
-/** Options as commander gives them. */
+/** The connection options, as parsed by commander. */
 export interface ConnectionFlags extends RingFlags {
   readonly label?: string
   readonly key?: readonly string[]
@@ -18,7 +18,7 @@ export interface ConnectionFlags extends RingFlags {
   readonly timeout: string
 }
 
-/** The flags of hearsayd with the same meaning: the configuration of a member is enough to observe its cluster. */
+/** Maps each option to the equivalent hearsayd flag, so that a member's configuration is enough to observe its cluster. */
 const sameAs = {
   label: 'memberlist.cluster-label',
   key: 'memberlist.encryption-key',
@@ -31,7 +31,7 @@ const sameAs = {
 const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 
 export interface Connection {
-  /** Those of the command line, or else of the configuration. May be empty. */
+  /** The seeds from the command line, or otherwise from the configuration. May be empty. */
   readonly seeds: readonly string[]
   /** Whether the command line named the seeds. */
   readonly hasOwnSeeds: boolean
@@ -64,12 +64,12 @@ export async function connectionOf(
 }
 
 function configured(flags: ConnectionFlags, environment: Environment, page: string | undefined): Config {
-  // A variable in a file is always replaced by its value. A page is already expanded, and must not read this machine's variables.
+  // Variables in a file are always expanded. A `/config` page is already expanded, and must not read this machine's variables.
   const expand = flags.config === undefined ? [] : [`-config.expand-env=${page === undefined}`]
   const given = Object.entries(sameAs).flatMap(([name, flag]) =>
     [flags[name as keyof typeof sameAs] ?? []].flat().map((value) => `-${flag}=${value}`),
   )
-  // A file with TLS is most often one of Mimir, Loki or Tempo. Of the profile, nothing but the transport matters here.
+  // Default to the mimir profile, because a file with TLS usually belongs to Mimir, Loki or Tempo. Only its transport matters here.
   const request = parseConfig([...given, ...expand], environment, 'mimir', page)
   if (request.kind === 'run') return withoutUnusedStores(request.config)
   const problems = request.kind === 'invalid' ? request.problems : []

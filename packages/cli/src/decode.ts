@@ -1,4 +1,4 @@
-/** `hearsay decode`: a packet or a stream as an annotated dump. */
+/** `hearsay decode`: prints a packet or a stream as an annotated dump. */
 import { decodeKey, keyProblems, mergeKeys, readAtMost, readKeyFile } from '@hearsay/config/internal'
 import { MAX_LABEL_BYTES } from '@hearsay/wire'
 import { type Dump, type DumpOptions, dumpPacket, dumpStream, formatDump, formatProblem } from '@hearsay/wire/dump'
@@ -10,7 +10,7 @@ import { fileExists } from './system.ts'
 /** Maximum number of bytes of one entry shown in the JSON output of `hearsay decode`. */
 const MAX_JSON_BYTES = 4096
 
-/** Options as commander has them. */
+/** The options of `hearsay decode`, as parsed by commander. */
 export interface DecodeFlags {
   readonly file?: string
   readonly raw?: boolean
@@ -25,8 +25,8 @@ export interface DecodeFlags {
 }
 
 /**
- * Prints the dump on stdout and problems on stderr. Returns the exit status: 0 when a member would accept all of it, 1 when
- * not, 2 for wrong arguments, which are reported all at once.
+ * Prints the dump on stdout and problems on stderr. Returns the exit status: 0 if a member would accept the whole input, 1 if it would
+ * not, and 2 for invalid arguments, which are all reported at once.
  */
 export function decode(given: readonly string[], options: DecodeFlags, io: CliIo): number {
   const [hex, flags] = withFile(given, options)
@@ -48,7 +48,7 @@ export function decode(given: readonly string[], options: DecodeFlags, io: CliIo
   return dump.problems.length === 0 ? exitCodes.ok : exitCodes.failed
 }
 
-/** A single argument that is not hex and names a file means the file. */
+/** Treats a single argument as `--file` if it is not hex and names an existing file. */
 function withFile(hex: readonly string[], flags: DecodeFlags): [hex: readonly string[], flags: DecodeFlags] {
   const [file = ''] = hex
   const isFile = hex.length === 1 && flags.file === undefined && !parseHex(file).ok && fileExists(file)
@@ -84,7 +84,7 @@ function input(hex: readonly string[], flags: DecodeFlags, io: CliIo, wrong: str
   return undefined
 }
 
-/** Keys of the options, then those of the file. Adds problems to `wrong`, which never show a key. */
+/** Returns the keys from `--key`, followed by those from `--key-file`. Appends errors, which never contain a key, to `wrong`. */
 function allKeys({ key: given = [], keyFile }: DecodeFlags, wrong: string[]): readonly Uint8Array[] {
   const ofOptions = keyProblems(given)
   const file = keyFile === undefined ? { keys: [], problems: [] } : readKeyFile(keyFile)
@@ -100,7 +100,7 @@ function dumpAs(bytes: Uint8Array, flags: DecodeFlags, keys: readonly Uint8Array
     ...(flags.label === undefined ? {} : { label: flags.label, labelMode: 'strict' }),
     ...(flags.framing === 'dskit' ? { framing: 'dskit' } : {}),
   }
-  // A connection of dskit's begins with its type: 2 is a stream.
+  // The first byte of a dskit connection is its type, and 2 means a stream.
   const isStream = flags.stream || flags.reply || (flags.framing === 'dskit' && !flags.packet && bytes[0] === 2)
   return isStream
     ? dumpStream(bytes, { ...options, role: flags.reply ? 'initiator' : 'acceptor' })
@@ -121,7 +121,7 @@ const toJson = ({ entries, ...dump }: Dump) => ({
 /** Maximum input size of `hearsay decode`. It is far above the size of any packet or push/pull. */
 export const MAX_INPUT_BYTES = 64 * 1024 * 1024
 
-/** Bytes, or half a sentence on why there are none. */
+/** The input bytes, or an error phrase to print after the name of the input. */
 type Input = { readonly ok: true; readonly bytes: Uint8Array } | { readonly ok: false; readonly problem: string }
 
 /** Reads a file, or standard input for 0. */
@@ -134,7 +134,7 @@ function readInput(source: string | 0): Input {
   }
 }
 
-/** Text is hex, and anything else is raw: no packet and no stream begins like text. */
+/** Parses printable input as hex and treats anything else as raw bytes. No packet or stream begins with printable text. */
 function detectHex(bytes: Uint8Array): Input {
   const isText = bytes.every((byte) => (byte >= 0x20 && byte < 0x7f) || byte === 0x09 || byte === 0x0a || byte === 0x0d)
   return isText ? parseHex(new TextDecoder().decode(bytes)) : { ok: true, bytes }

@@ -1,4 +1,4 @@
-/** `hearsay observe SEED…`: what one member of any cluster knows, without becoming one. */
+/** `hearsay observe SEED…`: prints the state of one member of any cluster, without joining the cluster. */
 
 import { keysJson, membersJson, type RingJson, ringViewJson } from '@hearsay/admin'
 import type { Config } from '@hearsay/config'
@@ -19,15 +19,15 @@ import { ringSettings } from './ring-settings.ts'
 import { assertPrimaryKnown, readStored, type Stored } from './stored-rings.ts'
 import { wallNow } from './system.ts'
 
-/** What a member knows, and what the configured stores hold. */
+/** The state of one member, and the rings in the configured stores. */
 interface Observed {
-  /** `undefined` when only a store was read. */
+  /** The member's state, or `undefined` if only a store was read. */
   readonly seen: Observation | undefined
   readonly stored: Stored
   readonly rings: readonly (RingJson & { readonly store?: string })[]
 }
 
-/** Members, keys and rings in the API's own forms; keys with their values. */
+/** Converts an observation to JSON in the HTTP API's format. Keys include their values. */
 function observationJson({ seen, stored, rings }: Observed): object {
   const storeErrors =
     stored.failures.size > 0 ? [...stored.failures].map(([key, reason]) => ({ key, reason })) : undefined
@@ -41,7 +41,7 @@ function observationJson({ seen, stored, rings }: Observed): object {
   return { seed, address, transport, ...membersJson(seen.members()), keys, rings, events, storeErrors }
 }
 
-/** The same as tables. */
+/** Formats an observation as tables. */
 function observationText(observed: Observed, colour: boolean): string {
   const { seen, stored, rings } = observed
   const parts = [
@@ -64,11 +64,11 @@ function membersText(seen: Observation, colour: boolean): string {
 const failureLines = ({ failures }: Stored): readonly string[] =>
   [...failures].map(([key, reason]) => printable(`${key} cannot be read: ${reason}`))
 
-/** The application's data: keys of the store, events of Serf, or the size of anything else. */
+/** Formats the application state: the store's keys, Serf events, or just the size of an unknown format. */
 function application(seen: Observation): readonly string[] {
   const { keys } = keysJson(seen)
   const events = recentEvents(seen) ?? []
-  // Versions are local to a store, so those of the observer say nothing about the member.
+  // Omit the version column. Versions are local to a store, so the observer's differ from the member's.
   const columns = keyColumns.filter(({ title }) => title !== 'VERSION')
   if (keys.length > 0) return [formatTable(keys, columns)]
   if (events.length > 0)
@@ -83,7 +83,7 @@ function application(seen: Observation): readonly string[] {
   return sizeBytes > 0 ? [`and ${sizeBytes} bytes of application state, such as Alertmanager silences\n`] : []
 }
 
-/** User events of a Serf cluster, oldest first; `undefined` elsewhere. */
+/** Returns the user events of a Serf cluster, oldest first, or `undefined` for other clusters. */
 const recentEvents = ({ serf }: Observation) =>
   serf?.events.flatMap(({ time, events }) =>
     events.map(({ name, payload }) => ({ name, time, payload: new TextDecoder().decode(payload) })),
@@ -102,7 +102,7 @@ function valuesOf<State>(
   return [...gossiped, ...stored]
 }
 
-/** Heartbeats are judged by the timeout that the configuration gives each ring. */
+/** Returns all rings, with health evaluated against each ring's configured heartbeat timeout. */
 const ringsOf = (seen: Observation | undefined, stored: Stored, config: Config): Observed['rings'] =>
   valuesOf(seen, ringDesc, stored.rings).map(([key, ring]) => {
     const { heartbeatTimeoutMs } = ringSettings(config, key)
@@ -110,7 +110,7 @@ const ringsOf = (seen: Observation | undefined, stored: Stored, config: Config):
     return { ...ringViewJson(key, new RingView(ring, wallNow(), { heartbeatTimeoutMs })), ...(store && { store }) }
   })
 
-/** Partitions with their owners, as Mimir and Tempo have them. */
+/** Formats each partition ring, as used by Mimir and Tempo, as a table of partitions and their owners. */
 const partitionRings = ({ seen, stored }: Observed, colour: boolean): readonly string[] =>
   valuesOf(seen, partitionRingDesc, stored.partitionRings).flatMap(([key, ring]) => {
     const { partitions, owners } = partitionRingDesc.toJson(ring)
@@ -129,7 +129,7 @@ const partitionRings = ({ seen, stored }: Observed, colour: boolean): readonly s
     return [`partition ring ${printable(key)}\n${table}`]
   })
 
-/** Asks the seeds in turn, and reads the stores of the configuration. Rejects with a {@link CommandError}. */
+/** Queries the seeds in order until one responds, and reads the configured stores. Rejects with a {@link CommandError}. */
 export async function observeCommand({ seeds, config, options }: Connection, view: View): Promise<string> {
   const fail = (error: NodeError): never => {
     throw new CommandError(

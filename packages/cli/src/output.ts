@@ -2,7 +2,7 @@
 
 export type Colour = 'red' | 'green' | 'yellow' | 'grey'
 
-/** A column. `right`: its cells are aligned on the right. */
+/** A table column. If `right` is set, its cells are right-aligned. */
 export interface Column<Row> {
   readonly title: string
   readonly cell: (row: Row) => unknown
@@ -15,7 +15,7 @@ const MAX_WIDTH = 80
 
 const codes: Readonly<Record<Colour, number>> = { red: 31, green: 32, yellow: 33, grey: 90 }
 
-/** A table with headings. Control characters in cells are escaped. */
+/** Formats rows as a table with headings. Control characters in cells are escaped. */
 export function formatTable<Row>(rows: readonly Row[], columns: readonly Column<Row>[], colour = false): string {
   const cells = [
     columns.map((column) => column.title),
@@ -56,7 +56,7 @@ export const printable = (value: unknown): string =>
 
 const width = (text: string): number => [...text].length
 
-/** How to show an answer. `json`: the API's own JSON on one line. */
+/** Output options. If `json` is set, the API's JSON is printed on one line. */
 export interface View {
   readonly json: boolean
   readonly colour: boolean
@@ -64,10 +64,10 @@ export interface View {
 
 export const jsonLine = (answer: unknown): string => `${JSON.stringify(answer)}\n`
 
-/** The width of a line of JSON. */
+/** Target line width of {@link prettyJson}. */
 const WIDTH = 100
 
-/** Indented JSON. Several items of a list of plain values, such as tokens, share a line. */
+/** Formats a value as indented JSON. Arrays of primitives, such as tokens, are packed several items to a line. */
 export function prettyJson(value: unknown, indent = ''): string {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value) ?? 'null'
   const inner = `${indent}  `

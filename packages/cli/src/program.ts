@@ -1,4 +1,4 @@
-/** `hearsay`: its commands and options, from the arguments to the exit status. */
+/** Defines the commands and options of `hearsay`, parses the arguments and returns the exit status. */
 
 import type { Environment } from '@hearsay/config'
 import { productNames, profileNames, readToken } from '@hearsay/config/internal'
@@ -74,7 +74,7 @@ interface GlobalOptions {
   readonly tokenFile?: string
 }
 
-/** A command that asks a daemon. It gets its arguments and its own options, and resolves with its output. */
+/** A command that calls a daemon's API. It receives its arguments and its own options, and resolves with its output. */
 type ApiCommand = (client: Client, view: View, args: readonly (string | undefined)[], own: object) => Promise<string>
 
 function build(io: CliIo, end: (status: number) => void): Command {
@@ -229,7 +229,7 @@ function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...gi
     })
 }
 
-/** Commands that talk to the members of a cluster themselves. */
+/** Adds the commands that connect directly to the members of a cluster. */
 function addClusterCommands(
   program: Command,
   io: CliIo,
@@ -267,7 +267,7 @@ function addClusterCommands(
     .action(async (ring: string, instance: string, seeds: string[], _: object, self: Command) => {
       const options = self.optsWithGlobals<ConnectionFlags & GlobalOptions & { readonly force?: boolean }>()
       const request = { ring, instance, force: options.force ?? false }
-      // A forgotten seed must not send the change to whatever daemon runs here.
+      // Any connection option selects direct mode, so that omitting the seed by mistake cannot send the removal to a local daemon.
       const isDirect =
         seeds.length > 0 ||
         Object.keys(self.opts()).some((name) => name !== 'force' && self.getOptionValueSource(name) === 'cli')
@@ -325,7 +325,7 @@ function addCompletion(program: Command, io: CliIo): void {
     })
 }
 
-/** Shells complete the choices. The command checks them itself, since commander would print a key that is in the wrong place. */
+/** Defines the action argument of `keys`. Its choices serve only completion, because commander's error would print a misplaced key. */
 function keyAction(): Argument {
   const argument = new Argument('[action]', `one of ${keyActions.join(', ')}`).default('list')
   argument.argChoices = [...keyActions]

@@ -1,4 +1,4 @@
-/** How a ring is read: from the options of `doctor`, the configuration, or the defaults of the product, in that order. */
+/** Resolves a ring's settings from the options of `doctor`, the configuration, or the product's defaults, in that order. */
 import { needsQuorum } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import { type Product, parseDuration, productDefaults } from '@hearsay/config/internal'
@@ -13,7 +13,7 @@ export interface RingSettings {
   readonly excludedZones?: readonly string[] | undefined
 }
 
-/** Options as commander gives them. Each value of a list is `VALUE` or `RING=VALUE`. */
+/** The ring options, as parsed by commander. Each list item is `VALUE` or `RING=VALUE`. */
 export interface RingFlags {
   readonly product?: Product
   readonly heartbeatTimeout?: readonly string[]
@@ -31,7 +31,7 @@ export interface RingOverrides {
   readonly zoneAwareness?: ByRing<boolean>
 }
 
-/** dskit's default. */
+/** dskit's default heartbeat timeout. */
 const HEARTBEAT_TIMEOUT_MS = 60_000
 
 /** Throws a {@link CommandError} for an invalid value. */
@@ -76,7 +76,7 @@ export const overriddenRings = (overrides: RingOverrides = {}): readonly string[
     [...(values?.keys() ?? [])].filter((key) => key !== ''),
   )
 
-/** The configuration has them in the block of the component with this ring, or in hearsayd's own `ring` block. */
+/** Resolves a ring's settings. Configured values come from the block of the ring's component, or from hearsayd's own `ring` block. */
 export function ringSettings({ rings, values }: Config, key: string, overrides: RingOverrides = {}): RingSettings {
   const { key: _, ...configured } =
     key === values['ring.key']

@@ -7,9 +7,9 @@ import { type KvstoreSettings, readRings } from '@hearsay/ring-stores'
 import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
 
-/** What was read from etcd and Consul, by key. */
+/** The rings that were read from etcd and Consul, by key. */
 export interface Stored {
-  /** Whether the configuration selects such a store. */
+  /** Whether the configuration selects etcd or Consul for any ring. */
   readonly isConfigured: boolean
   readonly rings: ReadonlyMap<string, RingDesc>
   readonly partitionRings: ReadonlyMap<string, PartitionRingDesc>
@@ -17,11 +17,11 @@ export interface Stored {
   readonly failures: ReadonlyMap<string, string>
   /** Set if the runtime configuration cannot be read, so that the servers may use another store of `multi`. */
   readonly assumedPrimary: Survey['assumedPrimary']
-  /** The block of a key, with the primary store in place of `multi`. `undefined` for a key in memberlist. */
+  /** Returns a key's `kvstore` block, with `multi` resolved to its primary store, or `undefined` if the key is in memberlist. */
   blockOf(key: string): Block | undefined
 }
 
-/** `isMulti`: the ring may also be mirrored to memberlist. */
+/** A resolved `kvstore` block. If `isMulti` is set, the ring may also be mirrored to memberlist. */
 type Block = KvstoreSettings & { readonly isMulti: boolean }
 
 /** Reads each configured store once. A failure of a store is part of the result. */

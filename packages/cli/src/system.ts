@@ -1,4 +1,4 @@
-/** What the commands take from the host: standard input, files, time and random numbers. */
+/** Host access for the commands: standard input, files, time and random numbers. */
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
@@ -12,5 +12,5 @@ export const readStdin = (): string => readFileSync(0, 'utf8')
 
 export const fileExists = (path: string): boolean => existsSync(path)
 
-/** A new encryption key in base64. */
+/** Generates an encryption key in base64. */
 export const randomKey = (sizeBytes: number): string => randomBytes(sizeBytes).toString('base64')

@@ -1,4 +1,4 @@
-/** The configuration file: YAML in the structure of Mimir's and Loki's own files, and often one of those. */
+/** Reads the YAML configuration file. It has the same structure as the files of Mimir and Loki, and is often shared with them. */
 import { nearest, type WarningCode } from '@hearsay/runtime'
 import { decodeTextFile, readFailure } from '@hearsay/runtime/internal'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
@@ -24,18 +24,18 @@ export interface ConfigWarning {
   readonly flag?: string
 }
 
-/** What a file sets. */
+/** The parsed content of a configuration file. */
 export interface ConfigFile extends Source {
-  /** Blocks of other components, and keys that only those use. */
+  /** Paths of the blocks and keys that only other components use. */
   readonly ignored: readonly string[]
-  /** Keys within `memberlist` that resemble none of ours: a newer Mimir, Loki or Tempo may have them. */
+  /** Unknown keys under `memberlist` that do not look like typos. A newer Mimir, Loki or Tempo may support them. */
   readonly elsewhere: readonly Elsewhere[]
-  /** Whether it has a block that only Mimir, Loki or Tempo have. */
+  /** Whether the file has a block that only Mimir, Loki or Tempo use. */
   readonly isOfMimir: boolean
   readonly warnings: readonly ConfigWarning[]
-  /** Whether line ends or spaces had to be replaced. */
+  /** Whether unusual line endings or spaces were replaced. */
   readonly isRepaired: boolean
-  /** All of it. */
+  /** The root of the parsed YAML document. */
   readonly root: Value
 }
 
@@ -51,9 +51,9 @@ export const noConfigFile: ConfigFile = {
 }
 
 /**
- * Reads a file. Never throws: problems come back, each with its line. `environment`: the variables that replace `${NAME}` and `$NAME`; without
- * it, a variable in the file is a problem. `repairs`: whether unusual line ends and spaces are read as ordinary ones.
- * `fileText`: the content, if it has already been read.
+ * Reads a configuration file. Never throws: problems are returned with their line numbers.
+ * `environment` supplies the values of `${NAME}` and `$NAME`; without it, a variable in the file is reported as a problem. `repairs`
+ * enables normalizing unusual line endings and spaces. `fileText` is the content, if it has already been read.
  */
 export function readConfigFile(
   file: string,
@@ -105,7 +105,7 @@ export function readConfigFile(
   }
 }
 
-/** Tempo's configuration page starts with a line that names it. Line numbers and offsets stay the same. */
+/** Turns the heading line of Tempo's configuration page into a comment, preserving line numbers and offsets. */
 const withoutPageHeading = (text: string): string => text.replace(/^G(?=ET \/status\/config\n)/, '#')
 
 function readText(file: string): { readonly text: string } | { readonly problem: string } {
@@ -126,20 +126,20 @@ function readText(file: string): { readonly text: string } | { readonly problem:
 /** How far to search backwards from a variable for the start of a comment. Bounds the work on very long lines with many variables. */
 const MAX_COMMENT_LENGTH = 256
 
-/** A variable without a value and without a default, which was replaced by nothing. */
+/** A variable that has neither a value nor a default, and was expanded to the empty string. */
 interface MissingVariable {
   readonly name: string
-  /** False when it exists, and is empty. */
+  /** Whether the variable is unset, as opposed to set but empty. */
   readonly isUnset: boolean
-  /** Whether it comes after a `#` on its line. */
+  /** Whether the variable is in a comment, that is, after a `#` on its line. */
   readonly isComment: boolean
-  /** Where it would be in the new text. */
+  /** The variable's offset in the expanded text. */
   readonly offset: number
 }
 
 /**
- * Replaces `${NAME}` and `$NAME` before the text is parsed, as Mimir does. An unset or empty variable becomes its default, or nothing: Mimir
- * writes `${NAME:default}`, Loki `${NAME:-default}` or `${NAME:=default}`. A `$` without a name stays.
+ * Expands `${NAME}` and `$NAME` before the text is parsed, as Mimir does. An unset or empty variable expands to its default, if any. Mimir
+ * writes defaults as `${NAME:default}`, and Loki as `${NAME:-default}` or `${NAME:=default}`. A `$` without a name is kept.
  */
 function expandVariables(
   text: string,
@@ -163,10 +163,10 @@ function expandVariables(
   return { text: expanded, missing }
 }
 
-/** A key of a block. */
+/** A key-value pair in a YAML mapping. */
 interface Entry {
   readonly key: string
-  /** Counted from 1. */
+  /** The key's line number, starting at 1. */
   readonly line: number
   /** The line on which the value ends. */
   readonly lastLine: number
@@ -174,8 +174,7 @@ interface Entry {
 }
 
 /**
- * The value of a key. A `scalar` is the text as it was written, without its quotes. The content of lists and blocks is read on demand, since
- * aliases can make endless ones.
+ * A YAML value. A `scalar` holds its source text, without quotes. Lists and blocks are read lazily, because aliases can make them cyclic.
  */
 export type Value =
   | { readonly kind: 'nothing' }
@@ -192,34 +191,35 @@ interface YamlProblem {
 
 interface Yaml {
   readonly root: Value
-  /** There are further documents, which are not read. */
+  /** Whether the text has further documents, which are not read. */
   readonly hasMore: boolean
   readonly problems: readonly YamlProblem[]
   readonly lineOf: (offset: number) => number
   readonly hasSyntaxError?: boolean
 }
 
-/** The first document of a text, as Go's decoders read it. */
+/** Parses the first YAML document in a text, as Go's decoders do. */
 export function readYaml(text: string): Yaml {
   const asWritten = parseYaml(text)
   if (!asWritten.hasSyntaxError) return asWritten
   const indentedText = indentContinuations(text)
   if (indentedText === text) return asWritten
   const indented = parseYaml(indentedText)
-  // An unclosed bracket or quote is located best in the text as it was written.
+  // Report syntax errors against the original text, which locates an unclosed bracket or quote more accurately.
   return indented.hasSyntaxError ? asWritten : { ...indented, lineOf: asWritten.lineOf }
 }
 
 function parseYaml(text: string): Yaml {
   const lines = new LineCounter()
   const lineOf = (offset = 0) => lines.linePos(offset).line
-  // `uniqueKeys` compares each key with each, so duplicates are looked for below.
+  // `uniqueKeys` takes quadratic time, so duplicate keys are detected separately below.
   const options = { lineCounter: lines, uniqueKeys: false, prettyErrors: false, logLevel: 'silent' } as const
   const documents = parseAllDocuments(text, options)
   const [document] = documents
   const hasMore = documents.length > 1
   if (document === undefined) return { root: nothing, hasMore, problems: [], lineOf }
-  // One syntax error causes others in everything that follows it. Go needs no space before a comment, and the parser reads on correctly.
+  // Report only the first syntax error, since the rest follow from it. Go allows a comment without a preceding space, and the parser
+  // recovers from that error correctly.
   const broken = document.errors.find(({ message }) => !message.startsWith('Comments must be separated'))
   if (broken) {
     const line = lineOf(broken.pos[0])
@@ -242,7 +242,7 @@ function parseYaml(text: string): Yaml {
       isString: typeof target.value === 'string',
     }
   }
-  /** A block's own keys win over those of merged blocks (`<<`). `merged`: the blocks so far, since they may merge one another. */
+  /** Returns a mapping's entries. Its own keys override merged ones (`<<`). `merged` holds the visited mappings, to stop cycles. */
   function entriesOf(block: { readonly items: readonly Pair[] }, merged: Set<unknown>): readonly Entry[] {
     merged.add(block)
     const entries = new Map<string, Entry>()
@@ -270,7 +270,7 @@ function parseYaml(text: string): Yaml {
     return [...entries.values()]
   }
 
-  /** What Go's decoders refuse although it is YAML: duplicate keys, and aliases without an anchor. */
+  /** Errors that the parser accepts but Go's decoders reject: duplicate keys, and aliases without an anchor. */
   const problems: YamlProblem[] = []
   const anchors = new Set<string>()
   visit(document, {
@@ -312,7 +312,7 @@ function syntaxProblem({ code, message }: { readonly code: string; readonly mess
 /** Maximum depth at which other blocks are searched for misplaced memberlist settings. A Kubernetes ConfigMap has them under `data`. */
 const MAX_SEARCHED_DEPTH = 3
 
-/** Settings of memberlist somewhere in another block. */
+/** Searches another block for misplaced memberlist settings. */
 function misplaced(
   { key, line, value }: Entry,
   path: string,
@@ -321,7 +321,7 @@ function misplaced(
   const isConfiguration = (text: string) => /^[ \t]*(memberlist|join_members)[ \t]*:/m.test(text)
   if (value.kind === 'scalar' && isConfiguration(value.text))
     return { line, path, what: 'contains an embedded configuration, which must be in its own file' }
-  // A Secret of Kubernetes.
+  // A Kubernetes Secret holds its content in base64.
   if (value.kind === 'scalar' && isConfiguration(Buffer.from(value.text, 'base64').toString()))
     return { line, path, what: 'contains a base64-encoded configuration, which must be decoded into its own file' }
   if (value.kind !== 'block') return undefined
@@ -337,13 +337,13 @@ function misplaced(
 
 type AnyFlag = FlagTable[string]
 
-/** A block of keys that hearsayd knows: settings, and further blocks. */
+/** A node in the tree of keys that hearsayd knows. Its children are settings and nested blocks. */
 interface Block {
   readonly path: string
   readonly keys: Map<string, Block | { readonly name: string; readonly flag: AnyFlag }>
 }
 
-/** Finds the settings in a file. `missingOn`: the variables without a value in an entry; absent when variables are not replaced. */
+/** Extracts the settings from a file. `missingOn` returns an entry's unset variables, and is absent if variables are not expanded. */
 function readSettings(
   root: Value,
   table: FlagTable,
@@ -371,7 +371,10 @@ function readSettings(
     }
   }
 
-  /** Whether an unknown entry at the top level is, or has in it, what belongs below `memberlist`. Ignored, the node would start alone. */
+  /**
+   * Reports a top-level entry that is or contains a `memberlist` setting, and returns whether it did. If the entry were ignored, the node
+   * would start alone.
+   */
   function complainOfMisplaced(root: Block, entry: Entry): boolean {
     const memberlist = root.keys.get('memberlist')
     if (memberlist === undefined || 'flag' in memberlist) return false
@@ -392,11 +395,11 @@ function readSettings(
     if (block.path === '') {
       const flat = flatPath(table, key)
       if (flat) return complain(line, path, `is at the top level; it belongs in a block: ${flat.replace('.', ': ')}`)
-      // Most unknown blocks belong to other components. Only one that is almost ours is a mistake.
+      // Most unknown blocks belong to other components. Report only a name that is very close to one of ours.
       meant = [...block.keys.keys()].find((ours) => nearest([ours], key, Math.floor(ours.length / 4)))
       if (meant) return complain(line, path, `no such block; did you mean ${meant}?`)
     } else if (!keysOfMimir[block.path]?.has(key)) {
-      // The name of the flag is not always that of the key.
+      // The user may have written the flag's name, which sometimes differs from the key's.
       const ofFlag = flatPath(table, path.replaceAll('_', '-'))?.slice(block.path.length + 1)
       meant = ofFlag ?? nearest(block.keys.keys(), key.replaceAll('-', '_'), 3)
       if (meant) return complain(line, path, `no such key; did you mean ${meant}?`)
@@ -436,7 +439,7 @@ function readSettings(
       if (unset.length > 0) ignored.unshift(`${path} (the environment has no ${names(unset)})`)
     }
     if (value.kind === 'nothing') return
-    // A list for a flag that takes one text is that text with commas, as on the command line.
+    // A list given for a single-valued flag is joined with commas, as it would be on the command line.
     for (const text of kind.fold || texts.length === 0 ? texts : [texts.join()])
       assignments.push({ name, text, place: place(line, path) })
   }
@@ -446,10 +449,10 @@ function readSettings(
   return { assignments, problems, ignored, elsewhere, warnings }
 }
 
-/** Flags without which a member may stay alone. */
+/** The flags that list seeds. A mistake in one of them can leave the member isolated. */
 const SEED_LISTS: readonly string[] = ['memberlist.join', 'memberlist.rejoin-seed-nodes']
 
-/** Why a list of seeds names fewer members than was meant. `missing`: absent when variables are not replaced. */
+/** Returns a warning if a seed list is probably incomplete. `missing` is absent if variables are not expanded. */
 function gapInSeeds(
   value: Value,
   seeds: readonly string[],
@@ -467,19 +470,19 @@ function gapInSeeds(
   return `has no value, ${consequence}; list the members to join, or write [] to start alone on purpose`
 }
 
-/** What was meant by `- host: 7946`, which is a block of keys to YAML. */
+/** Returns a hint for a list item such as `- host: 7946`, which YAML parses as a mapping. */
 function withoutSpace(item: Value): string {
   const [pair] = item.kind === 'block' ? item.entries() : []
   return pair?.value.kind === 'scalar' ? `; write ${pair.key}:${pair.value.text} without a space` : ''
 }
 
-/** YAML 1.1, which Go's decoders read, has more words for true and false. */
+/** Normalizes the extra booleans of YAML 1.1, such as `yes` and `off`, which Go's decoders accept. */
 function plainBoolean(text: string): string {
   if (/^(y|yes|on)$/i.test(text)) return 'true'
   return /^(n|no|off)$/i.test(text) ? 'false' : text
 }
 
-/** The tree of known keys. */
+/** Builds the tree of known keys from the flag table. */
 function blocksOf(table: FlagTable): Block {
   const root: Block = { path: '', keys: new Map() }
   for (const [name, flag] of Object.entries<Flag<unknown>>(table)) {
@@ -500,7 +503,7 @@ function blocksOf(table: FlagTable): Block {
   return root
 }
 
-/** The path of a setting that was written in one key with dots, as on the command line. */
+/** Returns the YAML path of a setting that was written as one dotted key, as on the command line. */
 function flatPath(table: FlagTable, key: string): string | undefined {
   const name = key.replace(/^-+/, '')
   const found = Object.entries(table).find(([flag, entry]) => name === flag || name === yamlPath(flag, entry))

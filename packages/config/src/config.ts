@@ -1,4 +1,4 @@
-/** The configuration: from flags, environment variables and a file to the options of the node. */
+/** Parses flags, environment variables and the configuration file, and converts the result to node options. */
 import {
   type Logger,
   type NodeOptions,
@@ -109,7 +109,7 @@ export function parseConfig(
 ): Request {
   const { request, isRepaired } = readRequest(argv, environment, usualProfile, true, fileText)
   if (request.kind !== 'invalid' || !isRepaired) return request
-  // Odd whitespace can hide mistakes. A file that is valid as long as they are hidden starts a member, as in earlier releases.
+  // Unusual whitespace can hide errors. For compatibility, a file that is valid without the whitespace repair still starts a member.
   const { request: literal } = readRequest(argv, environment, usualProfile, false, fileText)
   if (literal.kind !== 'run') return request
   const { flag, message } = request.problems.find((problem) => problem.message !== profileHint)!
@@ -120,7 +120,7 @@ export function parseConfig(
   return { ...literal, config: { ...literal.config, warnings: [warning] } }
 }
 
-/** `repairs`: whether unusual line ends and spaces in the file are read as ordinary ones. `isRepaired`: there were some. */
+/** Parses all sources once. `repairs` enables normalizing the file's whitespace, and `isRepaired` reports whether that changed it. */
 function readRequest(
   argv: readonly string[],
   environment: Environment,
@@ -137,7 +137,7 @@ function readRequest(
   const file = configFile([variables.assignments, line.assignments], environment, repairs, fileText)
   const sources = [file.assignments, variables.assignments, line.assignments]
   const profileText = sources.flat().findLast(({ name }) => name === 'profile')?.text
-  // The profile stays the usual one: with such a file, too, there are clusters of hearsay alone.
+  // The file does not select the mimir profile automatically, because hearsay-only clusters also use such files.
   const lacksProfile = file.isOfMimir && profileText === undefined && usualProfile === undefined
   const profile = profileNames.find((name) => name === profileText) ?? usualProfile ?? 'lan'
   const { values, given, problems: wrong } = resolveFlags(flags, sources, profile)
@@ -180,16 +180,16 @@ function readRequest(
     ...wrong,
     ...combined.map(({ flag, message }) => ({ flag: given.get(flag.slice(1)) ?? flag, message })),
   ]
-  // It may be the cause of the others.
+  // Report the missing profile first, because it may be the cause of the other problems.
   if (lacksProfile && problems.length > 0) problems.unshift({ flag: '-profile', message: profileHint })
-  // In the order of the file's lines, after what is in no file.
+  // Problems are sorted by line number, after those that do not come from the file.
   const lineOf = ({ flag }: FlagProblem) => Number(/:(\d+)(: |$)/.exec(flag)?.[1] ?? 0)
   if (problems.length === 0) return { request: { kind: values['config.check'] ? 'check' : 'run', config } }
   const sorted = problems.toSorted((a, b) => lineOf(a) - lineOf(b))
   return { request: { kind: 'invalid', problems: sorted }, isRepaired: file.isRepaired }
 }
 
-/** The flags of `hearsayd`, also under the names that others have for them. */
+/** Parses the flags of `hearsayd`, including the aliases that other programs use for them. */
 function readCommandLine(argv: readonly string[]): ReturnType<typeof readArguments> {
   const renamed = Object.entries(otherNames).map(([theirs, ours]) => [theirs, flags[ours as keyof typeof flags]])
   const line = readArguments({ ...flags, h: flags.help, ...Object.fromEntries(renamed) }, argv, problemOutsideMimir)
@@ -200,7 +200,7 @@ function readCommandLine(argv: readonly string[]): ReturnType<typeof readArgumen
   return { ...line, assignments }
 }
 
-/** The configuration file that arguments or variables name. */
+/** Reads the configuration file that the arguments or environment variables name. */
 function configFile(
   sources: readonly (readonly Assignment[])[],
   environment: Environment,
@@ -208,7 +208,7 @@ function configFile(
   fileText: string | undefined,
 ) {
   const table = { 'config.file': flags['config.file'], 'config.expand-env': flags['config.expand-env'] }
-  // Problems of these two flags are reported with those of all others.
+  // Ignore problems here. They are reported later, when all flags are resolved.
   const { values } = resolveFlags(table, sources, 'lan')
   if (values['config.file'] === '') return noConfigFile
   return readConfigFile(
@@ -221,8 +221,8 @@ function configFile(
 }
 
 /**
- * The values of all flags. Sources come in rising precedence: a later one replaces everything that earlier ones have for a flag. Problems are
- * reported in every source, and the wrong value is not used.
+ * Resolves the values of all flags. `sources` are in increasing order of precedence: a later source replaces all earlier values of a flag.
+ * Invalid values are reported for every source, and are not used.
  */
 export function resolveFlags<Table extends FlagTable>(
   table: Table,
@@ -259,7 +259,7 @@ export function resolveFlags<Table extends FlagTable>(
 /**
  * Reads a command line as Go's flag package does: one or two dashes; a value after `=` or as the next argument; a boolean without a value is true,
  * and takes a value only after `=`. Unlike Go's, this parser continues after a mistake, so that all of them are reported at once.
- * `ofOthers`: what is wrong with an unknown flag that another program may have, where that program's flags are not expected.
+ * `ofOthers` returns the error for an unknown flag that may belong to another program. Such flags are returned in `elsewhere`.
  */
 export function readArguments(
   table: FlagTable,
@@ -299,13 +299,13 @@ const unexpected = (argument: string, before = ''): string =>
     ? `unexpected argument; a boolean takes its value only after =, as in ${before}=${argument}`
     : 'unexpected argument: only flags are accepted'
 
-/** The flag that an unknown name resembles. */
+/** Returns the known flag that an unknown name most likely refers to. */
 function meantFlag(table: FlagTable, name: string): string | undefined {
   const names = Object.keys(table)
   const letters = (text = '') => text.replaceAll(/[-_]/g, '')
   // The key in a file often has another name: join_members for -memberlist.join.
   const ofKey = names.find((flag) => letters(yamlPath(flag, table[flag]!)) === letters(name))
-  // When all letters of a short name change, it is another name.
+  // Limit the edit distance for short names, which would otherwise match unrelated flags.
   const maxChanges = Math.min(3, Math.floor(name.length / 2))
   // Common mistakes: the group's prefix is missing, or there are underscores.
   return (
@@ -315,7 +315,7 @@ function meantFlag(table: FlagTable, name: string): string | undefined {
   )
 }
 
-/** What is wrong with a flag of Mimir, Loki or Tempo under another profile; `undefined` when they have no such flag. */
+/** Returns the error for a Mimir, Loki or Tempo flag used under another profile, or `undefined` if the flag is not theirs. */
 function problemOutsideMimir(name: string, isTypingError: boolean): string | undefined {
   if (isFlagOfMimir(name)) return 'no such flag; it belongs to Mimir, Loki or Tempo, and -profile=mimir ignores it'
   if (!name.startsWith('memberlist.') || isTypingError) return undefined
@@ -323,8 +323,8 @@ function problemOutsideMimir(name: string, isTypingError: boolean): string | und
 }
 
 /**
- * Reads the environment variables of all flags. An empty one counts as absent, except for a flag that protects the member. Kubernetes makes variables
- * for services, which may begin with our prefix: unknown ones are refused only when they look like a misspelt one of ours.
+ * Reads the environment variables of all flags. An empty variable counts as unset, except for security flags (`isGuard`). Kubernetes
+ * creates service variables that may share our prefix, so an unknown variable is rejected only if it looks like a typo.
  */
 export function readEnvironment(table: FlagTable, environment: Environment): Source {
   const assignments: Assignment[] = []
@@ -348,7 +348,7 @@ export function readEnvironment(table: FlagTable, environment: Environment): Sou
 const isOfKubernetes = (variable: string) =>
   /_SERVICE_(HOST|PORT)(_\w+)?$|_PORT(_\d+_(TCP|UDP)(_\w+)?)?$/.test(variable)
 
-/** Flags that are valid alone, and not together. */
+/** Reports flags that are valid individually but conflict with each other. */
 function combinationProblems(config: Config): readonly FlagProblem[] {
   const { values, given, profile } = config
   const hasRing = values['ring.key'] !== ''
@@ -373,7 +373,7 @@ function combinationProblems(config: Config): readonly FlagProblem[] {
       'ring.tokens-file-path',
       'has no effect with spread-minimizing tokens, which are the same at each start',
     ],
-    // Only these are errors. A block of another component with a problem gets a warning.
+    // Only problems in hearsayd's own store are errors. Problems in another component's block are warnings.
     ...(given.has('ring.store') ? (config.kvstores?.[0]?.problems ?? []) : []).map(
       (problem) => [true, 'ring.store', problem] as const,
     ),
@@ -394,7 +394,7 @@ function combinationProblems(config: Config): readonly FlagProblem[] {
 /** Converts a configuration to options for `createNode`. */
 export const nodeOptions = (config: Config, logger: Logger): NodeOptions => ({ ...optionsOf(config), logger })
 
-/** Each value goes to where its flag says. What is listed here depends on several flags, or has another form in the node's options. */
+/** Copies each flag's value to its `option` path, and then derives the options that depend on several flags or need conversion. */
 function optionsOf(config: Config): NodeOptions {
   const { values, profile, given, keys } = config
   const options: Record<string, unknown> = {}
@@ -408,9 +408,9 @@ function optionsOf(config: Config): NodeOptions {
   const tls = { ...files, cipherSuites: usableSuites(values['memberlist.tls-cipher-suites']), optionNames: tlsFlags }
   const isOn = {
     advertiseAddress: values['memberlist.advertise-addr'] !== '',
-    // Its default is Mimir's, which would leave out a host with IPv6 alone.
+    // The flag defaults to Mimir's 0.0.0.0, which would not work on an IPv6-only host.
     bindAddress: given.has('memberlist.bind-addr'),
-    // Its default gives way to a range.
+    // A port range overrides the default port.
     bindPort: given.has('memberlist.bind-port') || !given.has('memberlist.bind-port-range'),
     bindPortRange: given.has('memberlist.bind-port-range'),
     advertisePort: hasOwnPort(config),
@@ -435,14 +435,14 @@ function optionsOf(config: Config): NodeOptions {
   return Object.fromEntries(Object.entries(all).filter(([option]) => isOn[option as keyof typeof isOn] ?? true))
 }
 
-/** The flags by the options of TLS that they set, for messages. */
+/** Maps each TLS option to the flag that sets it, for error messages. */
 const tlsFlags: Readonly<Record<string, string>> = Object.fromEntries(
   Object.entries<Flag<unknown>>(flags).flatMap(([name, { option }]) =>
     option?.startsWith('tls.') ? [[option.slice('tls.'.length), `-${name}`]] : [],
   ),
 )
 
-/** Settings of TLS that Mimir, Loki and Tempo can follow, and this Node.js cannot. */
+/** Lists the configured TLS settings that Mimir, Loki and Tempo support but this version of Node.js does not. */
 function unsupportedSettings(values: Values, given: Given): readonly string[] {
   if (!values['memberlist.tls-enabled']) return []
   const lowest = values['memberlist.tls-min-version']
@@ -455,13 +455,13 @@ function unsupportedSettings(values: Values, given: Given): readonly string[] {
   ]
 }
 
-/** Cipher suites that Node.js has; all when it has none of them, which is an error. */
+/** Filters out the cipher suites that Node.js lacks. If it lacks all of them, the list is unchanged, so that validation fails. */
 function usableSuites(cipherSuites: readonly string[]): readonly string[] {
   const missing = new Set(unsupportedTls({ cipherSuites }).cipherSuites)
   return missing.size === cipherSuites.length ? cipherSuites : cipherSuites.filter((name) => !missing.has(name))
 }
 
-/** Sets a member of an object. The flag that turns a group on comes before the group's members, which replace its value. */
+/** Sets a nested property. A group's enabling flag comes before its members, so its boolean is replaced by an object. */
 function setAt(options: Record<string, unknown>, [name = '', ...rest]: readonly string[], value: unknown): void {
   if (rest.length === 0) options[name] = value
   else {
@@ -471,8 +471,8 @@ function setAt(options: Record<string, unknown>, [name = '', ...rest]: readonly 
 }
 
 /**
- * Whether `-memberlist.advertise-port` has an effect. Its default is Mimir's 7946, which would be wrong whenever another port was bound. In a file it
- * counts only beside an address, as in dskit.
+ * Whether `-memberlist.advertise-port` takes effect. Its default, Mimir's 7946, is never used, because another port may be bound. In a
+ * file, it applies only together with an advertise address, as in dskit.
  */
 function hasOwnPort({ values, given }: Config): boolean {
   const place = given.get('memberlist.advertise-port')
@@ -480,7 +480,7 @@ function hasOwnPort({ values, given }: Config): boolean {
   return place !== undefined && (!isInFile || values['memberlist.advertise-addr'] !== '')
 }
 
-/** A problem of the node's options as a problem of the flag that sets the option, or the group around it. */
+/** Converts a problem with a node option to a problem with the flag that sets the option or its parent. */
 export function flagProblem(problem: { readonly path: string; readonly message: string }): FlagProblem {
   const path = problem.path.replace(/^options\./, '')
   const flagOf = (option: string) =>
@@ -495,24 +495,24 @@ export const problemLines = (problems: readonly FlagProblem[]): string =>
 
 export const profileHint = 'this is a Mimir, Loki or Tempo configuration file: add -profile=mimir to join that cluster'
 
-/** What the user of a valid configuration should know: the missing profile, probable mistakes, and what has no effect. One line each. */
+/** Formats the notes on a valid configuration, one per line: its stores, a missing profile, probable mistakes and ignored settings. */
 export const configNotes = ({ ignored, lacksProfile, warnings = [], kvstores = [] }: Config): string =>
   kvstores.map(kvstoreNote).join('') +
   (lacksProfile ? `${profileHint}\n` : '') +
   warnings.map(({ message, code }) => `${message} (${code})\n`).join('') +
   (ignored.length === 0 ? '' : `these settings have no effect here: ${ignored.join(' ')}\n`)
 
-/** A value of JSON. */
+/** A JSON value. */
 export type Plain = string | number | boolean | null | readonly string[] | { readonly [key: string]: Plain }
 
-/** Every setting in the structure of a YAML file, secrets masked. `null`: the value follows from the machine or from other settings. */
+/** Returns every setting in the structure of the YAML file, with secrets masked. `null` marks a value that is derived at startup. */
 export function effectiveConfig(config: Config): Readonly<Record<string, Plain>> {
   const root: Record<string, Plain> = {}
   for (const { path, plain } of settingsOf(config)) setAt(root, path, plain)
   return root
 }
 
-/** A YAML file of the settings that were set, secrets masked, each line with the place. */
+/** Formats the explicitly set values as YAML, with secrets masked. A comment on each line shows where the value was set. */
 export function configYaml(config: Config): string {
   const document = new Document({})
   const file = config.values['config.file']
@@ -527,7 +527,7 @@ export function configYaml(config: Config): string {
   return document.toString({ lineWidth: 0, flowCollectionPadding: false })
 }
 
-/** `place`: where it was set; `undefined` for a default. */
+/** Lists each setting with its YAML path, its value and `place`, which is where it was set, or `undefined` for a default. */
 function settingsOf({ values, given }: Config) {
   return Object.entries<Flag<unknown>>(flags).flatMap(([name, flag]) => {
     const path = yamlPath(name, flag)?.split('.')
@@ -538,7 +538,7 @@ function settingsOf({ values, given }: Config) {
   })
 }
 
-/** Numbers, booleans and lists as such; everything else as the flag is written. */
+/** Converts a flag's value to JSON. Numbers, booleans and lists keep their type, and other values use the flag's syntax. */
 function plainOf({ kind }: Flag<unknown>, value: Values[keyof Values]): Plain {
   if (kind.isSecret) return (value as readonly unknown[]).map(() => '********')
   if (typeof value === 'boolean' || Array.isArray(value)) return value as boolean | readonly string[]

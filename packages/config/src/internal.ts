@@ -1,4 +1,4 @@
-/** For `@hearsay/daemon` and `@hearsay/cli`. It may change in any release. */
+/** Internal exports for `@hearsay/daemon` and `@hearsay/cli`. They may change in any release. */
 export { configNotes, configYaml, effectiveConfig, flagProblem, profileHint } from './config.ts'
 export type { Flag, FlagTable } from './flags/flag.ts'
 export { flags, profileNames } from './flags/flags.ts'

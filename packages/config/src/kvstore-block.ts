@@ -1,4 +1,4 @@
-/** Turns the texts of one `kvstore` block into settings. No problem repeats a value, which may be a secret in the wrong place. */
+/** Parses the values of one `kvstore` block into settings. Error messages never quote a value, which may be a misplaced secret. */
 import type { KvstoreSettings, Secret, StoreName } from '@hearsay/ring-stores'
 import type { Environment } from './flags/flag.ts'
 import { bool, duration, integer, type Kind, list, text } from './flags/kinds.ts'
@@ -9,7 +9,7 @@ const MAX_PEM_FILE_BYTES = 4 * 1024 * 1024
 /** The longest timeout that the stores accept. */
 const LONGEST_TIMEOUT_MS = 3_600_000
 
-/** Variables of Consul's own tools. dskit overrides what they set, so they have no effect there either. */
+/** Environment variables of Consul's own tools that are ignored. They have no effect in dskit either, which overrides them. */
 const unusedConsulVariables = [
   'CONSUL_HTTP_AUTH',
   'CONSUL_HTTP_SSL',
@@ -21,7 +21,7 @@ const unusedConsulVariables = [
   'CONSUL_TLS_SERVER_NAME',
 ]
 
-/** The settings of a block, by the ends of their flags. */
+/** The settings of a `kvstore` block, named by the suffixes of their flags. */
 export const blockSettings = [
   'store',
   'prefix',
@@ -51,20 +51,20 @@ export type BlockSetting = (typeof blockSettings)[number]
 
 export interface SettingText {
   readonly text: string
-  /** The flag, the variable or the YAML path. */
+  /** Where the value was set: a flag, an environment variable or a YAML path. */
   readonly place: string
   /** Whether the file has a block of keys or a list where a plain value belongs. */
   readonly isMalformed?: boolean
 }
 
-/** What is set for a block. */
+/** The unparsed values of one `kvstore` block, by setting. */
 export type BlockTexts = Partial<Record<BlockSetting, SettingText>>
 
 export interface BlockReading {
   readonly settings: KvstoreSettings
-  /** The places of the settings that have an effect. */
+  /** The locations of the settings that take effect. */
   readonly used: readonly string[]
-  /** Settings and variables that have none, some with a reason. */
+  /** The settings and environment variables that have no effect, some with a reason. */
   readonly ignored: readonly string[]
 }
 
@@ -89,7 +89,7 @@ const signedInteger: Kind<number> = {
   read: (given) => (/^-\d+$/.test(given) ? { value: Number(given) } : integer(0, 1_000_000).read(given)),
 }
 
-/** Also takes the words of YAML 1.1, as Go's decoders do. */
+/** A boolean that also accepts the YAML 1.1 forms, such as `yes` and `off`, as Go's decoders do. */
 export const yamlBool: Kind<boolean> = {
   ...bool,
   read: (given) => bool.read(given.replace(/^(y|yes|on)$/i, 'true').replace(/^(n|no|off)$/i, 'false')),
@@ -97,7 +97,7 @@ export const yamlBool: Kind<boolean> = {
 
 const secret = (value: string | undefined): Secret | undefined => (value ? () => value : undefined)
 
-/** `undefined`: the block selects no store, or `inmemory`, which only its own process can read. */
+/** Parses a `kvstore` block. Returns `undefined` if it selects no store, or `inmemory`, which other processes cannot read. */
 export function readBlock(
   texts: BlockTexts,
   scope: Pick<KvstoreSettings, 'prefix' | 'keys' | 'coversPrefix'>,
@@ -110,7 +110,7 @@ export function readBlock(
   const ignoreVariables = (names: readonly string[], reason: string): void => {
     for (const name of names) if (environment[name]) ignored.push(`${name} (${reason})`)
   }
-  /** Go's network library reads these, and Node.js does not. */
+  /** Reports the proxy and certificate variables that Go's network library honours but Node.js ignores. */
   const ignoreVariablesOfGo = (proxy: string, usesSystemRoots: boolean): void => {
     ignoreVariables([proxy, proxy.toLowerCase()], 'stores are contacted without a proxy')
     if (usesSystemRoots) ignoreVariables(['SSL_CERT_FILE', 'SSL_CERT_DIR'], 'Node.js reads NODE_EXTRA_CA_CERTS')
@@ -157,7 +157,7 @@ export function readBlock(
     problems.push(`multi.primary and multi.secondary must be two of ${storeNames.join(', ')}`)
     return undefined
   }
-  /** The order of Consul's client library: the setting, then the file, then the variable. */
+  /** Reads the ACL token with the precedence of Consul's client library: the setting, then the token file, then the variable. */
   const readToken = (): string | undefined => {
     const { CONSUL_HTTP_TOKEN: variable, CONSUL_HTTP_TOKEN_FILE: file } = environment
     const given = read('consul.acl-token', text)
@@ -165,7 +165,7 @@ export function readBlock(
     return file ? contentOf(file, 'CONSUL_HTTP_TOKEN_FILE')?.trim() || given : variable
   }
   const readConsul = (): NonNullable<KvstoreSettings['consul']> => {
-    // dskit has a default host, so the variable applies only if the host is set to nothing.
+    // dskit has a default host, so CONSUL_HTTP_ADDR applies only if the host is explicitly empty.
     const isHostEmpty = texts['consul.hostname']?.text === ''
     const address = read('consul.hostname', text) ?? ((isHostEmpty && environment.CONSUL_HTTP_ADDR) || 'localhost:8500')
     if (!isHostEmpty) ignoreVariables(['CONSUL_HTTP_ADDR'], 'as in dskit, unless consul.host is ""')
@@ -201,7 +201,7 @@ export function readBlock(
         problems.push('etcd.tls_insecure_skip_verify is not supported; set etcd.tls_ca_path and etcd.tls_server_name')
     }
     ignoreVariablesOfGo('HTTPS_PROXY', !hasCa && (hasTls || endpoints.some((each) => each.startsWith('https://'))))
-    // etcd's client logs in only if it has both.
+    // etcd's client authenticates only if both a user name and a password are set.
     const hasLogin = Boolean(texts['etcd.username']?.text && texts['etcd.password']?.text)
     const readTls = () => ({
       ca: readFile('etcd.tls-ca-path'),

@@ -10,10 +10,10 @@ import { ringBlocks, valueAt } from './mimir.ts'
 const USUAL_PREFIX = 'collectors/'
 const LOKI_INGESTER = 'ingester.lifecycler.ring'
 
-/** Partition rings, which `ringBlocks` does not have. */
+/** The YAML paths and default keys of the partition rings, which `ringBlocks` does not list. */
 const partitionBlocks = [['ingester.partition_ring', 'collectors/ingester-partitions']] as const
 
-/** The start of a block's flags, where it does not follow from the YAML path. */
+/** The flag prefix of each block whose prefix cannot be derived from its YAML path. */
 const flagPrefixes: Readonly<Record<string, string>> = {
   'common.ring': 'common.storage.ring',
   'compactor.sharding_ring': 'compactor.ring',
@@ -31,16 +31,16 @@ export interface KvstoreSources {
 }
 
 export interface Kvstores {
-  /** In falling precedence. */
+  /** The `kvstore` blocks, in decreasing order of precedence. */
   readonly blocks: readonly KvstoreSettings[]
   readonly runtimeConfigFiles: readonly string[]
   /** Flags and YAML paths that were read for etcd, Consul or `multi`, and so have an effect. */
   readonly used: readonly string[]
-  /** Settings and variables for those stores that have no effect. An entry of `used` overrules one. */
+  /** Settings and variables for etcd, Consul or `multi` that have no effect, unless they also appear in `used`. */
   readonly ignored: readonly string[]
 }
 
-/** Only a block that names its store counts. dskit's own default is Consul on localhost, which must not be contacted unasked. */
+/** Collects the `kvstore` blocks that name a store explicitly. dskit's default, Consul on localhost, is never contacted implicitly. */
 export function readKvstores(sources: KvstoreSources): Kvstores {
   const { root, values, environment } = sources
   const { store, prefix, ...connection } = ownFlags(sources)
@@ -69,7 +69,7 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
     if (block?.settings.store === 'memberlist') return
     used.push(...(block?.used ?? []))
     ignored.push(...(block?.ignored ?? []), ...unknownKeys(root, path))
-    // Without a store, the servers may use these with their default, which is Consul.
+    // Report connection settings in a block without a store. The servers may use them with their default store, Consul.
     if (!all.store?.text)
       for (const [setting, { text, place }] of Object.entries(texts))
         if (text && setting.includes('.')) ignored.push(place)
@@ -104,9 +104,9 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
   return { blocks: merged(blocks), runtimeConfigFiles: 'value' in reading ? reading.value : [], used, ignored }
 }
 
-/** Joins neighbouring blocks for the same store, so that they share its connections. */
+/** Merges adjacent blocks with identical store settings, so that they share connections. */
 function merged(blocks: readonly KvstoreSettings[]): readonly KvstoreSettings[] {
-  // It holds the secrets, and is only compared.
+  // The identity string contains secrets, so it must only be compared, never shown.
   const identity = ({ keys: _keys, place: _place, coversPrefix: _covers, ...rest }: KvstoreSettings): string =>
     JSON.stringify(rest, (_, value) => (typeof value === 'function' ? value() : value))
   const result: KvstoreSettings[] = []
@@ -151,7 +151,7 @@ function keysAt(root: Value, path: string): readonly string[] {
   return block.kind === 'block' ? block.entries().map(({ key }) => `${path}.${key}`) : []
 }
 
-/** What a `kvstore` block has besides the settings that are read, such as `etcd.max_retries`, or a misspelled key. */
+/** Returns the paths of the unrecognized keys in a `kvstore` block, such as `etcd.max_retries` or a misspelled key. */
 function unknownKeys(root: Value, path: string): readonly string[] {
   const block = `${path}.kvstore`
   const known = blockSettings.map((setting) => `${block}.${keyOf(setting)}`)
@@ -164,7 +164,7 @@ function unknownKeys(root: Value, path: string): readonly string[] {
   return unknownAt(block)
 }
 
-/** The flags of a component, such as `-ingester.ring.consul.hostname`. They are not in the table of hearsayd. */
+/** Reads a component's `kvstore` flags, such as `-ingester.ring.consul.hostname`, which are not in hearsayd's flag table. */
 function flagTexts(argv: readonly string[], prefix: string): BlockTexts {
   const texts: BlockTexts = {}
   for (const [index, argument] of argv.entries()) {
@@ -179,7 +179,7 @@ function flagTexts(argv: readonly string[], prefix: string): BlockTexts {
   return texts
 }
 
-/** The flags of hearsayd itself. All but `store` and `prefix` apply to every block. */
+/** Reads hearsayd's own `kvstore` flags. All except `store` and `prefix` apply to every block. */
 function ownFlags({ values, given }: KvstoreSources): BlockTexts {
   const texts: BlockTexts = {}
   for (const setting of blockSettings) {
@@ -190,7 +190,7 @@ function ownFlags({ values, given }: KvstoreSources): BlockTexts {
   return texts
 }
 
-/** A line that says which rings a block puts where, or why it cannot be used. Empty for gossip. */
+/** Returns a line that describes a block's rings and store, or why the block is unusable. Returns `''` for memberlist. */
 export function kvstoreNote({
   place,
   problems,

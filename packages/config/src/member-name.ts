@@ -8,9 +8,9 @@ import { hostName } from './system.ts'
 const SEED_TIMEOUT_MS = 3000
 
 /**
- * Returns the configuration with another name if its file fixes one that a Go member has. The seeds are asked without joining, because the
- * servers log a conflict as soon as the name is announced. A server that is down needs its name back, so dead members count too, and so does
- * a server's file whose seeds are all silent.
+ * Returns the configuration with a different member name if its file sets a name that a Go member already uses. The seeds are queried
+ * without joining, because the servers log a conflict as soon as the name is announced. A server that is down will need its name again, so
+ * the name is also replaced if a dead member has it, or if the file is a server's and no seed responds.
  */
 export async function withFreeName(config: Config, log: Logger): Promise<Config> {
   const { values, given, profile, isServerFile } = config
@@ -28,7 +28,7 @@ export async function withFreeName(config: Config, log: Logger): Promise<Config>
   const members = answers.flatMap((answer): readonly Member[] =>
     answer.status === 'fulfilled' ? answer.value.members() : [],
   )
-  // Members of hearsay settle a shared name among themselves, and this may be an earlier run of the same one.
+  // Ignore hearsay members. They resolve name conflicts themselves, and a match may be an earlier run of this member.
   const holder = members.find((member) => member.name === name && !isClockIncarnation(member.incarnation))
   if (!holder && (members.length > 0 || !isServerFile)) return config
 

@@ -1,4 +1,4 @@
-/** What Mimir, Loki and Tempo have in their flags and files, and hearsayd does not: a shared configuration may contain it. */
+/** The flags and file keys of Mimir, Loki and Tempo that hearsayd lacks but that a shared configuration may contain. */
 import type { Value } from './config-file.ts'
 import { duration, integer, type Kind, list } from './flags/kinds.ts'
 import { yamlBool } from './kvstore-block.ts'
@@ -6,9 +6,9 @@ import { productDefaults, productOfFile, type ServerSettings } from './products.
 
 const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/))
 
-/** Keys of their files in blocks that hearsayd reads, too. A key that is a block stands for everything in it. */
+/** Mimir, Loki and Tempo keys inside blocks that hearsayd also reads. A key that names a block covers everything in it. */
 export const keysOfMimir: Readonly<Record<string, ReadonlySet<string>>> = {
-  // dskit's server, whose configuration all of them have.
+  // All three products embed dskit's server configuration.
   server: words(`
     cluster_validation create_new_traces graceful_shutdown_timeout grpc_collect_max_streams_by_conn grpc_listen_address
     grpc_listen_conn_limit grpc_listen_network grpc_listen_port grpc_server_keepalive_time grpc_server_keepalive_timeout
@@ -28,7 +28,7 @@ export const keysOfMimir: Readonly<Record<string, ReadonlySet<string>>> = {
   'ring.kvstore': words('prefix consul etcd multi'),
 }
 
-/** Their flags, of Loki 2.9 to 3.7 among others: whole names, and first words that stand for all flags of a component. */
+/** Flags of Mimir, Loki (2.9 to 3.7) and Tempo. Each entry is a full flag name, or a first segment that covers a component's flags. */
 const flagsOfMimir = words(`
   activity-tracker alertmanager alertmanager-storage api auth azure backend-scheduler backend-worker backendscheduler
   ballast-bytes bigtable block-builder block-builder-scheduler block-profile-rate block-profile-threshold
@@ -72,25 +72,25 @@ const flagsOfMimir = words(`
   server.trace-request-headers-exclude-list
 `)
 
-/** Whether a flag, named without its dash, is one of theirs. */
+/** Whether a flag, named without its dash, belongs to Mimir, Loki or Tempo. */
 export const isFlagOfMimir = (name: string): boolean =>
   flagsOfMimir.has(name) || flagsOfMimir.has(name.split('.', 1)[0]!)
 
-/** Blocks that their files have, and that nobody else would write: each file for a component has one of them. */
+/** Top-level blocks that identify a Mimir, Loki or Tempo file. Every component's file has at least one of them. */
 const blocksOfMimir = words(`
   alertmanager_storage backend_scheduler backend_worker block_builder blocks_storage compactor distributor frontend_worker
   ingest_storage ingester ingester_client limits_config live_store metrics_generator overrides_exporter pattern_ingester
   querier query_frontend query_range query_scheduler ruler schema_config storage_config store_gateway
 `)
 
-/** Whether one of these blocks tells a file of theirs from one of hearsayd. */
+/** Whether a file belongs to Mimir, Loki or Tempo, judging by its top-level blocks. */
 export const isFileOfMimir = (root: Value): boolean =>
   root.kind === 'block' && root.entries().some(({ key }) => blocksOfMimir.has(key))
 
-/** The names that Tempo has for flags of ours. */
+/** Maps Tempo's flag names to the equivalent hearsayd flags. */
 export const otherNames: Readonly<Record<string, string>> = { 'memberlist.host-port': 'memberlist.join' }
 
-/** How a component reads its ring: options of a node's ring, with its key. */
+/** The key of a component's ring, and the ring options with which the component reads it. */
 export interface ComponentRing {
   readonly key: string
   readonly heartbeatTimeoutMs?: number
@@ -99,12 +99,12 @@ export interface ComponentRing {
   readonly excludedZones?: readonly string[]
 }
 
-/** Loki has another name for them. */
+/** The key of Mimir's ruler ring. Loki uses `rulers/rulers`. */
 const RULERS_OF_MIMIR = 'rulers/ring'
 
 /**
- * Their blocks, the keys of the rings unless a block has another prefix, and how many owners a key has where the component fixes that. From the
- * sources of Loki 3.7.6, of Tempo of August 2026, and of Mimir.
+ * The ring blocks of Mimir, Loki and Tempo: the YAML path, the default ring key, and the replication factor if the component fixes it.
+ * Taken from the sources of Mimir, Loki 3.7.6, and Tempo as of August 2026.
  */
 export const ringBlocks: readonly (readonly [path: string, key: string, replicas?: number])[] = [
   ['ingester.ring', 'collectors/ring'],
@@ -136,13 +136,14 @@ export const ringBlocks: readonly (readonly [path: string, key: string, replicas
 const hasCommonReplicas: ReadonlySet<string> = new Set(['collectors/ring', 'collectors/index-gateway'])
 
 /**
- * How the components of a file read their rings: to show them, hearsayd must know for how long an instance may be silent, and how many own a key.
- * `isOfMimir`: also rings that the file does not mention. Invalid values are ignored, since the component reports them.
+ * Returns the ring options of the components in a file. hearsayd needs their heartbeat timeouts and replication factors to display the
+ * rings. With `isOfMimir`, rings that the file does not mention are included. Invalid values are ignored, because the component reports
+ * them.
  */
 export function componentRings(root: Value, isOfMimir: boolean): readonly ComponentRing[] {
   const { replicationFactor } = ringOptions(valueAt(root, 'common'))
   const { replicationFactor: _, ...common } = ringOptions(valueAt(root, 'common.ring'))
-  // With one of these keys, Loki gives all rings the store of its common block, and so one prefix.
+  // If any of these keys is set, Loki uses the store of its common block, and thus one prefix, for all rings.
   const isShared = ['ring', 'instance_addr', 'instance_interface_names'].some((key) => has(root, `common.${key}`))
   const sharedPrefix = isShared ? (textAt(root, 'common.ring.kvstore.prefix') ?? 'collectors/') : undefined
   const product = productOfFile((path) => valueAt(root, path))
@@ -201,7 +202,7 @@ export function serverSettings(root: Value): ServerSettings | undefined {
 /** Keys of Loki's `common` block that decide how rings are read. */
 const commonRingKeys = ['ring', 'replication_factor', 'instance_addr', 'instance_interface_names']
 
-/** Whether {@link componentRings} reads something in a top-level block of a file. */
+/** Whether {@link componentRings} reads any setting in this top-level block. */
 export const isReadForRings = (root: Value, block: string): boolean =>
   block === 'common'
     ? commonRingKeys.some((key) => has(root, `common.${key}`))
@@ -224,7 +225,7 @@ function ringOptions(block: Value): Omit<ComponentRing, 'key'> {
   const read = <T>(kind: Kind<T>, path: string): T | undefined => readAt(block, kind, path)
   const timeoutMs = read(duration, 'heartbeat_timeout')
   const options = {
-    // There, 0 turns the timeout off.
+    // In dskit, 0 disables the timeout.
     heartbeatTimeoutMs: timeoutMs === 0 ? Number.POSITIVE_INFINITY : timeoutMs,
     replicationFactor: read(integer(1, 65_536), 'replication_factor'),
     zoneAwareness: read(yamlBool, 'zone_awareness_enabled'),

@@ -1,4 +1,4 @@
-/** Which of Mimir, Loki and Tempo a file belongs to, and what differs between them. */
+/** Detects whether a file belongs to Mimir, Loki or Tempo, and defines the defaults that differ between them. */
 import type { Value } from './config-file.ts'
 
 export const productNames = ['mimir', 'loki', 'tempo'] as const
@@ -7,7 +7,7 @@ export type Product = (typeof productNames)[number]
 
 /** Settings of the servers that decide where distributors send a write. */
 export interface ServerSettings {
-  /** `undefined` if the file could belong to several products. */
+  /** The detected product, or `undefined` if the file could belong to several. */
   readonly product?: Product | undefined
   /** Whether distributors write only to Kafka partitions. `undefined` if the file does not say. */
   readonly ingestStorage?: boolean | undefined
@@ -22,7 +22,7 @@ const distinctivePaths: Readonly<Record<Product, readonly string[]>> = {
   tempo: ['storage.trace', 'distributor.receivers', 'metrics_generator', 'live_store', 'compactor.compaction'],
 }
 
-/** `valueAt`: the value at a path of the file. */
+/** Detects the product of a file. `valueAt` returns the value at a path in the file. */
 export const productOfFile = (valueAt: (path: string) => Value): Product | undefined =>
   productNames.find((product) => distinctivePaths[product].some((path) => valueAt(path).kind !== 'nothing'))
 

@@ -42,7 +42,7 @@ function primaryOf(setting: Setting | undefined): string | undefined {
   throw new Error(`${setting.place} must be the name of a store`)
 }
 
-/** Go's decoder takes the words of YAML 1.1 with or without quotes, but `true` and `false` only without. */
+/** Parses `mirror_enabled`. Go's decoder accepts YAML 1.1 booleans such as `yes` even in quotes, but `true` and `false` only unquoted. */
 function mirrorOf(setting: Setting | undefined): boolean | undefined {
   if (!setting || setting.value.kind === 'nothing') return undefined
   const { value, place } = setting
@@ -101,7 +101,7 @@ function readText(file: string): string {
   }
   if (bytes[0] === 0x1f && bytes[1] === 0x8b) throw new Error(`${file}: is compressed, so its name must end with .gz`)
   try {
-    // Go's decoder takes a lone CR for a line end, too.
+    // Go's decoder also treats a lone CR as a line ending.
     return decodeTextFile(bytes, { fatal: true }).replace(/\r\n?/g, '\n')
   } catch {
     throw new Error(`${file}: is not UTF-8`)

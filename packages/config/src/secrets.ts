@@ -1,4 +1,4 @@
-/** Secrets that come in flags and files: the encryption keys, which may change while the daemon runs, and the API's bearer token. */
+/** Reads secrets from flags and files: the API's bearer token, and the encryption keys, which may change while the daemon runs. */
 
 import { type HearsayNode, KEY_LENGTHS_BYTES, type Keyring, keyFingerprint, type Logger, MAX_KEYS } from '@hearsay/node'
 import { nodeClock } from '@hearsay/runtime'
@@ -15,10 +15,10 @@ const MAX_SHOWN_LINES = 8
 /** Maximum length of the API token. A longer one most likely comes from the wrong file. */
 const MAX_TOKEN_BYTES = 4096
 
-/** How often a key file is read. Watching the file would miss a symbolic link that changes its target. */
+/** Polling interval for the key file. A file watcher would miss a symbolic link that changes its target. */
 const POLL_MS = 2000
 
-/** What is wrong with a key, in words that follow its name and never show it; `undefined` when it is valid. */
+/** Validates a base64 key. Returns an error phrase that never contains the key, or `undefined` if the key is valid. */
 export function keyProblem(given: string): string | undefined {
   if (given === '') return 'is empty'
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(given) || given.length % 4 !== 0) return 'is not base64'
@@ -26,10 +26,10 @@ export function keyProblem(given: string): string | undefined {
   return KEY_LENGTHS_BYTES.includes(length) ? undefined : `has ${length} bytes, not 16, 24 or 32`
 }
 
-/** A key that {@link keyProblem} accepts. */
+/** Decodes a key that {@link keyProblem} has accepted. */
 export const decodeKey = (given: string): Uint8Array => Uint8Array.from(Buffer.from(given, 'base64'))
 
-/** A sentence for each wrong key, by its position. */
+/** Returns an error message for each invalid key, identifying the key by its position. */
 export const keyProblems = (keys: readonly string[]): readonly string[] =>
   keys.flatMap((key, index) => {
     const problem = keyProblem(key)
@@ -38,7 +38,7 @@ export const keyProblems = (keys: readonly string[]): readonly string[] =>
       : [`${keys.length > 1 ? `key ${index + 1} of ${keys.length}` : 'the key'} ${problem}`]
   })
 
-/** The same as one sentence, with what to do; `undefined` when all keys are valid. */
+/** Returns one message that lists all invalid keys and the remedy, or `undefined` if all keys are valid. */
 export function keysProblem(keys: readonly string[]): string | undefined {
   const problems = keyProblems(keys)
   return problems.length > 0
@@ -46,11 +46,11 @@ export function keysProblem(keys: readonly string[]): string | undefined {
     : undefined
 }
 
-/** A problem of an argument that is a key in the wrong place: without the key. */
+/** Redacts the argument in a problem if it looks like a misplaced encryption key. */
 export const withoutKey = ({ flag, message }: FlagProblem): FlagProblem =>
   keyProblem(flag) === undefined ? { flag: 'what looks like an encryption key', message } : { flag, message }
 
-/** All keys in order, without duplicates; or the problem that there are too many. */
+/** Concatenates key lists and removes duplicates. Returns a problem instead if there are too many keys. */
 export function mergeKeys(...lists: readonly (readonly Uint8Array[])[]): {
   readonly keys: readonly Uint8Array[]
   readonly problem?: string
@@ -59,13 +59,13 @@ export function mergeKeys(...lists: readonly (readonly Uint8Array[])[]): {
   return keys.length > MAX_KEYS ? { keys: [], problem: `${keys.length} keys; the limit is ${MAX_KEYS}` } : { keys }
 }
 
-/** The keys of a file; or problems that name the file and the line, and show nothing of the content. */
+/** The keys in a key file, or its problems. Problems name the file and the line, and never quote the content. */
 export interface KeyFileReading {
   readonly keys: readonly Uint8Array[]
   readonly problems: readonly string[]
 }
 
-/** Reads one base64 key a line, without blank lines and comments after `#`. Never throws. */
+/** Reads one base64 key per line, skipping blank lines and `#` comments. Never throws. */
 export function readKeyFile(file: string): KeyFileReading {
   const problems: string[] = []
   const keys: Uint8Array[] = []
@@ -105,7 +105,7 @@ export interface ConfiguredKeys {
   readonly all: readonly Uint8Array[]
 }
 
-/** Keys of flags, which are valid, and of a file (`''`: none). */
+/** Combines the already validated keys from flags with the keys in `file`, which is `''` if there is no key file. */
 export function configuredKeys(
   given: readonly string[],
   file: string,
@@ -122,7 +122,7 @@ export function configuredKeys(
   }
 }
 
-/** Logs the keys that a node starts with, and keeps them up to date with the key file. `undefined` when there is no file. */
+/** Logs the fingerprints of the initial keys and starts watching the key file. Returns `undefined` if there is no key file. */
 export function watchKeys(
   { file, ofFlags, ofFile }: ConfiguredKeys,
   { keyring, encryption }: Pick<HearsayNode, 'keyring' | 'encryption'>,
@@ -135,17 +135,17 @@ export function watchKeys(
 /** Options of {@link KeyFile}. */
 export interface KeyFileOptions {
   readonly file: string
-  /** Keys that come before those of the file. */
+  /** The keys from flags, which precede the keys from the file. */
   readonly flagKeys: readonly Uint8Array[]
   readonly keyring: Keyring
   readonly logger: Logger
-  /** Default 2000. */
+  /** Polling interval in milliseconds. Default 2000. */
   readonly pollMs?: number | undefined
 }
 
 /**
- * Keeps a keyring up to date with a file. When the keys of the file change, or on {@link KeyFile.reload}, they replace all keys, including those
- * that came through the API. A file that cannot be read, or has a wrong line, changes nothing and is an error in the log.
+ * Keeps a keyring in sync with a key file. When the file's keys change, or on {@link KeyFile.reload}, they replace all keys, including
+ * those added through the API. If the file is unreadable or has an invalid line, the keys are kept and an error is logged.
  */
 export class KeyFile {
   readonly #options: KeyFileOptions
@@ -153,17 +153,17 @@ export class KeyFile {
   readonly #cancelSecondCheck: () => void
   /** Fingerprints of the file's keys that were applied last. */
   #applied: string
-  /** The problem of the last check, which is logged once. */
+  /** The error from the latest check, kept so that it is logged only once. */
   #problem = ''
   readonly #check = () => this.#read(false)
 
-  /** Watches without keeping the process alive. `fileKeys`: the keys that were read at the start. */
+  /** Starts polling the file, without keeping the process alive. `fileKeys` are the keys that were read at startup. */
   constructor(options: KeyFileOptions, fileKeys: readonly Uint8Array[]) {
     this.#options = options
     this.#applied = fingerprints(fileKeys)
     const { file, pollMs = POLL_MS } = options
     this.#stopPolling = pollFile(file, pollMs, this.#check)
-    // The file may have changed since the start, and may change before the watch reads its dates for the first time.
+    // Check now and once more later: the file may have changed since startup, or may change before the watcher's first `stat`.
     this.#check()
     this.#cancelSecondCheck = nodeClock.arm(pollMs, this.#check, false)
   }
@@ -198,7 +198,7 @@ export class KeyFile {
       return
     }
     const current = fingerprints(fileKeys)
-    // A file whose content is the same as before does not undo changes that came through the API.
+    // If the file's keys are unchanged, keep the changes that were made through the API.
     if (!isReload && current === this.#applied) return
     this.#applied = current
     const before = keyring.fingerprints().join()
@@ -211,7 +211,7 @@ export class KeyFile {
 
 const fingerprints = (keys: readonly Uint8Array[]): string => keys.map(keyFingerprint).join()
 
-/** The bearer token in a file (`''`: none), without white space around it. No problem shows the token. */
+/** Reads and trims the bearer token in `file`, which is `''` if there is none. Error messages never contain the token. */
 export function readToken(file: string): {
   readonly value: string | undefined
   readonly problems: readonly FlagProblem[]

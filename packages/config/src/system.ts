@@ -1,4 +1,4 @@
-/** What the configuration takes from the host: its name, random numbers and files. */
+/** Host access for the configuration: the host name, random numbers and files. */
 import { randomBytes } from 'node:crypto'
 import { closeSync, openSync, readSync, statSync, unwatchFile, watchFile } from 'node:fs'
 import { hostname } from 'node:os'
@@ -7,12 +7,12 @@ import { isAccessDenied } from '@hearsay/runtime/internal'
 
 export const hostName = (): string => hostname()
 
-/** Eight hex digits, which dskit also adds to names. */
+/** Returns eight random hex digits, like the suffix that dskit adds to member names. */
 export const randomSuffix = (): string => randomBytes(4).toString('hex')
 
 /**
- * Reads a file, or standard input for 0. Throws a `RangeError` when there is more than `maxBytes`. The size that the system reports is not used, since
- * a device has none.
+ * Reads a file, or standard input if `source` is 0. Throws a `RangeError` if the content exceeds `maxBytes`. The size from `stat` is not
+ * used, because devices report none.
  */
 export function readAtMost(source: string | 0, maxBytes: number): Buffer {
   const descriptor = source === 0 ? 0 : openSync(source, 'r')
@@ -31,14 +31,14 @@ export function readAtMost(source: string | 0, maxBytes: number): Buffer {
   }
 }
 
-/** Throws a `RangeError` when the result has more than `maxBytes`. */
+/** Decompresses gzip data. Throws a `RangeError` if the result exceeds `maxBytes`. */
 export const gunzipAtMost = (bytes: Uint8Array, maxBytes: number): Buffer =>
   gunzipSync(bytes, { maxOutputLength: maxBytes })
 
-/** Throws when there is nothing at the path. */
+/** Whether a path is a regular file. Throws if the path does not exist. */
 export const isRegularFile = (path: string): boolean => statSync(path).isFile()
 
-/** Calls back when the dates of a file change, without keeping the process alive. Returns a function that stops polling. */
+/** Calls `onChange` when a file's `stat` result changes, without keeping the process alive. Returns a function that stops polling. */
 export function pollFile(file: string, intervalMs: number, onChange: () => void): () => void {
   try {
     watchFile(file, { interval: intervalMs, persistent: false }, onChange)

@@ -2,18 +2,18 @@
 
 import type { WarningCode } from '@hearsay/runtime'
 
-/** The code of warnings about such whitespace. */
+/** The warning code for unusual whitespace in a configuration file. */
 export const WHITESPACE_CODE: WarningCode = 'HEARSAY_CONFIG_WHITESPACE'
 
-/** Spaces that look like the ASCII one, and characters without a width. */
+/** Unicode spaces that look like an ASCII space, and zero-width characters. */
 const WIDE = '\u00a0\u2000-\u200a\u202f\u205f\u3000'
 const INVISIBLE = '\u200b\u2060\ufeff'
 const BLANK = `[ ${WIDE}${INVISIBLE}]`
-/** The part of a line before its value: indentation, dashes and a key. Spaces within a value are the user's. */
+/** Matches the part of a line before its value: indentation, dashes and a key. Spaces within a value are left unchanged. */
 const BEFORE_VALUE = new RegExp(`^(?:-?${BLANK})*(?:[\\w.-]+${BLANK}*:${BLANK}*)?`)
 const IS_BLANK = new RegExp(BLANK)
 
-/** A text with ordinary line ends and spaces. */
+/** A text whose line endings and spaces have been normalized. */
 export interface RepairedText {
   readonly text: string
   /** The first line, counted from 1, in which a space was replaced. */
@@ -21,7 +21,7 @@ export interface RepairedText {
 }
 
 export function repairWhitespace(text: string): RepairedText {
-  // Go's decoders take CR for a line end, too. CRLF needs no repair.
+  // Go's decoders also treat a lone CR as a line ending. CRLF needs no repair.
   const lines = text.split(/\n|\r(?!\n)/)
   const repaired = lines.map(repairLine)
   const index = repaired.findIndex((line, at) => line !== lines[at])

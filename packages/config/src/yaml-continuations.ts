@@ -10,7 +10,7 @@ interface Token {
   readonly end: number
 }
 
-/** The tokens from an offset on, without plain and block scalars, whose text may resemble any other token. */
+/** Yields the tokens from `offset` on, except plain and block scalars, whose text may resemble any other token. */
 function* tokensFrom(text: string, offset: number): Generator<Token> {
   let end = offset
   let isScalar = false
@@ -18,7 +18,7 @@ function* tokensFrom(text: string, offset: number): Generator<Token> {
     const type: Token['type'] = isScalar ? null : CST.tokenType(source)
     const start = end
     isScalar = type === 'scalar'
-    // These three are markers of the lexer, which are not in the text.
+    // `scalar`, `doc-mode` and `flow-error-end` are lexer markers that occupy no space in the text.
     if (!isScalar && type !== 'doc-mode' && type !== 'flow-error-end') end += source.length
     if (type !== null) yield { type, start, end }
   }
@@ -28,7 +28,7 @@ const opens = ({ type }: Token): boolean => type === 'flow-seq-start' || type ==
 const closes = ({ type }: Token): boolean => type === 'flow-seq-end' || type === 'flow-map-end'
 const isQuoted = ({ type }: Token): boolean => type === 'single-quoted-scalar' || type === 'double-quoted-scalar'
 
-/** The end of the value in brackets or quotes at an offset. It is read as a document of its own, in which no indentation is required. */
+/** Returns the end offset of the bracketed or quoted value at `offset`. It is lexed as its own document, which needs no indentation. */
 function endOfValue(text: string, offset: number): number | undefined {
   let depth = 0
   for (const token of tokensFrom(text, offset)) {

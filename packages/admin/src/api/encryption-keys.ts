@@ -1,4 +1,4 @@
-/** `/api/v1/keys`: the encryption keys by their fingerprints. No answer contains a key, or a part of one. */
+/** `/api/v1/keys`: lists and changes the encryption keys by fingerprint. Responses never contain key material. */
 
 import type { AdminNode } from '../admin-node.ts'
 import { asProblem, ProblemError, readJson } from '../http/requests.ts'
@@ -19,7 +19,7 @@ export interface KeysJson {
 export type KeyAction = 'add' | 'use' | 'remove'
 const actions: readonly KeyAction[] = ['add', 'use', 'remove']
 
-/** Fingerprints, the primary's first. Empty: nothing is encrypted. */
+/** Lists the key fingerprints, with the primary first. An empty list means that encryption is disabled. */
 export function encryptionKeysJson({ keyring, encryption }: AdminNode): KeysJson {
   return {
     keys: keyring.fingerprints().map((fingerprint, index) => ({ fingerprint, primary: index === 0 })),
@@ -29,8 +29,9 @@ export function encryptionKeysJson({ keyring, encryption }: AdminNode): KeysJson
 }
 
 /**
- * Adds a key, makes a known one the primary, or removes one, in this node only. The body has exactly one of `add`, `use` and `remove`; the last two
- * accept a fingerprint, too. Removing an unknown key does nothing. Throws a {@link ProblemError}, which never shows the body.
+ * Adds a key, makes an installed key the primary, or removes a key, on this node only. The body has exactly one of `add`, `use` and
+ * `remove`; the last two also accept a fingerprint. Removing an unknown key has no effect. Throws a {@link ProblemError}, which never
+ * quotes the body.
  */
 export async function changeKeys(node: AdminNode, request: Request, maxBodyBytes: number): Promise<KeyAction> {
   const body = await readJson(request, maxBodyBytes).catch(withoutExcerpt)
@@ -55,7 +56,7 @@ function asked(body: unknown): { readonly action: KeyAction; readonly text: stri
   return { action, text }
 }
 
-/** The key itself; `undefined` for an unknown fingerprint. */
+/** Resolves a base64 key or a fingerprint to the key's bytes. Returns `undefined` for an unknown fingerprint. */
 function keyOf({ keyring }: AdminNode, action: KeyAction, text: string): Uint8Array | undefined {
   // Sixteen hex digits are also base64 of twelve bytes, but no key has twelve bytes.
   if (/^[0-9a-f]{16}$/.test(text)) {
@@ -65,7 +66,7 @@ function keyOf({ keyring }: AdminNode, action: KeyAction, text: string): Uint8Ar
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(text) || text.length % 4 !== 0)
     throw invalidKey(action, `this is not base64${action === 'add' ? '' : ', and not a fingerprint of 16 hex digits'}`)
   const key = Uint8Array.from(Buffer.from(text, 'base64'))
-  // The same sizes as in the wire package, from which only types may be imported.
+  // The key sizes are duplicated from the wire package, because this package may import only its types.
   if (![16, 24, 32].includes(key.length))
     throw invalidKey(action, `a key must be 16, 24 or 32 bytes long, got ${key.length}`)
   return key
@@ -86,7 +87,7 @@ function change({ keyring }: AdminNode, action: KeyAction, key: Uint8Array): voi
 const invalidKey = (action: KeyAction, detail: string) =>
   new ProblemError('encryption-key-invalid', detail, { path: `$.${action}` })
 
-/** The message of a JSON parser quotes the body, which may be a key. */
+/** Replaces JSON parse errors, because their messages quote the body, which may contain a key. */
 function withoutExcerpt(error: unknown): never {
   if (error instanceof ProblemError && (error.kind === 'json-malformed' || error.kind === 'value-invalid'))
     throw new ProblemError('json-malformed', 'the body is not valid UTF-8 JSON', { path: '$' })

@@ -17,7 +17,7 @@ export interface WriteJson {
   readonly staysHere?: true
 }
 
-/** A value in its codec's JSON form, with its tag; 304 when the caller has it. */
+/** Responds with a value in its codec's JSON form and its ETag, or with 304 if `If-None-Match` matches. */
 export function getValue(node: AdminNode, key: string, request: Request): Response {
   const entry = existing(node, key)
   const etag = etagOf(node.bootId, entry.version)
@@ -28,8 +28,9 @@ export function getValue(node: AdminNode, key: string, request: Request): Respon
 }
 
 /**
- * Merges a value in; with If-Match replaces it, by compare-and-set. The answer has an ETag only when the key now holds exactly what was sent
- * (RFC 9110, 9.3.4): whoever sent the tag of a merged value back with their own part would remove the parts of others.
+ * Merges a value or, with If-Match, replaces it by compare-and-set. The response has an ETag only if the key now holds exactly what was
+ * sent (RFC 9110, 9.3.4). Otherwise a client could send the ETag of a merged value with only its own entries, and so remove the entries of
+ * other writers.
  *
  * @param body The body of `request`, parsed.
  * @param nowMs The wall clock.
@@ -75,7 +76,7 @@ export async function putValue(
   return Response.json(answer, { status: entry === undefined && result.changed ? 201 : 200, headers })
 }
 
-/** Whether this version is still there, and is shown as this body. */
+/** Whether the key is still at this version and its JSON form equals `body`. */
 function holds({ kv }: AdminNode, key: string, version: number, body: unknown): boolean {
   const entry = kv.entry(key)
   if (entry?.version !== version || entry.deleted) return false
@@ -92,8 +93,8 @@ export async function deleteValue(node: AdminNode, key: string, ifMatch: string 
 }
 
 /**
- * The present value, unless the ID of the reader's last event is its version; then every change. A slow reader gets several changes as one, with the
- * newest value.
+ * Streams the current value, unless `lastEventId` matches its version, and then every change. For a slow client, several changes are
+ * coalesced into one event with the newest value.
  */
 export function watchValue(
   node: AdminNode,
@@ -116,7 +117,7 @@ async function* valueThenChanges(
   if (entry && lastEventId !== idOf(node, entry.version)) yield valueEvent(node, entry)
   let shownVersion = entry?.version
   for await (const change of changes) {
-    // This change was already in the value. After a purge, versions start again.
+    // Skip a change that the initial value already included. The check then ends, because versions restart after a purge.
     if (change.version === shownVersion) continue
     shownVersion = undefined
     yield changeEvent(node, change)
@@ -187,12 +188,12 @@ function stateOf(type: AnyValueType, body: unknown): unknown {
   }
 }
 
-/** Their times are Unix seconds. */
+/** The ring codecs. Their timestamps are in Unix seconds. */
 const ringCodecs: ReadonlySet<string> = new Set(['ringDesc', 'partitionRingDesc'])
-/** Later than the year 5000 in seconds: these are milliseconds. */
+/** Timestamps above this are assumed to be in milliseconds. In seconds they would be after the year 5000. */
 const LEAST_MILLISECONDS = 1e11
 
-/** Refuses each time in a ring that is far ahead, most often since it was given in milliseconds. The ring was read already. */
+/** Throws if a parsed ring has a timestamp far in the future, which usually means that it was given in milliseconds. */
 function demandPastTimes(ring: unknown, nowMs: number): void {
   for (const [part, entries] of Object.entries(Object(ring)))
     for (const [name, entry] of Object.entries(Object(entries)))
@@ -204,7 +205,7 @@ function demandPastTimes(ring: unknown, nowMs: number): void {
       }
 }
 
-/** One attempt only: the caller has decided to replace this version and no other. */
+/** Replaces a value by compare-and-set. It makes a single attempt, because the client asked to replace exactly this version. */
 async function replace(node: AdminNode, key: string, type: AnyValueType, state: unknown, version: number) {
   try {
     return await node.kv.cas(key, type, () => state, { attempts: 1, expectVersion: version })
@@ -222,7 +223,7 @@ const lost = (node: AdminNode, key: string): ProblemError => {
 
 const codeOf = (error: unknown): unknown => (error as { readonly code?: unknown }).code
 
-/** Errors of the store that are problems of the request. */
+/** Maps the store's error codes to HTTP problem kinds. */
 const problemOf: Readonly<Record<string, ProblemKind>> = {
   KEY_DELETED: 'key-buried',
   CODEC_MISMATCH: 'codec-mismatch',
@@ -262,7 +263,7 @@ export const keysJson = ({ kv }: Pick<AdminNode, 'kv'>): { readonly keys: readon
   ),
 })
 
-/** The keys that changed last, newest first, and how many there are in all. */
+/** Returns the most recently changed keys, newest first, and the total number of keys. */
 export function latestKeysJson(
   { kv }: AdminNode,
   limit: number,

@@ -1,4 +1,4 @@
-/** What a lookup asks about: a text, a token, or a tenant's labels hashed as the distributors of Loki and Mimir do. */
+/** Parses the key of a ring lookup: a string, a token, or a tenant's labels, hashed as the distributors of Loki and Mimir do. */
 import { ProblemError } from '../http/requests.ts'
 
 /** Maximum length of a label set, in characters. */
@@ -8,7 +8,7 @@ type Label = readonly [name: string, value: string]
 
 const invalid = (detail: string): ProblemError => new ProblemError('query-invalid', detail)
 
-/** The text to hash, or the place in the ring. Throws a {@link ProblemError} for a query that names none or several. */
+/** Returns the string to hash, or a ring token. Throws a {@link ProblemError} unless the query specifies exactly one key. */
 export function lookupKey(query: URLSearchParams): string | number {
   const [key, token, labels] = [query.get('key'), query.get('token'), query.get('labels')]
   if ([key, token, labels].filter((each) => each !== null).length !== 1)
@@ -35,7 +35,7 @@ function labelsToken(hash: string | null, tenant: string | null, text: string): 
   return fnv1(`${tenant}{${pairs.join(', ')}}`)
 }
 
-/** 32-bit FNV-1 of UTF-8. Unlike FNV-1a, it multiplies before it adds a byte. */
+/** Returns the 32-bit FNV-1 hash of the text's UTF-8 bytes. Unlike FNV-1a, it multiplies before it XORs each byte. */
 const fnv1 = (text: string): number =>
   Buffer.from(text).reduce((hash, byte) => Math.imul(hash, 0x01000193) ^ byte, 0x811c9dc5) >>> 0
 
@@ -57,7 +57,7 @@ function parseLabels(text: string): Label[] {
     const [, name, value] = item.exec(list) ?? []
     if (name === undefined) throw malformed
     const isQuoted = /^\W/.test(name)
-    // A quoted string alone is a metric name that has other characters than a plain one may.
+    // A quoted string without a value is a metric name with characters that are not allowed unquoted.
     if (value === undefined && !isQuoted) throw malformed
     labels.push(value === undefined ? ['__name__', unquote(name)] : [isQuoted ? unquote(name) : name, unquote(value)])
   }
@@ -85,7 +85,7 @@ function unquote(literal: string): string {
   )
 }
 
-/** A string as Go's `strconv.Quote` writes it, since Loki hashes that form. */
+/** Quotes a string as Go's `strconv.Quote` does, because Loki hashes that form. */
 function goQuote(text: string): string {
   const escaped = text.replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, (character) => {
     const letter = [...escapes].find(([, meaning]) => meaning === character)?.[0]

@@ -1,4 +1,4 @@
-/** The ring settings of a lookup: from its query, from the node, or assumed. */
+/** Determines the ring settings for a lookup from the query, the node's configuration, or assumed defaults. */
 import type { Reading } from '@hearsay/ring'
 import type { AdminNode } from '../admin-node.ts'
 import { isIngesterRing } from '../checks/components.ts'
@@ -6,7 +6,7 @@ import { assumedTimeoutMs, partitionRingsOf } from '../checks/node-evidence.ts'
 import { partitionRingOf } from '../checks/partition-checks.ts'
 import { ProblemError } from '../http/requests.ts'
 
-/** What the configuration file of Mimir, Loki or Tempo says about where distributors send a write. */
+/** Settings from a Mimir, Loki or Tempo configuration file that determine where distributors send a write. */
 export interface DistributorSettings {
   /** Whether writes go only to Kafka partitions. Default: true if the store has a partition ring of the ingesters. */
   readonly ingestStorage?: boolean | undefined
@@ -16,9 +16,9 @@ export interface DistributorSettings {
 
 export interface LookupSettings {
   readonly reading: Reading
-  /** Mimir looks keys up in the tenant's shard. Even one of size 0 differs from the ring: it lacks read-only instances. */
+  /** The tenant's shuffle shard, in which Mimir looks keys up. Even at size 0 it differs from the ring: it omits read-only instances. */
   readonly shard: { readonly tenant: string; readonly size: number } | undefined
-  /** Settings that can change the answer and are not known, each with the parameter that sets it. */
+  /** Unknown settings that can change the result, each as the query parameter with its assumed value. */
   readonly assumed: readonly string[]
 }
 
@@ -42,7 +42,7 @@ export function lookupSettings(
   if (hash !== null || tokenCount === 0) assertNoIngestStorage(node, key, distributors)
 
   const hasZones = zones.some((zone) => zone !== '')
-  // Zone awareness is off unless the servers turn it on. Without their file, zones are the only sign of that.
+  // Zone awareness is off by default. Without the servers' configuration file, assume that it is on if the ring has zones.
   const usualZoneAwareness = distributors === undefined && hasZones
   const extendedMs = timeoutMs === undefined ? assumedTimeoutMs(node, key) : undefined
   const size = shardSize ?? distributors?.shardSize ?? 0
@@ -55,7 +55,7 @@ export function lookupSettings(
   ].filter((setting) => setting !== false)
   return {
     reading: {
-      // Distributors know only heartbeats.
+      // Distributors judge health by heartbeats alone, not by membership.
       followsMembership: hash === null,
       replicationFactor,
       zoneAwareness: zoneAwareness ?? usualZoneAwareness,

@@ -28,7 +28,7 @@ export interface LookupJson {
   readonly assumed?: readonly string[]
 }
 
-/** Looks a key up as the ring's readers do. Throws a {@link ProblemError} when the query is invalid or the ring has no answer. */
+/** Looks a key up as the ring's clients do. Throws a {@link ProblemError} if the query is invalid or the lookup fails. */
 export function lookup(
   node: AdminNode,
   ringKey: string,
@@ -73,7 +73,7 @@ export function lookup(
 
 const replicaJson = ({ id, address, zone, state }: InstanceView): ReplicaJson => ({ id, addr: address, zone, state })
 
-/** Why an instance does not serve, given that it does not. */
+/** Returns the reason why a skipped instance cannot serve the operation. */
 function faultOf({ isHeartbeatHealthy, isDead, state }: InstanceView): string {
   if (isHeartbeatHealthy) return `it is ${state}`
   return isDead ? 'its process is dead' : 'its heartbeat is too old'
@@ -130,7 +130,7 @@ function why(
 /** Maximum number of skipped instances that a lookup explains. */
 const MAX_EXPLAINED = 8
 
-/** Instances in the order of their first tokens from `token` on. */
+/** Sorts instances in ring order, by their first token at or after `token`. */
 function inRingOrder(instances: readonly InstanceView[], token: number): readonly InstanceView[] {
   return instances
     .flatMap((instance) => {

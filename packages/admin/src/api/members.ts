@@ -25,7 +25,7 @@ export const membersJson = (members: readonly Member[]): { readonly members: rea
   members: sortedByName(members).map(memberJson),
 })
 
-/** One member. */
+/** Converts a member to its API form. */
 export function memberJson(member: Member): MemberJson {
   const { host, port } = splitAddress(member.address)
   return {
@@ -40,13 +40,13 @@ export function memberJson(member: Member): MemberJson {
   }
 }
 
-/** Host without brackets, and port, of `ip:port`; port 0 when there is none. */
+/** Splits `ip:port` into the host, without brackets, and the port. The port is 0 if it is missing. */
 export function splitAddress(address: string): { readonly host: string; readonly port: number } {
   const [, bracketed, plain, port] = /^(?:\[([^\]]*)\]|([^:]*))(?::(\d+))?$/.exec(address) ?? []
   return { host: bracketed ?? plain ?? address, port: Number(port ?? 0) }
 }
 
-/** In order of UTF-16 code units, which is the same in every locale. */
+/** Sorts members by name, in UTF-16 code unit order, which does not depend on the locale. */
 export const sortedByName = (members: readonly Member[]): readonly Member[] =>
   [...members].sort((left, right) => (left.name < right.name ? -1 : left.name > right.name ? 1 : 0))
 
@@ -61,8 +61,8 @@ export interface ReadyJson {
 }
 
 /**
- * Whether a node listens and has tried each seed once; with `requiresJoin`, also whether one was joined. A node that is not joined
- * since another living member has its name is never ready.
+ * Returns the body of `GET /ready`. A node is ready once it is listening and has tried each seed; with `requiresJoin`, it must also have
+ * joined one. A node that could not join because another live member has its name is never ready.
  */
 export function readiness(node: AdminNode | undefined, requiresJoin: boolean): ReadyJson {
   if (!node) return { ready: false, joined: false, seeds: [] }
@@ -74,7 +74,7 @@ export function readiness(node: AdminNode | undefined, requiresJoin: boolean): R
   return { ready: triedAll && (joined || mayBeAlone), joined, seeds, ...(problems && { problems }) }
 }
 
-/** What is wrong with a node; `undefined` when nothing is. */
+/** Returns the problems that a node reports, or `undefined` if there are none. */
 export function problemsOf(node: AdminNode): readonly MemberProblem[] | undefined {
   const problems = node.problems?.() ?? []
   return problems.length > 0 ? problems : undefined
@@ -86,7 +86,7 @@ export interface MembershipEventJson {
   /** When this node observed the event, in ISO 8601. */
   readonly at: string
   readonly member: MemberJson
-  /** Which member accused it, which ones confirmed, how this node learned of it, how long the suspicion lasted. */
+  /** The accuser, the members that confirmed, how this node learned of the event, and how long the suspicion lasted. */
   readonly evidence: Evidence
   /** `conflict` only: the address that claimed the name. */
   readonly claimedBy?: string
@@ -95,7 +95,7 @@ export interface MembershipEventJson {
 /** How often to check whether the node has started. */
 const START_CHECK_MS = 100
 
-/** Logs the membership events of a node from its start on, until the returned function is called. */
+/** Appends a node's membership events to `log` once the node has started. Returns a function that stops logging. */
 export function logEvents(node: () => AdminNode | undefined, system: AdminSystem, log: EventLog): () => void {
   const closing = new AbortController()
   async function follow(started: AdminNode): Promise<void> {
@@ -115,7 +115,7 @@ export function logEvents(node: () => AdminNode | undefined, system: AdminSystem
     const started = node()
     if (!started) return
     stopChecking()
-    // Fails when the node was closed, and then there are no more events.
+    // The iteration rejects when the node is closed. That is harmless, because no more events follow.
     follow(started).catch(() => {})
   }
   if (node()) check()

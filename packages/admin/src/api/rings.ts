@@ -41,12 +41,12 @@ export interface RingJson extends Omit<RingSummaryJson, 'instances'> {
   readonly instances: readonly InstanceJson[]
 }
 
-/** Every ring in the store, in order of their keys. */
+/** Summarizes every ring in the store, sorted by key. */
 export const ringsJson = (node: AdminNode): { readonly rings: readonly RingSummaryJson[] } => ({
   rings: [...node.rings()].sort().map((key) => summary(key, node.ring(key).view({ followsMembership: true }))),
 })
 
-/** One ring with its instances. Throws a {@link ProblemError} for a key that is not a ring. */
+/** Returns a ring with its instances. Throws a {@link ProblemError} if the key does not hold a ring. */
 export const ringJson = (node: AdminNode, key: string): RingJson => ringViewJson(key, viewOf(node, key))
 
 /** Converts a ring snapshot to its API form. */
@@ -59,7 +59,7 @@ export function ringViewJson(key: string, view: AdminRingView): RingJson {
   }
 }
 
-/** The view of a key that holds a ring. */
+/** Returns a snapshot of the ring. Throws a {@link ProblemError} if the key does not hold a ring. */
 export function viewOf(node: AdminNode, key: string): AdminRingView {
   if (!node.rings().includes(key)) throw new ProblemError('ring-unknown', `there is no ring ${JSON.stringify(key)}`)
   return node.ring(key).view({ followsMembership: true })
@@ -102,10 +102,13 @@ export interface ReplicaJson {
   readonly state: string
 }
 
-/** Records a removal that a request caused. */
+/** Logs the removal of an instance that a client requested. */
 export type ForgetLog = (fields: { readonly ring: string; readonly instance: string; readonly force: boolean }) => void
 
-/** `POST /api/v1/rings/{key}/forget` `{"instance", "force"?}`: 204, or a {@link ProblemError}: 404 for an unknown instance, 409 for a running one. */
+/**
+ * Handles `POST /api/v1/rings/{key}/forget` with the body `{"instance", "force"?}`. Responds with 204, or throws a {@link ProblemError}:
+ * 404 for an unknown instance, 409 for a running one.
+ */
 export async function forget(
   node: AdminNode,
   key: string,
@@ -134,7 +137,7 @@ export async function forgetInstance(
 ): Promise<void> {
   const view = viewOf(node, key)
   const instance = view.instances.find((each) => each.id === id)
-  // This member is often named after the host of the instance, and its own instances have recent heartbeats.
+  // Exclude this member, which is often named after the instance's host. Its own instances are protected by recent heartbeats.
   const others = node
     .members()
     .filter(({ name, status }) => name !== node.name && (status === 'alive' || status === 'suspect'))

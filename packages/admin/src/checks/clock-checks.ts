@@ -1,4 +1,4 @@
-/** Finds hosts whose clocks are ahead, from the dates of their heartbeats. */
+/** Detects hosts whose clocks are ahead, from the timestamps of their heartbeats. */
 import type { InstanceView } from '@hearsay/ring'
 import { duration, names } from '../text.ts'
 import { isIngesterRing } from './components.ts'
@@ -11,7 +11,7 @@ const CLOCK_TOLERANCE_MS = 30_000
 /** dskit's default heartbeat timeout. */
 const USUAL_TIMEOUT_MS = 60_000
 
-/** One process is often in several rings. Its clock is reported once, for the ring in which it does the most harm. */
+/** Reports clocks that are ahead. A process that is in several rings is reported once, for the ring with the most urgent finding. */
 export function checkClocks(rings: readonly RingFacts[]): readonly Finding[] {
   const ingesterRings = rings.filter(({ key }) => isIngesterRing(key))
   const ahead = new Map(

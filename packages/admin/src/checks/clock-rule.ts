@@ -1,8 +1,8 @@
-/** The rule by which the API and the page refuse to forget an instance when this member cannot date the removal. */
+/** Prevents the API and the page from forgetting an instance when this member's clock is too far ahead to timestamp the removal. */
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { memberFinder } from './member-finder.ts'
 
-/** The age beyond which `Ring.forget` does not date a removal by a heartbeat: its `MAX_BACKDATING_MS`. */
+/** Maximum age of a heartbeat that `Ring.forget` uses to timestamp a removal. Equal to its `MAX_BACKDATING_MS`. */
 const OLD_HEARTBEAT_MS = 4 * 60_000
 
 /**

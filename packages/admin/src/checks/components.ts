@@ -1,4 +1,4 @@
-/** What the key of a ring and the name of a member tell about Mimir, Loki and Tempo. */
+/** Infers the Mimir, Loki or Tempo component from a ring key or a member name. */
 
 /** The key of a ring without its prefix. */
 export const baseName = (key: string): string => key.slice(key.lastIndexOf('/') + 1)
@@ -47,10 +47,10 @@ const productsByRing: ReadonlyMap<string, string> = new Map([
   ['live-store', 'Tempo'],
 ])
 
-/** The only product that has a ring with this key; `undefined` if there are several or none. */
+/** Returns the product that uses this ring key, or `undefined` if several or none do. */
 export const productOf = (key: string): string | undefined => productsByRing.get(baseName(key))
 
-/** A member's name without the random suffix that it gets at each start. By default that is the id of its instances. */
+/** Strips the random per-start suffix from a member name. By default, the result is the ID of the member's instances. */
 export const stableName = (name: string): string => name.replace(/-[0-9a-f]{8}$/, '')
 
 export const hostOf = (address: string): string => address.replace(/:\d+$/, '')

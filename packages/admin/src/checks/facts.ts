@@ -5,26 +5,26 @@ import type { AdminRingView } from '../admin-node.ts'
 
 export type MemberFacts = Pick<Member, 'name' | 'address' | 'status' | 'incarnation'>
 
-/** One ring at one moment. */
+/** A snapshot of one ring, with the settings that the checks need. */
 export interface RingFacts {
   readonly key: string
-  /** Quorum is judged only if the view can look replicas up. */
+  /** The ring snapshot. Quorum is checked only if it supports replica lookups. */
   readonly view: AdminRingView & Partial<Pick<RingView, 'get' | 'replicationSet' | 'without'>>
   /** Whether lookups are known to need only one owner for each key. */
   readonly isOwnerOnly?: boolean | undefined
-  /** As the configuration says. `undefined`: the view assumes one. */
+  /** The configured replication factor. If `undefined`, the view uses an assumed one. */
   readonly replicationFactor?: number | undefined
-  /** As the configuration says. `undefined`: the view assumes it if there are zones. */
+  /** The configured zone awareness. If `undefined`, the view assumes that it is on if the ring has zones. */
   readonly zoneAwareness?: boolean | undefined
-  /** The zone of each instance that was removed a short time ago, perhaps for a restart. `undefined`: not known. */
+  /** The zone of each recently removed instance, which may be restarting, or `undefined` if removals are unknown. */
   readonly removedFromZones?: readonly string[] | undefined
-  /** As configured, or the default. The view may use a longer one if it is assumed. `undefined`: dskit's default. */
+  /** The configured heartbeat timeout, or `undefined` for dskit's default. The view may extend a timeout that is only assumed. */
   readonly heartbeatTimeoutMs?: number | undefined
-  /** The settings that were assumed, as the options of `doctor` that set them. */
+  /** The assumed settings, each written as the `doctor` option that sets it. */
   readonly assumed?: readonly string[] | undefined
   /** The partitions that the instances of this ring own. */
   readonly partitionRing?: PartitionRingFacts | undefined
-  /** Whether the configuration sends writes only to partitions. `undefined`: it does not say. */
+  /** Whether the configuration sends writes only to partitions, or `undefined` if it does not specify this. */
   readonly ingestStorage?: boolean | undefined
 }
 
@@ -33,56 +33,56 @@ export interface PartitionRingFacts {
   readonly desc: PartitionRingDesc
 }
 
-/** An entry of a ring as one member has it. */
+/** An entry in one member's copy of a ring. */
 export interface EntryFacts {
   readonly heartbeatAtMs: number
   readonly isRemoved: boolean
 }
 
-/** What the member at one address answered. */
+/** The cluster state that the member at one address returned. */
 export interface MemberView {
-  /** The address if the member does not list itself there, as behind a forwarded port. */
+  /** The member's name, or its address if it does not list itself at that address, as behind a forwarded port. */
   readonly name: string
   readonly address: string
-  /** Whether it lists itself at this address. */
+  /** Whether the member lists itself at the queried address. */
   readonly isIdentified: boolean
-  /** Whether it answered only a request without the cluster label. */
+  /** Whether the member responded only to a request without the cluster label. */
   readonly lacksLabel: boolean
   readonly members: readonly MemberFacts[]
-  /** The names of the members that it cannot connect to directly. */
+  /** Names of the members that this member cannot connect to directly. */
   readonly brokenLinks?: readonly string[] | undefined
-  /** Entries by ring and id. `undefined` for a member that shares no store. */
+  /** Ring entries by ring key and instance ID, or `undefined` if the member replicates no store. */
   readonly rings: ReadonlyMap<string, ReadonlyMap<string, EntryFacts>> | undefined
 }
 
-/** An address that gave no view of this cluster. */
+/** An address that did not return the state of this cluster. */
 export interface Silence {
   readonly address: string
   readonly reason: string
   readonly isSeed: boolean
-  /** Something listens there, and refused the request. */
+  /** Whether a process listens at the address but rejected the request. */
   readonly isRefusal: boolean
 }
 
-/** A ring as the survey found it. */
+/** A ring with the data that the survey collected about it. */
 export interface SurveyedRing extends RingFacts {
-  /** `memberlist` for the merged views of all members, or the name of the store that it was read from. */
+  /** The name of the store that the ring was read from, or `memberlist` for the merged copies of all members. */
   readonly store: string
   readonly heartbeatTimeoutMs: number
   /** Whether the timeout is only a default, which a flag of the servers may have changed. */
   readonly isTimeoutAssumed: boolean
-  /** Entries by id, with tombstones. */
+  /** The ring's entries by instance ID, including tombstones. */
   readonly entries: ReadonlyMap<string, EntryFacts>
 }
 
-/** The stores of `multi` that are taken as primary, because the runtime configuration that selects them cannot be read. */
+/** The `multi` stores that are assumed to be primary, because the runtime configuration that selects them cannot be read. */
 export interface AssumedPrimary {
   readonly stores: readonly string[]
   readonly reason: string
   readonly remedy: string
 }
 
-/** Everything that was learned by asking all members. */
+/** The result of querying all members of a cluster. */
 export interface Survey {
   readonly nowMs: number
   readonly label: string
@@ -90,14 +90,14 @@ export interface Survey {
   readonly hasDskit: boolean
   readonly views: readonly MemberView[]
   readonly silences: readonly Silence[]
-  /** Whether the seeds come from a file that keeps its rings outside of memberlist, so that nothing needs to listen there. */
+  /** Whether the seeds come from a file that stores its rings outside memberlist, so that they are not expected to respond. */
   readonly areSeedsUnused: boolean
-  /** Addresses that were not asked because there are too many. */
+  /** Number of addresses that were not queried because the address limit was reached. */
   readonly unaskedCount: number
   readonly rings: readonly SurveyedRing[]
   /** Keys of the rings that must exist. */
   readonly expectedRings: readonly string[]
-  /** Rings that the configuration places outside of memberlist: the name of the store by key. */
+  /** The store name, by ring key, of each ring that is configured outside memberlist. */
   readonly otherStores: ReadonlyMap<string, string>
   /** Why a ring could not be read, by key. */
   readonly unreadableRings: ReadonlyMap<string, string>

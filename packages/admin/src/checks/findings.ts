@@ -1,4 +1,4 @@
-/** What the checks of a cluster report. The checks are pure functions: `hearsay doctor` and the live page give them the facts. */
+/** The results of the cluster checks. The checks are pure functions of facts that `hearsay doctor` or the live page collects. */
 
 export const findingCodes = [
   'LABEL_MISSING',
@@ -27,7 +27,10 @@ export const findingCodes = [
   'LABEL_NOT_SET',
 ] as const
 
-/** Listed in {@link findingCodes} in the order of a report: a missing label and clocks, which explain other findings, and then the most urgent first. */
+/**
+ * The code of a finding. {@link findingCodes} lists them in report order: first a missing label and clock errors, which explain other
+ * findings, and then the rest by urgency.
+ */
 export type FindingCode = (typeof findingCodes)[number]
 
 /** One result of a check. Its texts contain unescaped names received from the network. */
@@ -35,20 +38,20 @@ export interface Finding {
   readonly code: FindingCode
   /** A `note` is only advice and does not make the cluster unhealthy. */
   readonly severity: 'error' | 'warning' | 'note'
-  /** The key of the ring that it is about. */
+  /** The key of the affected ring. */
   readonly ring?: string
   /** A one-sentence summary that stays the same while the fault lasts. */
   readonly summary: string
-  /** The evidence, one item a line. */
+  /** The evidence, one item per line. */
   readonly details: readonly string[]
   readonly remedy: string
-  /** The names of the members that it is about; for a seed that is no member, its address. */
+  /** Names of the affected members. A seed that is not a member appears as its address. */
   readonly members?: readonly string[]
   /** Other faults that this one explains. They are not reported separately. */
   readonly consequences?: readonly Pick<Finding, 'code' | 'summary'>[]
-  /** For INSTANCES_UNHEALTHY. */
+  /** The unhealthy instances. Set only for INSTANCES_UNHEALTHY. */
   readonly instances?: readonly UnhealthyInstance[]
-  /** For INSTANCES_UNHEALTHY and QUORUM_LOST, in rings that replicate by quorum. */
+  /** The quorum status. Set only for INSTANCES_UNHEALTHY and QUORUM_LOST, in rings that replicate by quorum. */
   readonly quorum?: Quorum
 }
 
@@ -58,7 +61,7 @@ export interface UnhealthyInstance {
   readonly zone: string
   readonly state: string
   readonly heartbeatAgeMs: number
-  /** The name of the live member that runs it; `null` when none is known. */
+  /** The name of the live member that runs the instance, or `null` if none is known. */
   readonly liveMember: string | null
 }
 
@@ -71,7 +74,7 @@ export interface Quorum {
 /** Maximum number of evidence lines in one finding. */
 const MAX_DETAILS = 50
 
-/** The first lines, and the number of the others. */
+/** Truncates evidence to {@link MAX_DETAILS} lines and appends the number of omitted lines. */
 export const limited = (lines: readonly string[]): readonly string[] =>
   lines.length > MAX_DETAILS ? [...lines.slice(0, MAX_DETAILS), `and ${lines.length - MAX_DETAILS} more`] : lines
 
@@ -89,7 +92,7 @@ export const isFault = ({ severity }: Finding): boolean => severity !== 'note'
 /** A count with its noun, such as `1 member` or `2 members`. */
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
-/** Items by their keys, in the order of first appearance. */
+/** Groups items by key, in order of first appearance. */
 export function groupBy<Item>(items: Iterable<Item>, keyOf: (item: Item) => string): ReadonlyMap<string, Item[]> {
   const groups = new Map<string, Item[]>()
   for (const item of items) {

@@ -1,4 +1,4 @@
-/** The rule by which the command, the API and the page refuse to forget an instance without force. */
+/** Decides whether the command, the API and the page may forget an instance without `force`. */
 import type { InstanceView } from '@hearsay/ring'
 import { MAX_CLOCK_DIFFERENCE_MS } from '@hearsay/runtime'
 import { isClockIncarnation } from '@hearsay/runtime/internal'
@@ -16,7 +16,7 @@ export function whyNotForgettable(
   liveMembers: readonly MemberFacts[],
 ): string | undefined {
   const { id, isHeartbeatHealthy, isDead, heartbeatAtMs } = instance
-  // Members of hearsay say nothing about servers that register in etcd or Consul and do not gossip.
+  // Exclude hearsay members: they give no evidence about servers that register in etcd or Consul and do not gossip.
   const servers = liveMembers.filter(({ incarnation }) => !isClockIncarnation(incarnation))
   const extendedMs = ring.isTimeoutAssumed && !isDead ? extendedTimeoutMs(ring, servers) : undefined
   const isSlow = extendedMs !== undefined && ring.view.wallNow - heartbeatAtMs <= extendedMs

@@ -1,4 +1,4 @@
-/** Reports the pairs of members that cannot connect to each other. Only hearsay members know of their broken links. */
+/** Reports pairs of members that cannot connect to each other. Only hearsay members track their broken links. */
 import type { Survey } from './facts.ts'
 import { type Finding, limited } from './findings.ts'
 import { isListedAsRunning } from './member-checks.ts'

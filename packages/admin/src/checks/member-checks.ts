@@ -1,4 +1,4 @@
-/** Compares what members say about each other, to tell a partition from a crash. */
+/** Compares the member lists of all members, to distinguish a partition from a crash. */
 import { names } from '../text.ts'
 import { stableName } from './components.ts'
 import type { MemberFacts, MemberView, Survey } from './facts.ts'
@@ -12,13 +12,16 @@ export const checkMembers = (survey: Survey): readonly Finding[] => [
   ...checkLabels(survey),
 ]
 
-/** The latest records of a member: a restart under the same name, or a refutation, raises the incarnation. */
+/** Returns a member's records with the highest incarnation. A refutation or a restart under the same name raises it. */
 function latest(records: readonly MemberFacts[]): readonly MemberFacts[] {
   const incarnation = records.reduce((highest, each) => Math.max(highest, each.incarnation), 0)
   return records.filter((each) => each.incarnation === incarnation)
 }
 
-/** The members that answered, and those that only this machine cannot reach: a firewall must not make an instance look abandoned. */
+/**
+ * Returns the members that responded, plus those that are unreachable from this machine but listed as alive by the others. A firewall must
+ * not make an instance look abandoned.
+ */
 export function liveMembersOf({ views, silences }: Pick<Survey, 'views' | 'silences'>): readonly MemberFacts[] {
   const silent = new Set(silences.map(({ address }) => address))
   const records = groupBy(
@@ -55,7 +58,7 @@ function checkSilences({ views, silences, areSeedsUnused }: Survey): Finding[] {
     const doubts = current.filter(({ status }) => status !== 'alive').length
     const line = `${name} at ${address} ${silence.reason}`
     if (doubts === 0) unreachable.set(name, line)
-    // A member that has restarted under a new random suffix is no longer missed.
+    // A member that has restarted under a new random suffix is not reported as down.
     else if (!running.has(stableName(name)))
       down.set(name, `${line}; suspect or dead according to ${doubts} of ${counted(views.length, 'member')}`)
   }
@@ -87,7 +90,7 @@ function checkSilences({ views, silences, areSeedsUnused }: Survey): Finding[] {
     if (group.length > 0)
       findings.push({
         code: 'SEEDS_UNREACHABLE',
-        // A seed may be down for a restart. One that refuses is configured differently.
+        // An unreachable seed may only be restarting. A seed that rejects the request is misconfigured.
         severity: isRefusal || views.length === 0 ? 'warning' : 'note',
         summary: `${counted(group.length, 'seed')} ${isRefusal ? 'refused the request' : 'did not answer'}, and no member lists ${group.length === 1 ? 'it' : 'them'}`,
         members: group.map(({ address }) => address),
@@ -100,7 +103,7 @@ function checkSilences({ views, silences, areSeedsUnused }: Survey): Finding[] {
   return findings
 }
 
-/** Members that answer this machine are running. If they do not list each other, the fault lies between them. */
+/** Reports members that respond to this machine but do not list each other, which indicates a network fault between them. */
 export function checkConnections(survey: Survey): Finding[] {
   const views = survey.views.filter(({ isIdentified }) => isIdentified)
   const listed = new Map(
@@ -146,7 +149,7 @@ export function checkConnections(survey: Survey): Finding[] {
   ]
 }
 
-/** Connected components, the largest first. */
+/** Returns the connected components of a graph, largest first. */
 function connectedGroups<Item>(items: readonly Item[], areLinked: (left: Item, right: Item) => boolean): Item[][] {
   const rest = new Set(items)
   const groups: Item[][] = []

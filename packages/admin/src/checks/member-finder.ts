@@ -1,15 +1,15 @@
-/** Which member runs an instance. An entry of dskit does not say, so it is inferred. */
+/** Infers which member runs a ring instance, because dskit's entries do not record it. */
 import type { InstanceView } from '@hearsay/ring'
 import { hostOf, stableName } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { groupBy } from './findings.ts'
 
-/** Returns the name of the member; `undefined` when none fits. */
+/** Returns the name of the member that runs an instance, or `undefined` if none matches. */
 type MemberFinder = (instance: InstanceView) => string | undefined
 
 /**
- * By default a member is named like its instance. Hosts are compared only in a ring where no name fits, since the address of a dead instance
- * often passes to another process.
+ * Matches instances to members by name, which equals the instance ID by default. Falls back to comparing hosts only if no name in the ring
+ * matches, because the address of a dead instance is often reused by another process.
  */
 export function memberFinder({ view }: RingFacts, members: readonly MemberFacts[]): MemberFinder {
   const byName = new Map(members.flatMap(({ name }) => [[stableName(name), name] as const, [name, name] as const]))

@@ -1,4 +1,4 @@
-/** Signs that two clusters have become one. Members keep no record of a merge, so this is inferred from their rings. */
+/** Detects two clusters that have merged. Members keep no record of a merge, so it is inferred from their rings. */
 import type { InstanceView } from '@hearsay/ring'
 import { names } from '../text.ts'
 import { hostOf, isIngesterRing, productOf, stableName } from './components.ts'
@@ -49,7 +49,10 @@ function repeatedIds({ views, rings }: Survey): string[] {
   })
 }
 
-/** Instances whose ids differ only in numbers are one family. Two families in one zone that also differ in another way are two deployments. */
+/**
+ * Groups instances whose IDs differ only in digits into families. Two families in one zone that also differ in token count, port or
+ * registration time indicate two deployments.
+ */
 function mixedFamilies(ring: RingFacts): string[] {
   const families = [...groupBy(healthyIn(ring), ({ id }) => id.replace(/\d+/g, 'N'))]
     .filter(([, group]) => group.length > 1)

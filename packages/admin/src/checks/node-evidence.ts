@@ -1,4 +1,4 @@
-/** What a node's members and store reveal about the settings of other programs' rings. */
+/** Infers the settings of other programs' rings from a node's member list and store. */
 import type { InstanceView, PartitionRingDesc } from '@hearsay/ring'
 import { isClockIncarnation } from '@hearsay/runtime/internal'
 import type { AdminNode } from '../admin-node.ts'
@@ -6,16 +6,16 @@ import { prefixOf } from './components.ts'
 import { partitionRingNames } from './partition-checks.ts'
 import { extendedTimeoutMs } from './slow-heartbeats.ts'
 
-/** The timeout for a ring that was given none. `undefined`: the default fits. */
+/** Returns the heartbeat timeout to assume for a ring without a configured one, or `undefined` if the default suffices. */
 export function assumedTimeoutMs(node: AdminNode, key: string): number | undefined {
   const alive = node.members().filter(({ status }) => status === 'alive')
   return extendedTimeoutMs({ key, view: node.ring(key).view() }, alive)
 }
 
-/** The item of `versions` with which hearsay identifies its entries in rings that other programs may share. */
+/** The key in `versions` that marks hearsay's entries in rings that other programs may share. */
 const ORIGIN_COMPONENT = 0x6865_6173n
 
-/** Whether hearsay runs every instance. Entries of older releases are known only by the address of their member. */
+/** Whether hearsay runs every instance. Unmarked entries from older releases are recognized by their member's address. */
 export function areAllOfHearsay(node: AdminNode, instances: readonly InstanceView[]): boolean {
   const unmarked = instances.filter(
     ({ memberMark, versions }) => memberMark === undefined && !versions.has(ORIGIN_COMPONENT),
@@ -27,7 +27,7 @@ export function areAllOfHearsay(node: AdminNode, instances: readonly InstanceVie
   return unmarked.every(({ address }) => addresses.has(address))
 }
 
-/** The gossiped partition rings beside these rings, or under the default prefix. The store may be too large to search. */
+/** Returns the gossiped partition rings under these rings' prefixes or the default one. The store may be too large to scan. */
 export function partitionRingsOf(node: AdminNode, ringKeys: readonly string[]): ReadonlyMap<string, PartitionRingDesc> {
   const prefixes = new Set([...ringKeys.map(prefixOf), 'collectors/'])
   const keys = [...prefixes].flatMap((prefix) => partitionRingNames.map((name) => prefix + name))

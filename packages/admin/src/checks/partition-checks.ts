@@ -9,7 +9,7 @@ const ACTIVE_PARTITION: typeof PartitionState.Active = 2
 const DELETED_PARTITION: typeof PartitionState.Deleted = 4
 const DELETED_OWNER: typeof OwnerState.Deleted = 2
 
-/** The ring in which the owners of each partition ring register, both without their prefixes. */
+/** Maps each partition ring to the ring in which its owners register. Both keys are without their prefixes. */
 const ownerRings: ReadonlyMap<string, string> = new Map([
   ['ingester-partitions', 'ring'],
   ['ingester-partitions-key', 'ring'],

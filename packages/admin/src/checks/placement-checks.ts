@@ -1,4 +1,4 @@
-/** Whether each ring is where the configuration expects it, and whether all members have the same one. */
+/** Checks that each ring is in its configured store, and that all members have the same copy. */
 import { names } from '../text.ts'
 import { baseName, isIngesterRing } from './components.ts'
 import type { EntryFacts, Survey, SurveyedRing } from './facts.ts'
@@ -6,7 +6,7 @@ import { counted, type Finding, limited } from './findings.ts'
 import { ringEmpty } from './ring-checks.ts'
 import { SLOW_HEARTBEAT_AGE_MS } from './slow-heartbeats.ts'
 
-/** Two of dskit's push/pull intervals. A change that is younger may still be on its way. */
+/** Time allowed for a change to propagate: two of dskit's push/pull intervals. */
 const PROPAGATION_GRACE_MS = 60_000
 
 export const checkPlacement = (survey: Survey): readonly Finding[] => [
@@ -99,7 +99,7 @@ function checkPrimary({ assumedPrimary }: Survey): Finding[] {
   ]
 }
 
-/** Compares each member's copy of a ring with the latest entries of all. Heartbeats always lag, so only a different verdict counts. */
+/** Compares each member's copy of a ring with the merged copy. Heartbeats always lag, so only differences in health or presence count. */
 function checkCopies({ nowMs, views }: Survey, ring: SurveyedRing): Finding[] {
   const { key, view, entries, heartbeatTimeoutMs, isTimeoutAssumed } = ring
   // A copy that has just missed one slow heartbeat is a whole period old.

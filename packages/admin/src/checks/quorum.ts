@@ -1,4 +1,4 @@
-/** Whether reads and writes of a ring still find a majority of replicas. */
+/** Checks whether reads and writes in a ring still reach a majority of replicas. */
 import { operationMasks } from '../dskit/operations.ts'
 import { needsQuorum } from './components.ts'
 import type { RingFacts } from './facts.ts'
@@ -8,7 +8,7 @@ import { usesPartitions } from './partition-checks.ts'
 /** The distributors of Mimir and Loki do not replace a replica that is leaving. */
 const write = operationMasks['write-no-extend']
 
-/** `undefined` for a ring that needs no quorum, or whose view cannot tell. */
+/** Returns a ring's quorum status, or `undefined` if the ring needs no quorum or its view does not support lookups. */
 export function quorumOf(ring: RingFacts): Quorum | undefined {
   const { key, view, replicationFactor } = ring
   if (!needsQuorum(key) || usesPartitions(ring) || replicationFactor === 1 || view.tokenCount === 0) return undefined

@@ -9,7 +9,7 @@ import { memberFinder } from './member-finder.ts'
 import { checkPartitions, usesPartitions } from './partition-checks.ts'
 import { describeQuorum, quorumOf } from './quorum.ts'
 
-/** An instance that announced its shutdown may be away for this long before it counts as a fault. */
+/** How long a LEAVING instance may go without a heartbeat before it is reported as a fault. */
 export const RESTART_GRACE_MS = 300_000
 /** The largest zone may have this many times the instances of the smallest. */
 const ZONE_RATIO_TOLERANCE = 1.25
@@ -19,7 +19,7 @@ const USUAL_REPLICAS = 3
 const OWN_CLOCK_REMEDY =
   'The heartbeats of all live members are equally old, so check the clock of this machine first: it is probably ahead. If it is right, check their clocks and logs, and that heartbeat_timeout exceeds heartbeat_period.'
 
-/** Checks rings. `liveMembers`: the members that are known to run. */
+/** Runs all single-view checks on the rings. `liveMembers` lists the members that are known to be running. */
 export function checkRings(rings: readonly RingFacts[], liveMembers: readonly MemberFacts[]): readonly Finding[] {
   return byUrgency([
     ...rings.flatMap((ring) =>
@@ -37,7 +37,7 @@ export function checkRings(rings: readonly RingFacts[], liveMembers: readonly Me
 
 const ageOf = ({ view }: RingFacts, { heartbeatAtMs }: InstanceView): number => view.wallNow - heartbeatAtMs
 
-/** A heartbeat from the far future is not healthy either, but that is a fault of a clock. */
+/** Whether an instance has stopped sending heartbeats. A heartbeat far in the future is reported as a clock fault instead. */
 const isStale = (ring: RingFacts, instance: InstanceView): boolean =>
   !instance.isHeartbeatHealthy && (instance.isDead || ageOf(ring, instance) >= 0)
 
@@ -54,7 +54,7 @@ function checkHealth(ring: RingFacts, rings: readonly RingFacts[], liveMembers: 
   const inactive = instances.filter(({ state }) => state !== 'ACTIVE')
   const replicas = ring.replicationFactor ?? USUAL_REPLICAS
   const isTooSmall = instances.length < replicas || lacksZones(ring, replicas)
-  // A small healthy ring may well have fewer replicas than the view assumes.
+  // A small, healthy ring probably has a lower replication factor than the view assumes, so its quorum is not checked.
   const isJudged =
     stale.length > 0 ||
     (isTooSmall && ring.replicationFactor !== undefined) ||
@@ -151,7 +151,7 @@ function instancesUnhealthy(
   }
 }
 
-/** Other rings may be empty on purpose: their component is scaled to zero. Owners of partitions need no tokens. */
+/** Reports an empty ingester ring. Other components may be scaled to zero on purpose, and partition owners need no tokens. */
 function checkEmpty(ring: RingFacts): Finding[] {
   const isEmpty = usesPartitions(ring) ? ring.view.instances.length === 0 : ring.view.tokenCount === 0
   return isIngesterRing(ring.key) && isEmpty ? [ringEmpty(ring)] : []

@@ -1,4 +1,4 @@
-/** Tells slow heartbeats from missing ones in a ring whose heartbeat timeout is not known. */
+/** Distinguishes slow heartbeats from missing ones in a ring whose heartbeat timeout is unknown. */
 import { isComponentRing } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { memberFinder } from './member-finder.ts'
@@ -9,7 +9,7 @@ export const SLOW_HEARTBEAT_AGE_MS = 150_000
 const LONGEST_TIMEOUT_MS = 600_000
 /** Twice the longest default heartbeat period. */
 const USUAL_HEARTBEAT_AGE_MS = 30_000
-/** The view that uses the result is taken slightly later. */
+/** Margin added to an extended timeout, because the view that uses the timeout is created slightly later. */
 const MARGIN_MS = 1000
 
 /**
@@ -21,7 +21,7 @@ export function extendedTimeoutMs(ring: RingFacts, liveMembers: readonly MemberF
   if (!isComponentRing(ring.key) || instances.every(({ isHeartbeatHealthy }) => isHeartbeatHealthy)) return undefined
   const memberOf = memberFinder(ring, liveMembers)
   const withMember = instances.filter((instance) => memberOf(instance) !== undefined)
-  // Without members, as for a ring in etcd, only the ages are evidence.
+  // If no instance has a member, as for a ring in etcd, heartbeat ages are the only evidence.
   const running = withMember.length > 0 ? withMember : instances.filter(({ state }) => state !== 'LEAVING')
   const slowCount = withMember.filter(({ heartbeatAtMs }) => wallNow - heartbeatAtMs > USUAL_HEARTBEAT_AGE_MS).length
   const limitMs = slowCount > 1 ? LONGEST_TIMEOUT_MS : SLOW_HEARTBEAT_AGE_MS

@@ -8,7 +8,7 @@ import { checkMerge } from './merge-checks.ts'
 import { checkPlacement } from './placement-checks.ts'
 import { checkRings } from './ring-checks.ts'
 
-/** The findings and notes of a survey, the most urgent first. */
+/** Runs all checks on a survey and returns the findings, most urgent first. */
 export const checkSurvey = (survey: Survey): readonly Finding[] =>
   byUrgency(
     withConsequences(survey, [
@@ -22,7 +22,7 @@ export const checkSurvey = (survey: Survey): readonly Finding[] =>
     ]),
   )
 
-/** A missing label splits the cluster and every ring. Those findings move under it, since their remedies would mislead. */
+/** Nests partition and divergence findings under LABEL_MISSING, which causes them. Their own remedies would be misleading. */
 function withConsequences(survey: Survey, findings: readonly Finding[]): readonly Finding[] {
   const cause = findings.find(({ code }) => code === 'LABEL_MISSING')
   if (!cause) return findings
@@ -42,7 +42,7 @@ function withConsequences(survey: Survey, findings: readonly Finding[]): readonl
   ]
 }
 
-/** Instances that are healthy only because an assumed timeout was extended. */
+/** Reports instances that are healthy only because an assumed timeout was extended. */
 function checkAssumedTimeouts({ nowMs, rings }: Survey): readonly Finding[] {
   const details = rings.flatMap(({ key, view, heartbeatTimeoutMs }) =>
     view.instances

@@ -1,4 +1,4 @@
-/** `/memberlist` as dskit's products have it: JSON with the same keys, a page, and single values. */
+/** The dskit-compatible `/memberlist` route: JSON with dskit's field names, an HTML page, and views of single values. */
 import type { AnyValueType, KvMessage } from '@hearsay/kv'
 import type { Member } from '@hearsay/membership'
 import type { AdminNode } from '../admin-node.ts'
@@ -7,10 +7,10 @@ import { ProblemError } from '../http/requests.ts'
 import { type Html, html, page, table } from '../page/html.ts'
 import { UNKNOWN_TIME } from './rings.ts'
 
-/** memberlist's numbers of states. dskit shows 0 for every member; this is the true one. */
+/** memberlist's numeric member states. dskit reports 0 for every member, whereas this route reports the actual state. */
 const stateNumbers = { alive: 0, suspect: 1, dead: 2, left: 3 } as const
 
-/** Members that are alive or suspect, and the store without values. Sizes are of the cached encodings. */
+/** Returns the alive and suspect members, and the store's keys without values. Sizes are those of the cached encodings. */
 export function memberlistJson(node: AdminNode, wallNowMs: number) {
   const entries = [...node.kv.entries()].sort((left, right) => (left.key < right.key ? -1 : 1))
   return {
@@ -44,7 +44,7 @@ function zoneJson(node: AdminNode) {
   return { Enabled: zoneRouting !== undefined, Zone: zoneRouting?.zone ?? '', Role: zoneRouting?.role ?? '' }
 }
 
-/** A message. As in Go, empty fields are left out of its pair. */
+/** Converts a message from the history to dskit's JSON. As in Go, empty fields of its pair are omitted. */
 function messageJson({ id, at, sizeBytes, pair, version, names }: KvMessage) {
   const { key, value, codecId, deleted, updateTimeMs } = pair
   return {
@@ -80,7 +80,7 @@ function memberJson(member: Member) {
   }
 }
 
-/** Members with their true state, dead and left ones included, and the keys of the store. */
+/** Renders the page with the store's keys and all members, including dead and left ones. */
 export function memberlistPage(node: AdminNode, wallNowMs: number): Response {
   const members = sortedByName(node.members())
   const entries = [...node.kv.entries()].sort((left, right) => (left.key < right.key ? -1 : 1))
@@ -147,8 +147,8 @@ const links = (parameter: 'viewKey' | 'viewMsg', value: string): Html =>
   html`<a href="?${parameter}=${encodeURIComponent(value)}&amp;format=json">json</a> <a href="?${parameter}=${encodeURIComponent(value)}&amp;format=json-pretty">json-pretty</a>`
 
 /**
- * Answers a request for one value or message. Of several parameters the first of `downloadKey`, `viewKey`, `viewMsg` and `deleteMessages` counts, as in
- * dskit. `undefined`: the request is for the page.
+ * Handles a request for a single value or message. As in dskit, the parameters take precedence in the order `downloadKey`, `viewKey`,
+ * `viewMsg`, `deleteMessages`. Returns `undefined` if the request is for the page itself.
  */
 export function memberlistView(node: AdminNode, parameters: URLSearchParams): Response | undefined {
   const format = parameters.get('format') ?? ''
@@ -167,7 +167,7 @@ export function memberlistView(node: AdminNode, parameters: URLSearchParams): Re
   return undefined
 }
 
-/** `POST /memberlist?deleteMessages=true`: deletes both histories, and shows the page. */
+/** `POST /memberlist?deleteMessages=true`: clears the history of sent and received messages, and redirects to the page. */
 export function memberlistAction(node: AdminNode, parameters: URLSearchParams): Response {
   if (parameters.get('deleteMessages') !== 'true')
     throw new ProblemError('query-invalid', 'POST needs ?deleteMessages=true')
@@ -206,7 +206,7 @@ function message(node: AdminNode, id: string, format: string): Response {
   }
 }
 
-/** With the tombstones, which reading the store hides. */
+/** Responds with a value as JSON, including the tombstones that normal reads hide. */
 const shown = (type: AnyValueType, state: unknown, format: string): Response =>
   new Response(`${JSON.stringify(type.toJson(state), undefined, format === 'json' ? undefined : 4)}\n`, {
     headers: { 'content-type': 'application/json' },

@@ -1,4 +1,6 @@
-/** dskit's ring operations. This package imports only types of `@hearsay/ring`; the type keeps the values equal to those there. */
+/**
+ * dskit's ring operations. They are duplicated because this package imports only types from `@hearsay/ring`; the type keeps them equal.
+ */
 import type { operations } from '@hearsay/ring'
 
 export const operationMasks: typeof operations = {

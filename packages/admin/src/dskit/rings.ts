@@ -1,11 +1,11 @@
-/** `/rings/{key}` as dskit's products have it, for rings and partition rings: JSON with the same keys, and a page with its forms. */
+/** The dskit-compatible `/rings/{key}` route for rings and partition rings: JSON with dskit's field names, and an HTML page with forms. */
 import type { InstanceView, OwnershipShare, PartitionRingDesc } from '@hearsay/ring'
 import type { AdminNode } from '../admin-node.ts'
 import { type ForgetLog, forgetInstance, viewOf } from '../api/rings.ts'
 import { ProblemError, readText } from '../http/requests.ts'
 import { type Html, html, page, table } from '../page/html.ts'
 
-/** `GET`: a ring of either kind as JSON or as a page. Throws a {@link ProblemError} for a key that is not a ring. */
+/** Responds with a ring or partition ring, as JSON or HTML. Throws a {@link ProblemError} if the key does not hold a ring. */
 export function ringStatus(node: AdminNode, key: string, asJson: boolean): Response {
   if (isPartitionRing(node, key))
     return asJson ? Response.json({ partitions: partitionsOf(node, key) }) : partitionPage(node, key)
@@ -15,7 +15,7 @@ export function ringStatus(node: AdminNode, key: string, asJson: boolean): Respo
   return Response.json({ shards, now: new Date(wallNow).toISOString() })
 }
 
-/** `POST` of the forms of either page. Throws a {@link ProblemError} when the ring refuses. */
+/** Handles a form submitted from a ring or partition ring page. Throws a {@link ProblemError} if the change is rejected. */
 export async function ringAction(
   node: AdminNode,
   key: string,
@@ -28,7 +28,7 @@ export async function ringAction(
   return new Response(null, { status: 302, headers: { location: '#' } })
 }
 
-/** The ring as a page, with a button for each instance that forgets it. */
+/** Renders the ring page, with a Forget button for each instance. */
 function ringPage(node: AdminNode, key: string): Response {
   const view = viewOf(node, key)
   const shares = view.ownership()
@@ -89,7 +89,7 @@ const row = (instance: InstanceView, share: OwnershipShare | undefined) => {
   ]
 }
 
-/** An instance as dskit's page shows it. */
+/** Converts an instance to the JSON form of dskit's ring page. */
 function shardJson(instance: InstanceView) {
   const { id, state, address, heartbeatAtMs, registeredAtMs, isReadOnly, readOnlyUpdatedAtMs, zone, tokens } = instance
   const versions = Object.fromEntries(Array.from(instance.versions, ([name, number]) => [String(name), Number(number)]))
@@ -107,22 +107,22 @@ function shardJson(instance: InstanceView) {
   }
 }
 
-/** States by their numbers on the wire. */
+/** Names of the partition states, indexed by their wire values. */
 const stateNames = ['Unknown', 'Pending', 'Active', 'Inactive', 'Deleted'] as const
 type StateName = (typeof stateNames)[number]
 const DELETED = stateNames.indexOf('Deleted')
 const DELETED_OWNER = 2
-/** The state that the page offers for a partition in another state. */
+/** The state transition that the page offers for a partition, by its current state. */
 const offered: Readonly<Partial<Record<StateName, StateName>>> = {
   Pending: 'Active',
   Active: 'Inactive',
   Inactive: 'Active',
 }
 
-/** A partition as dskit's page shows it. */
+/** A partition in the JSON form of dskit's partition ring page. */
 interface PartitionJson {
   readonly id: number
-  /** It has owners, but does not exist. */
+  /** Whether the partition has owners but does not exist. */
   readonly corrupted: boolean
   readonly state: number
   readonly state_timestamp: string
@@ -133,7 +133,7 @@ interface PartitionJson {
 
 const isPartitionRing = (node: AdminNode, key: string): boolean => node.kv.entry(key)?.codecId === 'partitionRingDesc'
 
-/** The ring as a page. */
+/** Renders the partition ring page. */
 function partitionPage(node: AdminNode, key: string): Response {
   return page({
     title: `partition ring ${key}: ${node.name}`,
@@ -204,7 +204,7 @@ function actions({ id, corrupted, state, state_change_locked }: PartitionJson): 
   return html`<form method="post"><input type="hidden" name="action" value="change_state"><input type="hidden" name="partition_state" value="Partition${next}"><button name="partition_id" value="${id}">Make ${next}</button></form>${lock}`
 }
 
-/** In order of their IDs, together with partitions that have owners but do not exist. */
+/** Returns the partitions sorted by ID, including those that have owners but do not exist. */
 function partitionsOf(node: AdminNode, key: string): readonly PartitionJson[] {
   const { partitions, owners } = node.kv.entry(key)!.state as PartitionRingDesc
   const ownersOf = new Map<number, string[]>()
@@ -226,12 +226,12 @@ function partitionsOf(node: AdminNode, key: string): readonly PartitionJson[] {
   }).sort((a, b) => a.id - b.id)
 }
 
-/** Go's zero time, which stands for an unknown one. */
+/** Go's zero time, which represents an unknown time. */
 export const UNKNOWN_TIME = '0001-01-01T00:00:00Z'
 
-/** The last time that JavaScript has. Entries of a ring may contain any number. */
+/** The latest time that a `Date` can represent. Ring entries may contain larger numbers. */
 const LAST_MS = 8.64e15
 
-/** Unix milliseconds in UTC, without a fraction where there is none. */
+/** Formats Unix milliseconds as RFC 3339 in UTC, omitting a zero fraction. */
 const rfc3339 = (ms: number): string =>
   new Date(Math.min(Math.max(ms, -LAST_MS), LAST_MS)).toISOString().replace('.000Z', 'Z')

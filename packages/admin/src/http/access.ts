@@ -1,4 +1,4 @@
-/** Access rules: against other machines, and against web pages that are open in an operator's browser. */
+/** Access control. It protects against remote clients, and against web pages that are open in an operator's browser. */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { ProblemError } from './requests.ts'
 
@@ -14,7 +14,7 @@ export interface ConnectionInfo {
   readonly remoteAddress?: string
 }
 
-/** Headers of proxies: with one of them, the peer of the connection is not the caller. */
+/** Headers that proxies add. If one is present, the connection's peer is not the real client. */
 const forwardingHeaders = [
   'forwarded',
   'via',
@@ -28,8 +28,8 @@ const forwardingHeaders = [
 ]
 
 /**
- * Refuses a request to an unknown host name. Otherwise any web page could read everything, by pointing its own name at this address (DNS rebinding).
- * IP addresses are accepted. Throws a {@link ProblemError}.
+ * Throws a {@link ProblemError} if the request's host name is not allowed. IP addresses are always accepted. Without this check, any web
+ * page could read the API by pointing its own name at this address (DNS rebinding).
  */
 export function checkHost(request: Request, options: AccessOptions): void {
   const host = request.headers.get('host') ?? new URL(request.url).host
@@ -41,7 +41,7 @@ export function checkHost(request: Request, options: AccessOptions): void {
   )
 }
 
-/** Refuses a change when the caller is not allowed to make one. Throws a {@link ProblemError}. */
+/** Throws a {@link ProblemError} unless the client is allowed to write. */
 export function checkWrite(request: Request, info: ConnectionInfo, options: AccessOptions): void {
   checkOrigin(request)
   if (options.apiToken !== undefined) {
@@ -64,14 +64,14 @@ export function checkWrite(request: Request, info: ConnectionInfo, options: Acce
     )
 }
 
-/** 127.0.0.0/8 and ::1, also in the mapped form that dual-stack sockets report. */
+/** Whether an address is in 127.0.0.0/8 or is ::1. The IPv4-mapped form that dual-stack sockets report also counts. */
 export function isLoopback(address: string | undefined): boolean {
   if (address === undefined) return false
   const plain = address.toLowerCase().replace(/^::ffff:(?=\d+\.)/, '')
   return plain === '::1' || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(plain)
 }
 
-/** A browser sends the origin of a page. Only the pages of this server may make changes. */
+/** Rejects cross-origin writes. Browsers send the page's origin, and only this server's own pages may write. */
 function checkOrigin(request: Request): void {
   const origin = request.headers.get('origin')
   if (origin === null) return
@@ -90,13 +90,13 @@ const canonicalHost = (host: string): string =>
 
 function holdsToken(request: Request, token: string): boolean {
   const given = /^bearer +([\x21-\x7e]+)$/i.exec(request.headers.get('authorization') ?? '')?.[1]
-  // Comparing digests takes the same time for every token.
+  // Digests have equal lengths, so they can be compared in constant time.
   return given !== undefined && timingSafeEqual(digest(given), digest(token))
 }
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
 
-/** The name in a Host header, in lower case, brackets kept; `undefined` if it is not one. */
+/** Returns the host name from a Host header, in lower case and with IPv6 brackets, or `undefined` if the header is invalid. */
 function hostName(host: string): string | undefined {
   if (!/^[A-Za-z0-9._\-:[\]]+$/.test(host) || !URL.canParse(`http://${host}`)) return undefined
   return new URL(`http://${host}`).hostname.replace(/\.$/, '')

@@ -1,4 +1,4 @@
-/** Server-sent events: responses that are bounded in number and paced by their reader, and a log from which a reader can resume. */
+/** Server-sent events: a bounded number of streams with backpressure, and an event log from which clients can resume. */
 import { whenAborted } from '@hearsay/runtime'
 import type { AdminSystem } from '../system.ts'
 import { ProblemError } from './requests.ts'
@@ -17,7 +17,7 @@ export interface ServerEvent {
   readonly data: unknown
 }
 
-/** Makes the events of one stream. */
+/** Produces the events of one stream until `signal` aborts. */
 type Events = (signal: AbortSignal) => AsyncIterable<ServerEvent>
 
 /** The open streams of one handler. */
@@ -31,8 +31,8 @@ export class EventStreams {
   }
 
   /**
-   * A response that sends events until either side ends. The next event is taken only when the reader has room for it. Throws a
-   * {@link ProblemError} beyond {@link MAX_STREAMS}.
+   * Returns a response that streams events until either side closes it. The next event is pulled only when the client can accept it.
+   * Throws a {@link ProblemError} if {@link MAX_STREAMS} streams are already open.
    */
   respond(request: Request, events: Events): Response {
     if (this.#closed) throw new ProblemError('not-started', 'the node is leaving')
@@ -55,14 +55,14 @@ export class EventStreams {
     for (const stop of [...this.#open]) stop.abort()
   }
 
-  /** Holds one event at a time. Others wait where they come from, which has its own bound. */
+  /** Creates a response body that buffers one event. Further events wait in the source, which has its own limit. */
   #body(source: Events, stop: AbortController): ReadableStream<Uint8Array> {
     const events = source(stop.signal)[Symbol.asyncIterator]()
     let missed = 0
     const start = (controller: ReadableStreamDefaultController<Uint8Array>): void => {
       controller.enqueue(bytes('retry: 2000\n\n'))
       const stopHeartbeats = this.#system.every(HEARTBEAT_MS, () => {
-        // A slow reader gets events, not heartbeats.
+        // Send a heartbeat only if the buffer is empty. Otherwise the client is not reading, which counts as a missed heartbeat.
         if ((controller.desiredSize ?? 0) > 0) controller.enqueue(bytes(': alive\n\n'))
         else if (++missed >= MAX_MISSED_HEARTBEATS) stop.abort()
       })
@@ -93,13 +93,13 @@ const headers = { 'content-type': 'text/event-stream', 'cache-control': 'no-stor
 const encoder = new TextEncoder()
 const bytes = (text: string): Uint8Array => encoder.encode(text)
 
-/** An event that goes to many readers is encoded once. */
+/** Caches encoded events, so that an event for many clients is encoded only once. */
 const encodings = new WeakMap<ServerEvent, Uint8Array>()
 
 function encoded(event: ServerEvent): Uint8Array {
   const { event: name, id, data } = event
   const idLine = id === undefined ? '' : `id: ${id}\n`
-  // JSON has no line ends of its own, so one `data` line is enough.
+  // `JSON.stringify` emits no line breaks, so one `data` line is enough.
   const made = encodings.get(event) ?? bytes(`event: ${name}\n${idLine}data: ${JSON.stringify(data)}\n\n`)
   encodings.set(event, made)
   return made
@@ -108,17 +108,17 @@ function encoded(event: ServerEvent): Uint8Array {
 /** Number of events buffered for clients that are slow or resume a stream. */
 export const MAX_KEPT_EVENTS = 1024
 
-/** The event that replaces events that are no longer kept. */
+/** Name of the event that a client receives in place of events that have been evicted from the log. */
 export const LOST = 'lost'
 
 /**
- * The last events, shared by all readers: a slow reader costs only its position. The event streams of `@hearsay/runtime` have a queue for each
- * reader, and cannot resume.
+ * A buffer of recent events that all readers share, so that a slow reader costs only its position. The event streams of `@hearsay/runtime`
+ * are not used, because they keep a queue per reader and cannot resume.
  */
 export class EventLog {
   readonly #maxKept: number
   #kept: ServerEvent[] = []
-  /** The number of all events so far. */
+  /** Total number of events appended so far. */
   #end = 0
   /** Wakes the readers that have read everything. */
   readonly #waiting = new Set<() => void>()
@@ -127,7 +127,7 @@ export class EventLog {
     this.#maxKept = maxKept
   }
 
-  /** The kept events, oldest first. */
+  /** The buffered events, oldest first. */
   get kept(): readonly ServerEvent[] {
     return this.#kept
   }
@@ -136,15 +136,15 @@ export class EventLog {
   append(event: string, data: unknown, bootId?: string): void {
     this.#end++
     this.#kept.push(bootId === undefined ? { event, data } : { event, id: `${bootId}-${this.#end}`, data })
-    // Removing half at a time keeps the cost of adding constant.
+    // Trimming half of the buffer at a time keeps appends amortized O(1).
     if (this.#kept.length >= 2 * this.#maxKept) this.#kept = this.#kept.slice(-this.#maxKept)
     for (const wake of this.#waiting) wake()
     this.#waiting.clear()
   }
 
   /**
-   * Events from this call on, or after the one with an ID. One event {@link LOST} replaces those that are no longer kept, with their `count`;
-   * `null` when the ID is of another start of the node, so that their number is unknown.
+   * Yields the events appended after this call, or after the event with `lastEventId`. Evicted events are replaced by one {@link LOST}
+   * event with their `count`. The count is `null` if the ID belongs to another run of the node.
    */
   read(signal: AbortSignal, bootId = '', lastEventId: string | null = null): AsyncGenerator<ServerEvent> {
     return this.#follow(lastEventId === null ? this.#end : positionOf(bootId, lastEventId, this.#end), signal)
@@ -173,7 +173,7 @@ export class EventLog {
   }
 }
 
-/** How many events there were up to the one with this ID; `undefined` if the ID is of another start, or invalid. */
+/** Returns the log position after the event with this ID, or `undefined` if the ID is invalid or from another run of the node. */
 function positionOf(bootId: string, id: string, end: number): number | undefined {
   const position = id.startsWith(`${bootId}-`) ? id.slice(bootId.length + 1) : ''
   return /^\d{1,15}$/.test(position) && Number(position) <= end ? Number(position) : undefined

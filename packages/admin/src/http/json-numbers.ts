@@ -1,8 +1,8 @@
-/** Numbers in the text of JSON that `JSON.parse` changes. */
+/** Detects numbers in JSON text that `JSON.parse` cannot represent exactly. */
 
-/** The first number that is read as another one, as it was written, and its path. `json` has to be well formed. */
+/** Returns the source text and path of the first number that parsing would alter. `json` must be well-formed. */
 export function changedNumber(json: string): { readonly path: string; readonly number: string } | undefined {
-  /** Where the next value is: an index, or a name, which is `undefined` until it was read. */
+  /** Path of the next value. Each level is an array index or a property name, or `undefined` until the name has been read. */
   const place: (number | string | undefined)[] = []
   for (const [token] of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|[[\]{},]/g)) {
     const last = place.length - 1
@@ -20,7 +20,7 @@ export function changedNumber(json: string): { readonly path: string; readonly n
 const step = (place: number | string | undefined): string =>
   typeof place === 'string' && /^\w+$/.test(place) ? `.${place}` : `[${JSON.stringify(place)}]`
 
-/** Whether a number is too large, is rounded though it is whole, or is so small that it becomes 0. */
+/** Whether parsing a number overflows, rounds an integer, or underflows to 0. */
 function isChanged(token: string): boolean {
   const value = Number(token)
   if (!Number.isFinite(value)) return true

@@ -1,21 +1,21 @@
-/** Requests and refusals: routes by method, keys in paths, bodies, entity tags, and problems in JSON. */
+/** HTTP helpers: routing by method, keys in paths, request bodies, ETags and JSON problem responses. */
 import { brandError } from '@hearsay/runtime/internal'
 import type { Context, Hono } from 'hono'
 import { changedNumber } from './json-numbers.ts'
 
 export interface AdminEnv {
   readonly Bindings: {
-    /** Throws a {@link ProblemError} unless the caller may change something. */
+    /** Throws a {@link ProblemError} unless the client is allowed to write. */
     readonly mayWrite: () => void
   }
 }
 
 type Handler = (context: Context<AdminEnv>) => Response | Promise<Response>
 
-/** The methods of a resource. */
+/** The handlers of a resource, by HTTP method. */
 export type Handlers = Readonly<Partial<Record<'GET' | 'PUT' | 'POST' | 'DELETE', Handler>>>
 
-/** Adds a resource. All methods but GET need permission to write. Other methods are answered with 405; HEAD is answered like GET. */
+/** Registers a resource. Every method except GET requires write permission. HEAD is handled like GET, and other methods get 405. */
 export function route(app: Hono<AdminEnv>, path: string, handlers: Handlers): void {
   for (const [method, handler] of Object.entries(handlers))
     app.on(method, path, (context) => {
@@ -33,7 +33,7 @@ export function route(app: Hono<AdminEnv>, path: string, handlers: Handlers): vo
   })
 }
 
-/** The key in a path, decoded once. */
+/** Returns the key in a URL's path, percent-decoded once. */
 export function keyOf(url: string, segmentIndex = 4): string {
   const segment = new URL(url).pathname.split('/')[segmentIndex] ?? ''
   try {
@@ -46,7 +46,7 @@ export function keyOf(url: string, segmentIndex = 4): string {
 /** Default for `maxBodyBytes`, the maximum size of a request body. */
 export const DEFAULT_MAX_BODY_BYTES = 1024 * 1024
 
-/** A body as parsed JSON. Throws a {@link ProblemError} for one that is too large or not JSON. */
+/** Reads and parses a JSON request body. Throws a {@link ProblemError} if it is too large or not valid JSON. */
 export async function readJson(request: Request, maxBytes: number): Promise<unknown> {
   const text = await readText(request, maxBytes)
   let value: unknown
@@ -65,7 +65,7 @@ export async function readJson(request: Request, maxBytes: number): Promise<unkn
   throw new ProblemError('value-invalid', detail, { path })
 }
 
-/** A body as text. Throws a {@link ProblemError} for one that is too large or not UTF-8. */
+/** Reads a request body as text. Throws a {@link ProblemError} if it is too large or not valid UTF-8. */
 export async function readText(request: Request, maxBytes: number): Promise<string> {
   const tooLarge = () =>
     new ProblemError('body-too-large', `the request body exceeds the limit of ${maxBytes} bytes`, { maxBytes })
@@ -85,10 +85,10 @@ export async function readText(request: Request, maxBytes: number): Promise<stri
   }
 }
 
-/** `"bootId-version"`: versions are comparable until the node restarts. */
+/** Returns the ETag `"bootId-version"`. It includes the boot ID because versions are comparable only until the node restarts. */
 export const etagOf = (bootId: string, version: number): string => `"${bootId}-${version}"`
 
-/** Whether an If-Match contains a tag; `*` matches every value that exists. */
+/** Whether an If-Match header matches an ETag. `*` matches any existing value. */
 export function namesEtag(header: string, etag: string | undefined): boolean {
   if (etag === undefined) return false
   if (header.trim() === '*') return true
@@ -96,7 +96,7 @@ export function namesEtag(header: string, etag: string | undefined): boolean {
   return tags.includes(etag)
 }
 
-/** The same for an If-None-Match, which also accepts weak tags: a proxy that compresses makes tags weak (RFC 9110, 13.1.2). */
+/** Whether an If-None-Match header matches an ETag. Weak tags match too, as compressing proxies weaken them (RFC 9110, 13.1.2). */
 export const knowsEtag = (header: string, etag: string | undefined): boolean =>
   namesEtag(header.replaceAll('W/"', '"'), etag)
 
@@ -141,10 +141,10 @@ const kinds = {
 
 export type ProblemKind = keyof typeof kinds
 
-/** Further members of a problem's JSON, such as `path` or `allow`. */
+/** Extension members of a problem response, such as `path` or `allow`. */
 export type ProblemDetails = Readonly<Record<string, unknown>>
 
-/** Thrown for a request that is refused; the router answers with it. */
+/** Thrown to reject a request. The router converts it to a problem response. */
 export class ProblemError extends Error {
   static {
     brandError(ProblemError, 'ProblemError')
@@ -168,7 +168,7 @@ export class ProblemError extends Error {
   }
 }
 
-/** The problem that `kindOf` has for the `code` of an error, with its message. Other errors are returned as they are. */
+/** Converts an error to a {@link ProblemError} if `kindOf` maps its `code`. Other errors are returned unchanged. */
 export function asProblem(
   error: unknown,
   kindOf: Readonly<Record<string, ProblemKind>>,
@@ -181,7 +181,7 @@ export function asProblem(
 
 export const problemStatus = (kind: ProblemKind): number => kinds[kind].status
 
-/** A problem as a response. */
+/** Converts a problem to an `application/problem+json` response. */
 export function problemResponse(problem: ProblemError): Response {
   const { status, title } = kinds[problem.kind]
   return Response.json(

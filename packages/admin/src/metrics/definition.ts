@@ -1,4 +1,4 @@
-/** What a metric is: a name, a type, a help text, and how its values are read from the counters of a node. */
+/** Metric definitions: a name, a type, a help text and a function that reads the values from a node's counters. */
 import type { HistogramCounts } from '@hearsay/kv'
 import type { AdminNode, AdminNodeMetrics } from '../admin-node.ts'
 
@@ -14,7 +14,7 @@ export type Sample = readonly [
   series?: '_bucket' | '_sum' | '_count',
 ]
 
-/** Reads the values. `undefined`: the node does not have this metric. */
+/** Reads a metric's values from a snapshot. Returns `undefined` if the metric does not apply to the node. */
 export type Read = (snapshot: Snapshot) => number | Iterable<Sample> | undefined
 
 export interface Definition {
@@ -33,11 +33,11 @@ export const histogram = (name: string, help: string, read: Read): Definition =>
   read,
 })
 
-/** A sample for each entry, with the name of the entry as a label. */
+/** Returns one sample per property of `counts`, labelled with the property's name. */
 export const byLabel = (label: string, counts: Readonly<Record<string, number | undefined>>): Sample[] =>
   Object.entries(counts).map(([name, value]) => [{ [label]: name }, value ?? 0])
 
-/** The same for a map of objects. */
+/** Returns one sample per map entry, labelled with the entry's key. `read` extracts the value. */
 export const eachOf = <T>(label: string, all: Iterable<readonly [string, T]>, read: (each: T) => number): Sample[] =>
   Array.from(all, ([name, each]) => [{ [label]: name }, read(each)])
 

@@ -21,9 +21,9 @@ export interface MetricRegistry {
 }
 
 /**
- * Adds the metrics of a node to an application's own registry of prom-client, under the names that `GET /metrics` has. They are read at each
- * scrape. One node for each registry: prom-client throws when a name exists already. With `metricsOf` they are also there under the names of
- * that program.
+ * Adds a node's metrics to an application's own prom-client registry, under the same names as `GET /metrics`. The values are read at each
+ * scrape. Register only one node per registry, because prom-client rejects duplicate names. With `metricsOf`, the metrics are also
+ * exported under that program's names.
  */
 export const registerMetrics = (
   registry: MetricRegistry,
@@ -31,7 +31,7 @@ export const registerMetrics = (
   { metricsOf }: { readonly metricsOf?: MetricsProgram | undefined } = {},
 ): void => registerAll(registry, () => node, metricsOf)
 
-/** The same for a node that may not have started yet: until then the metrics have no values. */
+/** Registers the metrics of a node that may not have started yet. They have no samples until it has. */
 export function registerAll(
   registry: MetricRegistry,
   node: () => AdminNode | undefined,
@@ -61,7 +61,7 @@ export function registerAll(
   const all = metricsOf === undefined ? definitions : [...definitions, ...definitionsOf(metricsOf, definitions)]
   for (const definition of all) {
     const { name, help, type } = definition
-    // A registry calls nothing but `get`.
+    // A prom-client registry only calls `get`, so a plain object suffices.
     const metric = { name, get: async () => ({ name, help, type, aggregator: 'sum', values: values(definition) }) }
     registry.registerMetric(metric as never)
   }
@@ -69,7 +69,7 @@ export function registerAll(
 
 const client = 'memberlist_client_'
 
-/** Events that alerts wait for: Prometheus sees no increase in a counter that begins with its first event. */
+/** Initial zeros for the events that alerts watch. Prometheus sees no increase in a series that first appears with the value 1. */
 const noEvents = { join: 0, leave: 0, fail: 0 }
 
 const membershipMetrics: readonly Definition[] = [
@@ -124,7 +124,7 @@ const membershipMetrics: readonly Definition[] = [
     'hearsay_ignored_messages_total',
     'Valid messages that were ignored, by cause; reason is the former code of the cause',
     ({ membership }) => {
-      // Both have the same order. A node that was written for an earlier release has no words.
+      // `ignoredMessages` and `ignored` list their keys in the same order. Nodes written for an earlier release have only `ignored`.
       const causes = Object.keys(membership.ignoredMessages ?? membership.ignored)
       return Object.entries(membership.ignored).map(
         ([reason, count], at): Sample => [{ reason, cause: causes[at] ?? reason }, count],
@@ -332,7 +332,7 @@ const storeMetrics: readonly Definition[] = [
 const drops = ({ drops }: TransportCounters, ...reasons: string[]): number =>
   reasons.reduce((sum, reason) => sum + (drops[reason] ?? 0), 0)
 
-/** A counter of dskit's transport. Other transports show their nearest counter, if there is one. */
+/** Defines a counter of dskit's TCP transport. Other transports report their closest equivalent, if they have one. */
 const transportCounter = (name: string, help: string, nearest?: (transport: TransportCounters) => number): Definition =>
   counter(`memberlist_tcp_transport_${name}`, help, ({ transport }) => transport.detail?.[name] ?? nearest?.(transport))
 

@@ -1,7 +1,7 @@
-/** Metrics under the names of Mimir, Loki or Tempo, so that their dashboards and alerts show a member, too. */
+/** Exports metrics under the names that Mimir, Loki or Tempo use, so that their dashboards and alerts include a hearsay member. */
 import { type Definition, gauge, type Sample } from './definition.ts'
 
-/** What stands before the names of membership and the store, and before all others. */
+/** Each program's name prefix for `memberlist_*` metrics, and its prefix for all other metrics. */
 const prefixes = {
   mimir: { memberlist: '', others: 'cortex_' },
   loki: { memberlist: 'loki_', others: 'loki_' },
@@ -21,7 +21,7 @@ const ringNames: Readonly<Record<string, string>> = {
 }
 const ringName = (key: string): string => ringNames[key] ?? key.slice(key.lastIndexOf('/') + 1)
 
-/** The definitions that a program has as well, under its names. Those whose names would be the same are left out. */
+/** Returns the metrics that a program also exports, renamed to its names. Metrics whose names would not change are omitted. */
 export function definitionsOf(program: MetricsProgram, definitions: readonly Definition[]): readonly Definition[] {
   const { memberlist, others } = prefixes[program]
   const shared = definitions.flatMap((definition): readonly Definition[] => {
@@ -36,7 +36,7 @@ export function definitionsOf(program: MetricsProgram, definitions: readonly Def
     }
     return [{ ...definition, name: others + name, read: samples }]
   })
-  // Their dashboards offer the clusters that have this one.
+  // The dashboards list only the clusters that export `build_info`.
   return [...shared, gauge(`${others}build_info`, 'Always 1', () => [[{ version: 'hearsay' }, 1]])]
 }
 
@@ -46,7 +46,7 @@ const labelled = (samples: Iterable<Sample>, nameOf: (name: string | undefined) 
     return [name === undefined ? labels : { ...labels, name }, ...rest]
   })
 
-/** Two rings never get the same name: Prometheus would keep one of them. */
+/** Replaces ring keys with ring names in the labels. On a collision the key is kept, because Prometheus would drop one series. */
 function withRingNames(samples: Iterable<Sample>): Sample[] {
   const keys = new Map<string, string>()
   return labelled(samples, (key) => {

@@ -1,4 +1,4 @@
-/** Requests by name, on the side of the caller and of the handler. */
+/** Request duration and error metrics by request name, for both the caller and the handler. */
 import type { RequestCounts } from '../admin-node.ts'
 import { counter, type Definition, histogram, histogramSamples, type Read, type Sample } from './definition.ts'
 

@@ -1,4 +1,4 @@
-/** Metrics of hash rings and partition rings under dskit's names. Here they are read at each scrape, there at each change of the ring. */
+/** Hash ring and partition ring metrics under dskit's names. They are computed at each scrape, whereas dskit updates them on change. */
 import type { ParticipationMetrics, PartitionOwnerMetrics, PartitionRingDesc } from '@hearsay/ring'
 import type { AdminRingView } from '../admin-node.ts'
 import {
@@ -15,7 +15,7 @@ import {
 /** States that are always shown, even without instances. */
 const instanceStates = ['Unhealthy', 'ACTIVE', 'LEAVING', 'PENDING', 'JOINING'] as const
 
-/** Samples of each ring, labelled with its name. */
+/** Reads samples from every ring and labels them with the ring's name. */
 const ofRings =
   (read: (view: AdminRingView) => readonly Sample[]): Read =>
   ({ node }) =>
@@ -27,7 +27,7 @@ const ofRings =
         ),
       )
 
-/** A number for each state, from the heartbeats (Unix seconds) of the instances in it; of one zone or of all. */
+/** Returns one sample per instance state, computed from the heartbeat times (Unix seconds) in that state, optionally for one zone. */
 function byState(view: AdminRingView, read: (heartbeats: readonly number[]) => number, zone?: string): Sample[] {
   const heartbeats = new Map<string, number[]>(instanceStates.map((state) => [state, []]))
   for (const instance of view.instances) {
@@ -41,7 +41,7 @@ const length = (heartbeats: readonly number[]): number => heartbeats.length
 const oldest = (heartbeats: readonly number[]): number =>
   heartbeats.length === 0 ? 0 : heartbeats.reduce((first, next) => Math.min(first, next))
 
-/** A number for each ring in which this node takes part. */
+/** Reads one sample from each ring that this node has joined. */
 const ofParticipation =
   (read: (participation: ParticipationMetrics) => number | undefined): Read =>
   ({ node }) =>
@@ -51,10 +51,10 @@ const ofParticipation =
       return value === undefined ? [] : [[{ name }, value]]
     })
 
-/** Upper bounds in seconds, as in dskit. */
+/** Bucket bounds of the shutdown duration histogram in seconds, as in dskit. */
 const shutdownBucketsS = [10, 20, 40, 80, 160, 320, 640, 1280]
 
-/** Two numbers for each partition ring in which this node owns partitions: for its own partitions, and for those without an owner. */
+/** Reads two samples from each partition ring in which this node is an owner: for its own partitions and for unowned ones. */
 const ofPartitions =
   (read: (metrics: PartitionOwnerMetrics) => readonly [owned: number, others: number]): Read =>
   ({ node }) =>
@@ -69,7 +69,7 @@ const ofPartitions =
       ]
     })
 
-/** States of a partition by their numbers on the wire. */
+/** The wire values of the partition states. */
 const partitionStates = { Pending: 1, Active: 2, Inactive: 3 }
 
 export const ringMetrics: readonly Definition[] = [

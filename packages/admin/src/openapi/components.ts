@@ -1,9 +1,9 @@
-/** The JSON schemas of answers. Each has the name of its type in `@hearsay/admin`, without `Json`. */
+/** The JSON schemas of responses. Each is named after its type in `@hearsay/admin`, without the `Json` suffix. */
 
-/** A JSON schema (draft 2020-12, as OpenAPI 3.1 has it). */
+/** A JSON schema in draft 2020-12, which OpenAPI 3.1 uses. */
 export type Schema = Readonly<Record<string, unknown>>
 
-/** An object that has these fields and no others; those whose name ends in `?` may be missing. */
+/** Returns the schema of an object with exactly these fields. A field whose name ends in `?` is optional. */
 export function object(fields: Readonly<Record<string, Schema>>): Schema {
   const names = Object.keys(fields)
   return {
@@ -14,29 +14,29 @@ export function object(fields: Readonly<Record<string, Schema>>): Schema {
   }
 }
 
-/** An object with any names, whose values are alike. */
+/** Returns the schema of an object with arbitrary keys whose values all match `schema`. */
 export const mapOf = (schema: Schema): Schema => ({ type: 'object', additionalProperties: schema })
 
-/** A list. */
+/** Returns the schema of an array. */
 export const listOf = (items: Schema): Schema => ({ type: 'array', items })
 
-/** A schema of `components`, by its name. */
+/** Returns a reference to a named schema in `components`. */
 export const ref = (name: string): Schema => ({ $ref: `#/components/schemas/${name}` })
 
-/** One of a few words. */
+/** Returns the schema of a string enum. */
 export const oneOf = (...words: readonly string[]): Schema => ({ type: 'string', enum: words })
 
-/** With a sentence on what it means. */
+/** Adds a description to a schema. */
 export const meaning = (schema: Schema, description: string): Schema => ({ ...schema, description })
 
 export const text: Schema = { type: 'string' }
 export const flag: Schema = { type: 'boolean' }
 export const number: Schema = { type: 'number' }
-/** From 0 on. */
+/** Schema of a non-negative integer. */
 export const count: Schema = { type: 'integer', minimum: 0 }
-/** From 0 to 1. */
+/** Schema of a fraction from 0 to 1. */
 export const share: Schema = { type: 'number', minimum: 0, maximum: 1 }
-/** A moment in ISO 8601. */
+/** Schema of an ISO 8601 timestamp. */
 export const moment: Schema = { type: 'string', format: 'date-time' }
 export const token: Schema = { type: 'integer', minimum: 0, maximum: 2 ** 32 - 1 }
 
@@ -258,5 +258,5 @@ const node: Readonly<Record<string, Schema>> = {
   },
 }
 
-/** All of them by name. */
+/** All component schemas, by name. */
 export const schemas: Readonly<Record<string, Schema>> = { ...membership, ...store, ...rings, ...overview, ...node }

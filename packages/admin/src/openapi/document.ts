@@ -1,4 +1,4 @@
-/** `GET /api/v1/openapi.json`: the description of the API. The tests of this package check every answer against it. */
+/** `GET /api/v1/openapi.json`: the OpenAPI document. This package's tests validate every response against it. */
 
 import { type ProblemKind, problemStatus } from '../http/requests.ts'
 import { count, flag, listOf, meaning, object, oneOf, ref, type Schema, schemas, text } from './components.ts'
@@ -6,17 +6,17 @@ import { count, flag, listOf, meaning, object, oneOf, ref, type Schema, schemas,
 interface OperationParts {
   readonly id: string
   readonly summary: string
-  /** Successful answers by status. */
+  /** Successful responses, by status code. */
   readonly answers: Readonly<Record<number, Answer>>
-  /** What `{key}` in the path stands for. */
+  /** Description of the `{key}` path parameter. */
   readonly key?: string
   readonly parameters?: readonly Parameter[]
   readonly body?: Schema
-  /** Its own problems, in addition to those that follow from its method and its other parts. */
+  /** Problem kinds specific to this operation, in addition to those implied by its method, key and body. */
   readonly problems?: readonly ProblemKind[]
-  /** Answered under any host name. */
+  /** Whether the operation is exempt from the `Host` check. */
   readonly isOpen?: boolean
-  /** Also answered while the node starts. */
+  /** Whether the operation is available while the node is starting. */
   readonly isEarly?: boolean
 }
 
@@ -37,7 +37,7 @@ interface Parameter {
 const ofWrites: readonly ProblemKind[] = ['origin-refused', 'token-required', 'loopback-only']
 const ofBodies: readonly ProblemKind[] = ['json-malformed', 'body-too-large']
 
-/** An operation in the form of OpenAPI. */
+/** Builds an OpenAPI operation object. */
 function operation(method: string, parts: OperationParts): object {
   const { id, summary, answers, parameters = [], body, problems = [] } = parts
   const isWrite = method !== 'GET'
@@ -62,7 +62,7 @@ function operation(method: string, parts: OperationParts): object {
   }
 }
 
-/** Problems by their status, each with the types that it may have. */
+/** Builds the error responses by status code, each listing its possible problem types. */
 function refusals(kinds: readonly ProblemKind[]): Readonly<Record<string, Answer>> {
   const byStatus = new Map<number, ProblemKind[]>()
   for (const kind of new Set(kinds))
@@ -124,7 +124,7 @@ const etagAsSent = {
 const ifMatch = header('If-Match', text, 'Apply only to the version with this ETag')
 const stream = 'text/event-stream'
 
-/** 16, 24 or 32 bytes. */
+/** Schema of a base64 encryption key of 16, 24 or 32 bytes. */
 const encryptionKey = {
   type: 'string',
   pattern: '^([A-Za-z0-9+/]{22}==|[A-Za-z0-9+/]{32}|[A-Za-z0-9+/]{43}=)$',
@@ -132,7 +132,7 @@ const encryptionKey = {
 }
 const keyOrFingerprint = { anyOf: [encryptionKey, { type: 'string', pattern: '^[0-9a-f]{16}$' }] }
 
-/** By method and path. */
+/** All API operations, keyed by method and path. */
 const operations: Readonly<Record<string, OperationParts>> = {
   'GET /api/v1/members': {
     id: 'listMembers',
@@ -350,7 +350,7 @@ for (const [name, parts] of Object.entries(operations)) {
   Object.assign(paths[path], { [method.toLowerCase()]: operation(method, parts) })
 }
 
-/** OpenAPI 3.1. Pages for people, and dskit's JSON at their addresses, are not part of it. */
+/** The OpenAPI 3.1 document. It omits the HTML pages and the dskit-compatible JSON at their URLs. */
 export const openapi = {
   openapi: '3.1.0',
   info: {

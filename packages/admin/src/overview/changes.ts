@@ -1,4 +1,4 @@
-/** Changes of the store for the live page: field by field, and how long they took to arrive. */
+/** Tracks store changes for the live page, with field-level differences and propagation delays. */
 import type { KvChange } from '@hearsay/kv'
 import type { AdminKv } from '../admin-node.ts'
 
@@ -32,29 +32,29 @@ export interface FieldJson {
 export interface ChangeJson {
   readonly id: string
   readonly key: string
-  /** In ISO 8601. */
+  /** When this node observed the change, in ISO 8601. */
   readonly at: string
   readonly origin: string
   readonly deleted: boolean
-  /** Only timestamps have changed, as with a heartbeat. */
+  /** Whether only timestamps changed, as in a heartbeat. */
   readonly routine: boolean
   readonly fields: readonly FieldJson[]
-  /** Number of further fields that changed. */
+  /** Number of changed fields that are omitted from `fields`. */
   readonly more: number
 }
 
-/** The last changes. */
+/** The most recent changes of the store. */
 export class Changes {
   readonly #memory = new FieldMemory()
   #count = 0
   #latest: readonly ChangeJson[] = []
 
-  /** Oldest first. Of the routine changes of a key there is only the last one. */
+  /** The recent changes, oldest first. Only the latest routine change of each key is kept. */
   get latest(): readonly ChangeJson[] {
     return this.#latest
   }
 
-  /** Remembers the present values. */
+  /** Caches the current values as the baseline for later changes. */
   begin(kv: AdminKv): void {
     for (const { key, sizeBytes } of kv.entries()) {
       const entry = sizeBytes <= MAX_READ_BYTES && this.#memory.hasRoom ? kv.entry(key) : undefined
@@ -63,7 +63,7 @@ export class Changes {
     }
   }
 
-  /** Adds a change. Returns `undefined` when no field is different. */
+  /** Records a change. Returns `undefined` if it changed no field and is not a deletion. */
   add(kv: AdminKv, { key, codecId, change, origin, deleted }: KvChange, at: number): ChangeJson | undefined {
     const type = kv.type(codecId)
     const changed = type ? this.#memory.learn(key, type.toJson(change)) : []
@@ -86,28 +86,28 @@ export class Changes {
   }
 }
 
-/** The `versions` of a ring's entry hold opaque numbers, such as the mark of its member. */
+/** Whether a field belongs to a ring entry's `versions`, which hold opaque numbers such as the member's marker. */
 const isVersion = (path: string): boolean => /\.versions\.\d+$/.test(path)
 
 const isTimestamp = (path: string): boolean => /(^|\.)(timestamp|timestampMs|published_at)$/.test(path)
 
 interface KnownKey {
   readonly fields: Map<string, string>
-  /** For a key whose value was never read as a whole: the entries that were seen in changes. */
+  /** The entries seen in changes so far. Set only for a key whose full value is not cached. */
   readonly entries: Set<string> | undefined
 }
 
-/** The last known fields of each key, so that a change can show what was there before. */
+/** Caches the last known fields of each key, so that a change can show their previous values. */
 export class FieldMemory {
   readonly #keys = new Map<string, KnownKey>()
   #size = 0
 
-  /** Whether another value can be read without forgetting one. */
+  /** Whether the cache is below its field limit. */
   get hasRoom(): boolean {
     return this.#size < MAX_REMEMBERED_FIELDS
   }
 
-  /** Notes a value that is not read. When one of its entries is seen for the first time, it is not known whether the entry is new. */
+  /** Records a key without caching its value. An entry of that key is not reported as new when it is first seen, as it may be old. */
   skip(key: string): void {
     this.#keys.set(key, { fields: new Map(), entries: new Set() })
   }
@@ -118,11 +118,11 @@ export class FieldMemory {
     this.#keys.delete(key)
   }
 
-  /** Remembers a value, or a part of it. Returns the fields that are new or different. */
+  /** Caches a full or partial value. Returns the fields that are new or changed. */
   learn(key: string, json: unknown): readonly FieldJson[] {
     const known = this.#keys.get(key) ?? { fields: new Map(), entries: undefined }
     const { fields, entries } = known
-    // The map is in the order of the last change.
+    // Reinsert the key, to keep the map ordered from least to most recently changed.
     this.#keys.delete(key)
     this.#keys.set(key, known)
     const different: FieldJson[] = []
@@ -157,7 +157,7 @@ export class FieldMemory {
   }
 }
 
-/** Calls back with the path and the text of each field. */
+/** Calls `callback` with the path and display text of each leaf field. */
 function eachField(json: unknown, callback: (path: string, text: string) => void, path = ''): void {
   if (Array.isArray(json)) return callback(path, json.length > MAX_ITEMS ? digest(json) : JSON.stringify(json))
   if (typeof json === 'object' && json !== null) {
@@ -168,7 +168,7 @@ function eachField(json: unknown, callback: (path: string, text: string) => void
   callback(path, text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}…` : text)
 }
 
-/** A text that almost certainly differs for different items. */
+/** Summarizes an array as its length and a 32-bit hash. */
 function digest(items: readonly unknown[]): string {
   let hash = 0
   for (const character of JSON.stringify(items)) hash = (Math.imul(hash, 31) + character.charCodeAt(0)) | 0
@@ -187,12 +187,12 @@ export interface SpreadJson {
   readonly p95Ms: number
 }
 
-/** Measures delays by the timestamps in changes, which is as exact as the clocks of the members. */
+/** Measures propagation delay from the timestamps in changes. Its accuracy depends on the members' clocks. */
 export class Delays {
   readonly #exact: number[] = []
   readonly #coarse: number[] = []
 
-  /** Looks at a change that arrived at `now`. */
+  /** Records the delay of a remote change that arrived at `now`. */
   add({ fields, origin }: ChangeJson, now: number): void {
     if (origin !== 'remote') return
     const newest = (name: RegExp): number =>

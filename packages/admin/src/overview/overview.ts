@@ -77,9 +77,9 @@ export interface UpdateJson extends Partial<OverviewJson> {
 /** Returns the key that identifies a row in its list. */
 export const keyOfRow = (list: ListName, row: object): string => String((row as Record<string, unknown>)[rowKeys[list]])
 
-/** How often the overview is made while it has readers. */
+/** Interval at which the overview is rebuilt. */
 export const TICK_MS = 1000
-/** It continues for this many ticks after the last reader, in case the page is reloaded. */
+/** Number of ticks for which the overview keeps running after its last client, in case the page is reloaded. */
 const IDLE_TICKS = 60
 /** Overview updates buffered for slow clients. A client that is further behind receives a full snapshot. */
 const MAX_KEPT_UPDATES = 8
@@ -90,7 +90,7 @@ export const MAX_SHOWN_EVENTS = 200
 /** Length of the overview's traffic history, in seconds. */
 const MAX_SHOWN_SECONDS = 120
 
-/** Makes the overview of a node each second, once for all readers, until there have been none for a minute. */
+/** Rebuilds a node's overview every second, shared by all clients. It stops after a minute without clients. */
 export class Overview {
   readonly #node: AdminNode
   readonly #system: AdminSystem
@@ -104,35 +104,35 @@ export class Overview {
   #traffic: readonly TrafficJson[] = []
   #lastTotals: TrafficJson | undefined
   #now: OverviewJson
-  /** The event with the whole overview of the last tick, made when a reader needs it. */
+  /** The event with the full overview from the latest tick, created lazily. */
   #whole: ServerEvent | undefined
   #readers = 0
   #idleTicks = 0
 
-  /** `events`: the membership events. `onEnd`: called when the overview has stopped; a later reader needs a new one. */
+  /** `events` is the log of membership events. `onEnd` is called when the overview stops; a later client needs a new instance. */
   constructor(node: AdminNode, system: AdminSystem, events: EventLog, onEnd: () => void) {
     this.#node = node
     this.#system = system
     this.#events = events
     this.#onEnd = onEnd
-    // Fails when the store is closed, and then there are no more changes.
+    // The watch rejects when the store is closed. That is harmless, because no more changes follow.
     this.#watch().catch(() => {})
     this.#now = this.#take()
     this.#stopTicking = system.every(TICK_MS, () => this.#tick())
   }
 
-  /** Everything as of the last tick. */
+  /** Returns the full overview from the latest tick, and resets the idle timer. */
   latest(): OverviewJson {
     this.#idleTicks = 0
     return this.#now
   }
 
-  /** The event `overview` with everything, then `update` whenever something has changed. */
+  /** Yields an `overview` event with the full state, and then an `update` event whenever something changes. */
   async *read(signal: AbortSignal): AsyncGenerator<ServerEvent> {
     this.#readers++
     try {
       for (;;) {
-        // Without a pause between the two, no update is missed.
+        // Subscribe and take the snapshot synchronously, so that no update is missed between the two.
         const updates = this.#updates.read(signal)
         this.#whole ??= { event: 'overview', data: this.#now }
         yield this.#whole
@@ -226,8 +226,8 @@ export class Overview {
 }
 
 /**
- * Counters since the start: bytes of all connections where the transport counts them, else of packets.
- * Traffic on the connections that stay open is not memberlist's, and counts, too.
+ * Returns the traffic totals since startup, including persistent connections. For the transport, it counts the bytes of all connections if
+ * that figure is available, and otherwise packet bytes only.
  */
 const totals = ({ membership, transport, messaging, kv }: AdminNodeMetrics, at: number): TrafficJson => ({
   at,
@@ -246,7 +246,7 @@ const totals = ({ membership, transport, messaging, kv }: AdminNodeMetrics, at: 
 const sum = (counts: Readonly<Record<string, number>>): number =>
   Object.values(counts).reduce((total, count) => total + count, 0)
 
-/** The update from one overview to the next; `undefined` when nothing has changed. */
+/** Returns the update that turns one overview into the next, or `undefined` if nothing has changed. */
 export function difference(before: OverviewJson, after: OverviewJson): UpdateJson | undefined {
   const update: Record<string, unknown> = {}
   const gone: Partial<Record<ListName, readonly string[]>> = {}
@@ -266,6 +266,6 @@ export function difference(before: OverviewJson, after: OverviewJson): UpdateJso
   return Object.keys(update).length > 0 ? update : undefined
 }
 
-/** The same code makes both, so equal objects have equal JSON. */
+/** Compares objects by their JSON. The same code builds both, so their keys are in the same order. */
 const isSame = (left: object, right: object): boolean =>
   left === right || JSON.stringify(left) === JSON.stringify(right)

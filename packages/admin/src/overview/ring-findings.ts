@@ -15,7 +15,7 @@ const MAX_SHOWN_FINDINGS = 16
 /** A finding without its evidence, which contains ages and would change every second. */
 export type FindingJson = Pick<Finding, 'code' | 'severity' | 'ring' | 'summary' | 'remedy'>
 
-/** The rings of a node. Settings that the node was not given are assumed as `doctor` assumes them. */
+/** Collects the facts about a node's rings. Unconfigured settings get the same assumed values as in `doctor`. */
 export function ringFacts(node: AdminNode): readonly RingFacts[] {
   const keys = [...node.rings()].sort().slice(0, MAX_CHECKED_RINGS)
   const partitionRings = partitionRingsOf(node, keys)

@@ -1,10 +1,10 @@
-/** Hash rings for the live page, as they can be drawn. */
+/** Computes the data for the ring diagrams on the live page. */
 import type { InstanceView } from '@hearsay/ring'
 import type { InstanceJson } from '../api/rings.ts'
 import { isIngesterRing } from '../checks/components.ts'
 import type { RingFacts } from '../checks/facts.ts'
 
-/** The picture divides the key space into this many pieces: half a degree each. */
+/** Number of segments into which the diagram divides the key space. Each spans half a degree. */
 export const PIECES = 720
 /** Maximum number of rings in the overview. */
 const MAX_SHOWN_RINGS = 16
@@ -14,7 +14,7 @@ export interface RingShareJson extends Pick<InstanceJson, 'id' | 'zone' | 'state
   readonly tokens: number
   /** The share that its tokens cover: of the ring, or of the instance's zone if the ring has zones, from 0 to 1. */
   readonly ownership: number
-  /** Like `ownership`, for the keys that lookups give it. They skip instances that are unhealthy or not ACTIVE. Absent in earlier releases. */
+  /** Like `ownership`, but as lookups route keys: they skip instances that are unhealthy or not ACTIVE. Absent in earlier releases. */
   readonly effectiveOwnership?: number
 }
 
@@ -29,7 +29,7 @@ export interface RingPictureJson {
   readonly effectiveArcs?: RingPictureJson['arcs']
 }
 
-/** Pictures in order of their keys. If there are too many rings, those in `sickKeys` and those of ingesters are kept. */
+/** Returns the ring diagrams, sorted by key. If there are too many rings, those in `sickKeys` and ingester rings take priority. */
 export function ringPictures(
   rings: readonly RingFacts[],
   sickKeys: readonly (string | undefined)[],
@@ -48,7 +48,7 @@ function ringPicture(key: string, view: RingFacts['view']): RingPictureJson {
   const shares = view.ownership()
   const skipped = new Set(view.instances.filter((instance) => !takesKeys(instance)).map(({ id }) => id))
   const effectiveShares = view.without?.(skipped).ownership() ?? shares
-  // Tokens of several zones may lie side by side, so that one zone has nearly all of the whole ring.
+  // Use per-zone shares, because the tokens of different zones may be adjacent, which gives one zone nearly the whole ring.
   const of = view.zones.some((zone) => zone !== '') ? 'zone' : 'ring'
   const instances = [...view.instances].sort((a, b) => compare(a.zone, b.zone) || compare(a.id, b.id))
   const tokenArcs = arcs(instances.map(({ tokens }) => tokens))
@@ -73,7 +73,7 @@ function ringPicture(key: string, view: RingFacts['view']): RingPictureJson {
 
 const compare = (left: string, right: string): number => (left < right ? -1 : left > right ? 1 : 0)
 
-/** The owner of a piece is the instance with the first token after the middle of the piece. */
+/** Returns the run-length encoded owners of the segments. A segment belongs to the instance with the first token after its midpoint. */
 function arcs(tokensOf: readonly Uint32Array[]): readonly (readonly [instance: number, pieces: number])[] {
   const pieceSize = 2 ** 32 / PIECES
   const distances = new Array<number>(PIECES).fill(Number.POSITIVE_INFINITY)

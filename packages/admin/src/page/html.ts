@@ -1,6 +1,6 @@
 /** HTML templates that escape every inserted string. */
 
-/** A string that is HTML already. */
+/** A string of HTML that is inserted into templates without escaping. */
 export class Html {
   readonly text: string
 
@@ -21,20 +21,20 @@ const show = (insertion: Insertion): string => {
   return escapeHtml(String(insertion))
 }
 
-/** Safe between tags and inside quoted attributes. */
+/** Escapes text for use between tags and inside quoted attributes. */
 export const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (c) => `&#${c.charCodeAt(0)};`)
 
-/** What a page is made of. */
+/** The content and options of an HTML page. */
 interface PageParts {
   readonly title: string
   readonly body: Html
-  /** Leads from the page to where the handler is mounted: links are relative, so that it may be anywhere. Default: here. */
+  /** Relative path from the page to the handler's mount point. Links are relative so that any mount point works. Default `''`. */
   readonly root?: string
   readonly script?: string
   readonly className?: string
 }
 
-/** A whole page. */
+/** Renders a complete HTML page as a response. */
 export function page({ title, body, root = '', script, className = 'plain' }: PageParts): Response {
   const isPlain = script === undefined
   const head = isPlain ? new Html('') : html`<script src="${root}${script}" type="module"></script>`
@@ -61,7 +61,7 @@ ${isPlain ? html`<nav><a href="${root || './'}">hearsay</a></nav>\n` : ''}${body
   })
 }
 
-/** A table with headings; `numeric` columns line up on the right. */
+/** Renders a table with headings. The columns whose indexes are in `numeric` are right-aligned. */
 export function table(
   caption: string,
   headings: readonly string[],

@@ -1,4 +1,4 @@
-/** `GET /`: the live page, which its script fills. Without a script it has a table of the members. */
+/** `GET /`: the HTML skeleton of the live page, which its script populates. Without JavaScript it shows a table of the members. */
 
 import type { AdminNode } from '../admin-node.ts'
 import { membersJson } from '../api/members.ts'

@@ -1,4 +1,4 @@
-/** Asks the seeds, and then every member that an answer names. No request names a member or carries state, so nothing changes. */
+/** Queries the seeds, and then every member that a response lists. Requests carry no member name or state, so they change nothing. */
 import {
   hostOf,
   isListedAsRunning,
@@ -20,23 +20,23 @@ import { entriesOf, membersIn, partitionRingsIn, ringsIn } from './member-state.
 const MAX_ASKED_ADDRESSES = 5000
 /** Maximum number of requests in flight. Each one holds a member's full state in memory. */
 const MAX_CONCURRENT_REQUESTS = 32
-/** Merging as of this time keeps an entry from the future, as dskit does. */
+/** The time passed to merges, so that entries with future timestamps are kept, as in dskit. */
 const END_OF_TIME = asUnixMs(8.64e15)
 
-/** What the members answered. */
+/** The combined responses of all members. */
 export interface Crawl {
   readonly views: readonly MemberView[]
   readonly silences: readonly Silence[]
   readonly unaskedCount: number
-  /** The latest entries of all members, by key. */
+  /** The rings by key, each merged from the copies of all members. */
   readonly rings: ReadonlyMap<string, RingDesc>
   readonly partitionRings: ReadonlyMap<string, PartitionRingDesc>
   readonly unreadableRings: ReadonlyMap<string, string>
-  /** The connection's options, with the transport that the members turned out to have. */
+  /** The connection options, including the transport that was detected. */
   readonly options: FetchOptions
 }
 
-/** Commands end with the process, and each request has its own timeout. */
+/** A signal that never aborts. Commands end with the process, and each request has its own timeout. */
 const never = new AbortController().signal
 
 export async function crawl(connection: Connection): Promise<Crawl> {
@@ -57,7 +57,7 @@ export async function forEachConcurrently<Item>(
   await Promise.all(Array.from({ length: MAX_CONCURRENT_REQUESTS }, worker))
 }
 
-/** Why an address is asked: it is a seed, a member is listed there, or it is the host of an instance that has no member. */
+/** Why an address is queried: it is a seed, a listed member, or the host of an instance that has no member. */
 type Lead = 'seed' | 'member' | 'instance'
 
 class Crawler implements Crawl {
@@ -96,7 +96,7 @@ class Crawler implements Crawl {
       await this.#askAll([...this.#listed.keys()], 'member')
       if (count === this.#asked.size) await this.#askAll(this.#hostsWithoutMember(), 'instance')
     }
-    // A seed under another address than it advertises has been asked again at that one.
+    // Drop views from seeds that advertise another address. Each was queried again at its advertised address.
     if (this.views.some(({ isIdentified }) => isIdentified))
       this.views = this.views.filter(({ isIdentified }) => isIdentified)
     this.views.sort((left, right) => (left.name < right.name ? -1 : 1))
@@ -128,7 +128,7 @@ class Crawler implements Crawl {
     this.#add(address, members, answer.state, !first.ok)
   }
 
-  /** The address of a dead member may have passed to another cluster, whose members and rings must stay out of the result. */
+  /** Whether a response comes from this cluster. Another cluster may have reused a dead member's address, and must be excluded. */
   #belongs(address: string, members: readonly MemberFacts[], state: PushPull, lead: Lead): boolean {
     if (
       members.some(
@@ -137,7 +137,7 @@ class Crawler implements Crawl {
     )
       return true
     if (lead === 'member') return false
-    // The other side of a long partition has forgotten our members, but it still runs the instance that we miss.
+    // After a long partition, the other side no longer lists our members, but it still runs the instance that is stale on our side.
     return [...(ringsIn(state, this.rings) ?? [])].some(([key, ring]) =>
       this.#staleInstances(key).some(({ id, addr, registeredTimestamp }) => {
         const theirs = typeof ring === 'string' ? undefined : ring.get(id)
@@ -182,8 +182,9 @@ class Crawler implements Crawl {
   }
 
   /**
-   * Members forget each other within a minute or two of a partition, and then only stale instances point to the other side. Where all members
-   * gossip on one port, their hosts are asked at that port.
+   * Returns addresses at which the other side of a partition may respond. Members reap each other within a minute or two of a partition,
+   * after which only stale instances point to the other side. If all members gossip on the same port, the hosts of those instances are
+   * queried on that port.
    */
   #hostsWithoutMember(): readonly string[] {
     const [port, otherPort] = new Set([...this.#listed.keys()].map((address) => address.slice(hostOf(address).length)))

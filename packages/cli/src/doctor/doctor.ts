@@ -1,4 +1,4 @@
-/** `hearsay doctor SEED…`: asks every member, and prints findings with their remedies. */
+/** `hearsay doctor SEED…`: queries every member, and prints findings with their remedies. */
 import { checkSurvey, counted, type Finding, isFault, isIngesterRing, type Survey } from '@hearsay/admin/internal'
 import type { Connection, ConnectionFlags } from '../connection.ts'
 import { exitCodes } from '../errors.ts'
@@ -11,7 +11,7 @@ export interface DoctorFlags extends ConnectionFlags {
   readonly ring?: readonly string[]
 }
 
-/** Time for gossip to spread a join or a leave before the members are asked again. */
+/** Delay before the second survey, so that gossip can propagate a join or a leave. */
 const SECOND_LOOK_DELAY_MS = 1000
 /** Maximum number of commands suggested for one finding. */
 const MAX_COMMANDS = 50
@@ -30,7 +30,7 @@ interface Reported extends Finding {
   readonly commands: readonly string[]
 }
 
-/** Rejects with a `CommandError` when no member answers. */
+/** Runs `hearsay doctor` and returns its report and exit status. Rejects with a `CommandError` if no member responds. */
 export async function doctor(
   connection: Connection,
   flags: DoctorFlags,
@@ -44,7 +44,7 @@ export async function doctor(
   }
 }
 
-/** A transient finding counts only if two surveys have it. */
+/** Surveys and checks the cluster. A finding that may be transient is reported only if a second survey confirms it. */
 async function examine(
   connection: Connection,
   expectedRings: readonly string[] | undefined,
@@ -64,7 +64,7 @@ async function examine(
   return { survey, findings: checkSurvey(survey).filter(isConfirmed) }
 }
 
-/** The commands repeat the connection options, except for keys: those are secrets. */
+/** Returns the `hearsay forget` commands for a finding. They repeat the connection options, except for keys, which are secret. */
 function commandsFor({ ring, instances = [] }: Finding, { views }: Survey, flags: DoctorFlags): readonly string[] {
   const { config, label, keyFile, profile, transport, key } = flags
   const options = Object.entries({

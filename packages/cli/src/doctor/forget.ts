@@ -19,7 +19,7 @@ import { takeSurvey } from './survey.ts'
 export interface ForgetRequest {
   readonly ring: string
   readonly instance: string
-  /** Also an instance that is healthy, or whose member is alive. */
+  /** Whether to remove the instance even if it is healthy or its member is alive. */
   readonly force: boolean
 }
 
@@ -35,13 +35,16 @@ export const forgottenText = ({ ring, instance }: ForgetRequest, view: View): st
 export async function forgetThroughDaemon(client: Client, { ring, instance, force }: ForgetRequest): Promise<void> {
   await client.request(`/api/v1/rings/${encodeURIComponent(ring)}/forget`, {
     method: 'POST',
-    // Released daemons reject a body with `force`.
+    // Send `force` only when it is set, because older daemons reject the field.
     body: JSON.stringify(force ? { instance, force } : { instance }),
     headers: { 'content-type': 'application/json' },
   })
 }
 
-/** Asks all members first: an instance that is unhealthy for one of them may be healthy for the others. Rejects with a {@link CommandError}. */
+/**
+ * Removes an instance without a daemon. Queries all members first, because an instance that is unhealthy for one may be healthy for the
+ * others. Rejects with a {@link CommandError}.
+ */
 export async function forget(connection: Connection, request: ForgetRequest): Promise<void> {
   const { survey, crawled, stored } = await takeSurvey(connection)
   assertPrimaryKnown(stored)
@@ -59,11 +62,11 @@ async function removeFromMembers(
 ): Promise<void> {
   const date = removalDate(entry, rings.values(), wallNow())
   const isKept = await spreadTombstone(survey, options, request, entry, date)
-  // The tombstone had expired for every member, so the heartbeats are old by their clocks too, and only ours is left to go by.
+  // Every member dropped the tombstone as expired, so the heartbeats are old by their clocks too. Retry with this machine's time.
   if (!isKept && date < wallNow()) await spreadTombstone(survey, options, request, entry, wallNow())
 }
 
-/** With `multi`, the next heartbeat of any instance mirrors the removal to the secondary store. */
+/** Removes an instance from etcd or Consul. With `multi`, the next heartbeat of any instance mirrors this to the secondary store. */
 async function removeFromStore(
   block: KvstoreSettings,
   { ring: key, instance: id, force }: ForgetRequest,

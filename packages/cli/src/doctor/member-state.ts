@@ -1,4 +1,4 @@
-/** Reads the answer of one member. */
+/** Decodes the push/pull response of one member. */
 import type { EntryFacts, MemberFacts } from '@hearsay/admin/internal'
 import { decodeFullState } from '@hearsay/kv/internal'
 import { memberOf, statuses } from '@hearsay/membership/internal'
@@ -16,8 +16,9 @@ export const membersIn = ({ nodes }: PushPull): readonly MemberFacts[] =>
   })
 
 /**
- * The rings of a member by key, or why one cannot be read; `undefined` if it shares no store. A `KvStore` is not used, since it rejects the
- * entries from the future that doctor has to report. `known`: rings whose equal entries are shared, which saves decoding them.
+ * Returns a member's rings by key, with an error message in place of an unreadable ring, or `undefined` if the member replicates no store.
+ * A `KvStore` is not used, because it rejects the future-dated entries that doctor must report. Entries that are equal to those in `known`
+ * are reused instead of being decoded.
  */
 export function ringsIn(
   { userState }: PushPull,
@@ -38,7 +39,7 @@ export function ringsIn(
   )
 }
 
-/** The partition rings of a member by key, or why one cannot be read. */
+/** Returns a member's partition rings by key, with an error message in place of an unreadable ring. */
 export function partitionRingsIn({ userState }: PushPull): readonly (readonly [string, PartitionRingDesc | string])[] {
   return decodeFullState(userState)
     .pairs.filter(({ codecId, deleted }) => codecId === partitionRingDesc.codecId && !deleted)

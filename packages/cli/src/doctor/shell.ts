@@ -1,6 +1,6 @@
-/** Commands that an operator pastes into a shell. Their words come from the network. */
+/** Builds commands for an operator to paste into a shell. Their arguments come from the network and must be quoted. */
 
-/** A word that a shell reads as exactly this text, and that has no control characters. */
+/** Quotes text as a single shell word. The result contains no control characters. */
 function shellWord(text: string): string {
   if (/^[\w@+:,./-][\w@+:,./=-]*$/.test(text)) return text
   // Within single quotes, fish still interprets a backslash.
@@ -12,7 +12,7 @@ function shellWord(text: string): string {
   return `$'${escaped.join('')}'`
 }
 
-/** `options`: names and values. An operand that looks like an option comes after `--`. */
+/** Builds a command line from `[name, value]` options and operands. If an operand starts with a dash, the operands follow `--`. */
 export function commandLine(
   command: string,
   options: readonly (readonly [string, string])[],

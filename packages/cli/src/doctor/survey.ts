@@ -1,4 +1,4 @@
-/** Turns the answers of members into the facts that the checks take. */
+/** Converts the members' responses to the input of the checks. */
 import { isIngesterRing, liveMembersOf, partitionRingOf, productOf, type Survey } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import type { Product } from '@hearsay/config/internal'
@@ -19,17 +19,17 @@ const MAX_NAMED_SEEDS = 10
 /** How much the newest heartbeats in the two stores of `multi` may differ while both are written: dskit's default heartbeat period. */
 const MAX_MIRROR_LAG_MS = 15_000
 
-/** A survey, and the answers that it was made from. */
+/** A survey, and the responses that it was built from. */
 export interface Surveyed {
   readonly survey: Survey
   readonly crawled: Crawl
   readonly stored: Stored
 }
 
-/** Asks all members and the configured stores once. Rejects with a {@link CommandError} when there is nothing to judge. */
+/** Queries all members and the configured stores once. Rejects with a {@link CommandError} if there is no data to check. */
 export async function takeSurvey(connection: Connection, namedRings: readonly string[] = []): Promise<Surveyed> {
   const { seeds, config, options } = connection
-  // Waiting for a member that does not answer must not age the heartbeats that were read before.
+  // Take the time first, so that waiting for an unresponsive member does not make the heartbeats that were already read look older.
   const nowMs = wallNow()
   const [crawled, configured, switched] = await Promise.all([
     crawl(connection),
@@ -83,7 +83,7 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
   return { survey, crawled, stored }
 }
 
-/** Each ring, from the store that holds it. */
+/** Returns all rings by key, each from the store that is configured for it. */
 const ringsOf = (stored: Stored, { rings }: Crawl): ReadonlyMap<string, RingDesc> =>
   new Map([...[...rings].filter(([key]) => stored.blockOf(key) === undefined), ...stored.rings])
 
@@ -110,7 +110,7 @@ function noAnswer(seeds: readonly string[], silences: Survey['silences']): Comma
   )
 }
 
-/** The rings without which the configured servers cannot work. A file may have blocks for other components that do not run. */
+/** Returns the keys of the rings that the configured servers require. Other blocks in a file may belong to unused components. */
 function configuredRings({ kvstores = [], values }: Config): readonly string[] {
   const ingesters = kvstores.flatMap(({ keys }) => keys.filter(isIngesterRing))
   const common = kvstores.find(({ place }) => place.startsWith('common.ring.'))
@@ -118,7 +118,7 @@ function configuredRings({ kvstores = [], values }: Config): readonly string[] {
   return [...ingesters, ...inherited, ...(values['ring.key'] ? [values['ring.key']] : [])]
 }
 
-/** The product that the keys of the rings point to, if that is Tempo. Mimir and Loki have the same defaults. */
+/** Returns `tempo` if the ring keys identify Tempo. Mimir and Loki need no detection, because they have the same defaults. */
 function productOfRings(keys: readonly string[]): Product | undefined {
   const products = new Set(keys.flatMap((key) => productOf(key) ?? []))
   return products.size === 1 && products.has('Tempo') ? 'tempo' : undefined

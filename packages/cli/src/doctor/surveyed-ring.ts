@@ -23,7 +23,7 @@ export interface FoundRing {
   readonly partitionRing: PartitionRingFacts | undefined
 }
 
-/** What is known about the cluster as a whole. */
+/** The cluster-wide settings and facts that are needed to evaluate a ring. */
 export interface RingContext {
   readonly config: Config
   readonly overrides: RingOverrides

@@ -1,4 +1,4 @@
-/** What a flag of hearsayd is. Each is also an environment variable and a key of a YAML file. */
+/** Flag definitions for hearsayd. Each flag is also an environment variable and a key in the YAML file. */
 import { type NodeOptions, type Profile, profiles } from '@hearsay/node'
 import type { Kind } from './kinds.ts'
 
@@ -10,28 +10,28 @@ type PathIn<T> = T extends readonly unknown[]
     ? { [Name in keyof T & string]-?: Name | `${Name}.${PathIn<NonNullable<T[Name]>>}` }[keyof T & string]
     : never
 
-/** One flag: everything that reading, checking and the help need to know. */
+/** The definition of one flag, used for parsing, validation and the help text. */
 export interface Flag<T> {
   readonly kind: Kind<T>
   /** Heading in the help. */
   readonly group: string
-  /** Left out: what the profile says of the option, or else the empty value of the kind. */
+  /** The default value. If omitted, it is the profile's value for `option`, or else the kind's empty value. */
   readonly default?: NoInfer<T> | ((profile: Profile) => NoInfer<T>)
   /** Shown in the help instead of the default. */
   readonly defaultText?: string
-  /** One sentence without the full stop. */
+  /** The help text: one sentence without the full stop. */
   readonly help: string
-  /** Where the value goes in the options of `createNode`. Left out: the daemon reads it itself. */
+  /** The path of the `createNode` option that receives the value. If omitted, the daemon reads the value itself. */
   readonly option?: OptionPath
-  /** Mimir has this flag, and it has no effect here: a warning says so. */
+  /** Whether the flag exists only for compatibility with Mimir. Setting it has no effect and logs a warning. */
   readonly isIgnored?: boolean
-  /** Asks for something else than a member, and exists only on the command line. */
+  /** Whether the flag selects an action other than running a member, such as `-help`. Such flags are command-line only. */
   readonly isCommand?: boolean
-  /** Path in a YAML file. Left out: the name of the flag, with underscores. `false`: not in a file. */
+  /** The path in the YAML file, or `false` if the flag cannot be set there. Default: the flag's name with underscores. */
   readonly yaml?: string | false
-  /** An empty environment variable is an error, since the member would start without a protection. */
+  /** Whether this is a security setting. An empty environment variable is then an error, because it would disable the protection. */
   readonly isGuard?: boolean
-  /** What is wrong with a value that the kind accepts. */
+  /** Validates a parsed value. Returns an error message, or `undefined` if the value is valid. */
   check?(value: T): string | undefined
 }
 
@@ -42,7 +42,7 @@ export type FlagTable = Readonly<Record<string, Flag<any>>>
 /** The values of a table's flags. */
 export type FlagValues<Table> = { readonly [Name in keyof Table]: Table[Name] extends Flag<infer T> ? T : never }
 
-/** The flags of one group of the help. */
+/** Defines flags that appear under one heading in the help. */
 export const flagGroup = <Values extends object>(
   group: string,
   flags: { readonly [Name in keyof Values]: Omit<Flag<Values[Name]>, 'group'> },
@@ -59,24 +59,24 @@ export function defaultOf<T>({ default: value, option, kind }: Flag<T>, profile:
 }
 type Fields = Readonly<Record<string, unknown>> | undefined
 
-/** What every environment variable of hearsayd begins with. */
+/** The prefix of every environment variable of hearsayd. */
 export const ENVIRONMENT_PREFIX = 'HEARSAY_'
 
-/** `HEARSAY_MEMBERLIST_JOIN` for `memberlist.join`; `undefined` when there is only the flag. */
+/** Returns a flag's environment variable, such as `HEARSAY_MEMBERLIST_JOIN`, or `undefined` if the flag is command-line only. */
 export const environmentName = (name: string, { isCommand }: Pick<Flag<unknown>, 'isCommand'>): string | undefined =>
   isCommand ? undefined : ENVIRONMENT_PREFIX + name.toUpperCase().replace(/[.-]/g, '_')
 
-/** `memberlist.join_members` for `memberlist.join`; `undefined` when it cannot be in a file. */
+/** Returns a flag's YAML path, such as `memberlist.join_members`, or `undefined` if the flag cannot be set in a file. */
 export const yamlPath = (
   name: string,
   { isCommand, yaml }: Pick<Flag<unknown>, 'isCommand' | 'yaml'>,
 ): string | undefined => (isCommand || yaml === false ? undefined : (yaml ?? name.replaceAll('-', '_')))
 
-/** Column in which wrapped help texts begin, and where they end. */
+/** The indentation and line width of wrapped help texts. */
 const INDENT = 8
 const WIDTH = 100
 
-/** The help: every flag by group, with its type, meaning and default. */
+/** Formats the help: every flag by group, with its type, description and default. */
 export function helpText(table: FlagTable, profiles: readonly Profile[], intro: string): string {
   const groups = new Map<string, string[]>()
   for (const [name, flag] of Object.entries(table)) {
@@ -89,7 +89,7 @@ export function helpText(table: FlagTable, profiles: readonly Profile[], intro: 
   return `${intro}\n\n${sections.join('\n\n')}\n`
 }
 
-/** The default as the help shows it; nothing when it is empty. */
+/** Formats a flag's default for the help. Returns `''` if the default is empty. */
 function defaultText(flag: Flag<unknown>, profiles: readonly Profile[]): string {
   if (flag.isCommand) return ''
   const defaults = defaultsOf(flag, profiles)
@@ -99,7 +99,7 @@ function defaultText(flag: Flag<unknown>, profiles: readonly Profile[]): string 
   return ` (default ${byProfile.join('; ')})`
 }
 
-/** The different defaults, each with the profiles that have it. */
+/** Returns a flag's distinct defaults, each with the profiles that use it. */
 export function defaultsOf(
   flag: Flag<unknown>,
   profiles: readonly Profile[],
@@ -128,17 +128,17 @@ export interface FlagProblem {
   readonly message: string
 }
 
-/** A setting that another program may have: ignored where its configuration is shared, and otherwise a problem. */
+/** An unknown setting that may belong to another program. It is ignored under the mimir profile, and is an error otherwise. */
 export interface Elsewhere {
   readonly setting: string
   readonly problem: FlagProblem
 }
 
-/** The text that one source has for a flag. */
+/** The unparsed value that one source assigns to a flag. */
 export interface Assignment {
   readonly name: string
   readonly text: string
-  /** Where it was set, as problems name it. Default: the flag itself, with its dash. */
+  /** Where the value was set, as shown in error messages. Default: the flag's name, with its dash. */
   readonly place?: string
 }
 
@@ -148,7 +148,7 @@ export type Given = ReadonlyMap<string, string>
 /** Environment variables by name, as `process.env` holds them. */
 export type Environment = Readonly<Record<string, string | undefined>>
 
-/** What one source sets, and what is wrong with it. */
+/** The assignments and problems from one configuration source. */
 export interface Source {
   readonly assignments: readonly Assignment[]
   readonly problems: readonly FlagProblem[]

@@ -1,4 +1,4 @@
-/** All flags of hearsayd: those of the program, the HTTP server and the hash ring are here. */
+/** The table of all hearsayd flags. The general, HTTP server and hash ring flags are defined in this file. */
 import { isIP } from 'node:net'
 import type { Profile } from '@hearsay/node'
 import { type FlagValues, flagGroup } from './flag.ts'
@@ -6,7 +6,7 @@ import { bool, duration, integer, list, oneOf, port, text } from './kinds.ts'
 import { kvstoreFlags } from './kvstore.ts'
 import { addressProblem, fileProblem, memberlistFlags, zeroProblem } from './memberlist.ts'
 
-/** The profiles that can be chosen, in the order of the help. */
+/** The selectable profiles, in the order in which the help lists them. */
 export const profileNames = [
   'lan',
   'wan',
@@ -105,7 +105,7 @@ const server = flagGroup('HTTP server', {
   'server.ready-requires-join': { kind: bool, help: 'Make /ready return 503 until this member has joined another one' },
 })
 
-/** Mimir's `-ingester.ring.` flags with its defaults, and the key of the ring. */
+/** The ring flags: Mimir's `-ingester.ring.` flags with its defaults, plus the key of the ring. */
 const ring = flagGroup('Hash ring', {
   'ring.key': {
     kind: text,

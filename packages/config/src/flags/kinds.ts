@@ -1,23 +1,23 @@
-/** The types of flags: how the text that a user writes becomes a value, and back. */
+/** Flag types, which parse and format flag values. */
 import type { PortRange } from '@hearsay/node'
 
-/** A value, or what is wrong with the text. */
+/** The result of parsing: a value, or an error message. */
 export type Reading<T> = { readonly value: T } | { readonly problem: string }
 
 /** A type of flag. */
 export interface Kind<T> {
-  /** Shown in the help after the name. */
+  /** The placeholder that the help shows after the flag's name. */
   readonly placeholder: string
-  /** The default of a flag that names none. */
+  /** The value of a flag that has no other default. */
   readonly empty: T
   /** `-flag` alone means `true`. */
   readonly isBoolean?: boolean
-  /** All texts that are allowed, when they are few. */
+  /** The allowed values, if there is a fixed set of them. */
   readonly words?: readonly string[]
-  /** A list of secrets, of which only the number is shown. */
+  /** Whether the value is a list of secrets. Only its length is ever shown. */
   readonly isSecret?: boolean
   read(text: string): Reading<T>
-  /** What several occurrences mean together. Without it the last one wins, as in Go. */
+  /** Combines the values of a repeated flag. If omitted, the last value wins, as in Go. */
   fold?(values: readonly T[]): T
   /** The inverse of {@link read}. */
   show(value: T): string
@@ -32,7 +32,7 @@ export const text: Kind<string> = {
   show: (value) => value,
 }
 
-/** Go's spellings of true and false. */
+/** A boolean, in any spelling that Go accepts. */
 export const bool: Kind<boolean> = {
   placeholder: 'bool',
   empty: false,
@@ -46,7 +46,7 @@ export const bool: Kind<boolean> = {
   show: String,
 }
 
-/** A whole number within bounds, both included. */
+/** An integer from `min` to `max`, inclusive. */
 export const integer = (min: number, max: number): Kind<number> => ({
   placeholder: 'int',
   empty: min,
@@ -81,7 +81,7 @@ export const portRange: Kind<PortRange | undefined> = {
   show: (range) => (range ? `${range.first}-${range.last}` : ''),
 }
 
-/** One of a few words, of which the first is the default. */
+/** One of a fixed set of strings. The first is the default. */
 export const oneOf = <T extends string>(...words: readonly [T, ...T[]]): Kind<T> => ({
   placeholder: words.join('|'),
   empty: words[0],
@@ -93,7 +93,7 @@ export const oneOf = <T extends string>(...words: readonly [T, ...T[]]): Kind<T>
   show: (value) => value,
 })
 
-/** Repeatable; each occurrence may be a list separated by commas. Empty items are dropped. */
+/** A repeatable flag whose values may also be comma-separated. Empty items are dropped. */
 export const list: Kind<readonly string[]> = {
   placeholder: 'list',
   empty: [],
@@ -102,7 +102,7 @@ export const list: Kind<readonly string[]> = {
   show: (value) => value.join(','),
 }
 
-/** A list of secrets. Empty items are kept and refused: an unset variable must not turn encryption off silently. */
+/** A list of secrets. Empty items are kept so that validation rejects them: an unset variable must not silently disable encryption. */
 export const secrets: Kind<readonly string[]> = {
   ...list,
   placeholder: 'key',
@@ -113,7 +113,7 @@ export const secrets: Kind<readonly string[]> = {
 
 const itemsOf = (given: string): string[] => given.split(',').map((item) => item.trim())
 
-/** `name=value`, repeatable, as `serf agent -tag` takes them; a comma before another `name=` begins the next one. */
+/** Repeatable `name=value` tags, as in `serf agent -tag`. A comma followed by `name=` starts the next tag. */
 export const tags: Kind<readonly string[]> = {
   ...list,
   placeholder: 'name=value',
@@ -172,7 +172,7 @@ const MAX_DURATION_MS = 9_223_372_036_854.775
 const part = /(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g
 const whole = new RegExp(`^([+-])?(${part.source})+$`)
 
-/** Milliseconds of a Go duration, such as `1m30s`; `undefined` when the text is not one. `0` needs no unit. */
+/** Parses a Go duration, such as `1m30s`, to milliseconds. Returns `undefined` if the text is invalid. `0` needs no unit. */
 export function parseDuration(text: string): number | undefined {
   if (/^[+-]?0$/.test(text)) return 0
   const sign = whole.exec(text)
@@ -183,7 +183,7 @@ export function parseDuration(text: string): number | undefined {
   return sign[1] === '-' ? -totalMs : totalMs
 }
 
-/** Milliseconds in Go's notation: `1m30s`, `200ms`, `0s`. */
+/** Formats milliseconds as a Go duration, such as `1m30s`, `200ms` or `0s`. */
 export function formatDuration(durationMs: number): string {
   if (durationMs < 0) return `-${formatDuration(-durationMs)}`
   if (durationMs < 1000) return durationMs === 0 ? '0s' : durationMs < 1 ? `${durationMs * 1000}µs` : `${durationMs}ms`

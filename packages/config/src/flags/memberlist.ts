@@ -1,4 +1,4 @@
-/** Flags of the member: dskit's `-memberlist.` flags with its names and defaults, and a few of our own. */
+/** The membership flags: dskit's `-memberlist.` flags with the same names and defaults, plus a few that are specific to hearsay. */
 import { cidrProblem, ipProblem, seedProblem, toldIpProblem } from '@hearsay/node'
 import { keysProblem } from '../secrets.ts'
 import { flagGroup } from './flag.ts'
@@ -31,10 +31,10 @@ export const addressProblem = (address = ''): string | undefined =>
 const seedsProblem = (seeds: readonly string[]): string | undefined =>
   seeds.flatMap((seed) => seedProblem(seed) ?? []).join('; ') || undefined
 
-/** What is wrong with a duration of 0 where 0 does not mean "off". */
+/** Rejects a duration of 0, for flags where 0 does not mean "disabled". */
 export const zeroProblem = (value: number): string | undefined => (value === 0 ? 'must be more than 0' : undefined)
 
-/** What is wrong with an empty name of a file: most likely a variable that is not set. */
+/** Rejects an empty file name, which usually comes from an unset variable. */
 export const fileProblem = (value: string): string | undefined =>
   value === '' ? 'is empty; omit the flag if there is no file' : undefined
 
@@ -48,7 +48,7 @@ const networks: Kind<readonly string[]> = {
   },
 }
 
-/** One of some words, or an empty text. */
+/** Extends a flag type to accept the empty string, which selects `empty`. */
 const optional = <T extends string>(kind: Kind<T>, empty: T): Kind<T> => ({
   ...kind,
   empty,
@@ -334,7 +334,7 @@ const protocol = flagGroup('Identity and addresses', {
   },
 })
 
-/** Go's names of TLS versions, and those of Node.js. */
+/** Maps Go's TLS version names to those of Node.js. */
 export const tlsVersions = {
   VersionTLS10: 'TLSv1',
   VersionTLS11: 'TLSv1.1',
@@ -477,7 +477,7 @@ const store = flagGroup('Key-value store', {
   },
 })
 
-/** In the order of the help. */
+/** All membership flags, in the order in which the help lists them. */
 export const memberlistFlags = {
   ...identity,
   ...serf,
