@@ -47,8 +47,8 @@ async function compares({ ready }: DaemonProcess): Promise<void> {
   await eventually(rounds, (count) => count > before)
 }
 
-describe.concurrent('a confirmed write', { timeout: 90_000 }, () => {
-  it('stays when it is a file that was saved before the key was deleted and purged', async () => {
+describe.concurrent('an acknowledged write', { timeout: 90_000 }, () => {
+  it('survives when its value was exported before the key was deleted and purged', async () => {
     const one = await start('one', retention)
     const two = await start('two', retention, `-memberlist.join=${one.ready.memberlist}`)
     const codec = ['--codec', 'hearsay.lastWriterMap']
@@ -65,7 +65,7 @@ describe.concurrent('a confirmed write', { timeout: 90_000 }, () => {
     for (const daemon of [one, two, three]) expect(await read(daemon, 'flags')).toContain('enabled')
   })
 
-  it.for([4 * 60_000, 8 * 3_600_000])('lasts its TTL beside a reader that is %i ms ahead', async (aheadMs) => {
+  it.for([4 * 60_000, 8 * 3_600_000])('lasts for its TTL although the clock of another member is %i ms ahead', async (aheadMs) => {
     const writer = await start('writer')
     const seed = `-memberlist.join=${writer.ready.memberlist}`
     const value = '{"entries":{"short":{"value":"brief","ttlMs":200000},"long":{"value":"permanent"}}}'

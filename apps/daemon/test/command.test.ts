@@ -74,8 +74,8 @@ const members = {
   ],
 }
 
-describe('members', () => {
-  it('are shown as a table with control characters escaped', async () => {
+describe('hearsay members', () => {
+  it('prints a table with control characters escaped', async () => {
     answers['GET /api/v1/members'] = { body: JSON.stringify(members) }
     expect(await run(['members', '--http', url])).toEqual({
       status: 0,
@@ -89,7 +89,7 @@ describe('members', () => {
     })
   })
 
-  it('with --json are the API’s own JSON on one line', async () => {
+  it('prints the API response on one line with --json', async () => {
     answers['GET /api/v1/members'] = { body: JSON.stringify(members) }
     const { out } = await run(['members', '--http', `${url}/`, '--json'])
     expect(out).toBe(`${JSON.stringify(members)}\n`)
@@ -125,7 +125,7 @@ describe('colours', () => {
   })
 })
 
-describe('the daemon', () => {
+describe('the daemon address', () => {
   it('is chosen by --http before or after the command, or by the environment', async () => {
     answers['GET /api/v1/members'] = { body: JSON.stringify(members) }
     const told = (await run(['members', '--json', '--http', url])).out
@@ -135,7 +135,7 @@ describe('the daemon', () => {
   })
 })
 
-describe('events', () => {
+describe('hearsay events', () => {
   const b = { name: 'b', addr: '10.0.0.2', port: 7946 }
   const fail = {
     id: 'x-2',
@@ -148,7 +148,7 @@ describe('events', () => {
   const died =
     '2026-01-01T00:00:03.000Z  fail      b  accused by a, confirmed by c, suspected for 3.0 s, suspicion not refuted in time\n'
 
-  it('include the reason for which a member died', async () => {
+  it('prints why a member was declared dead', async () => {
     answers['GET /api/v1/overview'] = { body: JSON.stringify({ events: [join, fail] }) }
     expect((await run(['events', 'b', '--http', url])).out).toBe(died)
     expect((await run(['events', '--json', '--http', url])).out).toBe(
@@ -156,7 +156,7 @@ describe('events', () => {
     )
   })
 
-  it('continue after the last one that was shown', async () => {
+  it('resumes streaming after the last printed event', async () => {
     answers['GET /api/v1/overview'] = { body: JSON.stringify({ events: [join] }) }
     answers['GET /api/v1/events'] = { body: `event: lost\ndata: {}\n\nevent: fail\ndata: ${JSON.stringify(fail)}\n\n` }
     expect((await run(['events', '--follow', '--http', url])).out).toMatch(/ join {6}c .*\n.* fail {6}b /)
@@ -164,7 +164,7 @@ describe('events', () => {
   })
 })
 
-describe('lookup', () => {
+describe('hearsay lookup', () => {
   const answer = {
     token: 7,
     owner: 'i-1',
@@ -196,8 +196,8 @@ describe('lookup', () => {
   })
 })
 
-describe('kv', () => {
-  it('list is a table', async () => {
+describe('hearsay kv', () => {
+  it('list prints a table', async () => {
     const keys = [{ key: 'collectors/ring', codec: 'ringDesc', version: 3, size: 1234, deleted: false }]
     answers['GET /api/v1/kv'] = { body: JSON.stringify({ keys }) }
     for (const argv of [['kv', 'list'], ['kv']])
@@ -206,13 +206,13 @@ describe('kv', () => {
       )
   })
 
-  it('get asks for the key percent-encoded and prints its JSON', async () => {
+  it('get percent-encodes the key and prints the value as JSON', async () => {
     answers['GET /api/v1/kv/a%2Fb%20c'] = { body: '{"x":1}' }
     expect((await run(['kv', 'get', 'a/b c', '--http', url])).out).toBe('{\n  "x": 1\n}\n')
     expect((await run(['kv', 'get', 'a/b c', '--http', url, '--json'])).out).toBe('{"x":1}\n')
   })
 
-  it('get prints long lists of numbers in few lines, and it stays JSON', async () => {
+  it('get packs long number arrays into few lines of valid JSON', async () => {
     const value = {
       tokens: Array.from({ length: 50 }, (_, index) => index * 1_000_003),
       none: [],
@@ -229,11 +229,11 @@ describe('kv', () => {
   it.each([
     [['members', '--url', 'x'], "unknown option '--url'"],
     [['kv', 'get'], "missing required argument 'key'"],
-  ])('%j names the help', async (argv, problem) => {
+  ])('%j reports a usage error that mentions --help', async (argv, problem) => {
     expect(await run(argv)).toEqual({ status: 2, out: '', err: `hearsay: ${problem}\nrun with --help for usage\n` })
   })
 
-  it('get of an unknown key says so and ends with 3', async () => {
+  it('get reports an unknown key and exits with status 3', async () => {
     expect(await run(['kv', 'get', 'x', '--http', url])).toEqual({
       status: 3,
       out: '',
@@ -264,7 +264,7 @@ describe('kv', () => {
     expect(requests[0]!.headers['if-match']).toBeUndefined()
   })
 
-  it('put prints no tag when there is none, since the value holds more than was sent', async () => {
+  it('put prints no ETag when the merged value differs from the one sent', async () => {
     answers['PUT /api/v1/kv/k'] = { body: '{"version":2,"changed":true}' }
     expect((await run(['kv', 'put', 'k', '{}', '--http', url])).out).toBe('k: version 2\n')
   })
@@ -276,7 +276,7 @@ describe('kv', () => {
     expect(requests[0]).toMatchObject({ body: '[1]', headers: { 'if-match': '"b-1"' } })
   })
 
-  it('put ends with 4 when the value has changed', async () => {
+  it('put exits with status 4 when the value has changed', async () => {
     answers['PUT /api/v1/kv/k'] = { status: 412, body: JSON.stringify({ detail: 'it is now "b-2"' }) }
     expect(await run(['kv', 'put', 'k', '{}', '--if-match', '"b-1"', '--http', url])).toMatchObject({
       status: 4,
@@ -284,17 +284,17 @@ describe('kv', () => {
     })
   })
 
-  it('put of invalid JSON sends no request and ends with 2', async () => {
+  it('put sends no request for invalid JSON and exits with status 2', async () => {
     expect((await run(['kv', 'put', 'k', '{', '--http', url])).status).toBe(2)
     expect(requests).toEqual([])
   })
 
-  it('delete prints what it did', async () => {
+  it('delete prints a confirmation', async () => {
     answers['DELETE /api/v1/kv/k'] = { body: '{}' }
     expect((await run(['kv', 'delete', 'k', '--http', url])).out).toBe('k: deleted\n')
   })
 
-  it('watch prints each event’s data on a line, and passes over comments', async () => {
+  it('watch prints the data of each event on one line and skips comments', async () => {
     answers['GET /api/v1/kv/k/watch'] = {
       headers: { 'content-type': 'text/event-stream' },
       body: 'retry: 2000\n\n: alive\n\nevent: value\nid: b-1\ndata: {"a":1}\n\nevent: change\ndata: {"a":2}\n\n',
@@ -303,7 +303,7 @@ describe('kv', () => {
   })
 })
 
-describe('ring', () => {
+describe('hearsay ring', () => {
   it('without a key lists rings', async () => {
     const rings = [{ key: 'r', instances: 2, tokens: 256, zones: ['', 'a', 'b'] }]
     answers['GET /api/v1/rings'] = { body: JSON.stringify({ rings }) }
@@ -334,33 +334,33 @@ describe('ring', () => {
   })
 })
 
-it('a ring with zones shows the share of each instance in its zone', async () => {
+it('shows per-zone ownership for a ring with zones', async () => {
   const instance = { id: 'i-1', addr: 'a:1', state: 'ACTIVE', healthy: true, timestamp: 0, tokens: [1] }
   const instances = ['a', 'b'].map((zone) => ({ ...instance, zone, ownership: 0, zoneOwnership: 1 }))
   answers['GET /api/v1/rings/zones'] = { body: JSON.stringify({ key: 'zones', instances }) }
   expect((await run(['ring', 'zones', '--http', url])).out).toMatch(/OF ITS ZONE\n.* 100%\n.* 100%\n$/)
 })
 
-describe('keygen', () => {
+describe('hearsay keygen', () => {
   it.each([
     [[], 32],
     [['--bytes', '16'], 16],
     [['--bytes', '24'], 24],
-  ])('%j makes a key of %i bytes', async (options, size) => {
+  ])('%j generates a key of %i bytes', async (options, size) => {
     const { out } = await run(['keygen', ...options])
     expect(Buffer.from(out.trim(), 'base64')).toHaveLength(size)
   })
 
-  it('with --json makes JSON', async () => {
+  it('prints JSON with --json', async () => {
     expect(JSON.parse((await run(['keygen', '--json'])).out)).toEqual({ key: expect.stringMatching(/^.{43}=$/) })
   })
 
-  it('makes a different key each time', async () => {
+  it('generates a different key each time', async () => {
     expect((await run(['keygen'])).out).not.toBe((await run(['keygen'])).out)
   })
 })
 
-describe('an error', () => {
+describe('a CLI error', () => {
   it('names the address when no daemon listens there', async () => {
     const closed = createServer()
     await new Promise<void>((resolve) => closed.listen(0, '127.0.0.1', resolve))
@@ -373,14 +373,14 @@ describe('an error', () => {
     )
   })
 
-  it('says so when another program answers', async () => {
+  it('reports that the server is not hearsayd', async () => {
     answers['GET /api/v1/members'] = { body: '<html>' }
     const { status, err } = await run(['members', '--http', url])
     expect([status, err.split('\n').length]).toEqual([1, 2])
     expect(err).toContain('check that this is the address of hearsayd')
   })
 
-  it('does not mention a key when another program refuses', async () => {
+  it('does not mention a key when a server other than hearsayd rejects the request', async () => {
     answers['GET /api/v1/kv/k'] = { status: 404, body: '<html>' }
     const { status, err } = await run(['kv', 'get', 'k', '--http', url])
     expect([status, err]).toEqual([
@@ -394,13 +394,13 @@ describe('an error', () => {
     expect(await run(['members', '--http', url])).toMatchObject({ status: 1, err: 'hearsay: no \\u001b[2J\n' })
   })
 
-  it('explains a refusal in terms of the command', async () => {
+  it('explains a rejected request in terms of CLI options', async () => {
     const type = 'urn:hearsay:problem:token-required'
     answers['DELETE /api/v1/kv/k'] = { status: 401, body: JSON.stringify({ type, detail: 'send Authorization' }) }
     expect((await run(['kv', 'delete', 'k', '--http', url])).err).toMatch(/^hearsay: .*--token-file\n$/)
   })
 
-  it('does not show a wrong token', async () => {
+  it('does not reveal a rejected token', async () => {
     const scratch = mkdtempSync(join(tmpdir(), 'hearsay-'))
     const file = join(scratch, 'token')
     const type = 'urn:hearsay:problem:token-required'
@@ -427,14 +427,14 @@ describe('an error', () => {
     [['members', '--token-file', '/nowhere/at/all'], /--token-file/],
     [['run', '-nonsense'], /-nonsense/],
     [['run', '-server.http-listen-port=8080', '-nonsense'], /-nonsense.*\n-server\.http-listen-port: .*hearsayd/],
-  ])('%j ends with 2 and one line', async (argv, message) => {
+  ])('for %j is one line, with exit status 2', async (argv, message) => {
     const { status, err, out } = await run(argv)
     expect([status, out]).toEqual([2, ''])
     expect(err).toMatch(message)
     expect(err).not.toMatch(/\n {4}at /)
   })
 
-  it.each([['--help'], ['kv', '--help'], ['--version']])('%s prints and ends with 0', async (...argv) => {
+  it.each([['--help'], ['kv', '--help'], ['--version']])('is not raised for %s, which prints its output and exits with status 0', async (...argv) => {
     const { status, out, err } = await run(argv)
     expect([status, err]).toEqual([0, ''])
     expect(out.length).toBeGreaterThan(5)

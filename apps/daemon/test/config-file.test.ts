@@ -70,7 +70,7 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
     },
   )
 
-  it('may be used together with the flags of Mimir, which are in the same warning', async () => {
+  it('accepts Mimir flags and lists them in the warning about ignored settings', async () => {
     const unit = [
       '-target',
       'all',
@@ -114,7 +114,7 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
     expect(config('', '-profile=mimir', ...unit).ignored).toEqual(unit.map((flag) => flag.replace(/=.*/, '')))
   })
 
-  it('may be used with the flag by which Tempo finds its members', () => {
+  it('accepts the Tempo flag that lists the seeds', () => {
     const { values, ignored, given } = config('', '-profile=mimir', '-memberlist.host-port=a:1', '-memberlist.join=b:2')
     expect([values['memberlist.join'], ignored]).toEqual([['a:1', 'b:2'], []])
     expect(given.has('memberlist.join')).toBe(true)
@@ -124,7 +124,7 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
   const newer = 'memberlist:\n  cas_retry_min_backoff: 1ms\n  zone_aware_routing: {later: {a: 1}}\n'
   const newerFlag = '-memberlist.cas-retry-max-backoff=1s'
 
-  it('may have settings of a newer release within memberlist, which are in the same warning', () => {
+  it('accepts memberlist settings of a newer release and warns that they are ignored', () => {
     const settings = ['memberlist.cas_retry_min_backoff', 'memberlist.zone_aware_routing.later']
     const { ignored } = config(newer, '-profile=mimir', newerFlag)
     expect(ignored).toEqual(['-memberlist.cas-retry-max-backoff', ...settings])
@@ -140,12 +140,12 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
     ['gossip-interval: 1s', 'gossip_interval'],
     // The flag has this name, and the key another one. Without the seeds the member would start alone.
     ['join: [a]', 'join_members'],
-  ])('with a typing error within memberlist, %s, is refused', (setting, meant) => {
+  ])('is rejected for the typo %s under memberlist', (setting, meant) => {
     const told = new RegExp(`^x\\.yaml:2: memberlist\\.\\S+: no such key; did you mean ${meant}\\?\n$`)
     expect(problems(`memberlist:\n  ${setting}\n`, '-profile=mimir')).toMatch(told)
   })
 
-  it('of Mimir and one of Loki start members that find each other', async () => {
+  it('starts members that join each other, given one Mimir file and one Loki file', async () => {
     const mimir = start('mimir-helm.yaml', '-memberlist.join=')
     await mimir.ready
     const { memberlist } = JSON.parse(mimir.io.out) as ReadyLine
@@ -156,7 +156,7 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
     await stop(mimir, loki)
   })
 
-  it('sets the heartbeat timeouts with which their rings are shown', async () => {
+  it('sets the heartbeat timeouts of the component rings', async () => {
     const daemon = start('mimir-helm.yaml', '-memberlist.join=')
     await daemon.ready
     const { http } = JSON.parse(daemon.io.out) as ReadyLine
@@ -175,7 +175,7 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
     await stop(daemon)
   })
 
-  it('is printed by -config.check, which ends with 0', async () => {
+  it('is printed by -config.check, which exits with status 0', async () => {
     const daemon = start('mimir-microservices.yaml', '-config.check')
     expect(await daemon.done).toBe(0)
     expect(daemon.io.out).toContain('  cluster_label: metrics-eu-central # line 15\n')
@@ -186,7 +186,7 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
   })
 })
 
-describe('settings of memberlist in the wrong place', () => {
+describe('misplaced memberlist settings', () => {
   const names = 'this file lists no members to join'
   it.each([
     [
@@ -214,7 +214,7 @@ describe('settings of memberlist in the wrong place', () => {
       'common:\n  ring:\n    join_members: [a:7946]',
       `3: common.ring.join_members: must be nested under memberlist:; as written, ${names}`,
     ],
-  ])('are a problem: %j', (content, problem) => {
+  ])('are reported as errors in %j', (content, problem) => {
     expect(problems(content)).toBe(`x.yaml:${problem}\n`)
   })
 })
@@ -229,7 +229,7 @@ describe('docs/configuration.md', () => {
   })
 })
 
-describe('a value', () => {
+describe('a YAML value', () => {
   const value = (yaml: string, name: string) =>
     (config(`memberlist:\n  ${yaml}\n`, '-config.expand-env').values as Readonly<Record<string, unknown>>)[name]
 
@@ -241,7 +241,7 @@ describe('a value', () => {
     ['join_members: []', []],
     ['join_members:', []],
     ['join_members: [a, ]', ['a']],
-  ])('%j is a list of seeds', (yaml, seeds) => {
+  ])('%j is parsed as a list of seeds', (yaml, seeds) => {
     expect(value(yaml, 'memberlist.join')).toEqual(seeds)
   })
 
@@ -259,7 +259,7 @@ describe('a value', () => {
     ['cluster_label: ""', 'memberlist.cluster-label', ''],
     ['delegate_protocol: [2, 5, 4]', 'memberlist.delegate-protocol', { min: 2, max: 5, current: 4 }],
     ['delegate_protocol: 2,5,4', 'memberlist.delegate-protocol', { min: 2, max: 5, current: 4 }],
-  ])('%s means what it does to Go', (yaml, name, meant) => {
+  ])('%s is parsed as in Go', (yaml, name, meant) => {
     expect(value(yaml, name)).toEqual(meant)
   })
 
@@ -273,7 +273,7 @@ describe('a value', () => {
     ['${NOWHERE:-b}', 'b'],
     ['x${NOWHERE}y', 'xy'],
     ['cost$', 'cost$'],
-  ])('with -config.expand-env, %s is %s', (text, meant) => {
+  ])('with -config.expand-env, %s expands to %s', (text, meant) => {
     expect(value(`cluster_label: ${text}`, 'memberlist.cluster-label')).toBe(meant)
   })
 })
@@ -289,7 +289,7 @@ describe('the advertised port of a file', () => {
   })
 })
 
-describe('a file', () => {
+describe('a configuration file', () => {
   const label = 'memberlist:\n  cluster_label: x\n'
   const utf16 = Uint8Array.from(Buffer.from(`\ufeff${label}`, 'utf16le'))
 
@@ -325,13 +325,13 @@ describe('a file', () => {
     ['${GOSSIP:}', []],
     ['$EMPTY', []],
     ['["$GOSSIP", a]', []],
-  ])('with a setting that is only variables, %s, warns when none exists', (seeds, warned) => {
+  ])('warns if all variables in the setting %s are unset', (seeds, warned) => {
     const content = `target: $GOSSIP\nmemberlist:\n  join_members:${seeds.startsWith('-') ? '\n   ' : ''} ${seeds}\n`
     expect(config(content, '-config.expand-env').ignored.filter((setting) => setting !== 'target')).toEqual(warned)
   })
 
   it.each(['encryption_key: ${KEY}', 'allowed_cidr: [$KEY]', 'encryption_key_file: $EMPTY'])(
-    'without the variable that protects the member, %s, is refused',
+    'is rejected if the variable in the security setting %s is empty',
     (setting) => {
       const told = /^x\.yaml:2: memberlist\.\w+: is empty, since the environment has no value for \w+\n$/
       expect(problems(`memberlist:\n  ${setting}\n`, '-config.expand-env')).toMatch(told)
@@ -359,11 +359,11 @@ describe('a file', () => {
     ['- memberlist\n', 'x.yaml:1: must be blocks of keys, such as memberlist:\n'],
     ['memberlist: "a\n', expect.stringMatching(/^x\.yaml:\d: is not YAML: .*quote\n$/)],
     [Uint8Array.of(0x61, 0x3a, 0x20, 0xff), '-config.file: x.yaml is not UTF-8\n'],
-  ])('%j is refused', (content, told) => {
+  ])('%j is rejected', (content, told) => {
     expect(problems(content).replace(/ \d+\.yaml/, ' x.yaml')).toEqual(told)
   })
 
-  it('that an empty variable has broken is refused with its name', () => {
+  it('names the empty variable that made it invalid YAML', () => {
     const told = /^x\.yaml:2: is not YAML: .*; the environment has no value for GOSSIP\n$/
     expect(problems('memberlist:\n  join_members: [$GOSSIP, a]\n', '-config.expand-env')).toMatch(told)
   })
@@ -375,7 +375,7 @@ describe('a file', () => {
     expect(problems(content)).toMatch(/must be a list of plain values\n$/)
   })
 
-  it('that does not exist, or is not a file, is refused', () => {
+  it('is rejected if it is missing or not a regular file', () => {
     const told = (path: string) => {
       const request = parseConfig([`-config.file=${path}`])
       return request.kind === 'invalid' ? problemLines(request.problems) : request.kind
@@ -386,7 +386,7 @@ describe('a file', () => {
   })
 })
 
-describe('mistakes', () => {
+describe('errors in a configuration file', () => {
   it('are reported all at once, in the order of the lines, with the allowed values', () => {
     const content = [
       'memberlst: {}',
@@ -422,11 +422,11 @@ describe('mistakes', () => {
     ])
   })
 
-  it('that result from several settings are reported with the line, too', () => {
+  it('include the line number for conflicting settings', () => {
     expect(problems('ring:\n  num_tokens: 1\n')).toBe('x.yaml:2: ring.num_tokens: has no effect without -ring.key\n')
   })
 
-  it('never show a key', () => {
+  it('never reveal an encryption key', () => {
     const key = 'bm90IGEga2V5'
     expect(problems(`memberlist:\n  encryption_key: ${key}\n`)).toMatch(
       /^x\.yaml:2: memberlist\.encryption_key: .*bytes/,

@@ -52,14 +52,14 @@ it.each([
   expect(status).toBe(0)
 })
 
-it('a no-break space within a value stays', async () => {
+it('a no-break space within a configuration value is preserved', async () => {
   expect(await check('memberlist:\n  cluster_label: "a:\u00a0b"\n')).toMatchObject({
     out: expect.stringContaining('a:\u00a0b'),
     err: '',
   })
 })
 
-it('a mistake that CR line ends used to hide fails the check, and is a warning at the start', async () => {
+it('an error hidden by CR line endings fails -config.check and logs a warning at startup', async () => {
   const content = '# prod\rmemberlist:\r  join_member: [a]\r'
   expect(await check(content)).toMatchObject({ status: 2, err: expect.stringContaining('did you mean join_members?') })
   expect(await run(content)).toEqual([
@@ -68,7 +68,7 @@ it('a mistake that CR line ends used to hide fails the check, and is a warning a
 })
 
 it.each(['', '\n \n', '# nothing yet\n', '---\n', '{}', 'null', 'memberlist:\n  # join_members: [a]\n'])(
-  'the file %j is said to set nothing',
+  'the configuration file %j causes a warning that it sets nothing',
   async (content) => {
     const err = expect.stringMatching(/^x\.yaml sets nothing.*\(HEARSAY_CONFIG_EMPTY\)\n$/)
     expect(await check(content)).toMatchObject({ status: 0, err })
@@ -88,13 +88,13 @@ it.each([
   ['\n    ${UNSET}', 'has no value'],
   ['\n    - a\n    - dns+${UNSET}.svc:7946', 'no value for UNSET'],
   ['', 'has no value'],
-])('join_members:%j is a warning', async (value, cause) => {
+])('join_members:%j causes a warning', async (value, cause) => {
   const { status, err } = await check(`memberlist:\n  join_members:${value}\n  bind_port: 1\n`, '-config.expand-env')
   expect(err).toMatch(new RegExp(`^x.yaml:2: memberlist.join_members: .*${cause}.*HEARSAY_CONFIG_SEEDS_MISSING`))
   expect(status).toBe(0)
 })
 
-it('a variable that is not replaced is a warning', async () => {
+it('an unexpanded variable in the seeds causes a warning', async () => {
   expect((await check('memberlist:\n  join_members: $SEEDS\n')).err).toMatch(/-config.expand-env=true.*SEEDS_MISSING/)
 })
 
@@ -103,11 +103,11 @@ it.each([
   ['a variable in the next setting', 'memberlist:\n  join_members:\n    - a\n  node_name: n$UNSET\n', []],
   ['a variable in a comment', 'memberlist:\n  join_members:\n    - a\n    # - $UNSET\n    - b # was $UNSET\n', []],
   ['a list that a flag replaces', 'memberlist:\n  join_members:\n', ['-memberlist.join=a']],
-])('%s is no warning', async (_, content, flags) => {
+])('%s causes no configuration warning', async (_, content, flags) => {
   expect(await check(content, '-config.expand-env', ...flags)).toMatchObject({ status: 0, err: '' })
 })
 
-it('blocks from which rings are read are not said to have no effect', async () => {
+it('blocks that configure rings are not reported as ignored', async () => {
   const content = 'common: {replication_factor: 2}\ningester: {ring: {heartbeat_timeout: 2m}}\nquerier: {timeout: 1m}\n'
   expect((await check(content, '-profile=mimir')).err).toBe('these settings have no effect here: querier\n')
 })

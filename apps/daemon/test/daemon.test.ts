@@ -34,7 +34,7 @@ async function start(...flags: string[]) {
 }
 
 describe('a daemon', () => {
-  it('prints one line when it is ready, with addresses that answer', async () => {
+  it('prints one ready line with reachable addresses', async () => {
     const { ready, io } = await start('-memberlist.nodename=solo')
     expect(ready).toEqual({
       ready: true,
@@ -49,7 +49,7 @@ describe('a daemon', () => {
     expect(io.out.split('\n')).toHaveLength(2)
   })
 
-  it('shows its configuration, defaults filled in and no key in it', async () => {
+  it('serves its configuration with defaults applied and keys masked', async () => {
     const key = 'MDEyMzQ1Njc4OWFiY2RlZg=='
     const { ready } = await start('-memberlist.nodename=solo', `-memberlist.encryption-key=${key}`)
     const text = await (await fetch(`${ready.http}/api/v1/config`)).text()
@@ -64,7 +64,7 @@ describe('a daemon', () => {
     ['local', []],
     ['mimir', ['hearsay.register']],
     ['serf', ['ringDesc', 'hearsay.register']],
-  ])('under %s says which written values are not sent to other members: %j', async (profile, staying) => {
+  ])('under the %s profile reports which written values are not replicated: %j', async (profile, staying) => {
     const { ready, io } = await start(`-profile=${profile}`)
     const values = { ringDesc: { ingesters: { i: { timestamp: 1, tokens: [] } } }, 'hearsay.register': { value: 1 } }
     const told: string[] = []
@@ -87,7 +87,7 @@ describe('a daemon', () => {
     ['GARBAGE\r\n\r\n', 400],
     ['GET / HTTP/1.1\r\nConnection: close\r\n\r\n', 400],
     [`GET / HTTP/1.1\r\nHost: localhost\r\nX: ${'x'.repeat(20_000)}\r\n\r\n`, 431],
-  ])('refuses malformed requests with a problem in JSON (%#)', async (request, status) => {
+  ])('rejects malformed requests with a JSON problem (%#)', async (request, status) => {
     const { ready } = await start()
     const socket = connect(Number(new URL(ready.http).port), '127.0.0.1')
     socket.write(request)
@@ -104,7 +104,7 @@ describe('a daemon', () => {
     ['do not read why they are refused', 'GARBAGE\r\n\r\n'],
     ['do not read an answer', 'GET /api/v1/openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n'],
     ['do not read events', 'GET /api/v1/events HTTP/1.1\r\nHost: localhost\r\n\r\n'],
-  ])('answers while 600 clients %s', async (_, text) => {
+  ])('keeps responding while 600 clients %s', async (_, text) => {
     const { ready } = await start()
     const port = Number(new URL(ready.http).port)
     const client = () => connect({ port, host: '127.0.0.1', allowHalfOpen: true }).on('error', () => {})
@@ -115,7 +115,7 @@ describe('a daemon', () => {
     for (const client of clients) client.destroy()
   })
 
-  it('closes the connection of a refused request when the client does not', async () => {
+  it('closes the connection after a rejected request if the client keeps it open', async () => {
     const { ready } = await start()
     const socket = connect({ port: Number(new URL(ready.http).port), host: '127.0.0.1', allowHalfOpen: true })
     const closed = new Promise((resolve) => socket.once('error', resolve))
@@ -125,7 +125,7 @@ describe('a daemon', () => {
     clearInterval(writing)
   })
 
-  it('leaves and ends with 0 on a signal; its ports are free again', async () => {
+  it('leaves the cluster, frees its ports and exits with status 0 on a signal', async () => {
     const { io, done, ready } = await start()
     io.signals.emit('SIGINT')
     expect(await done).toBe(0)
@@ -143,7 +143,7 @@ describe('a daemon', () => {
     expect(await done).toBe(0)
   })
 
-  it('starts without a seed that does not answer, and warns', async () => {
+  it('starts with a warning when a seed does not respond', async () => {
     const nobody = createServer()
     await new Promise<void>((resolve) => nobody.listen(0, '127.0.0.1', resolve))
     const { port } = nobody.address() as { port: number }
@@ -171,7 +171,7 @@ describe('a daemon', () => {
     expect((await fetch(`${joined.ready.http}/ready`)).status).toBe(200)
   })
 
-  it('with metrics-of tells metrics under the names of that program, too', async () => {
+  it('with metrics-of also exports metrics under the names of that program', async () => {
     const { ready } = await start('-server.metrics-of=tempo')
     const metrics = await (await fetch(`${ready.http}/metrics`)).text()
     for (const prefix of ['', 'tempo_'])
@@ -202,7 +202,7 @@ describe('a daemon that cannot start', () => {
       'memberlist.bind-port',
       /^cannot listen for members on 127\.0\.0\.1:\d+: the port is in use; .*-memberlist\.bind-port/,
     ],
-  ])('because the port of -%s is in use says so and ends with 1', async (flag, message) => {
+  ])('reports that the port of -%s is in use and exits with status 1', async (flag, message) => {
     const { port, server } = await occupied()
     const io = new FakeIo()
     const status = await main([...loopback, `-${flag}=${port}`], io)
@@ -222,14 +222,14 @@ describe('a daemon that cannot start', () => {
     await expect(fetch(`http://127.0.0.1:${free.port}/live`)).rejects.toThrow()
   })
 
-  it('because of its flags reports all problems and ends with 2', async () => {
+  it('reports all invalid flags and exits with status 2', async () => {
     const io = new FakeIo()
     expect(await main(['-memberlist.bind-port=x', '-nonsense'], io)).toBe(2)
     expect(io.out).toBe('')
     expect(io.logLines.map((line) => line.split(':')[0]).sort()).toEqual(['-memberlist.bind-port', '-nonsense'])
   })
 
-  it('because the node refuses an option names its flag and ends with 2', async () => {
+  it('names the flag of an option that the node rejects and exits with status 2', async () => {
     class Refusal extends Error {
       readonly code = 'CONFIG_INVALID'
       readonly problems = [{ path: 'tuning.gossip.nodes', message: 'must be less' }]
@@ -241,7 +241,7 @@ describe('a daemon that cannot start', () => {
 })
 
 describe('-version and -help', () => {
-  it('print on stdout and end with 0', async () => {
+  it('print to stdout and exit with status 0', async () => {
     const version = new FakeIo()
     expect(await main(['-version'], version)).toBe(0)
     expect(version.out).toMatch(/^hearsayd \d+\.\d+\.\d+ \(node v\d+\.\d+\.\d+, .*\)\n$/)
@@ -253,7 +253,7 @@ describe('-version and -help', () => {
 })
 
 describe('signals', () => {
-  it('within a second count as one; a later one ends the process', () => {
+  it('are deduplicated within one second, and a later one terminates the process', () => {
     const { signals } = new FakeIo()
     const seen: string[] = []
     let now = 5000
@@ -275,7 +275,7 @@ describe('signals', () => {
 })
 
 describe('a slow leave', () => {
-  it('is cut short with 130 by a second signal, a second later', async () => {
+  it('is aborted with status 130 by a second signal one second later', async () => {
     let now = 0
     let finish = () => {}
     const leaving = new Promise<void>((resolve) => {
@@ -311,7 +311,7 @@ describe('a slow leave', () => {
 })
 
 describe('hearsay run', () => {
-  it('prints joining and leaving members, one JSON object a line, and leaves on a signal', async () => {
+  it('prints joins and leaves as JSON lines, and leaves the cluster on a signal', async () => {
     const { ready } = await start('-memberlist.nodename=first')
     const io = new FakeIo()
     const done = command(
@@ -341,7 +341,7 @@ describe('hearsay run', () => {
     expect(members.find(({ name }) => name === 'second')?.state).toBe('left')
   })
 
-  it('shows user events among Serf agents', async () => {
+  it('prints user events in a Serf cluster', async () => {
     await using agent = await createNode({ profile: 'serf', name: 'agent', bindAddress: '127.0.0.1', bindPort: 0 })
     const io = new FakeIo()
     const ours = ['-memberlist.bind-addr=127.0.0.1', '-memberlist.bind-port=0', `-memberlist.join=${agent.address}`]

@@ -21,7 +21,7 @@ describe('a daemon with -data-dir', () => {
     expect(await first.ended).toBe(0)
   })
 
-  it('starts without delay after the last one was killed', async () => {
+  it('starts without delay after the previous daemon was killed', async () => {
     let daemon = await start('again', flag)
     for (let time = 0; time < 3; time++) {
       daemon.child.kill('SIGKILL')

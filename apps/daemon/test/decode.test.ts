@@ -44,7 +44,7 @@ async function decode(argv: string[], stdin = '') {
   return { status, out: io.out, err: io.err }
 }
 
-describe('bytes', () => {
+describe('hearsay decode', () => {
   const explained = { status: 0, out: dumpOfLabelledAck, err: '' }
 
   it.each([
@@ -54,18 +54,18 @@ describe('bytes', () => {
     ['with colons', labelledAck.replace(/..(?=.)/g, '$&:')],
     ['as numbers', labelledAck.replace(/../g, '0x$&, ')],
     ['on lines', `${labelledAck.replace(/.{16}/g, '$&\r\n')}\n`],
-  ])('are hex, %s', async (_, hex) => {
+  ])('accepts hex input, %s', async (_, hex) => {
     expect(await decode([hex])).toEqual(explained)
     expect(await decode([], hex)).toEqual(explained)
     expect(await decode(['-'], hex)).toEqual(explained)
     expect(await decode(['--file', file('hex', hex)])).toEqual(explained)
   })
 
-  it('are several arguments', async () => {
+  it('accepts hex split across several arguments', async () => {
     expect(await decode(labelledAck.match(/../g)!)).toEqual(explained)
   })
 
-  it('are raw in a file, also when they look like hex if --raw is given', async () => {
+  it('reads raw bytes from a file, even if they look like hex when --raw is given', async () => {
     expect(await decode(['--file', file('raw', Buffer.from(labelledAck, 'hex'))])).toEqual(explained)
     expect(await decode([file('raw', Buffer.from(labelledAck, 'hex'))])).toEqual(explained)
     // The bytes of "02" are no packet: 0x30 is no type.
@@ -73,7 +73,7 @@ describe('bytes', () => {
     expect((await decode(['--raw'], '02')).err).toContain('type 48')
   })
 
-  it('may be missing', async () => {
+  it('reports empty input as an empty datagram', async () => {
     expect(await decode([], '')).toEqual({
       status: 1,
       out: '',
@@ -82,8 +82,8 @@ describe('bytes', () => {
   })
 })
 
-describe('garbage', () => {
-  it('is explained up to the error, with offset and reason on stderr', async () => {
+describe('malformed input to hearsay decode', () => {
+  it('is decoded up to the error, with the offset and reason on stderr', async () => {
     expect(await decode(['0281a55365714e6fff'])).toEqual({
       status: 1,
       out:
@@ -115,7 +115,7 @@ describe('an encrypted packet', () => {
     expect(await decode(['--key-file', keyFile, sealedAck])).toMatchObject({ status: 0 })
   })
 
-  it('may be part of a stream, in both directions', async () => {
+  it('is decrypted in both directions of a stream', async () => {
     const request = await decode(['--stream', '--key', key, sealedPing])
     expect(request).toMatchObject({ status: 0, err: '' })
     expect(request.out).toContain('Node "node2"')
@@ -127,13 +127,13 @@ describe('an encrypted packet', () => {
     })
   })
 
-  it('is shown without the key', async () => {
+  it('is dumped without revealing the key', async () => {
     const { out, err } = await decode(['--key', key, '--json', sealedAck])
     expect(out + err).not.toContain(key)
   })
 })
 
-it('a wrong label is a problem, and the rest is shown anyway', async () => {
+it('hearsay decode reports a label mismatch and still decodes the rest', async () => {
   expect(await decode(['--label', 'test', labelledAck])).toEqual({
     status: 1,
     out: dumpOfLabelledAck,
@@ -142,7 +142,7 @@ it('a wrong label is a problem, and the rest is shown anyway', async () => {
   expect(await decode(['--label', 'prod', labelledAck])).toMatchObject({ status: 0 })
 })
 
-it("a frame of dskit's transport says whether it has a packet or a stream", async () => {
+it('hearsay decode detects whether a dskit frame holds a packet or a stream', async () => {
   const { createHash } = await import('node:crypto')
   const md5 = createHash('md5').update(Buffer.from(labelledAck, 'hex')).digest('hex')
   const packet = `010d${Buffer.from('10.0.0.1:7946').toString('hex')}${labelledAck}${md5}`
@@ -189,7 +189,7 @@ describe('--json', () => {
   })
 })
 
-describe('wrong arguments', () => {
+describe('invalid arguments to hearsay decode', () => {
   it('are reported all at once, before anything is decoded', async () => {
     const keyFile = file('bad-keys', 'AAAA\n')
     const argv = ['--packet', '--stream', '--framing', 'grpc', '--key', 'secret!', '--key-file', keyFile, '0x5z']
@@ -217,7 +217,7 @@ describe('wrong arguments', () => {
     [['--label', 'ä'.repeat(128), '02'], '--label: must be at most 255 bytes'],
     [['--key', key, '--key', key.slice(0, -1), '02'], '--key: key 2 of 2 is not base64'],
     [['--unknown'], "unknown option '--unknown'"],
-  ])('%j', async (argv, expected) => {
+  ])('are reported for %j', async (argv, expected) => {
     const { status, out, err } = await decode(argv)
     expect({ status, out }).toEqual({ status: 2, out: '' })
     expect(err).toContain(`hearsay: ${expected}`)

@@ -36,7 +36,7 @@ const idsIn = (node: HearsayNode): string[] =>
     .instances()
     .map(({ id }) => id)
 
-it('finds nothing in a small encrypted cluster, then a stale instance, and never prints the key', async () => {
+it('doctor reports no findings in a healthy encrypted cluster, detects a stale instance, and never prints the key', async () => {
   const key = Buffer.alloc(16, 3)
   const one = await start('one', { encryptionKeys: [key] })
   const two = await start('two', { encryptionKeys: [key], join: [one.address] })
@@ -63,7 +63,7 @@ it('finds nothing in a small encrypted cluster, then a stale instance, and never
   ).toEqual(['one', 'two'])
 })
 
-it('suggests commands that a shell reads back as the ids, whatever those contain', async () => {
+it('doctor quotes arbitrary instance IDs safely in suggested shell commands', async () => {
   const node = await start('one')
   const ids = [
     '--force',
@@ -89,7 +89,7 @@ it('suggests commands that a shell reads back as the ids, whatever those contain
   expect(idsIn(node)).toEqual([])
 })
 
-it('forgets through a daemon when no seed is given, but not when a connection option is', async () => {
+it('forget uses a daemon when no seed is given, unless a connection option is set', async () => {
   const node = await start('one')
   const admin = createAdmin(node)
   const server = await serveHttp('127.0.0.1', 0, admin)

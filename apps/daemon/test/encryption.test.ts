@@ -44,7 +44,7 @@ const problems = (...argv: string[]) => {
 }
 
 describe('the options of the node', () => {
-  it('have no keys without flags: version 2, everything verified, any address allowed', () => {
+  it('default to no keys, protocol version 2, full verification and any address', () => {
     expect(options()).toMatchObject({
       encryptionKeys: [],
       gossipVerifyIncoming: true,
@@ -54,7 +54,7 @@ describe('the options of the node', () => {
     })
   })
 
-  it('follow every flag', () => {
+  it('reflect every encryption flag', () => {
     const flags = [
       '-memberlist.gossip-verify-incoming=false',
       '-memberlist.gossip-verify-outgoing=false',
@@ -86,7 +86,7 @@ describe('the options of the node', () => {
     )
   })
 
-  it('are named by their flags when the node refuses them', () => {
+  it('are reported by flag name when the node rejects them', () => {
     const flagOf = (path: string) => flagProblem({ path, message: 'm' }).flag
     expect(['encryptionKeys[1]', 'protocolVersion', 'allowedCidrs[0]', 'gossipVerifyIncoming'].map(flagOf)).toEqual([
       '-memberlist.encryption-key',
@@ -97,7 +97,7 @@ describe('the options of the node', () => {
   })
 })
 
-describe('problems', () => {
+describe('encryption flag errors', () => {
   it('are reported all at once, without showing a key', async () => {
     const path = file('mixed', `${base64(one)}\n\n${base64(two)}x\n${base64(keyOf('three', 15))}\n`)
     const argv = [
@@ -141,7 +141,7 @@ describe('problems', () => {
     ['-memberlist.allowed-cidr=', 'is empty; omit the flag to allow any network'],
     ['-memberlist.allowed-cidr=10.0.0.1', '10.0.0.1/32'],
     ['-memberlist.protocol-version=0', 'from 1 to 5'],
-  ])('%s is a problem', (argument, message) => {
+  ])('include %s', (argument, message) => {
     const said = problems(argument)
     expect([said.length, said[0]?.startsWith(`${argument.split('=')[0]}: `), said[0]]).toEqual([
       1,
@@ -162,27 +162,27 @@ describe('problems', () => {
   })
 })
 
-describe('a file of keys', () => {
+describe('a key file', () => {
   it.each([
     ['with nothing in it', ''],
     ['with comments only', '# none yet\n\n  # none\n'],
-  ])('%s is refused', (name, content) => {
+  ])('%s is rejected', (name, content) => {
     const path = file(name.replaceAll(' ', '-'), content)
     expect(readKeyFile(path)).toEqual({ keys: [], problems: [`${path} contains no keys`] })
   })
 
-  it('may have a byte order mark, and no line end', () => {
+  it('may have a byte order mark and no trailing newline', () => {
     expect(readKeyFile(file('bom', `\ufeff${base64(one)}`)).keys).toHaveLength(1)
   })
 
-  it('is refused as a whole when one line is wrong', () => {
+  it('is rejected entirely if one line is invalid', () => {
     expect(readKeyFile(file('half', `${base64(one)}\n!\n`))).toEqual({
       keys: [],
       problems: [expect.stringContaining('line 2 ')],
     })
   })
 
-  it('has its first wrong lines reported, and the number of the others', () => {
+  it('reports its first invalid lines and counts the rest', () => {
     const { problems } = readKeyFile(file('prose', 'it was a dark night\n'.repeat(20)))
     expect([problems.length, problems[7], problems[8]]).toEqual([
       9,
@@ -214,7 +214,7 @@ describe('the help', () => {
 })
 
 describe('hearsay run', () => {
-  it('takes the same flags', async () => {
+  it('accepts the same encryption flags as hearsayd', async () => {
     const io = new FakeIo()
     expect(await command(['run', '-memberlist.encryption-key=c2hvcnQ='], io)).toBe(2)
     expect(io.err).toMatch(/^-memberlist\.encryption-key: the key has 5 bytes/)

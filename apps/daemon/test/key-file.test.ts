@@ -79,7 +79,7 @@ describe('SIGHUP', () => {
     for (const key of [one, two, three]) expect(io.err).not.toContain(base64(key).slice(4, 12))
   })
 
-  it('undoes changes that came through the API', async () => {
+  it('reverts key changes made through the API', async () => {
     const file = join(scratch(), 'keys')
     writeFileSync(file, base64(one))
     const { io, keys, post } = await start(`-memberlist.encryption-key-file=${file}`)
@@ -92,7 +92,7 @@ describe('SIGHUP', () => {
   it.each([
     ['is empty', '', 'contains no keys'],
     ['has a wrong line', `${base64(two)}\n${base64(three)}!\n`, 'line 2 is not base64'],
-  ])('keeps the keys when the file %s, and says where', async (_, content, problem) => {
+  ])('keeps the keys and logs the location of the error when the file %s', async (_, content, problem) => {
     const file = join(scratch(), 'keys')
     writeFileSync(file, base64(one))
     const { io, keys, lines } = await start(`-memberlist.encryption-key-file=${file}`)
@@ -112,7 +112,7 @@ describe('SIGHUP', () => {
     expect([await keys(), lines('level=error').length]).toEqual([names(one), 1])
   })
 
-  it('without a file keeps all keys, also those that came through the API', async () => {
+  it('keeps all keys, including those added through the API, when there is no key file', async () => {
     const { io, keys, post, stop } = await start(`-memberlist.encryption-key=${base64(one)}`)
     await post({ add: base64(two) })
     io.signals.emit('SIGHUP')
@@ -121,7 +121,7 @@ describe('SIGHUP', () => {
     expect(io.signals.listenerCount('SIGHUP')).toBe(0)
   })
 
-  it('does not end a daemon that is starting', async () => {
+  it('does not terminate a daemon that is starting', async () => {
     const io = new FakeIo()
     const done = main(loopback, io)
     expect(io.signals.emit('SIGHUP')).toBe(true)
@@ -141,8 +141,8 @@ function kept(file: string, keys: readonly Uint8Array[]) {
   return { io, keyring, keyFile }
 }
 
-describe('a file that changes', () => {
-  it('is read again, whether written anew or replaced', async () => {
+describe('a watched key file', () => {
+  it('is reloaded when it is rewritten or replaced', async () => {
     const folder = scratch()
     const file = join(folder, 'keys')
     writeFileSync(file, base64(one))
@@ -184,7 +184,7 @@ describe('a file that changes', () => {
     expect(io.logLines.filter((line) => line.includes('level=error'))).toHaveLength(1)
   })
 
-  it('only in its dates does not undo changes that came through the API', async () => {
+  it('does not revert API changes when only its timestamps change', async () => {
     const file = join(scratch(), 'keys')
     writeFileSync(file, base64(one))
     const { io, keyring } = kept(file, [one])
@@ -203,13 +203,13 @@ describe('a file that changes', () => {
     expect(seen).toEqual([names(one, three).join()])
   })
 
-  it('before the watch has started is read again, too', () => {
+  it('is reloaded if it changed before the watch started', () => {
     const file = join(scratch(), 'keys')
     writeFileSync(file, base64(two))
     expect(kept(file, [one]).keyring.fingerprints()).toEqual(names(two))
   })
 
-  it('after the daemon has stopped is not read', async () => {
+  it('is not reloaded after the watch has stopped', async () => {
     const file = join(scratch(), 'keys')
     writeFileSync(file, base64(one))
     const { io, keyring, keyFile } = kept(file, [one])
@@ -223,7 +223,7 @@ describe('a file that changes', () => {
 })
 
 describe('a daemon', () => {
-  it('reads its changed file without a signal, until it stops', async () => {
+  it('reloads a changed key file without a signal, until it stops', async () => {
     const file = join(scratch(), 'keys')
     writeFileSync(file, base64(one))
     const { io, keys, lines, stop } = await start(`-memberlist.encryption-key-file=${file}`)
@@ -237,7 +237,7 @@ describe('a daemon', () => {
     expect(lines('encryption keys changed')).toHaveLength(1)
   })
 
-  it('is like hearsay run in this', async () => {
+  it('started by hearsay run also reloads a changed key file', async () => {
     const file = join(scratch(), 'keys')
     writeFileSync(file, base64(one))
     const io = new FakeIo()

@@ -6,7 +6,7 @@ import { base64, drops, gossips, hearsay, keyFlag, lets, nameOf, one, saidNoKey,
 
 useBundle()
 
-it('a key is changed by command, one step at every member before the next', async () => {
+it('hearsay keys rotates the key of a cluster when each step is applied to all members before the next', async () => {
   const first = await start('first', keyFlag(one))
   const second = await start('second', keyFlag(one), `-memberlist.join=${first.ready.memberlist}`)
   const members = [first, second]

@@ -85,7 +85,7 @@ describe('hearsay keys', () => {
     [['add', '-'], 2, 'hearsay: keys: the key is empty\n'],
     [['use', 'x'], 2, 'hearsay: keys: the key is not base64, and is not a fingerprint of 16 hex digits\n'],
     [['list', base64(two)], 2, 'hearsay: keys: list takes no key\n'],
-  ])('%j ends with %i and a reason', async (argv, status, err) => {
+  ])('%j exits with status %i and prints the reason', async (argv, status, err) => {
     expect(await hearsay(['keys', ...argv])).toEqual({ status, out: '', err })
     expect((await hearsay(['keys'])).out).toBe(table(one))
   })
@@ -96,7 +96,7 @@ describe('hearsay keys', () => {
     expect(await hearsay(['keys', 'add', base64(two), base64(three)])).toMatchObject({ status: 2, out: '' })
   })
 
-  it('needs the token where there is one', async () => {
+  it('requires the bearer token if one is configured', async () => {
     await end()
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-token-'))
     const token = join(folder, 'token')
@@ -110,7 +110,7 @@ describe('hearsay keys', () => {
     rmSync(folder, { recursive: true })
   })
 
-  it('says when nothing is encrypted, and when verification is off', async () => {
+  it('reports when encryption or verification is disabled', async () => {
     await end()
     await start('-memberlist.gossip-verify-incoming=false', '-memberlist.gossip-verify-outgoing=false')
     expect((await hearsay(['keys'])).out).toBe('no keys: encryption is disabled\n')
@@ -129,7 +129,7 @@ describe('hearsay keys', () => {
     expect((await hearsay(['keys', 'add', base64(two)])).out).toBe(table(one, two))
   })
 
-  it('escapes control characters in the answer', async () => {
+  it('escapes control characters in the response', async () => {
     const keys = [{ fingerprint: '\u001b[31m', primary: true }]
     const server = createServer((_, response) =>
       response.end(JSON.stringify({ keys, verifyIncoming: true, verifyOutgoing: true })),

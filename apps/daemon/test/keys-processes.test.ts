@@ -10,8 +10,8 @@ import { alive, base64, drops, gossips, keyFlag, lets, nameOf, one, saidNoKey, t
 
 useBundle()
 
-describe('a key', () => {
-  it('is changed by file, with and without SIGHUP', async () => {
+describe('an encryption key', () => {
+  it('is rotated through the key file, with and without SIGHUP', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'hearsayd-keys-'))
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
     const path = join(folder, 'keys')
@@ -55,7 +55,7 @@ describe('a key', () => {
 })
 
 describe('a running cluster', () => {
-  it('starts to encrypt with three restarts of each member, without losing one', async () => {
+  it('enables encryption in three rolling restarts without losing a member', async () => {
     const verify = (incoming: boolean, outgoing: boolean) => [
       `-memberlist.gossip-verify-incoming=${incoming}`,
       `-memberlist.gossip-verify-outgoing=${outgoing}`,
@@ -87,8 +87,8 @@ describe('a running cluster', () => {
   })
 })
 
-describe('a start', () => {
-  it('is refused with all problems, by flag and line, without showing a key', () => {
+describe('daemon startup', () => {
+  it('fails with all errors listed by flag and line, without revealing a key', () => {
     const folder = mkdtempSync(join(tmpdir(), 'hearsayd-keys-'))
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
     const path = join(folder, 'keys')

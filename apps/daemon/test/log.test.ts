@@ -15,7 +15,7 @@ function setUp(format: LogFormat, options: { level?: 'debug' | 'info' | 'warn' |
   return { lines, log }
 }
 
-describe('formats', () => {
+describe('log formats', () => {
   it('logfmt is key=value, quoted only where needed', () => {
     const { log, lines } = setUp('logfmt')
     log.warn('a seed could not be joined', { seed: 'a:1', reason: 'no "answer"', count: 3, empty: '', none: undefined })
@@ -24,7 +24,7 @@ describe('formats', () => {
     ])
   })
 
-  it('json is one object a line', () => {
+  it('json writes one object per line', () => {
     const { log, lines } = setUp('json')
     log.info('ready', { name: 'a\nb', error: new Error('why'), bytes: Uint8Array.of(1), big: 1n })
     expect(JSON.parse(lines[0]!)).toEqual({
@@ -38,7 +38,7 @@ describe('formats', () => {
     })
   })
 
-  it('pretty is time, level, message, fields; coloured when asked', () => {
+  it('pretty writes time, level, message and fields, optionally in colour', () => {
     const plain = setUp('pretty')
     plain.log.error('failed', { name: 'a' })
     expect(plain.lines).toEqual(['03:04:05.678 ERROR failed  name=a\n'])
@@ -48,20 +48,20 @@ describe('formats', () => {
   })
 })
 
-describe('levels', () => {
+describe('log levels', () => {
   it.each([
     ['debug', 4],
     ['info', 3],
     ['warn', 2],
     ['error', 1],
-  ] as const)('%s lets %i of four through', (level, count) => {
+  ] as const)('%s logs %i of the four levels', (level, count) => {
     const { log, lines } = setUp('logfmt', { level })
     for (const each of ['debug', 'info', 'warn', 'error'] as const) log[each]('x')
     expect(lines).toHaveLength(count)
   })
 })
 
-describe('any text', () => {
+describe('arbitrary log text', () => {
   it.each(['logfmt', 'json', 'pretty'] as const)('stays on one line without control characters in %s', (format) => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), fc.string({ unit: 'binary' }), (message, value) => {

@@ -59,13 +59,13 @@ const argumentsOf = (line: string): string[] =>
     .map((word) => word.replace(/^'(.*)'$/, '$1'))
 
 describe.each(['docs/configuration.md', 'docs/go-programs.md', 'docs/deployment.md', 'apps/daemon/README.md'])(
-  '%s',
+  'the commands in %s',
   (name) => {
     const lines = blocksOf(name, 'sh').flatMap((block) => block.replaceAll(/\\\n\s*/g, '').split('\n'))
     const daemons = lines.filter((line) => /^hearsayd |^hearsay run /.test(line))
     const commands = lines.filter((line) => /^hearsay (?!run )/.test(line))
 
-    it.each(daemons)('%s', async (line) => {
+    it.each(daemons)('have valid flags: %s', async (line) => {
       const io = new FakeIo()
       const flags = argumentsOf(line).filter((flag) => flag !== 'run')
       expect([
@@ -75,7 +75,7 @@ describe.each(['docs/configuration.md', 'docs/go-programs.md', 'docs/deployment.
     })
 
     if (commands.length > 0)
-      it.each(commands)('%s', async (line) => {
+      it.each(commands)('succeed: %s', async (line) => {
         const io = new FakeIo()
         const argv = argumentsOf(line).map((text) => (text === '10.0.0.7:7946' ? ready.memberlist : text))
         // An address of the manual belongs to somebody else's network, and must not be contacted.
@@ -86,7 +86,7 @@ describe.each(['docs/configuration.md', 'docs/go-programs.md', 'docs/deployment.
   },
 )
 
-it('the file for TLS lacks nothing but the certificates', async () => {
+it('the documented TLS configuration is valid except for the missing certificates', async () => {
   const [tls = ''] = blocksOf('docs/deployment.md', 'yaml')
   const io = new FakeIo()
   expect(await main([`-config.file=${file('tls.yaml', tls)}`, '-config.check'], io)).toBe(2)

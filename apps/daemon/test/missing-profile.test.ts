@@ -25,7 +25,7 @@ const read = (path: string, flags: readonly string[] = [], environment = {}) => 
 }
 
 describe('without a profile', () => {
-  it.each(readdirSync(configurations))('%s has the usual one, and the user is told what to add', (name) => {
+  it.each(readdirSync(configurations))('%s uses the default profile and produces a hint to set -profile', (name) => {
     expect(read(join(configurations, name))).toEqual({ profile: 'lan', lacksProfile: true })
   })
 
@@ -35,11 +35,11 @@ describe('without a profile', () => {
     ['theirs with another profile', theirs, ['-profile=lan'], {}, 'lan'],
     ['theirs with a profile in a variable', theirs, [], { HEARSAY_PROFILE: 'mimir' }, 'mimir'],
     ['theirs with a profile in it', `profile: wan\n${theirs}`, [], {}, 'wan'],
-  ])('nothing is said about a file of %s', (_, content, flags, environment, profile) => {
+  ])('no profile hint is given for %s', (_, content, flags, environment, profile) => {
     expect(read(file(content), flags, environment)).toEqual({ profile, lacksProfile: false })
   })
 
-  it('mistakes that the profile would correct come with the hint', async () => {
+  it('errors that the mimir profile would fix include the hint', async () => {
     const io = new FakeIo()
     const content = 'ingester: {}\nmemberlist: {tls_enabled: true}\n'
     expect(await main([`-config.file=${file(content)}`], io)).toBe(2)
@@ -48,7 +48,7 @@ describe('without a profile', () => {
     )
   })
 
-  it('-config.check and the log say what to add', async () => {
+  it('-config.check and the log both include the profile hint', async () => {
     const io = new FakeIo()
     expect(await main([`-config.file=${file(theirs)}`, '-config.check'], io)).toBe(0)
     expect(io.err).toMatch(/^this is a Mimir, .* add -profile=mimir to join that cluster\n/)

@@ -36,7 +36,7 @@ async function observe(...argv: string[]) {
 }
 const known = ['--label', 'prod', '--key', secret.toString('base64')]
 
-it('prints members, keys and the instances of each ring', async () => {
+it('observe prints members, keys and the instances of each ring', async () => {
   const { status, out } = await observe(node.address, ...known)
   expect(status).toBe(0)
   expect(out).toContain(`${node.address} knows 1 member\n`)
@@ -46,7 +46,7 @@ it('prints members, keys and the instances of each ring', async () => {
   expect(out).toMatch(/^partition ring partitions\nPARTITION .*\n +0 +\S*Active +ingester-0 +3$/m)
 })
 
-it('prints the JSON of the API, with values', async () => {
+it('observe prints JSON in the API format, including values', async () => {
   const seen = JSON.parse((await observe(node.address, ...known, '--json')).out)
   expect(seen).toMatchObject({ seed: node.address, transport: 'udp', members: [{ name: 'one', state: 'alive' }] })
   const flags = seen.keys.find(({ key }: { key: string }) => key === 'flags')
@@ -54,7 +54,7 @@ it('prints the JSON of the API, with values', async () => {
   expect(seen.rings).toMatchObject([{ key: 'workers', instances: [{ id: 'one', state: 'ACTIVE' }] }])
 })
 
-it('reads seeds, label and keys from the configuration of a member', async () => {
+it('observe reads seeds, label and keys from the configuration of a member', async () => {
   const keyFile = join(scratch, 'keys')
   writeFileSync(keyFile, `${secret.toString('base64')}\n`)
   const file = join(scratch, 'member.yaml')
@@ -62,7 +62,7 @@ it('reads seeds, label and keys from the configuration of a member', async () =>
   expect(await observe('--config', file, '--key-file', keyFile)).toMatchObject({ status: 0, err: '' })
 })
 
-it('reads the file of a Mimir with TLS without being told the profile', async () => {
+it('observe reads a Mimir file with TLS without an explicit profile', async () => {
   const ours = await authority('ours')
   const { cert, key } = await ours.issue({ name: 'member' })
   const [certPath, keyPath, caPath] = [join(scratch, 'cert'), join(scratch, 'key'), join(scratch, 'ca')]
@@ -93,7 +93,7 @@ it.each<[string, () => string[], number, RegExp]>([
   ['a file that is not there', () => ['--key-file', '/nowhere'], 2, /^hearsay: --key-file: /],
   ['no duration', () => [node.address, '--timeout', '10'], 2, /^hearsay: --timeout: "10" is not a duration/],
   ['nobody who listens', () => ['127.0.0.1:1'], 1, /refused the connection: nothing is listening there/],
-])('%s is reported in one sentence, with an exit status', async (_, argv, status, sentence) => {
+])('observe reports %s in one sentence, with an exit status', async (_, argv, status, sentence) => {
   const answer = await observe(...argv())
   expect(answer).toMatchObject({ status, out: '' })
   expect(answer.err).toMatch(sentence)

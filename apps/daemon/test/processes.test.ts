@@ -55,7 +55,7 @@ describe('two daemons', () => {
   })
 })
 
-it('lookups pass over the instance of a killed daemon as soon as membership finds it dead', {
+it('lookups skip the instance of a killed daemon as soon as it is declared dead', {
   timeout: 300_000,
 }, async () => {
   const ring = ['-ring.key=r', '-ring.min-ready-duration=0s', '-ring.num-tokens=8', '-ring.instance-port=9095']
@@ -90,7 +90,7 @@ it('lookups pass over the instance of a killed daemon as soon as membership find
 describe('a daemon', () => {
   const nobody = '-memberlist.join=127.0.0.1:1'
 
-  it('ends with status 1 and the reasons when the first attempt joins too few members', {
+  it('exits with status 1 and the reasons when the first attempt joins too few members', {
     timeout: 300_000,
   }, async () => {
     await expect(start('first', nobody, '-memberlist.abort-if-fast-join-fails')).rejects.toThrow(
@@ -103,7 +103,7 @@ describe('a daemon', () => {
     )
   })
 
-  it('ends with status 1 when joining has failed, or only logs it', async () => {
+  it('exits with status 1 or only logs an error when joining fails, as configured', async () => {
     const retries = ['-memberlist.min-join-backoff=10ms', '-memberlist.max-join-backoff=20ms']
     const flags = [nobody, ...retries, '-memberlist.max-join-retries=2']
     const [patient, strict] = await Promise.all([
@@ -119,7 +119,7 @@ describe('a daemon', () => {
     expect((await fetch(`${patient.ready.http}/live`)).status).toBe(200)
   })
 
-  it('has its store from -data-dir after it was killed', async () => {
+  it('restores its store from -data-dir after being killed', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-'))
     const snapshot = join(directory, 'store.snapshot')
     try {
@@ -141,7 +141,7 @@ describe('a daemon', () => {
   })
 })
 
-describe('the programs', () => {
+describe('hearsayd and hearsay', () => {
   const run = (file: string, ...argv: string[]) =>
     execFileSync(process.execPath, [program(file), ...argv], { encoding: 'utf8' })
 

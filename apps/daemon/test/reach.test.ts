@@ -7,7 +7,7 @@ useBundle()
 
 type Ready = { ready: boolean; joined: boolean; problems?: { code: string; message: string }[] }
 
-it('a daemon whose advertised address nobody answers at says what to set, with UDP and with TCP', {
+it('a daemon with an unreachable advertised address reports which flag to set, over UDP and TCP', {
   timeout: 300_000,
 }, async () => {
   // It takes ten seconds, so both clusters run at the same time.

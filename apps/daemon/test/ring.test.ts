@@ -66,7 +66,7 @@ describe('-ring.key', () => {
   it.each([
     { flags: [], status: 409 },
     { flags: ['-ring.heartbeat-timeout=1m'], status: 204 },
-  ])('answers $status to forgetting a slow server without a member, given $flags', async ({ flags, status }) => {
+  ])('responds with $status to a request to forget a slow server without a member, given $flags', async ({ flags, status }) => {
     const { http, get } = await start('-memberlist.nodename=a', '-ring.key=collectors/ring', ...flags)
     const send = async (method: string, path: string, body: object) => {
       const headers = { 'content-type': 'application/json' }
@@ -83,7 +83,7 @@ describe('-ring.key', () => {
     expect(await send('POST', 'rings/collectors%2Fring/forget', { instance: 'slow' })).toBe(status)
   })
 
-  it("ends the daemon when the tokens are another instance's", async () => {
+  it('stops the daemon when its tokens belong to another instance', async () => {
     const file = join(mkdtempSync(join(tmpdir(), 'hearsayd-ring-')), 'tokens.json')
     writeFileSync(file, '{"tokens":[1],"instance":"other"}')
     const { io, done } = await start('-ring.key=r', '-ring.instance-id=me', `-ring.tokens-file-path=${file}`)

@@ -33,7 +33,7 @@ const key = (fill: number) => `-memberlist.encryption-key=${Buffer.alloc(16, fil
 const silent =
   'SEED closed the connection without replying; it may use a different cluster label, encryption keys or transport'
 
-describe('a seed that does not fit', () => {
+describe('an incompatible seed', () => {
   it.each([
     ['has another label', [], ['-memberlist.cluster-label=other'], silent],
     ['has a label', ['-memberlist.cluster-label=other'], [], silent],
@@ -57,12 +57,12 @@ describe('a seed that does not fit', () => {
       [key(2)],
       'SEED encrypts with a key that this member does not have; configure the same encryption keys on both',
     ],
-  ])('because it %s, is logged with the setting to check', async (_, theirs, ours, told) => {
+  ])('that %s is logged with the setting to check', async (_, theirs, ours, told) => {
     const { memberlist } = await start(...theirs)
     expect(await reason(memberlist, ...ours)).toBe(told)
   })
 
-  it('because it is not a member, is logged as such', async () => {
+  it('that is not a cluster member is logged as such', async () => {
     const server = createServer((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n').on('error', () => {}))
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     const { port } = server.address() as { port: number }
@@ -73,7 +73,7 @@ describe('a seed that does not fit', () => {
     )
   })
 
-  it('because it resets the connection, as Go does with bytes it has not read, is logged like one that closes it', async () => {
+  it('that resets the connection, as Go does with unread bytes, is logged like one that closes it', async () => {
     const server = createServer((socket) => socket.once('data', () => socket.resetAndDestroy()).on('error', () => {}))
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     const { port } = server.address() as { port: number }

@@ -19,14 +19,14 @@ const member = (name: string, fields: Partial<ShownMember> = {}): ShownMember =>
 const crowd = Array.from({ length: 26 }, (_, index) => member(`n${index}`, { side: 1 + (index % 2) }))
 const lines = Array.from({ length: 100 }, (_, at) => ({ at: at * 1000, text: 'x'.repeat(at * 2) }))
 
-describe('the picture in a terminal', () => {
+describe('the terminal frame', () => {
   it.each([
     [80, 24, 5],
     [80, 24, 26],
     [120, 50, 26],
     [40, 12, 3],
     [20, 5, 26],
-  ])('of %i × %i characters has room for %i members', (columns, rows, count) => {
+  ])('fits in %i × %i characters with %i members', (columns, rows, count) => {
     const scene = {
       members: crowd.slice(0, count),
       selected: 'n2',
@@ -59,7 +59,7 @@ describe('the picture in a terminal', () => {
   })
 })
 
-it('an expected state is logged once, with the time that it took', () => {
+it('the event log records an expected state once, with the elapsed time', () => {
   let now = 0
   let isTrue = false
   const log = new EventLog(
@@ -76,7 +76,7 @@ it('an expected state is logged once, with the time that it took', () => {
   expect(log.lines.map(({ text }) => text)).toEqual(['it is true after 2.3 s'])
 })
 
-describe('a transport that can be cut off', () => {
+describe('the partitionable transport', () => {
   transportContract(
     async () => {
       const network = memoryNetwork()

@@ -10,8 +10,8 @@ const report = (instances: readonly Instance[], hash = 'h'): MemberReport => ({ 
 const expectation = { living: ['a', 'b'], killed: ['c'] }
 const right = report([instance('a'), instance('b')])
 
-describe('the report of one member', () => {
-  it('is right when the killed one is gone or unhealthy', () => {
+describe('the ring check of the tour', () => {
+  it('passes when the killed instance is absent or unhealthy', () => {
     expect(mistakes(right, expectation)).toEqual([])
     expect(mistakes(report([...right.instances, instance('c', { healthy: false })]), expectation)).toEqual([])
   })
@@ -23,14 +23,14 @@ describe('the report of one member', () => {
     ['one has no tokens', [instance('a'), instance('b', { tokens: 0 })], 'b has no tokens'],
     ['the killed one is healthy', [instance('a'), instance('b'), instance('c')], 'c was killed'],
     ['a stranger is there', [instance('a'), instance('b'), instance('z')], 'z never registered'],
-  ])('is wrong when %s', (_name, instances, mistake) => {
+  ])('fails when %s', (_name, instances, mistake) => {
     expect(mistakes(report(instances), expectation).join()).toContain(mistake)
     expect(agrees([right, report(instances)], expectation)).toBe(false)
   })
 })
 
 describe('the members', () => {
-  it('agree when each is right and all know the same ring', () => {
+  it('agree when all have the expected ring with the same hash', () => {
     expect(agrees([right, right], expectation)).toBe(true)
   })
 

@@ -78,7 +78,7 @@ it('opens on the ring with an unhealthy instance, names it, and shows no share f
   }
 })
 
-it('names a member whose clock is wrong, until it is corrected', async () => {
+it('the live page names a member with a skewed clock until the clock is corrected', async () => {
   const all = await cluster(2)
   let aheadMs = 90_000
   const system = { ...nodeSystem(), wallNow: () => Date.now() + aheadMs }
@@ -98,7 +98,7 @@ it('names a member whose clock is wrong, until it is corrected', async () => {
   }
 })
 
-describe('a real cluster', () => {
+describe('the live page of a real cluster', () => {
   let all: Cluster
   let looking: Looking
   let page: Page
@@ -112,7 +112,7 @@ describe('a real cluster', () => {
     await all?.close()
   })
 
-  it('is well at a glance: members, ring and keys are there', async () => {
+  it('shows a healthy status, the members, the ring and the keys', async () => {
     await headline(page, 'All 6 members are healthy')
     const members = page.locator('#members')
     await members.getByRole('row').nth(6).waitFor()
@@ -131,7 +131,7 @@ describe('a real cluster', () => {
     await looking.picture('calm', 'phone')
   })
 
-  it('has plain pages of the store and of a ring beside it, as readable', async () => {
+  it('links to accessible static pages for the store and a ring', async () => {
     const origin = new URL(page.url()).origin
     for (const [name, path] of [
       ['memberlist', '/memberlist'],
@@ -144,7 +144,7 @@ describe('a real cluster', () => {
     await page.goto(origin)
   })
 
-  it('shows a change as what was there and what is', async () => {
+  it('shows the old and new values of a change', async () => {
     const { kv } = all.nodes[3]!
     const type = kv.type('hearsay.lastWriterMap')!
     await kv.update('settings/search', type, (map) => map.set('limit', 80))
@@ -154,7 +154,7 @@ describe('a real cluster', () => {
     expect(await change.textContent()).toContain('changed remotely')
   })
 
-  it('tells of a dying member: first the accusation, then the verdict, and who said so', async () => {
+  it('shows a failing member as suspect and then dead, with its accuser', async () => {
     await all.nodes[5]!.close()
     await headline(page, /api-6 is (suspected|dead)/)
     await headline(page, 'api-6 is dead')
@@ -185,7 +185,7 @@ describe('a real cluster', () => {
     await looking.picture('dying', 'dark')
   })
 
-  it('says that the network may be cut when many are gone at once, and that all is well again', async () => {
+  it('suggests a partition when many members fail at once, and recovers afterwards', async () => {
     const [here, there] = [all.nodes.slice(0, 2), all.nodes.slice(2, 5)]
     for (const one of here) for (const other of there) all.network.cut(one.address, other.address, 'both')
     await headline(page, /^[34] of [56] members are unreachable$/)
@@ -202,11 +202,11 @@ describe('a real cluster', () => {
       .waitFor()
   })
 
-  it('raises no error and asks nobody else', () => expect(looking.faults).toEqual([]))
+  it('raises no errors and makes no external requests', () => expect(looking.faults).toEqual([]))
 })
 
-describe('five hundred members', () => {
-  it('are all there, and only what changes is touched', async () => {
+describe('the live page with 500 members', () => {
+  it('lists all of them and updates only the rows that change', async () => {
     const node = new CrowdedNode()
     await node.register()
     const { page, faults, picture, close } = await look(browser, node)

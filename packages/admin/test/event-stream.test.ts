@@ -37,7 +37,7 @@ describe('watching a key', () => {
     await events.cancel()
   })
 
-  it('ends the watch in the store when the reader goes away', async () => {
+  it('closes the store watch when the client disconnects', async () => {
     const { call, node } = setUp()
     const events = reader(await call('/api/v1/kv/ring/watch'))
     await events.next()
@@ -70,7 +70,7 @@ describe('membership events', () => {
   })
 })
 
-describe('a reader that connects again', () => {
+describe('a reconnecting event stream client', () => {
   const say = (number: number) => ({
     type: 'update' as const,
     member: member('node-2', { incarnation: number }),
@@ -78,7 +78,7 @@ describe('a reader that connects again', () => {
   })
   const incarnation = (block: string | undefined) => data(block).member.incarnation
 
-  it('continues after the last event that it had', async () => {
+  it('resumes after the last event that it received', async () => {
     const { call, node } = setUp()
     const first = reader(await call('/api/v1/events'))
     await first.next()
@@ -94,7 +94,7 @@ describe('a reader that connects again', () => {
     await second.cancel()
   })
 
-  it('gets the number of lost events, and the others', async () => {
+  it('receives the number of lost events, followed by the buffered ones', async () => {
     const { call, node } = setUp()
     for (let number = 1; number <= 3 * MAX_KEPT_EVENTS; number++) {
       node.emit(say(number))
@@ -142,7 +142,7 @@ describe('a reader that connects again', () => {
   })
 })
 
-describe('every stream', () => {
+describe('an event stream', () => {
   it('counts towards the limit until it ends', async () => {
     const { call } = setUp()
     const open = []
@@ -160,7 +160,7 @@ describe('every stream', () => {
     expect((await call('/api/v1/events')).status).toBe(200)
   })
 
-  it('ends when its reader takes nothing for a minute', async () => {
+  it('is closed when its client reads nothing for a minute', async () => {
     const system = new ManualSystem()
     const { call } = setUp({ system })
     const stalled = reader(await call('/api/v1/events'))
@@ -171,7 +171,7 @@ describe('every stream', () => {
     expect([await stalled.next(), await stalled.next()]).toEqual(['retry: 2000', undefined])
   })
 
-  it('ends when the node leaves, and no new one begins', async () => {
+  it('is closed when the node leaves, and new streams are rejected', async () => {
     const { call, admin } = setUp()
     const events = reader(await call('/api/v1/events'))
     await events.next()

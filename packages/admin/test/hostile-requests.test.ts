@@ -42,14 +42,14 @@ const expectProblem = ({ head, body }: { head: string; body: string }, status: n
   })
 }
 
-describe('a Host', () => {
+describe('a Host header', () => {
   it.each(['127.0.0.1', '[::1]:8080', '[fe80::1]', '0x7f.1:80', 'localhost.', 'OK.Example:65535', '127.1'])(
-    'such as %s is answered',
+    'such as %s is accepted',
     async (host) => expect((await get('/api/v1/members', host)).status).toBe(200),
   )
 
   it.each(['evil.example', 'ok.example.evil', 'localhost.evil.example', 'xn--80ak6aa92e.com', '127.0.0.1.nip.io'])(
-    'such as %s is refused',
+    'such as %s is rejected',
     async (host) => expectProblem(await get('/api/v1/members', host), 421, 'host-refused'),
   )
 
@@ -87,13 +87,13 @@ describe('a path', () => {
     '/API/V1/MEMBERS',
     '/?x=%',
     '/api/v1/rings/%00',
-  ])('that leads nowhere, %s, is an answer', async (path) => {
+  ])('with no matching resource, %s, gets 200 or a 404 problem', async (path) => {
     const { status, head } = await get(path, 'localhost')
     expect([200, 404]).toContain(status)
     if (status === 404) expect(head).toMatch(/application\/problem\+json/i)
   })
 
-  it('of eight thousand characters is answered', async () => {
+  it('of 8,000 characters gets a response', async () => {
     expectProblem(await get(`/api/v1/kv/${'a'.repeat(8000)}`, 'localhost'), 404, 'key-unknown')
   })
 })
@@ -117,7 +117,7 @@ describe('a body', () => {
     )
   const sized = (body: string | Buffer) => put([`Content-Length: ${Buffer.byteLength(body)}`], body)
 
-  it('over a mebibyte is refused, whether or not it says how long it is', async () => {
+  it('over 1 MiB is rejected, with or without Content-Length', async () => {
     const megabytes = Buffer.alloc(1024 * 1024 + 1, ' ')
     expectProblem(await sized(megabytes), 413, 'body-too-large')
     const chunk = Buffer.concat([
@@ -142,7 +142,7 @@ describe('a body', () => {
     ['{"ingesters":{"__proto__":{"timestamp":1,"tokens":"x"}}}', 'value-invalid'],
     ['['.repeat(100_000), 'json-malformed'],
     [`${'['.repeat(50_000)}${']'.repeat(50_000)}`, 'value-invalid'],
-  ])('that is no value (%#) is refused', async (body, kind) => expectProblem(await sized(body), 400, kind))
+  ])('that is not a valid value (%#) is rejected', async (body, kind) => expectProblem(await sized(body), 400, kind))
 })
 
 it('duplicate headers do not give access', async () => {

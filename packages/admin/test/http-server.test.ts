@@ -26,7 +26,7 @@ afterEach(async () => {
 
 const requests = (count: number) => 'GET /a HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(count)
 
-it('answers a request when the client has taken the answer to the one before', async () => {
+it('the server handles a pipelined request only after the client has read the previous response', async () => {
   client.write(requests(10))
   await vi.waitFor(() => expect(answered).toBe(1), 60_000)
   await new Promise((resolve) => setTimeout(resolve, 200))
@@ -39,7 +39,7 @@ it('answers a request when the client has taken the answer to the one before', a
   expect(answered).toBe(10)
 })
 
-it('closes the connection of a client that sends 18 requests without waiting for an answer', async () => {
+it('the server disconnects a client that pipelines 18 requests', async () => {
   const closed = once(client, 'close')
   client.on('error', () => {})
   client.resume().write(requests(18))

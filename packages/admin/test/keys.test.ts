@@ -36,7 +36,7 @@ describe('GET /api/v1/keys', () => {
     expect(await (await call(path)).json()).toEqual({ ...listed(old, next), verifyIncoming: false })
   })
 
-  it('lists nothing where nothing is encrypted', async () => {
+  it('lists no keys when encryption is disabled', async () => {
     expect(await (await withKeys([]).call(path)).json()).toEqual(listed())
   })
 })
@@ -61,7 +61,7 @@ describe('POST /api/v1/keys', () => {
     ['add', base64(old)],
     ['remove', base64(third)],
     ['remove', fingerprint(third)],
-  ])('has nothing to do for %s of %s, and says 200', async (action, text) => {
+  ])('treats %s of %s as a no-op and responds with 200', async (action, text) => {
     const { post, names } = withKeys([old, next])
     const answer = await post({ [action]: text })
     expect([answer.status, names()]).toEqual([200, [fingerprint(old), fingerprint(next)]])
@@ -95,7 +95,7 @@ describe('POST /api/v1/keys', () => {
     expect([names(), lines]).toEqual([[fingerprint(old), fingerprint(next)], []])
   })
 
-  it('refuses one key too many', async () => {
+  it('rejects a key when the keyring is full', async () => {
     const { post } = withKeys(Array.from({ length: 64 }, (_, index) => keyOf(`${index}`)))
     const answer = await post({ add: base64(third) })
     expect([answer.status, await problemType(answer)]).toEqual([409, 'keyring-full'])
@@ -107,7 +107,7 @@ describe('POST /api/v1/keys', () => {
   })
 })
 
-describe('a key', () => {
+describe('an encryption key', () => {
   /** The shortest part that would be a leak rather than a coincidence. */
   const PART_LENGTH = 5
   const partOf = (text: string) => {
@@ -117,7 +117,7 @@ describe('a key', () => {
       .find((part) => text.includes(part))
   }
 
-  it('is in no answer and no log line, not even in part', async () => {
+  it('never appears in a response or a log line, even in part', async () => {
     const { post, call, lines } = withKeys([old])
     const bodies: unknown[] = [
       ...['add', 'use', 'remove'].flatMap((action) => [old, next, third].map((key) => ({ [action]: base64(key) }))),
@@ -162,7 +162,7 @@ describe('changing keys', () => {
     expect((await post({ add: base64(next) }, { headers, from: '10.0.0.9' })).status).toBe(200)
   })
 
-  it('has no other method', async () => {
+  it('rejects other HTTP methods', async () => {
     const { call } = withKeys([old])
     const answer = await call(path, { method: 'DELETE' })
     expect([answer.status, answer.headers.get('allow')]).toEqual([405, 'GET, HEAD, POST'])
@@ -170,7 +170,7 @@ describe('changing keys', () => {
 })
 
 describe('/metrics', () => {
-  it('count keys, and drops by peer and reason', async () => {
+  it('counts keys, and drops by peer and reason', async () => {
     const { call, node } = withKeys([old, next])
     const text = async () => (await (await call('/metrics')).text()).split('\n')
     expect(await text()).toEqual(

@@ -7,7 +7,7 @@ import { halves, problemType, setUp } from './fake-node.ts'
 const ring = '/api/v1/kv/collectors%2Fring'
 const put = (body: unknown, headers: Record<string, string> = {}) => ({ method: 'PUT', body, headers })
 
-describe('PUT', () => {
+describe('PUT /api/v1/kv/{key}', () => {
   it('merges a value and returns its version and tag', async () => {
     const { call, node } = setUp()
     const shown = { 'i-1': { ...halves().ingesters['i-1'], state: 'ACTIVE' } }
@@ -28,7 +28,7 @@ describe('PUT', () => {
   })
 
   // RFC 9110, 9.3.4: no validator unless the resource is now what was sent; 201 only when there was none.
-  it('has a tag only for what is stored as sent, so that no tag leads to the removal of what others put', async () => {
+  it('returns an ETag only if the stored value equals the body, so that it cannot be used to remove entries of other writers', async () => {
     const { call } = setUp()
     const { 'i-1': first, 'i-2': second } = halves().ingesters
     const shown = { 'i-2': { ...second, state: 'ACTIVE' } }
@@ -50,7 +50,7 @@ describe('PUT', () => {
     ])
   })
 
-  it('of a known value changes nothing', async () => {
+  it('changes nothing if the store already contains the value', async () => {
     const { call } = setUp()
     const value = halves()
     await call(`${ring}?codec=ringDesc`, put(value))
@@ -83,7 +83,7 @@ describe('PUT', () => {
     },
   )
 
-  it('of two replacements of one version accepts one', async () => {
+  it('accepts only one of two replacements of the same version', async () => {
     const { call } = setUp()
     await call(`${ring}?codec=ringDesc`, put(halves()))
     const { 'i-1': first, 'i-2': second } = halves().ingesters
@@ -95,7 +95,7 @@ describe('PUT', () => {
     expect(responses.map((response) => response.status).sort()).toEqual([200, 412])
   })
 
-  it('with If-Match * needs a key, with If-None-Match * needs none', async () => {
+  it('requires an existing key with If-Match *, and an absent key with If-None-Match *', async () => {
     const { call } = setUp()
     expect((await call(`${ring}?codec=ringDesc`, put(halves(), { 'if-match': '*' }))).status).toBe(412)
     expect((await call(`${ring}?codec=ringDesc`, put(halves(), { 'if-none-match': '*' }))).status).toBe(201)
@@ -126,7 +126,7 @@ describe('PUT', () => {
     ],
     ['-12345678901234567890', '$.value["a b"]', '{"value": {"x": "id", "a b": -12345678901234567890}}'],
     ['1e-999', '$.value', '{"value": 1e-999}'],
-  ])('refuses the number %s, which would be stored as another one, at %s', async (number, path, body) => {
+  ])('rejects the number %s at %s, because it cannot be stored exactly', async (number, path, body) => {
     const { call, node } = setUp()
     const response = await call('/api/v1/kv/k?codec=hearsay.register', put(body))
     expect([response.status, await response.json()]).toEqual([
@@ -184,7 +184,7 @@ describe('PUT', () => {
     expect(pulled).toBeLessThan(5)
   })
 
-  it('of another codec than the stored one is a conflict', async () => {
+  it('reports a conflict if the codec differs from the stored one', async () => {
     const { call } = setUp()
     await call(`${ring}?codec=ringDesc`, put(halves()))
     const codec = (await import('@hearsay/kv')).register().codecId
@@ -193,8 +193,8 @@ describe('PUT', () => {
   })
 })
 
-describe('GET', () => {
-  it('gives the codec’s JSON form with its tag, states as names', async () => {
+describe('GET /api/v1/kv', () => {
+  it('returns the JSON form of the codec with an ETag, and states as names', async () => {
     const { call } = setUp()
     const value = halves()
     await call(`${ring}?codec=ringDesc`, put(value))
@@ -205,14 +205,14 @@ describe('GET', () => {
     })
   })
 
-  it.each(['"x", "boot-a-1"', 'W/"boot-a-1"', '*'])('of a known tag, %s, is 304 without a body', async (known) => {
+  it.each(['"x", "boot-a-1"', 'W/"boot-a-1"', '*'])('responds with 304 and no body if If-None-Match is %s', async (known) => {
     const { call } = setUp()
     await call(`${ring}?codec=ringDesc`, put(halves()))
     const response = await call(ring, { headers: { 'if-none-match': known } })
     expect([response.status, await response.text()]).toEqual([304, ''])
   })
 
-  it('of an unknown key is 404', async () => {
+  it('responds with 404 for an unknown key', async () => {
     expect(await problemType(await setUp().call(ring))).toBe('key-unknown')
   })
 
@@ -240,7 +240,7 @@ describe('GET', () => {
     expect([response.status, await problemType(response)]).toEqual([409, 'value-undeclared'])
   })
 
-  it('finds any key that was put, however it is spelled', async () => {
+  it('returns any stored key, whatever characters it contains', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.string({ unit: 'grapheme', minLength: 1 }).filter((key) => key !== '.' && key !== '..'),
@@ -273,7 +273,7 @@ describe('GET', () => {
     expect(node.kv.keys()).toEqual([])
   })
 
-  it('refuses a value of another type that is dated far ahead', async () => {
+  it('rejects a non-ring value with a timestamp far in the future', async () => {
     const { call } = setUp()
     const body = { value: 1, timestampMs: Date.now() + 86_400_000, writer: 'w' }
     const response = await call('/api/v1/kv/flag?codec=hearsay.register', put(body))
@@ -285,7 +285,7 @@ describe('GET', () => {
   })
 })
 
-describe('DELETE', () => {
+describe('DELETE /api/v1/kv/{key}', () => {
   it('marks a key as deleted: it is listed, but not found', async () => {
     const { call, node } = setUp()
     await call(`${ring}?codec=ringDesc`, put(halves()))
@@ -298,7 +298,7 @@ describe('DELETE', () => {
     expect([again.status, await problemType(again)]).toEqual([409, 'key-buried'])
   })
 
-  it('allows a value of our own types to be written again at once', async () => {
+  it('allows a key with a built-in value type to be rewritten immediately', async () => {
     const { call, node } = setUp()
     const flag = '/api/v1/kv/flag'
     await call(`${flag}?codec=hearsay.register`, put({ value: 1 }))
@@ -314,14 +314,14 @@ describe('DELETE', () => {
     expect([other.status, node.kv.entry('flag')?.codecId]).toEqual([201, 'hearsay.counter'])
   })
 
-  it('with If-Match of an older version is refused', async () => {
+  it('is rejected if If-Match names an older version', async () => {
     const { call } = setUp()
     await call(`${ring}?codec=ringDesc`, put(halves()))
     expect((await call(ring, { method: 'DELETE', headers: { 'if-match': '"boot-a-9"' } })).status).toBe(412)
     expect((await call(ring, { method: 'DELETE', headers: { 'if-match': '"boot-a-1"' } })).status).toBe(200)
   })
 
-  it('of an unknown key is 404', async () => {
+  it('responds with 404 for an unknown key', async () => {
     expect(await problemType(await setUp().call(ring, { method: 'DELETE' }))).toBe('key-unknown')
   })
 })

@@ -79,8 +79,8 @@ describe('/memberlist with a parameter', () => {
   })
 })
 
-describe('the history', () => {
-  it('is in the JSON, with dskit’s names, and on the page', async () => {
+describe('the message history', () => {
+  it('appears on the page and in the JSON, under the field names of dskit', async () => {
     const { call } = await withMessages()
     const json = await (await call('/memberlist', { headers: { accept: 'application/json' } })).json()
     const received = json as { MessageHistoryBufferBytes: number; ReceivedMessages: Record<string, unknown>[] }

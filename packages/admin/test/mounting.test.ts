@@ -67,7 +67,7 @@ const mounts: Readonly<Record<string, (admin: Admin) => Promise<string>>> = {
   },
 }
 
-describe.each(Object.entries(mounts))('behind %s', (_name, mount) => {
+describe.each(Object.entries(mounts))('the handler mounted in %s', (_name, mount) => {
   const start = async () => {
     const node = new FakeNode()
     const admin = createAdmin(node)
@@ -75,7 +75,7 @@ describe.each(Object.entries(mounts))('behind %s', (_name, mount) => {
     return { node, page: await mount(admin) }
   }
 
-  it('it answers, and accepts changes from loopback', async () => {
+  it('serves reads and accepts writes from loopback', async () => {
     const { node, page } = await start()
     const members = await fetch(new URL('api/v1/members', page))
     expect([members.status, await members.json()]).toMatchObject([200, { members: [{ name: 'node-1' }] }])
@@ -90,7 +90,7 @@ describe.each(Object.entries(mounts))('behind %s', (_name, mount) => {
     expect([nowhere.status, nowhere.headers.get('content-type')]).toEqual([404, 'application/problem+json'])
   })
 
-  it('events are sent without delay', async () => {
+  it('streams events without buffering', async () => {
     const { page } = await start()
     const { body } = await fetch(new URL('api/v1/events', page))
     const reader = body!.getReader()
@@ -98,7 +98,7 @@ describe.each(Object.entries(mounts))('behind %s', (_name, mount) => {
     await reader.cancel()
   })
 
-  it('the links of the page work', async () => {
+  it('serves a page whose relative links resolve', async () => {
     const { page } = await start()
     const html = await (await fetch(page)).text()
     const links = [...html.matchAll(/(?:href|src)="(?!data:)([^"]+)"/g)].map(([, link]) => new URL(link!, page))
@@ -107,16 +107,16 @@ describe.each(Object.entries(mounts))('behind %s', (_name, mount) => {
   })
 })
 
-describe.each(['express', 'fastify'])('behind %s', (name) => {
-  it('it is also found without the slash at the end', async () => {
+describe.each(['express', 'fastify'])('the handler mounted in %s', (name) => {
+  it('serves the page without a trailing slash', async () => {
     const page = await mounts[name]!(createAdmin(new FakeNode()))
     const response = await fetch(page.slice(0, -1))
     expect([response.status, response.url]).toEqual([200, page])
   })
 })
 
-describe('clients that read nothing', () => {
-  it('hold back one event each, however many there are', async () => {
+describe('event stream clients that do not read', () => {
+  it('each cause at most one event to be buffered', async () => {
     const node = new FakeNode()
     const admin = createAdmin(node)
     closing.push(() => admin.close())

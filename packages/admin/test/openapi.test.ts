@@ -14,7 +14,7 @@ describe('/api/v1/openapi.json', () => {
     expect(document.openapi).toMatch(/^3\.1/)
   })
 
-  it('has each method of each path, and no other', async () => {
+  it('lists exactly the methods and paths of the router', async () => {
     const { call } = setUp()
     for (const [path, item] of Object.entries(openapi.paths)) {
       const described = ['get', 'put', 'post', 'delete'].filter((method) => method in item)
@@ -24,7 +24,7 @@ describe('/api/v1/openapi.json', () => {
     }
   })
 
-  it('is used to check every answer in these tests', async () => {
+  it('is used to validate every response in these tests', async () => {
     const answer = (body: unknown, status = 200) => Response.json(body, { status })
     await expectDescribed('GET', '/api/v1/members', answer({ members: [] }))
     await expect(expectDescribed('GET', '/api/v1/members', answer({ members: [{}] }))).rejects.toThrow('name')

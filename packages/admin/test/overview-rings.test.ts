@@ -27,7 +27,7 @@ async function survivor(key: string, options: RingOptions = {}, versions: object
   return { node, ring }
 }
 
-it('gives a survivor every key, and keeps the share of each token', async () => {
+it('the overview assigns every key to the only healthy instance, and still reports token ownership', async () => {
   const { node, ring } = await survivor('workers')
   expect([0, 1, 2, 3].every((quarter) => ring.owns(quarter * 2 ** 30))).toBe(true)
   const { instances, effectiveArcs } = ringPictures(ringFacts(node), [])[0]!
@@ -41,7 +41,7 @@ it.each([
   ['an application that sets a replication factor', 'workers', { replicationFactor: 3 }, mark, true],
   ['another program', 'workers', {}, {}, true],
   ['ingesters', 'collectors/ring', {}, mark, true],
-])('judges quorum as needed by %s', async (_, key, options, versions, isLost) => {
+])('the overview reports lost quorum only where it is required: %s', async (_, key, options, versions, isLost) => {
   const { node } = await survivor(key, options, versions)
   const codes = ringFindings(node, ringFacts(node)).map(({ code }) => code)
   expect(codes).toEqual([...(isLost ? ['QUORUM_LOST'] : []), 'INSTANCES_UNHEALTHY'])

@@ -54,7 +54,7 @@ describe('the difference of two overviews', () => {
 describe('the previous value of a field', () => {
   const entry = (state: string, more = {}) => ({ ingesters: { a: { state, ...more } } })
 
-  it('is known of a value that was read', () => {
+  it('is known if the value was cached', () => {
     const memory = new FieldMemory()
     memory.learn('ring', entry('ACTIVE'))
     expect(memory.learn('ring', entry('LEAVING', { zone: 'z' }))).toEqual([
@@ -81,7 +81,7 @@ describe('the previous value of a field', () => {
     expect(memory.learn('hits/0', { a: 1 })).toEqual([{ path: 'a', after: '1' }])
   })
 
-  it('is forgotten first for the keys that changed longest ago', () => {
+  it('is evicted first for the least recently changed keys', () => {
     const memory = new FieldMemory()
     const large = Object.fromEntries(Array.from({ length: MAX_REMEMBERED_FIELDS }, (_, index) => [`f${index}`, 1]))
     memory.learn('first', { a: 1 })
@@ -116,7 +116,7 @@ describe('/api/v1/overview', () => {
     })
   })
 
-  it('counts what goes over open connections among the traffic', async () => {
+  it('includes persistent connections in the traffic figures', async () => {
     const system = new ManualSystem()
     const { call, node } = setUp({ system })
     const events = reader(await call('/api/v1/overview', stream))
@@ -132,7 +132,7 @@ describe('/api/v1/overview', () => {
     await events.cancel()
   })
 
-  it('sends everything as an event, then the changes of each second', async () => {
+  it('streams a full snapshot, then an update every second', async () => {
     const system = new ManualSystem()
     const { call, node } = setUp({ system })
     const events = reader(await call('/api/v1/overview', stream))
@@ -148,7 +148,7 @@ describe('/api/v1/overview', () => {
     await events.cancel()
   })
 
-  it('sends everything again to a reader that is too far behind', async () => {
+  it('resends a full snapshot to a client that is too far behind', async () => {
     const system = new ManualSystem()
     const { call, node } = setUp({ system })
     const events = reader(await call('/api/v1/overview', stream))
@@ -178,7 +178,7 @@ describe('/api/v1/overview', () => {
     expect([system.running, node.kv.metrics().watchers]).toEqual([0, 0])
   })
 
-  it('still answers when the store is closed, but not when the node leaves', async () => {
+  it('still responds after the store is closed, but not after the node leaves', async () => {
     const { call, node, admin } = setUp()
     node.kv.close()
     expect((await call('/api/v1/overview')).status).toBe(200)

@@ -32,7 +32,7 @@ describe('the live page', () => {
   })
 })
 
-describe('the verdict', () => {
+describe('the cluster status', () => {
   const node = { joined: true, seeds: [], healthScore: 0 } as unknown as NodeJson
   const members = (...states: readonly ('alive' | 'suspect' | 'dead' | 'left')[]) =>
     states.map((status, index) => memberJson(member(`n${index}`, { status })))
@@ -65,11 +65,11 @@ describe('the verdict', () => {
       members('alive'),
       { joined: false, seeds: [{ seed: 'a', outcome: 'failed', reason: 'a does not answer' }] },
     ],
-  ] as const)('%s', (headline, tone, seen, facts) => {
+  ] as const)('has the headline: %s', (headline, tone, seen, facts) => {
     expect(verdict({ ...node, ...facts } as NodeJson, seen)).toMatchObject({ headline, tone })
   })
 
-  it.each(['alive', 'dead'] as const)('names a wrong clock while another member is %s', (state) => {
+  it.each(['alive', 'dead'] as const)('reports clock skew while another member is %s', (state) => {
     const { detail } = verdict({ ...node, problems: [skew] } as NodeJson, members('alive', 'alive', state))
     expect(detail).toContain('The clock of n1 is ahead.')
   })
@@ -91,11 +91,11 @@ describe('the verdict', () => {
     ['All 2 members are healthy', 'good', happened([2, 'leave', 'n9'], [3, 'reap', 'n9'])],
     ['All 2 members are healthy', 'good', happened([2, 'fail', 'n9'], [2, 'leave', 'n9'], [3, 'reap', 'n9'])],
     ['All 2 members are healthy', 'good', happened([-58, 'fail', 'n9'])],
-  ] as const)('%s, after some did not stay', (headline, tone, events) => {
+  ] as const)('after members have departed is: %s', (headline, tone, events) => {
     expect(verdict(node, members('alive', 'alive'), events, 4 * 60_000)).toMatchObject({ headline, tone })
   })
 
-  it('does not take the last one of a cluster for the first', () => {
+  it('reports missing members instead of a new cluster when only one member is left', () => {
     const { headline, detail } = verdict(node, members('alive'), happened([2, 'fail', 'n8'], [2, 'fail', 'n9']), 0)
     expect(headline).toBe('2 members are missing')
     expect(detail).toMatch(/^n8 and n9 died/)

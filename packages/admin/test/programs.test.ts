@@ -48,7 +48,7 @@ async function metricsOf(program?: MetricsProgram): Promise<string[]> {
 }
 
 it.each(Object.entries(selected) as [MetricsProgram, readonly string[]][])(
-  'a member that speaks as %s tells what its mixin selects, beside the usual names',
+  'with metricsOf %s, a member exports the metrics that the mixin queries, in addition to the usual names',
   async (program, selectors) => {
     const lines = await metricsOf(program)
     for (const selector of selectors) {

@@ -119,7 +119,7 @@ describe('/metrics', () => {
     expect(lines.join('\n')).toMatch(/kv_request_duration_seconds_count\{.*"CAS",status_code="200"\} [1-9]/)
   })
 
-  it('has the duration of leaving, and the checks of partitions', async () => {
+  it('exports shutdown duration and partition reconciliation metrics', async () => {
     const { call, node } = await withRing()
     const lines = async () => (await (await call('/metrics')).text()).split('\n')
     expect((await lines()).filter((line) => /^(shutdown_|partition_ring_lifecycler)/.test(line))).toEqual([])

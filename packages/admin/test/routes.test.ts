@@ -4,7 +4,7 @@ import { createAdmin } from '../src/admin.ts'
 import { caller, halves, member, nowSeconds, problemType, setUp } from './fake-node.ts'
 
 describe('/live and /ready', () => {
-  it('/live is 200 from the beginning; everything else waits for the node', async () => {
+  it('/live responds with 200 immediately, while other routes wait for the node to start', async () => {
     const call = caller(createAdmin(() => undefined))
     expect((await call('/live')).status).toBe(200)
     const ready = await call('/ready')
@@ -47,7 +47,7 @@ describe('/live and /ready', () => {
     expect((await call('/ready')).status).toBe(200)
   })
 
-  it('/ready says what is wrong with the node as others see it', async () => {
+  it('/ready includes the problems that the node reports', async () => {
     const { call, node } = setUp()
     node.problemList = [{ code: 'HEARSAY_MEMBER_UNREACHABLE', message: 'set the advertised address' }]
     expect(await (await call('/ready')).json()).toMatchObject({ ready: true, problems: node.problemList })
@@ -63,7 +63,7 @@ describe('/live and /ready', () => {
 })
 
 describe('/api/v1/config', () => {
-  it('returns the present configuration', async () => {
+  it('returns the current configuration', async () => {
     let limit = 1
     const { call } = setUp({ config: () => ({ limit: limit++ }) })
     expect(await (await call('/api/v1/config')).json()).toEqual({ limit: 1 })
@@ -217,7 +217,7 @@ describe('/api/v1/rings', () => {
 })
 
 describe('/metrics', () => {
-  it('has dskit’s names with the node’s numbers', async () => {
+  it('exports the counters of the node under the metric names of dskit', async () => {
     const { call, node } = setUp()
     node.memberList = [member('a'), member('b', { status: 'dead' })]
     await call('/api/v1/kv/collectors%2Fring?codec=ringDesc', { method: 'PUT', body: halves() })
@@ -344,8 +344,8 @@ describe('/memberlist', () => {
   })
 })
 
-describe('every other request', () => {
-  it.each(['/nowhere', '/api', '/api/v1', '/api/v1/kv/', '/api/v1/kv/a/b', '/live/'])('%s is 404', async (path) => {
+describe('request handling', () => {
+  it.each(['/nowhere', '/api', '/api/v1', '/api/v1/kv/', '/api/v1/kv/a/b', '/live/'])('responds with 404 for %s', async (path) => {
     const response = await setUp().call(path)
     expect([response.status, await problemType(response)]).toEqual([404, 'not-found'])
   })
@@ -356,7 +356,7 @@ describe('every other request', () => {
     ['/api/v1/kv/a', 'POST', 'GET, HEAD, PUT, DELETE'],
     ['/api/v1/kv/a', 'OPTIONS', 'GET, HEAD, PUT, DELETE'],
     ['/', 'DELETE', 'GET, HEAD'],
-  ])('%s does not have %s', async (path, method, allow) => {
+  ])('responds with 405 on %s for %s', async (path, method, allow) => {
     const response = await setUp().call(path, { method })
     expect([response.status, response.headers.get('allow')]).toEqual([405, allow])
     expect(await problemType(response)).toBe('method-not-allowed')
@@ -367,7 +367,7 @@ describe('every other request', () => {
     expect([response.status, await response.text()]).toEqual([200, ''])
   })
 
-  it('is never cached, sniffed or framed', async () => {
+  it('sets headers that forbid caching, content sniffing and framing', async () => {
     const { call } = setUp()
     for (const path of ['/', '/api/v1/members', '/nowhere']) {
       const { headers } = await call(path)
@@ -377,7 +377,7 @@ describe('every other request', () => {
     }
   })
 
-  it('to a node that fails is answered with 500 and logged, without secrets', async () => {
+  it('responds with 500 and logs the error without secrets when the node throws', async () => {
     const logged: unknown[] = []
     const { call, node } = setUp({ logger: { error: (message, fields) => logged.push([message, fields]) } })
     node.members = () => {

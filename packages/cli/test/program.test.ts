@@ -11,19 +11,19 @@ const recordingIo = () => ({
   runMember: vi.fn<CliIo['runMember']>(async () => 130),
 })
 
-it('prints the version of the caller', async () => {
+it('runCli prints the version that its caller provides', async () => {
   const io = recordingIo()
   expect(await runCli(['--version'], io)).toBe(exitCodes.ok)
   expect(io.stdout.mock.calls).toEqual([['my-tool 1.0.0\n']])
 })
 
-it('passes the flags of run to the caller, and ends with its status', async () => {
+it('runCli passes the flags of run to runMember and returns its exit status', async () => {
   const io = recordingIo()
   expect(await runCli(['run', '--json', '-memberlist.nodename=a'], io)).toBe(130)
   expect(io.runMember.mock.calls).toEqual([[['-memberlist.nodename=a'], true]])
 })
 
-it('leaves it to the caller to run and stop a watch', async () => {
+it('runCli runs a watch through the untilStopped hook', async () => {
   const io = recordingIo()
   expect(await runCli(['kv', 'watch', 'key'], io)).toBe(exitCodes.ok)
   expect(io.untilStopped).toHaveBeenCalledOnce()

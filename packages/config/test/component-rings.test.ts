@@ -43,7 +43,7 @@ describe('rings of other components', () => {
     ])
   })
 
-  it('have one owner for a key where the component says so, whether or not the file mentions them', () => {
+  it('use a replication factor of 1 where the component fixes it, even if the file omits them', () => {
     const names = [
       'compactor',
       'distributor',
@@ -58,7 +58,7 @@ describe('rings of other components', () => {
     expect(rings('')).toEqual([])
   })
 
-  it('of Loki have its keys, and replicas from its common block where Loki reads them there', () => {
+  it('use the ring keys of Loki, and its common replication factor where Loki applies it', () => {
     const ofLoki = 'common: {replication_factor: 2}\nruler: {ring: {heartbeat_timeout: 2m}}\n'
     expect(replicas(ofLoki)).toMatchObject({
       'collectors/ring': 2,
@@ -80,7 +80,7 @@ describe('rings of other components', () => {
     })
   })
 
-  it("have the options of Loki's common block, unless their own block has others", () => {
+  it('inherit the options of the Loki common block unless their own block overrides them', () => {
     const loki = rings(
       'common: {replication_factor: 1, ring: {heartbeat_timeout: 5m}}\ncompactor: {compactor_ring: {heartbeat_timeout: 2m}}\n',
     )

@@ -28,7 +28,7 @@ describe('-memberlist.bind-port-range', () => {
     expect(options()).not.toHaveProperty('bindPortRange')
   })
 
-  it('is a key of a file, too', () => {
+  it('can be set in the configuration file', () => {
     const file = join(scratch, 'range.yaml')
     writeFileSync(file, 'memberlist:\n  bind_port_range: 8000-8015\n  packet_size: 1000\n')
     expect(options(`-config.file=${file}`)).toMatchObject({
@@ -49,7 +49,7 @@ describe('-memberlist.bind-port-range', () => {
   })
 })
 
-it('-memberlist.packet-size leaves the default to the transport', () => {
+it('-memberlist.packet-size uses the default of the transport when unset', () => {
   expect(options()).not.toHaveProperty('packetSizeBytes')
   expect(options('-memberlist.packet-size=8000').packetSizeBytes).toBe(8000)
 })
@@ -78,7 +78,7 @@ describe('profiles', () => {
     })
   })
 
-  it('mimir has the defaults of the transport that Mimir has of its own since 2.17, and others have dskit’s', () => {
+  it('mimir uses the transport defaults of Mimir 2.17 and later, and other profiles use those of dskit', () => {
     const ofMimir = { packetDialTimeoutMs: 500, packetWriteTimeoutMs: 500, maxConcurrentWrites: 5 }
     expect(options('-profile=mimir')).toMatchObject({
       tcp: { ...ofMimir, acquireWriterTimeoutMs: 1000 },
@@ -101,7 +101,7 @@ describe('profiles', () => {
     ['lan', { interval: 200, nodes: 3, pullpush: 30_000, dead: 30_000, factor: 4, stream: 10_000 }],
     ['wan', { interval: 500, nodes: 4, pullpush: 60_000, dead: 60_000, factor: 4, stream: 30_000 }],
     ['local', { interval: 100, nodes: 3, pullpush: 15_000, dead: 15_000, factor: 2, stream: 1000 }],
-  ])('%s has memberlist’s numbers, UDP and any codec', (profile, numbers) => {
+  ])('%s uses the timings of memberlist, UDP and any codec', (profile, numbers) => {
     expect(config(`-profile=${profile}`).values).toMatchObject({
       'memberlist.gossip-interval': numbers.interval,
       'memberlist.gossip-nodes': numbers.nodes,
@@ -123,7 +123,7 @@ describe('profiles', () => {
     expect(config('-memberlist.gossip-interval=1s', '-profile=mimir').values['memberlist.gossip-interval']).toBe(1000)
   })
 
-  it('serf and alertmanager have the numbers of lan, and the protocol versions that their members require', () => {
+  it('serf and alertmanager use the lan timings and the protocol versions that their members require', () => {
     // But a name stays where its owner died until it is forgotten: a guest does not know better than its hosts.
     const { values: lan } = config('-profile=lan', '-memberlist.dead-node-reclaim-time=0')
     const versions = { min: 2, max: 5, current: 5 }
@@ -136,7 +136,7 @@ describe('profiles', () => {
   })
 
   // Go compares strings by their bytes, and so do Alertmanagers: https://go.dev/ref/spec#Comparison_operators
-  it('alertmanager has a default name that comes after every usual one', () => {
+  it('alertmanager has a default name that sorts after typical member names', () => {
     const name = options('-profile=alertmanager').name!
     expect(name).toContain(hostname())
     for (const other of ['01JFXQ6V9GZ4T8N3', 'zzz-9.example.com', 'ZZZ', 'prometheus_1', '_', '-'])
@@ -178,7 +178,7 @@ describe('the options of the node', () => {
     expect(options('-memberlist.advertise-port=7946').advertisePort).toBe(7946)
   })
 
-  it('follows every flag', () => {
+  it('reflect every flag', () => {
     expect(
       options(
         '-memberlist.join=a:1,b:2',
@@ -257,14 +257,14 @@ describe('the options of the node', () => {
     expect(options('-memberlist.compression-algorithm=').compression).toBe('lzw')
   })
 
-  it('are named by their flags when the node refuses them', () => {
+  it('are reported by flag name when the node rejects them', () => {
     expect(flagProblem({ path: 'tuning.gossip.intervalMs', message: 'm' }).flag).toBe('-memberlist.gossip-interval')
     expect(flagProblem({ path: 'label', message: 'm' }).flag).toBe('-memberlist.cluster-label')
     expect(flagProblem({ path: 'join[0]', message: 'm' }).flag).toBe('-memberlist.join')
   })
 })
 
-describe('problems', () => {
+describe('configuration errors', () => {
   it('are all reported, one line each, with the name of the flag', () => {
     const found = problems(
       '-profile=consul',
@@ -303,14 +303,14 @@ describe('problems', () => {
     expect(lines[0]).toMatch(/^-\S+: \S/)
   })
 
-  it.each(['join_members', 'join-members', 'joinmembers'])('name the flag for the key %s of a file', (key) => {
+  it.each(['join_members', 'join-members', 'joinmembers'])('suggest the right flag when the file key %s is used as a flag', (key) => {
     // Under this profile, flags that nobody knows are ignored, and the member would start alone.
     expect(problems('-profile=mimir', `-memberlist.${key}=a`)).toEqual([
       { flag: `-memberlist.${key}`, message: expect.stringContaining('did you mean -memberlist.join?') },
     ])
   })
 
-  it('say which profile Loki and Tempo have', () => {
+  it('suggest the mimir profile for Loki and Tempo', () => {
     expect(problems('-profile=loki')).toEqual([{ flag: '-profile', message: expect.stringContaining('mimir') }])
   })
 
@@ -324,7 +324,7 @@ describe('problems', () => {
     ])
   })
 
-  it('do not include several addresses to bind', () => {
+  it('do not occur for several bind addresses', () => {
     expect(options('-memberlist.bind-addr=127.0.0.1,::1', '-memberlist.bind-addr=::2').bindAddress).toEqual([
       '127.0.0.1',
       '::1',
@@ -333,7 +333,7 @@ describe('problems', () => {
     expect(problems('-memberlist.bind-addr=127.0.0.1,x')).toMatchObject([{ flag: '-memberlist.bind-addr' }])
   })
 
-  it('refuses addresses that others would be told and cannot use, and says what to write', () => {
+  it('reject unusable advertise addresses and suggest a fix', () => {
     for (const flag of ['-memberlist.advertise-addr', '-ring.instance-addr']) {
       for (const address of ['0.0.0.0', '::'])
         expect(problems(`${flag}=${address}`)).toMatchObject([{ flag, message: expect.stringContaining('omit it') }])
@@ -342,13 +342,13 @@ describe('problems', () => {
     expect(problems('-memberlist.bind-addr=[::]')).toMatchObject([{ message: expect.stringMatching(/; write ::$/) }])
   })
 
-  it('leaves the choice of the bound address to the node when none is given', () => {
+  it('do not occur without a bind address, which the node then selects', () => {
     expect(options()).not.toHaveProperty('bindAddress')
     expect(options('-memberlist.bind-addr=0.0.0.0').bindAddress).toEqual(['0.0.0.0'])
   })
 })
 
-describe('the token', () => {
+describe('the API token', () => {
   const file = (content: string) => {
     const path = join(scratch, `token-${content.length}`)
     writeFileSync(path, content)
@@ -368,12 +368,12 @@ describe('the token', () => {
 })
 
 describe('-help and -version', () => {
-  it.each(['-help', '--help', '-h'])('%s wins over mistakes', (argument) => {
+  it.each(['-help', '--help', '-h'])('%s takes precedence over invalid flags', (argument) => {
     const request = parseConfig(['-nonsense', argument])
     expect(request.kind).toBe('help')
   })
 
-  it('-version wins over mistakes', () => {
+  it('-version takes precedence over invalid flags', () => {
     expect(parseConfig(['-version', '-nonsense']).kind).toBe('version')
     expect(parseConfig(['-version=false']).kind).toBe('run')
   })

@@ -23,7 +23,7 @@ const problems = (environment: Readonly<Record<string, string>>) => {
   return request.kind === 'invalid' ? request.problems : []
 }
 
-describe('names', () => {
+describe('setting names', () => {
   const entries = Object.entries<Flag<unknown>>(flags)
 
   it.each([
@@ -35,7 +35,7 @@ describe('names', () => {
     expect(new Set(names).size).toBe(names.length)
   })
 
-  it('follow from the flag', () => {
+  it('are derived from the flag name', () => {
     expect(environmentName('memberlist.zone-aware-routing.enabled', {})).toBe(
       'HEARSAY_MEMBERLIST_ZONE_AWARE_ROUTING_ENABLED',
     )
@@ -58,7 +58,7 @@ describe('the value of a flag', () => {
     expect(all.given.get('memberlist.cluster-label')).toBe('-memberlist.cluster-label')
   })
 
-  it('is one list: lists of several sources are not combined', () => {
+  it('replaces a list from another source instead of merging with it', () => {
     const join = (...[environment, ...argv]: Parameters<typeof config>) =>
       config(environment, ...argv).values['memberlist.join']
     expect(join({}, named)).toEqual(['file-1', 'file-2'])
@@ -70,18 +70,18 @@ describe('the value of a flag', () => {
     expect(join({}, named, '-memberlist.join=')).toEqual([])
   })
 
-  it('is checked in every source, also where another one wins', () => {
+  it('is validated in every source, even an overridden one', () => {
     const request = parseConfig(['-memberlist.bind-port=1'], { HEARSAY_MEMBERLIST_BIND_PORT: 'x' })
     expect(request).toMatchObject({ kind: 'invalid', problems: [{ flag: 'HEARSAY_MEMBERLIST_BIND_PORT' }] })
   })
 })
 
-describe('variables', () => {
+describe('environment variables', () => {
   it('can name the file and have it expanded', () => {
     expect(config({ HEARSAY_CONFIG_FILE: file, HEARSAY_CONFIG_EXPAND_ENV: 'true' }).profile).toBe('wan')
   })
 
-  it('that Kubernetes makes for services are ignored', () => {
+  it('that Kubernetes creates for services are ignored', () => {
     const service = {
       HEARSAY_SERVICE_HOST: '10.0.0.1',
       HEARSAY_PORT: 'tcp://10.0.0.1:7946',
@@ -94,7 +94,7 @@ describe('variables', () => {
     expect(config(service).given.size).toBe(0)
   })
 
-  it('that are empty are ignored, except those that protect the member', () => {
+  it('that are empty are ignored, except for security settings', () => {
     expect(config({ HEARSAY_MEMBERLIST_BIND_PORT: '', HEARSAY_SERVER_HTTP_LISTEN_ADDRESS: '' }).given.size).toBe(0)
     for (const guard of [
       'MEMBERLIST_ENCRYPTION_KEY',

@@ -79,7 +79,7 @@ describe('a boolean', () => {
     expect(read(...argv)).toMatchObject({ values: { 'a.on': value }, problems: [] })
   })
 
-  it('does not take the next argument, as in Go', () => {
+  it('does not consume the next argument, as in Go', () => {
     expect(read('-a.on', 'false').problems).toEqual([
       { flag: 'false', message: expect.stringMatching(/^unexpected argument; .* -a\.on=false$/) },
     ])
@@ -87,12 +87,12 @@ describe('a boolean', () => {
 })
 
 describe('a list', () => {
-  it('is repeatable, and each may be separated by commas', () => {
+  it('accepts repeated flags and comma-separated values', () => {
     expect(read('-a.join=a:1', '-a.join', 'b:2, c:3,').values['a.join']).toEqual(['a:1', 'b:2', 'c:3'])
   })
 })
 
-describe('values', () => {
+describe('flag values', () => {
   it.each([
     ['a.count', '10', 10],
     ['a.count', '0xa', 10],
@@ -101,7 +101,7 @@ describe('values', () => {
     ['a.wait', '1m30s', 90_000],
     ['a.colour', 'blue', 'blue'],
     ['a.versions', '2,5,5', { min: 2, max: 5, current: 5 }],
-  ])('-%s=%s is understood', (name, given, value) => {
+  ])('-%s=%s is parsed', (name, given, value) => {
     expect(read(`-${name}=${given}`)).toMatchObject({ values: { [name]: value }, problems: [] })
   })
 
@@ -121,7 +121,7 @@ describe('values', () => {
     ['a.versions', '5,2,3'],
     ['a.versions', '0,256,0'],
     ['a.versions', '1,2'],
-  ])('-%s=%s is refused with the name of the flag, and the default stands', (name, given) => {
+  ])('-%s=%s is rejected with the flag name, and the default is kept', (name, given) => {
     const { problems, values } = read(`-${name}=${given}`)
     expect(problems).toHaveLength(1)
     expect(problems[0]!.flag).toBe(`-${name}`)
@@ -129,12 +129,12 @@ describe('values', () => {
     expect(values).toEqual(read().values)
   })
 
-  it('of a duration without a unit are refused with the fix', () => {
+  it('a duration without a unit is rejected with a suggested fix', () => {
     expect(read('-a.wait=30').problems[0]!.message).toContain('30s')
   })
 })
 
-describe('mistakes', () => {
+describe('command-line errors', () => {
   it('are all reported at once', () => {
     const { problems } = read('-nmae=x', '-a.count=99', 'stray', '-a.wait=soon', '--', '-name')
     expect(problems.map((problem) => problem.flag).sort()).toEqual(
@@ -154,7 +154,7 @@ describe('mistakes', () => {
     ['-count=3', '-a.count'],
     ['-a.cuont=3', '-a.count'],
     ['-a_on', '-a.on'],
-  ])('%s is answered with the likely %s', (argument, meant) => {
+  ])('for %s suggest %s', (argument, meant) => {
     expect(read(argument).problems[0]!.message).toContain(`did you mean ${meant}?`)
   })
 
@@ -163,7 +163,7 @@ describe('mistakes', () => {
     expect(problems.map(({ message }) => message)).toEqual(Array(2).fill('no such flag; -help lists all of them'))
   })
 
-  it('include names of Object.prototype', () => {
+  it('include flags named like properties of Object.prototype', () => {
     for (const name of ['constructor', '__proto__', 'toString'])
       expect(read(`-${name}=x`).problems).toMatchObject([{ flag: `-${name}` }])
   })

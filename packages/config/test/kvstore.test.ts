@@ -91,7 +91,7 @@ distributor: {ring: {kvstore: {store: memberlist}}}`)
     [`{store: consul, consul: {acl_token: "\${TOKEN}"}}`, 'acl_token contains a variable'],
     ['{store: etcd, etcd: {endpoints: [e], tls_enabled: true, tls_ca_path: missing.pem}}', 'cannot be read (ENOENT)'],
     ['{store: etcd, etcd: {endpoints: [e], tls_enabled: true, tls_insecure_skip_verify: true}}', 'is not supported'],
-  ])("reports %s: as a note in a component's block, and as an error in its own", (block, problem) => {
+  ])('reports %s as a note in the block of a component, and as an error in the block of hearsayd', (block, problem) => {
     expect(configNotes(configOf(`ingester: {ring: {kvstore: ${block}}}`))).toContain(problem)
     expect(() => configOf(`ring: {kvstore: ${block}}`)).toThrow(problem.replace('the store ', ''))
   })
@@ -107,12 +107,12 @@ distributor: {ring: {kvstore: {store: memberlist}}}`)
     ['etcd: {endpoints: [e], tls_min_version: VersionTLS13}', 'etcd.tls_min_version'],
     ['etcd: {endpoints: [e], tls_ca_path: ca.pem}', 'etcd.tls_ca_path'],
     ['etcd: {endpoints: [e], username: u}', 'etcd.username'],
-  ])('names what has no effect in %s', (block, setting) => {
+  ])('lists the ignored settings in %s', (block, setting) => {
     const yaml = `ingester: {ring: {kvstore: {store: ${block.split(':')[0]}, ${block}}}}`
     expect(configOf(yaml).ignored).toEqual([`ingester.ring.kvstore.${setting}`])
   })
 
-  it('names the address in a block without a store, and skipped verification beside a CA', () => {
+  it('lists as ignored an address in a block without a store, and skip-verify when a CA is set', () => {
     const etcd = `{endpoints: [e], tls_enabled: true, tls_ca_path: ${fileWith('ca')}, tls_insecure_skip_verify: true}`
     const { ignored } = configOf(`
 ingester: {ring: {kvstore: {consul: {host: c}}}}

@@ -53,7 +53,7 @@ describe('TLS', () => {
     await node.close()
   })
 
-  it('follows every flag', () => {
+  it('options reflect every TLS flag', () => {
     expect(tlsOf('tls-enabled')).toEqual({
       certPath: '',
       keyPath: '',
@@ -90,7 +90,7 @@ describe('TLS', () => {
     expect(() => options('tls-client-auth=maybe')).toThrow(/^-memberlist\.tls-client-auth: .*none, require/)
   })
 
-  it('warns of what Go can and Node.js cannot, and uses the rest', async () => {
+  it('warns about settings that Go supports but Node.js does not, and applies the rest', async () => {
     const suites = [
       'TLS_RSA_WITH_RC4_128_SHA',
       'TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA',
@@ -115,7 +115,7 @@ describe('TLS', () => {
     ])
   })
 
-  it('names flags where a certificate does not fit, at the start and later', async () => {
+  it('errors name the flags when a certificate is unsuitable, at startup and later', async () => {
     const [ours, other] = await Promise.all([authority('ours'), authority('other')])
     const write = (name: string, pem: string) => {
       writeFileSync(join(folder, name), pem)
@@ -145,7 +145,7 @@ describe('TLS', () => {
     ])
   })
 
-  it('is refused with all problems, by flag', () => {
+  it('errors are all reported at once, by flag', () => {
     expect(refusal('transport=tcp', 'tls-enabled', ...files, 'tls-cipher-suites=NONSENSE')).toEqual([
       '-memberlist.tls-cert-path: there is no file /nowhere/cert',
       '-memberlist.tls-key-path: there is no file /nowhere/key',
