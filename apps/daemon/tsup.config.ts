@@ -9,7 +9,7 @@ const entry = ['src/index.ts']
 
 export default defineConfig({
   ...library(entry),
-  // Not a second configuration, which would run while this one cleans `dist`.
+  // A second configuration is not used, because it would run while this one cleans `dist`.
   async onSuccess() {
     writeDeclarations(entry)
     await bundleCommands()
@@ -28,7 +28,7 @@ async function bundleCommands(): Promise<void> {
     platform: 'node',
     format: 'esm',
     target: 'node20',
-    // From the sources, since a clone builds this package before its dependencies.
+    // Bundle from source, because a fresh clone builds this package before its dependencies.
     conditions: ['@hearsay/source'],
     banner: { js: REQUIRE_BANNER },
     metafile: true,

@@ -1,4 +1,4 @@
-// Goal: neither a deletion long ago nor a reader with a fast clock loses a confirmed write. Method: daemons and the command as processes.
+// Tests that an acknowledged write survives an old deletion and a member with a fast clock, using daemon and CLI processes.
 import { execFile } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import {

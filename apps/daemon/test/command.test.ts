@@ -1,5 +1,4 @@
-// Goal: the command shows people tables and programs the API's JSON, and says in one sentence what went wrong.
-// Method: a server with known answers; every output compared as text.
+// Tests the CLI's tables, JSON output and one-sentence errors against a server with canned responses.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -21,7 +20,7 @@ let answers: Record<string, Answer>
 let requests: { method: string; url: string; headers: IncomingMessage['headers']; body: string }[]
 
 beforeAll(async () => {
-  // Else a connection that stood idle while a test took its time is used once more, and closed by then.
+  // Disable the keep-alive timeout, or a slow test could reuse an idle connection just as the server closes it.
   server = createServer({ keepAliveTimeout: 0 }, async (request, response) => {
     let body = ''
     for await (const chunk of request) body += chunk

@@ -1,5 +1,4 @@
-// Goal: TAB offers what may follow, and says nothing where it knows nothing. Method: lines as shells hand them over; a server with known
-// names. That the shells themselves understand the answers is shown by tests/terminal/completion.mjs.
+// Tests shell completion against a server with canned names. tests/terminal/completion.mjs tests it in real shells.
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

@@ -1,5 +1,4 @@
-// Goal: the file that runs somebody's Mimir, Loki or Tempo starts a member, and what is wrong in it is said with its line.
-// Method: configurations in the shapes that their charts and examples have; every trap of YAML that Go's decoders know of.
+// Tests that real Mimir, Loki and Tempo files start a member, that YAML is parsed as in Go, and that errors include line numbers.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of files are written so
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -28,7 +27,7 @@ const config = (content: string | Uint8Array, ...flags: string[]): Config => {
   if (request.kind !== 'run') throw new Error(JSON.stringify(request))
   return request.config
 }
-/** Problems as somebody reads them, without the folder. */
+/** Returns the error messages for a file, without the directory in its path. */
 const problems = (content: string | Uint8Array, ...flags: string[]) => {
   const request = read(content, ...flags)
   const told = request.kind === 'invalid' ? problemLines(request.problems) : request.kind
@@ -61,7 +60,7 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
       )
       expect(daemon.io.logLines).toHaveLength(1)
       const listed = /settings="(.*?)"/.exec(daemon.io.logLines[0]!)![1]!.split(' ')
-      // Blocks with a ring are read, and so is the switch of ingest storage.
+      // Blocks that configure a ring are read, and so is the setting that enables ingest storage.
       for (const [block, key] of others)
         expect(listed.includes(key!), key).toBe(
           !/\b(\w+_)?ring:|^common:.*replication_factor|^ingest_storage:/s.test(block),
@@ -85,7 +84,7 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
       /settings="-target -auth\.multitenancy-enabled -server\.grpc-listen-port -ingester\.ring\.replication-factor .*\bruler\b/,
     )
     await stop(daemon)
-    // What nobody knows is a mistake; and so is all of it where nobody said whose command line it is.
+    // An unknown flag is always an error. Without the mimir profile, Mimir's flags are errors too.
     const flagsOf = (...argv: string[]) => {
       const request = parseConfig(argv)
       return request.kind === 'invalid' ? request.problems.map(({ flag }) => flag) : request.kind
@@ -120,7 +119,7 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
     expect(given.has('memberlist.join')).toBe(true)
   })
 
-  // Of a dskit after 2026-08-21, whose keys hearsayd does not have.
+  // Keys from a dskit version after 2026-08-21, which hearsayd does not know.
   const newer = 'memberlist:\n  cas_retry_min_backoff: 1ms\n  zone_aware_routing: {later: {a: 1}}\n'
   const newerFlag = '-memberlist.cas-retry-max-backoff=1s'
 
@@ -138,7 +137,7 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
   it.each([
     ['gosip_interval: 1s', 'gossip_interval'],
     ['gossip-interval: 1s', 'gossip_interval'],
-    // The flag has this name, and the key another one. Without the seeds the member would start alone.
+    // `join` is the flag's name, not the key's. Ignoring it would start the member without seeds.
     ['join: [a]', 'join_members'],
   ])('is rejected for the typo %s under memberlist', (setting, meant) => {
     const told = new RegExp(`^x\\.yaml:2: memberlist\\.\\S+: no such key; did you mean ${meant}\\?\n$`)
@@ -181,7 +180,7 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
     expect(daemon.io.out).toContain('  cluster_label: metrics-eu-central # line 15\n')
     expect(daemon.io.out).toContain('profile: mimir # -profile\n')
     expect(daemon.io.err).toMatch(/^these settings have no effect here: .* ingest_storage\.kafka\b.*\n$/)
-    // What it prints is a configuration.
+    // The output is itself a valid configuration file.
     expect(config(daemon.io.out).values['memberlist.zone-aware-routing.instance-availability-zone']).toBe('a')
   })
 })
@@ -269,7 +268,7 @@ describe('a YAML value', () => {
     ['${ZONE:b}', 'a'],
     ['${NOWHERE:b}', 'b'],
     ['${EMPTY:b}', 'b'],
-    // Loki's way, with another library.
+    // Loki's syntax for defaults.
     ['${NOWHERE:-b}', 'b'],
     ['x${NOWHERE}y', 'xy'],
     ['cost$', 'cost$'],

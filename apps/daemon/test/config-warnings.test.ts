@@ -1,5 +1,4 @@
-// Goal: a configuration file never starts a lone member silently: it is read as it was meant, or a warning names the cause.
-// Method: the daemon's own entry point, with -config.check and with a running member.
+// Tests that a configuration file never starts an isolated member silently: it is either read as intended or causes a warning.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of files are written so
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-// The bundle, built afresh, and daemons from it as processes of their own.
+// Builds the daemon bundle and starts daemons from it as child processes.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,11 +6,11 @@ import { afterAll, beforeAll } from 'vitest'
 import type { ReadyLine } from '../src/daemon.ts'
 
 const home = join(import.meta.dirname, '..')
-// Beneath the package, so that its dependencies are found from there.
+// The bundle is placed inside the package, so that its dependencies resolve.
 const bundle = join(home, 'node_modules', '.cache', `bundle-${process.pid}`)
 const children: ChildProcess[] = []
 
-/** Builds the bundle before the tests of a file; ends every daemon that is left after them. */
+/** Builds the bundle before a file's tests, and kills any remaining daemons after them. */
 export function useBundle(): void {
   beforeAll(() => {
     const tsup = join(home, '..', '..', 'node_modules', 'tsup', 'dist', 'cli-default.js')
@@ -25,10 +25,10 @@ export function useBundle(): void {
 /** A program of the bundle, such as `hearsay.js`. */
 export const program = (file: string): string => join(bundle, file)
 
-/** Starts a daemon on free ports of loopback; rejects with what it said when it ends instead. */
+/** Starts a daemon on free loopback ports. Rejects with its output if it exits instead. */
 export const start = (name: string, ...flags: string[]) => startWithClockAhead(0, name, ...flags)
 
-/** As {@link start}, with a wrong wall clock. */
+/** Like {@link start}, with the wall clock `aheadMs` ahead. */
 export async function startWithClockAhead(aheadMs: number, name: string, ...flags: string[]) {
   const clock = `data:text/javascript,const { now } = Date; Date.now = () => now() + ${aheadMs}`
   const child = spawn(
@@ -62,10 +62,10 @@ export async function startWithClockAhead(aheadMs: number, name: string, ...flag
   return { child, ended, ready: JSON.parse(line) as ReadyLine, output: () => ({ out, err }) }
 }
 
-/** A daemon as {@link start} makes it. */
+/** A daemon process returned by {@link start}. */
 export type DaemonProcess = Awaited<ReturnType<typeof start>>
 
-/** Asks again until the answer holds; the test's own timeout is the bound. */
+/** Polls until the result satisfies `holds`. Only the test's timeout limits the wait. */
 export async function eventually<T>(ask: () => Promise<T>, holds: (answer: T) => boolean): Promise<T> {
   for (;;) {
     const answer = await ask()
@@ -74,5 +74,5 @@ export async function eventually<T>(ask: () => Promise<T>, holds: (answer: T) =>
   }
 }
 
-/** What a URL answers, parsed. */
+/** Fetches a URL and parses the response as JSON. */
 export const json = async <T>(url: string): Promise<T> => (await (await fetch(url)).json()) as T

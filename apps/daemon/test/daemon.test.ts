@@ -1,5 +1,4 @@
-// Goal: the daemon says it is ready exactly when it is, stops cleanly, and fails in one sentence.
-// Method: the whole program in this process, real sockets on loopback, free ports, signals from a fake process.
+// Tests the daemon's readiness, shutdown and startup errors in-process, with real loopback sockets and fake signals.
 import { connect, createServer } from 'node:net'
 import { createNode } from '@hearsay/node'
 import { afterEach, describe, expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-// Goal: one daemon for each -data-dir, and a killed one keeps nobody out. Method: processes, and SIGKILL.
+// Tests that only one daemon can use a -data-dir, and that a daemon killed with SIGKILL does not leave it locked.
 import { closeSync, futimesSync, mkdtempSync, openSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,5 +1,4 @@
-// Goal: `hearsay decode` takes bytes in every form people have them in, explains them, and says with its status whether a
-// member would take them. Method: known packets; every output compared as text.
+// Tests the input formats, output and exit status of `hearsay decode` with known packets.
 import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,5 +1,5 @@
-// Goal: `hearsay doctor` and `hearsay forget` work on clusters of hearsay, and names from a ring stay text in a terminal and in a
-// shell. Method: real nodes on loopback, and a real shell that reads the suggested commands. Go's members judge in interop.
+// Tests `hearsay doctor` and `hearsay forget` on loopback clusters, including the escaping of instance IDs for terminals and shells. The
+// interop tests cover Go members.
 import { execFileSync } from 'node:child_process'
 import { createAdmin } from '@hearsay/admin'
 import { serveHttp } from '@hearsay/admin/internal'

@@ -1,4 +1,4 @@
-// Clusters of daemon processes with encryption keys: which members can talk to each other, and what they refuse.
+// Helpers for testing which daemon processes can communicate, given their encryption keys.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { promisify } from 'node:util'

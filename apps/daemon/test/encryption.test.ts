@@ -1,5 +1,4 @@
-// Goal: keys and networks are taken as given or refused all at once, by flag and line, and never shown. Method: command
-// lines and files with one thing wrong at a time; the text of every key is searched for in what is said.
+// Tests that encryption keys and allowed networks are validated, with errors by flag and line, and that no output reveals a key.
 import { createHash } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -35,7 +34,7 @@ const options = (...argv: string[]) => {
 }
 const hexKeys = (...argv: string[]) => options(...argv).encryptionKeys?.map((key) => Buffer.from(key).toString('hex'))
 const hex = (...keys: readonly Uint8Array[]) => keys.map((key) => Buffer.from(key).toString('hex'))
-/** What is said of a command line, a line a problem, and nothing in it of a key. */
+/** Returns the errors for a command line, one per line, and asserts that they contain no key. */
 const problems = (...argv: string[]) => {
   const request = parseConfig(argv)
   const said = request.kind === 'invalid' ? problemLines(request.problems) : ''
@@ -154,7 +153,7 @@ describe('encryption flag errors', () => {
     const lines = Array.from({ length: 64 }, (_, index) => base64(keyOf(`${index}`)))
     const path = `-memberlist.encryption-key-file=${file('many', lines.join('\n'))}`
     expect(options(path).encryptionKeys).toHaveLength(64)
-    // One of them once more is none more.
+    // A duplicate key does not count towards the limit.
     expect(options(path, `-memberlist.encryption-key=${lines[9]}`).encryptionKeys).toHaveLength(64)
     expect(problems(path, `-memberlist.encryption-key=${base64(one)}`)).toEqual([
       '-memberlist.encryption-key: there are 65 keys; the limit is 64',

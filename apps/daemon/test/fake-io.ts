@@ -1,4 +1,4 @@
-// The world around a program, recorded.
+// Fake process I/O that records a program's output.
 import { EventEmitter } from 'node:events'
 import type { CommandIo } from '../src/command.ts'
 
@@ -28,7 +28,7 @@ export class FakeIo implements CommandIo {
     this.exits.push(status)
   }
 
-  /** Resolves once what was written so far holds. */
+  /** Resolves once the recorded output satisfies `holds`. */
   until(holds: (io: FakeIo) => boolean): Promise<void> {
     return new Promise((resolve) => {
       const check = () => {
@@ -41,7 +41,7 @@ export class FakeIo implements CommandIo {
     })
   }
 
-  /** Log lines and nothing else: no stack trace ever. */
+  /** The log lines written so far. They must not include a stack trace. */
   get logLines(): string[] {
     return this.err.split('\n').slice(0, -1)
   }

@@ -1,5 +1,4 @@
-// Goal: a daemon's keys follow its file, on SIGHUP and on change, and a broken file loses nothing. Method: the whole
-// program in this process with signals from a fake one, real files; the keys as the API shows them, fingerprints from SHA-256.
+// Tests that a daemon reloads its key file on SIGHUP and on change, and keeps its keys if the file is invalid.
 import { createHash } from 'node:crypto'
 import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -73,7 +72,7 @@ describe('SIGHUP', () => {
     expect(lines('level=info msg="encryption keys changed"')).toEqual([
       expect.stringContaining(`keys=${names(three, two, one)}`),
     ])
-    // Once more, with nothing to do and nothing to say.
+    // A second SIGHUP changes nothing and logs nothing.
     io.signals.emit('SIGHUP')
     expect(lines('msg="encryption keys changed"')).toHaveLength(1)
     for (const key of [one, two, three]) expect(io.err).not.toContain(base64(key).slice(4, 12))
@@ -131,7 +130,7 @@ describe('SIGHUP', () => {
   })
 })
 
-/** A keyring kept by a file, looked at often. */
+/** Creates a keyring that polls a key file at a short interval. */
 function kept(file: string, keys: readonly Uint8Array[]) {
   const io = new FakeIo()
   const logger = createLogger({ format: 'logfmt', level: 'info', write: io.stderr })
@@ -190,7 +189,7 @@ describe('a watched key file', () => {
     const { io, keyring } = kept(file, [one])
     keyring.add(three)
     utimesSync(file, 1, 1)
-    // The next change is seen after this one: what had been done about the dates would show.
+    // The next change is processed after the timestamp change, so any effect of that one would be visible by then.
     const seen: string[] = []
     const replace = keyring.replace.bind(keyring)
     keyring.replace = (keys) => {
@@ -214,7 +213,7 @@ describe('a watched key file', () => {
     writeFileSync(file, base64(one))
     const { io, keyring, keyFile } = kept(file, [one])
     keyFile.stop()
-    // A second one sees the change; the first would have seen it in the same look.
+    // A second watcher detects the change. The stopped one would have detected it in the same poll.
     const witness = kept(file, [one])
     writeFileSync(file, base64(two))
     await witness.io.until(() => witness.keyring.fingerprints().join() === names(two).join())

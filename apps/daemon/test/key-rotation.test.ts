@@ -1,5 +1,4 @@
-// Goal: a cluster of real processes changes its key without losing a member or a message. Method: the bundle; whether a key is in use is
-// shown by a new member that has only this key.
+// Tests key rotation in a cluster of processes, without losing members or messages. A new member with only one key verifies its use.
 import { expect, it } from 'vitest'
 import { start, useBundle } from './daemon-process.ts'
 import { base64, drops, gossips, hearsay, keyFlag, lets, nameOf, one, saidNoKey, two } from './encrypted-cluster.ts'
@@ -31,7 +30,7 @@ it('hearsay keys rotates the key of a cluster when each step is applied to all m
       await gossips(first, second)
       await gossips(second, first)
     }
-  // Nobody was refused on the way.
+  // No message was rejected during the rotation.
   expect(await Promise.all(members.map(drops))).toEqual([before, []])
   expect(await hearsay(second, 'keys')).toBe(`FINGERPRINT       PRIMARY\n${nameOf(two)}  yes\n`)
   expect(await lets(first, 'late', keyFlag(one))).toBe(false)

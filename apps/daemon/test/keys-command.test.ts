@@ -1,5 +1,4 @@
-// Goal: an operator rotates the keys of a daemon by command, in sentences that never show a key. Method: a real daemon in
-// this process; output compared as text, fingerprints from SHA-256; a server with known answers for what it cannot be.
+// Tests key rotation with `hearsay keys` against an in-process daemon, and that the output never reveals a key.
 import { createHash } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -33,7 +32,7 @@ async function start(...flags: string[]) {
 beforeEach(() => start(`-memberlist.encryption-key=${base64(one)}`))
 afterEach(() => end())
 
-/** A command's status and outputs, in which nothing of a key stands. */
+/** Runs a command, asserts that its output contains no key, and returns its status and output. */
 async function hearsay(argv: string[], stdin = '') {
   const io = new FakeIo(stdin)
   const status = await command([...argv, '--http', url], io)

@@ -1,5 +1,4 @@
-// Goal: a cluster of real processes reads its key file again, and starts to encrypt without losing a member or a message. Method: the bundle;
-// whether a key is in use is shown by a new member that has only this key, and by one that has none.
+// Tests reloading the key file and enabling encryption in a cluster of processes, without losing members or messages.
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

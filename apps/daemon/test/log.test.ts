@@ -1,4 +1,4 @@
-// Goal: one event is one line, whatever it says, and a program can read it back. Method: hostile texts and fields.
+// Tests that each log event is one parseable line, even with hostile messages and fields.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createLogger, type LogFormat } from '../src/log.ts'

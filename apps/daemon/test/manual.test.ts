@@ -78,7 +78,7 @@ describe.each(['docs/configuration.md', 'docs/go-programs.md', 'docs/deployment.
       it.each(commands)('succeed: %s', async (line) => {
         const io = new FakeIo()
         const argv = argumentsOf(line).map((text) => (text === '10.0.0.7:7946' ? ready.memberlist : text))
-        // An address of the manual belongs to somebody else's network, and must not be contacted.
+        // Addresses in the manual belong to external networks and must not be contacted.
         expect(argv.join(' ').match(/\b(?!127\.)\d+\.\d+\.\d+\.\d+:\d+/g)).toBeNull()
         expect([await command([...argv, '--http', ready.http], io), io.err]).toEqual([0, ''])
         expect(io.out).not.toBe('')

@@ -1,5 +1,4 @@
-// Goal: whoever uses the file of a Mimir, Loki or Tempo without a profile learns what to add, and a cluster of hearsay with such a file stays as it is.
-// Method: the configurations of config-file.test.ts, and each way to name a profile.
+// Tests that a Mimir, Loki or Tempo file without a profile produces a hint, and does not change the default profile.
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,5 +1,4 @@
-// Goal: `hearsay observe` says what it sees in tables and in the API's JSON, takes what a member is told, and ends with the
-// documented status. Method: a node of ours as seed; Go's members judge in interop.
+// Tests the output, options and exit status of `hearsay observe` with a hearsay seed. The interop tests cover Go members.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

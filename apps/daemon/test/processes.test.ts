@@ -1,5 +1,4 @@
-// Goal: what a checkout runs works: two daemons as processes of their own gossip a value, and end as they should.
-// Method: the bundle, built afresh; flags, stdout, HTTP and signals only.
+// End-to-end tests of the bundled programs as child processes, using only flags, stdout, HTTP and signals.
 import { execFileSync, type StdioOptions, spawn, spawnSync } from 'node:child_process'
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -78,12 +77,12 @@ it('lookups skip the instance of a killed daemon as soon as it is declared dead'
   ])
   type Lookup = { replicas: { id: string }[]; maxErrors: number; why: string }
   const lookups = await Promise.all(
-    // Keys that differ in the last letter alone are beside each other in the ring.
+    // Keys that differ only in their last character hash to nearby ring positions.
     Array.from({ length: 60 }, (_, at) => json<Lookup>(`${first.ready.http}/api/v1/rings/r/lookup?key=${at}-job`)),
   )
   for (const { replicas, maxErrors } of lookups)
     expect([replicas.map(({ id }) => id).sort(), maxErrors]).toEqual([['i-1', 'third'], 0])
-  // Only said where the dead one comes before the others.
+  // The reason appears only for keys where the dead instance precedes the others.
   expect(lookups.map(({ why }) => why).join()).toMatch(/second.* because its process is dead/)
 })
 
@@ -179,7 +178,7 @@ describe('hearsayd and hearsay', () => {
     const ended = new Promise((resolve) => reader.on('exit', resolve))
     await new Promise((resolve) => reader.stdout.once('data', resolve))
     reader.stdout.destroy()
-    // It notices with the next thing that it has to say.
+    // The process notices the closed pipe on its next write.
     const third = await start('c', `-memberlist.join=${memberlist}`)
     expect(await ended).toBe(0)
     await eventually(

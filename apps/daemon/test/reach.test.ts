@@ -1,5 +1,4 @@
-// Goal: a member that others cannot reach says so, wherever an operator may look. Method: real daemons on loopback, one of which advertises
-// an address where nobody listens.
+// Tests that a daemon reports an unreachable advertised address, using daemons on loopback.
 import { expect, it } from 'vitest'
 import { eventually, json, start, useBundle } from './daemon-process.ts'
 

@@ -1,5 +1,4 @@
-// Goal: with -ring.key a daemon is an ingester in a ring, and says what is wrong with its flags. Method: the whole program in this
-// process, real sockets on loopback.
+// Tests that -ring.key makes a daemon join a ring as an ingester does, and that the ring flags are validated.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

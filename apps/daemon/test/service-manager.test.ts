@@ -1,5 +1,4 @@
-// Goal: a service manager hears when the daemon is ready and when it leaves; without one, or without its tool, nothing is lost.
-// Method: a program of the tool's name that writes down what it is told, on a PATH of its own.
+// Tests the ready and stopping notifications to systemd, using a fake systemd-notify on PATH that records its arguments.
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'

@@ -1,5 +1,4 @@
-// Goal: who joins a member that will not have it reads in one sentence what to look at. Method: two daemons that do not fit together, each
-// pair over loopback; the reason is read where operators do, at /ready.
+// Tests that joining an incompatible seed reports the setting to check at /ready, using pairs of daemons on loopback.
 import { createServer } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { ReadyLine } from '../src/daemon.ts'

@@ -1,4 +1,4 @@
-// Goal: the picture fits into any terminal and shows the right state; a transport that can be cut off is otherwise like any other.
+// Tests that the frame fits any terminal and shows the correct state, and that the partitionable transport behaves like any other.
 import { stripVTControlCharacters } from 'node:util'
 import { memoryNetwork } from '@hearsay/transport'
 import { transportContract } from '@hearsay/transport/contract'

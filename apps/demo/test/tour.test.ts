@@ -1,4 +1,4 @@
-// Goal: the tour says that all members agree only when they know the same ring, and the right one.
+// Tests that the tour reports agreement only when all members have the expected ring.
 import { describe, expect, it } from 'vitest'
 import type { MemberReport } from '../src/messages.ts'
 import { agrees, mistakes } from '../src/tour.ts'

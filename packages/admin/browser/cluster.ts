@@ -1,21 +1,21 @@
-/** Real members on a network inside this process, the first of which is looked at. */
+/** Starts real members on an in-memory network. The tests open the page of the first one. */
 import { createNode, type HearsayNode, lastWriterMap, type MemoryNetwork, memoryNetwork } from '@hearsay/node'
 
-/** Quick enough for a test, patient enough for a busy machine. */
+/** Timings that are fast enough for a test and tolerant enough for a busy machine. */
 const tuning = {
   probe: { intervalMs: 400, timeoutMs: 200 },
   gossip: { intervalMs: 100 },
   pushPull: { intervalMs: 4000 },
 }
 
-/** A cluster that runs. */
+/** A running test cluster. */
 export interface Cluster {
   readonly nodes: readonly HearsayNode[]
   readonly network: MemoryNetwork
   close(): Promise<void>
 }
 
-/** So many members in three zones, all of them in the ring `workers`, and a few settings. */
+/** Starts `size` members in three zones, joins them to the ring `workers`, and writes a few settings. */
 export async function cluster(size: number): Promise<Cluster> {
   const network = memoryNetwork({ delayMs: 0.4 })
   const nodes: HearsayNode[] = []

@@ -1,10 +1,10 @@
-/** A node that sees five hundred others, without their being there. */
+/** A fake node that reports 500 simulated members. */
 import { FakeNode, member } from '../test/fake-node.ts'
 
-/** How many members there are. */
+/** Number of simulated members. */
 export const CROWD = 500
 
-/** Everybody answers, every second some a little slower; and there is a ring of a third of them. */
+/** A fake node whose members have varying round-trip times. A third of them are in a ring. */
 export class CrowdedNode extends FakeNode {
   #round = 0
 
@@ -24,7 +24,7 @@ export class CrowdedNode extends FakeNode {
     return { ...metrics, membership: { ...metrics.membership, healthScore: 0 } }
   }
 
-  /** A second goes by: some round trips are others. */
+  /** Simulates one second by changing some round-trip times. */
   tick(): void {
     this.#round++
     this.memberList = this.memberList.map((each, index) =>
@@ -32,7 +32,7 @@ export class CrowdedNode extends FakeNode {
     )
   }
 
-  /** What became of one of them. */
+  /** Marks a member as suspect or dead. */
   change(name: string, status: 'suspect' | 'dead', accuser: string): void {
     const changed = { ...this.memberList.find((each) => each.name === name)!, status }
     this.memberList = this.memberList.map((each) => (each.name === name ? changed : each))

@@ -1,4 +1,4 @@
-/** A browser that looks at the page of a node. */
+/** Helpers that open a node's live page in a browser. */
 import { existsSync, mkdirSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -8,32 +8,32 @@ import { createAdmin } from '../src/admin.ts'
 import type { AdminNode } from '../src/admin-node.ts'
 import { requestListener } from '../src/node.ts'
 
-/** Where pictures are left; git does not see it. */
+/** The git-ignored directory for screenshots. */
 const pictures = join(import.meta.dirname, 'pictures')
 
 const paths = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome']
 
-/** Starts a browser: the one that is told, or the one of the system. */
+/** Launches the configured browser, or else the system's. */
 export const openBrowser = (): Promise<Browser> => {
   const executablePath = process.env.HEARSAY_CHROMIUM ?? paths.find((path) => existsSync(path))
   if (executablePath === undefined) throw new Error('no Chromium: say where it is with HEARSAY_CHROMIUM')
-  // Without a graphics card, drawing is quicker when nothing is handed to another process.
+  // Without a GPU, rendering is faster when it is not delegated to another process.
   return chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage'] })
 }
 
-/** How it is looked at. */
+/** The display settings for screenshots. */
 export const views = {
   light: { colorScheme: 'light', viewport: { width: 1280, height: 900 } },
   dark: { colorScheme: 'dark', viewport: { width: 1280, height: 900 } },
   phone: { colorScheme: 'light', viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true },
 } as const satisfies Record<string, BrowserContextOptions>
 
-/** A page of a node, and what went wrong in it. */
+/** An open live page and the errors that it has raised. */
 export interface Looking {
   readonly page: Page
   /** Errors of the page, and requests that left the machine. */
   readonly faults: readonly string[]
-  /** Leaves a picture of the whole page. */
+  /** Saves a full-page screenshot. */
   picture(name: string, view?: keyof typeof views): Promise<void>
   close(): Promise<void>
 }

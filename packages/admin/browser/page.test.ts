@@ -1,5 +1,4 @@
-// Goal: whoever opens the page sees at a glance whether the cluster is well, and why not. Method: a real Chromium looks at real members
-// on a network inside this process, while one dies and the network is cut; and at five hundred that are only told of.
+// Tests the live page in Chromium, with real members on an in-memory network during a crash and a partition, and with 500 fake members.
 import { nodeSystem } from '@hearsay/membership'
 import { createNode, ringDesc } from '@hearsay/node'
 import axe from 'axe-core'
@@ -17,13 +16,13 @@ afterAll(() => browser?.close())
 
 const headline = (page: Page, name: string | RegExp) => page.getByRole('heading', { level: 1, name }).waitFor()
 
-/** Roles, names, contrast and the rest of what a tool can find, in light and dark. */
+/** Runs axe's accessibility checks in light and dark mode. */
 async function expectAccessible(page: Page): Promise<void> {
   for (const { colorScheme, viewport } of Object.values(views)) {
     await page.emulateMedia({ colorScheme })
     await page.setViewportSize(viewport)
     expect(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 'scrolls sideways').toBe(0)
-    // The page's own policy lets no foreign script in, but the browser may still run one.
+    // The page's content security policy blocks injected script tags, but not `evaluate`.
     await page.evaluate(axe.source)
     const { violations } = await page.evaluate(() =>
       (globalThis as unknown as { axe: typeof axe }).axe.run({
@@ -191,7 +190,7 @@ describe('the live page of a real cluster', () => {
     await headline(page, /^[34] of [56] members are unreachable$/)
     await page.getByText('suggest a network partition').waitFor()
     await looking.picture('partition', 'dark')
-    // Everything is there now: all states, changes with their differences, a timeline.
+    // The page now shows every kind of content: all states, changes with differences, and a timeline.
     await expectAccessible(page)
     all.network.heal()
     await page
@@ -213,7 +212,7 @@ describe('the live page with 500 members', () => {
     await headline(page, `All ${CROWD} members are healthy`)
     expect(await page.locator('#member-rows tr').count()).toBe(CROWD)
     expect(await page.locator('#member-field i').count()).toBe(CROWD)
-    // Whatever is put in or taken out of the lists from now on.
+    // Observe all insertions into and removals from the lists from now on.
     await page.evaluate(() => {
       const seen = { touched: 0 }
       Object.assign(globalThis, { seen })

@@ -1,9 +1,9 @@
-// What needs a Chromium, apart from `npm test`: run by tests/browser/main.mjs.
+// Configuration of the tests that need Chromium. tests/browser/main.mjs runs them; `npm test` does not.
 import { defineConfig } from 'vitest/config'
 import { shared } from '../../../vitest.shared.ts'
 
 export default defineConfig({
   ...shared,
-  // One browser for all, and one page at a time: the machine may have other things to do.
+  // Use one browser and one page at a time, to limit the load on the machine.
   test: { name: 'browser', include: ['*.test.ts'], testTimeout: 300_000, hookTimeout: 300_000, fileParallelism: false },
 })

@@ -1,5 +1,4 @@
-// Goal: a page in an operator's browser can neither write nor, by rebinding a name, read; strangers cannot write.
-// Method: the same write or read with one thing about the caller changed at a time.
+// Tests access control against cross-origin writes, DNS rebinding and remote clients, varying one property of the request at a time.
 import { describe, expect, it } from 'vitest'
 import { type Call, halves, problemType, setUp } from './fake-node.ts'
 

@@ -1,4 +1,4 @@
-// Holds answers against the API's own description: each status, type of content, body and kind of problem has to be in it.
+// Validates responses against the OpenAPI document: status, content type, body and problem kind.
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import addFormats from 'ajv-formats'
 import { openapi } from '../src/openapi/document.ts'
@@ -17,10 +17,10 @@ const templates = Object.entries(openapi.paths).map(([path, item]) => ({
   pattern: new RegExp(`^${path.replaceAll('.', '\\.').replace('{key}', '[^/]+')}$`),
 }))
 
-/** Paths and methods of which an answer was seen, and its status. */
+/** The method, path and status of every response validated so far. */
 export const seen = new Set<string>()
 
-/** Throws unless the description has such an answer. Pages and dskit's addresses are not in it, but their problems have its form. */
+/** Throws unless the OpenAPI document describes this response. For pages and dskit routes, only problem responses are validated. */
 export async function expectDescribed(method: string, url: string, response: Response): Promise<void> {
   const type = (response.headers.get('content-type') ?? '').split(';')[0]!
   const pathname = new URL(url, 'http://127.0.0.1').pathname
@@ -46,7 +46,7 @@ export async function expectDescribed(method: string, url: string, response: Res
 async function check(reference: string, response: Response, where: string): Promise<void> {
   const validate = ajv.getSchema(reference) ?? ajv.compile({ $ref: reference })
   const text = await response.clone().text()
-  // What a HEAD is refused with has no body.
+  // An error response to HEAD has no body.
   if (text === '' || validate(JSON.parse(text))) return
   throw new Error(`${where}: ${ajv.errorsText(validate.errors)} in ${text.slice(0, 500)}`)
 }

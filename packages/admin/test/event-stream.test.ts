@@ -1,4 +1,4 @@
-// Goal: streams begin with what is there, follow what changes, and are bounded. Method: read the bytes a browser would.
+// Tests the initial state, updates and limits of event streams by reading their raw bytes.
 import { describe, expect, it } from 'vitest'
 import { HEARTBEAT_MS, MAX_KEPT_EVENTS, MAX_MISSED_HEARTBEATS, MAX_STREAMS } from '../src/http/event-stream.ts'
 import { halves, member, problemType, setUp } from './fake-node.ts'

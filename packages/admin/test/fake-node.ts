@@ -1,4 +1,4 @@
-// A node in memory: the real store and the real rings, with members and events as a test wants them.
+// An in-memory node with a real store and real rings, whose members and events the test controls.
 import { type KvMetrics, KvStore, lastWriterMap, register } from '@hearsay/kv'
 import type { Member, MemberEvent, MemberProblem } from '@hearsay/membership'
 import { PartitionRing, partitionRingDesc, Ring, ringDesc } from '@hearsay/ring'
@@ -166,7 +166,7 @@ export class FakeNode implements AdminNode {
   }
 }
 
-/** A heartbeat of now, in Unix seconds. */
+/** Returns the current time in Unix seconds, for use as a heartbeat. */
 export const nowSeconds = () => Math.floor(Date.now() / 1000)
 
 /** Two healthy instances in the JSON form of a ring: tokens cut the key space into halves. */
@@ -205,7 +205,7 @@ export function setUp(options: AdminOptions = {}) {
   return { node, admin, call: caller(admin) }
 }
 
-/** Each answer is held against the API's own description. */
+/** Returns a request function that validates each response against the OpenAPI document. */
 export const caller =
   (admin: Admin) =>
   async (path: string, { method = 'GET', body, headers = {}, from = '127.0.0.1' }: Call = {}): Promise<Response> => {

@@ -1,5 +1,4 @@
-// Goal: whatever a client sends, the answer is a refusal that programs can read, and the next client is served. Method: bytes written by
-// hand to a real server.
+// Sends raw malformed requests to a real server, and checks that it rejects them with JSON problems and keeps serving.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
@@ -18,7 +17,7 @@ afterAll(() => {
   server.close()
 })
 
-/** Sends a request as it stands; resolves with status, headers and body of the answer. */
+/** Sends a raw request. Resolves with the response's status, headers and body. */
 async function send(request: string | Buffer): Promise<{ status: number; head: string; body: string }> {
   const socket = connect((server.address() as AddressInfo).port, '127.0.0.1')
   socket.write(request)

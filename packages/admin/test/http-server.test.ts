@@ -1,4 +1,4 @@
-// Goal: clients that send many requests and read no answers cost little. Method: the server alone, with answers that fill every buffer.
+// Tests that clients that pipeline requests without reading use bounded resources. The responses are large enough to fill all buffers.
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'

@@ -1,5 +1,4 @@
-// Goal: an operator rotates keys through the API and never sees one; whoever may not write cannot. Method: a real keyring
-// behind the handler, keys whose text is searched for in every answer, fingerprints computed here from SHA-256.
+// Tests key rotation through the API with a real keyring, including access control, and that no response reveals a key.
 import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { type Call, problemType, setUp } from './fake-node.ts'
@@ -130,7 +129,7 @@ describe('an encryption key', () => {
     const texts = await Promise.all(bodies.map(async (body) => (await post(body)).text()))
     texts.push(await (await call(path)).text(), await (await call('/metrics')).text(), JSON.stringify(lines))
     expect(texts.map(partOf)).toEqual(texts.map(() => undefined))
-    // What would have been seen: the search finds a part where there is one.
+    // Positive control: the search does detect a leaked part of a key.
     expect(partOf(`…${base64(next).slice(3, 9)}…`)).toBeDefined()
   })
 

@@ -1,4 +1,4 @@
-// Goal: the store over HTTP merges, replaces and refuses as the design says. Method: the real store behind it.
+// Tests merging, replacing and rejecting values over HTTP, with a real store.
 import { encodeFullState, encodePair } from '@hearsay/kv/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -293,7 +293,7 @@ describe('DELETE /api/v1/kv/{key}', () => {
     expect(await response.json()).toMatchObject({ key: 'collectors/ring', changed: true })
     expect(node.kv.entry('collectors/ring')?.deleted).toBe(true)
     for (const method of ['GET', 'DELETE']) expect(await problemType(await call(ring, { method }))).toBe('key-deleted')
-    // The store would take it, and forget it with the key.
+    // The store would accept the value and then purge it together with the key.
     const again = await call(`${ring}?codec=ringDesc`, put(halves()))
     expect([again.status, await problemType(again)]).toEqual([409, 'key-buried'])
   })

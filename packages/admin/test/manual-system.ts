@@ -1,4 +1,4 @@
-// Time that passes when a test says so.
+// A clock and timers that tests advance manually.
 import type { AdminSystem } from '../src/system.ts'
 
 export class ManualSystem implements AdminSystem {

@@ -1,5 +1,4 @@
-// Goal: the handler lives behind every common server, at a path of its own, and knows who asks. Method: real servers on loopback; a
-// read, a change that only loopback may make, a stream, and the page's relative links.
+// Tests the handler under a path prefix in common server frameworks: reads, loopback-only writes, streams and relative links.
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
@@ -121,7 +120,7 @@ describe('event stream clients that do not read', () => {
     const admin = createAdmin(node)
     closing.push(() => admin.close())
     const { port, hostname } = new URL(await mounts['node:http']!(admin))
-    // How often a value is made into an event tells what waits for them.
+    // The number of serialized events shows how much is buffered for the clients.
     let made = 0
     const type: typeof ringDesc = {
       ...ringDesc,
@@ -151,7 +150,7 @@ describe('event stream clients that do not read', () => {
       await new Promise((resolve) => setTimeout(resolve, 1))
       if (number === 50) settledAt = made
     }
-    // Sockets take some megabytes before they are full. From then on nothing more is made for them.
+    // Socket buffers absorb a few megabytes. Once they are full, no more events are serialized.
     expect(made).toBe(settledAt)
     expect(made).toBeLessThan(50 * clients.length)
   })

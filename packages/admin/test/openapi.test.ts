@@ -1,5 +1,4 @@
-// Goal: the description is true and whole. Method: a validator of descriptions reads it; its paths are the router's; and every answer in
-// this package's tests is held against it (described.ts), of which the last test here shows that it would notice.
+// Tests that the OpenAPI document is valid and matches the router, and that described.ts detects responses that violate it.
 import { Validator } from '@seriousme/openapi-schema-validator'
 import { describe, expect, it } from 'vitest'
 import { openapi } from '../src/openapi/document.ts'

@@ -1,4 +1,4 @@
-// Goal: options that cannot work are refused, all at once, by name, and nothing secret is repeated. Method: one of each kind.
+// Tests that invalid options are all reported at once, by name and without their values.
 import { expect, it } from 'vitest'
 import { createAdmin } from '../src/admin.ts'
 

@@ -1,4 +1,4 @@
-// Goal: the overview shows rings as their lookups work. Method: a real node, whose `ring.owner` is the judge.
+// Tests that the overview's ring shares match `ring.owner` on a real node.
 import { register } from '@hearsay/kv'
 import { createNode, memoryNetwork, type RingOptions, ringDesc } from '@hearsay/node'
 import { expect, it, onTestFinished } from 'vitest'

@@ -1,5 +1,4 @@
-// Goal: whoever follows the updates knows at each moment what whoever asks anew is told, and nothing is done while nobody looks.
-// Method: a fake node on time that passes by hand; updates applied by the page's own code.
+// Tests that applying the streamed updates reproduces a fresh snapshot, and that the overview stops when it has no clients.
 import { register } from '@hearsay/kv'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -77,7 +76,7 @@ describe('the previous value of a field', () => {
     const memory = new FieldMemory()
     for (let index = 0; index < MAX_REMEMBERED_KEYS; index++) memory.skip(`hits/${index}`)
     memory.learn('one more', { a: 1 })
-    // Nothing is known of the first key any more, not even that it existed.
+    // The first key has been evicted entirely.
     expect(memory.learn('hits/0', { a: 1 })).toEqual([{ path: 'a', after: '1' }])
   })
 
@@ -158,7 +157,7 @@ describe('/api/v1/overview', () => {
       node.memberList = [member('node-1', { incarnation: second })]
       system.pass(1000)
     }
-    // What was on its way already, perhaps a heartbeat, and then not forty updates.
+    // Expect the events already in flight and perhaps a heartbeat, but not all forty updates.
     const kinds: (string | undefined)[] = []
     while (kinds.at(-1) !== 'overview' && kinds.length < 10)
       kinds.push(/^event: (\w+)/.exec((await events.next())!)?.[1])

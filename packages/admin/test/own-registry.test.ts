@@ -1,4 +1,4 @@
-// Goal: an application's own registry of prom-client has the node's metrics among its own, as they are at each scrape.
+// Tests that an application's prom-client registry exports the node's current metrics at each scrape.
 import { Counter, Registry } from 'prom-client'
 import { expect, it } from 'vitest'
 import { registerMetrics } from '../src/metrics/metrics.ts'

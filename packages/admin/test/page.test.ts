@@ -1,5 +1,4 @@
-// Goal: the page runs nothing that is not ours, and says in words what is the case. Method: its HTML as a browser gets it, and the
-// functions that find the words; how it looks is for packages/admin/browser.
+// Tests the live page's HTML and the functions that produce its text. packages/admin/browser tests its rendering.
 import { describe, expect, it } from 'vitest'
 import { timeline } from '../page/sentence.ts'
 import { verdict } from '../page/verdict.ts'
@@ -74,7 +73,7 @@ describe('the cluster status', () => {
     expect(detail).toContain('The clock of n1 is ahead.')
   })
 
-  // The record of a dead member is removed after half a minute. Nobody may look before.
+  // A dead member is reaped after 30 seconds, possibly before the page is opened.
   const happened = (...events: readonly (readonly [minutes: number, type: TimelineJson['type'], name: string])[]) =>
     events.map(([minutes, type, name], id) => ({
       id: String(id),

@@ -1,4 +1,4 @@
-// Goal: an operator sees a partition ring as Mimir shows it, and changes what may be changed.
+// Tests the Mimir-compatible partition ring page and its forms.
 import { expect, it } from 'vitest'
 import { problemType, setUp } from './fake-node.ts'
 

@@ -1,6 +1,6 @@
-// Goal: dashboards and alerts of Mimir, Loki and Tempo show a member that was told to speak as one of them. Method: what their own mixins
-// select of rings and membership, written down from Mimir at 00568ed (operations/mimir-mixin), Loki 3.7.6 and Tempo 3.0.3
-// (operations/tempo-mixin), is looked for in the metrics of a member. Loki's mixin selects nothing of rings: there it is what Loki itself tells.
+// Tests that `metricsOf` exports the ring and membership metrics that each product's mixin queries. The names come from Mimir at 00568ed
+// (operations/mimir-mixin), Loki 3.7.6 and Tempo 3.0.3 (operations/tempo-mixin). Loki's mixin queries no ring metrics, so the test uses
+// those that Loki itself exports.
 import { expect, it } from 'vitest'
 import type { MetricsProgram } from '../src/metrics/programs.ts'
 import { halves, setUp } from './fake-node.ts'

@@ -1,5 +1,4 @@
-// Goal: an operator sees a ring as dskit's products show it, and tidies it up. Method: the handler around the
-// real store and ring.
+// Tests the dskit-compatible ring page, the ring metrics and forgetting instances, with a real store and ring.
 import { ringDesc } from '@hearsay/ring'
 import { describe, expect, it } from 'vitest'
 import { nowSeconds, problemType, setUp } from './fake-node.ts'

@@ -1,4 +1,4 @@
-// Goal: each remaining route answers as the design says. Method: known members, rings and counters behind the handler.
+// Tests the remaining routes against a fake node with known members, rings and counters.
 import { describe, expect, it } from 'vitest'
 import { createAdmin } from '../src/admin.ts'
 import { caller, halves, member, nowSeconds, problemType, setUp } from './fake-node.ts'

@@ -1,6 +1,6 @@
 // Reads server-sent events one by one, as a browser would.
 
-/** The blocks of a stream; `undefined` at its end. */
+/** Reads the blocks of an event stream. Reading returns `undefined` at the end of the stream. */
 export function reader(response: Response) {
   const stream = response.body!.getReader()
   const decoder = new TextDecoder()
@@ -21,5 +21,5 @@ export function reader(response: Response) {
   return { next, cancel: () => stream.cancel() }
 }
 
-/** What an event holds. */
+/** Parses the JSON data of an event. */
 export const data = (block: string | undefined) => JSON.parse(/^data: (.*)$/m.exec(block ?? '')![1]!)

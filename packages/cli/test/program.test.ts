@@ -1,4 +1,4 @@
-// Goal: the commands take the version, the member and their end from the caller. Method: `runCli` with functions that record their calls.
+// Tests that `runCli` uses the version and the hooks that its caller provides.
 // The tests of `@hearsay/daemon` run each command against a daemon.
 import { expect, it, vi } from 'vitest'
 import { type CliIo, exitCodes, runCli } from '../src/index.ts'

@@ -1,5 +1,4 @@
-// Goal: each profile gives the numbers of the original, flags lie on top, and whatever is wrong is said at once.
-// Method: expectations from dskit's flags and memberlist's presets.
+// Tests profile defaults, flag overrides and error reporting. Expected values come from dskit's flags and memberlist's presets.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -90,7 +89,7 @@ describe('profiles', () => {
       maxConcurrentWrites: 3,
       acquireWriterTimeoutMs: 250,
     })
-    // Loki and Tempo set what they have.
+    // Flags from Loki and Tempo override these defaults.
     expect(options('-profile=mimir', '-memberlist.max-concurrent-writes=3').tcp).toMatchObject({
       ...ofMimir,
       maxConcurrentWrites: 3,
@@ -124,7 +123,7 @@ describe('profiles', () => {
   })
 
   it('serf and alertmanager use the lan timings and the protocol versions that their members require', () => {
-    // But a name stays where its owner died until it is forgotten: a guest does not know better than its hosts.
+    // Unlike lan, these profiles follow their Go members: a dead member's name cannot be reclaimed until it is reaped.
     const { values: lan } = config('-profile=lan', '-memberlist.dead-node-reclaim-time=0')
     const versions = { min: 2, max: 5, current: 5 }
     expect(config('-profile=serf').values).toEqual({
@@ -304,7 +303,7 @@ describe('configuration errors', () => {
   })
 
   it.each(['join_members', 'join-members', 'joinmembers'])('suggest the right flag when the file key %s is used as a flag', (key) => {
-    // Under this profile, flags that nobody knows are ignored, and the member would start alone.
+    // This profile ignores unknown flags, so the member would otherwise start without seeds.
     expect(problems('-profile=mimir', `-memberlist.${key}=a`)).toEqual([
       { flag: `-memberlist.${key}`, message: expect.stringContaining('did you mean -memberlist.join?') },
     ])

@@ -1,5 +1,4 @@
-// Goal: every setting has one name in each source, and the sources have one order.
-// Method: the table of flags itself; each pair of sources against each other; variables as Kubernetes makes them.
+// Tests the name of each setting in each source, the precedence of the sources, and Kubernetes service variables.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,5 +1,4 @@
-// Goal: command lines mean what they mean to a Go program, and every mistake is reported at once.
-// Method: tables of forms; a small table of flags of every kind; durations against Go's documented notation.
+// Tests that flags and durations are parsed as in Go, and that all errors are reported at once.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { readArguments, resolveFlags } from '../src/config.ts'
@@ -50,7 +49,7 @@ describe('a flag', () => {
     [['-name='], ''],
     [['-name', ''], ''],
     [['-name=a=b'], 'a=b'],
-    // As in Go: what follows is the value, whatever it looks like.
+    // As in Go, the next argument is the value even if it looks like a flag.
     [['-name', '-x'], '-x'],
     [['-name=one', '-name=two'], 'two'],
   ])('given as %j is %j', (argv, value) => {

@@ -1,4 +1,4 @@
-// Goal: dskit's TLS flags mean what they mean there, and what cannot work is refused at start by the flag that said it.
+// Tests that the TLS flags behave as in dskit, and that invalid settings are rejected at startup by flag name.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ const options = (...argv: string[]) => {
     throw new Error(request.kind === 'invalid' ? problemLines(request.problems) : request.kind)
   return nodeOptions(request.config, logger)
 }
-/** What the flags mean, whether or not the files are there. */
+/** Returns the TLS options for these flags, whether or not the files exist. */
 const tlsOf = (...argv: string[]) => {
   const { assignments } = readArguments(
     flags,
@@ -35,7 +35,7 @@ const tlsOf = (...argv: string[]) => {
   }
   return nodeOptions({ profile: 'mimir', values, given, ...nothingElse }, logger).tls
 }
-/** What a start is refused with, a line a problem. */
+/** Returns the startup errors for these flags, one per line. */
 const refusal = (...argv: string[]): string[] => {
   const request = parseConfig(argv.map((flag) => `-memberlist.${flag}`))
   if (request.kind !== 'invalid') throw new Error('it would start')
