@@ -65,21 +65,24 @@ describe.concurrent('an acknowledged write', { timeout: 90_000 }, () => {
     for (const daemon of [one, two, three]) expect(await read(daemon, 'flags')).toContain('enabled')
   })
 
-  it.for([4 * 60_000, 8 * 3_600_000])('lasts for its TTL although the clock of another member is %i ms ahead', async (aheadMs) => {
-    const writer = await start('writer')
-    const seed = `-memberlist.join=${writer.ready.memberlist}`
-    const value = '{"entries":{"short":{"value":"brief","ttlMs":200000},"long":{"value":"permanent"}}}'
-    await kv(writer, ['put', 'bans', value, '--codec', 'hearsay.lastWriterMap'])
-    const reader = await startWithClockAhead(aheadMs, 'reader', seed)
-    expect(await shows(reader, 'bans', 'permanent')).not.toContain('brief')
+  it.for([4 * 60_000, 8 * 3_600_000])(
+    'lasts for its TTL although the clock of another member is %i ms ahead',
+    async (aheadMs) => {
+      const writer = await start('writer')
+      const seed = `-memberlist.join=${writer.ready.memberlist}`
+      const value = '{"entries":{"short":{"value":"brief","ttlMs":200000},"long":{"value":"permanent"}}}'
+      await kv(writer, ['put', 'bans', value, '--codec', 'hearsay.lastWriterMap'])
+      const reader = await startWithClockAhead(aheadMs, 'reader', seed)
+      expect(await shows(reader, 'bans', 'permanent')).not.toContain('brief')
 
-    // The reader passes its state to a new member, and then compares it with a member that has the entry.
-    const late = await start('late', `-memberlist.join=${reader.ready.memberlist}`)
-    await Promise.all([shows(late, 'bans', 'brief'), compares(reader)])
-    for (const daemon of [writer, late]) expect(await read(daemon, 'bans')).toContain('brief')
-    await eventually(
-      async () => (await fetch(`${writer.ready.http}/metrics`)).text(),
-      (metrics) => metrics.includes('hearsay_clock_skew_seconds{member="reader"}'),
-    )
-  })
+      // The reader passes its state to a new member, and then compares it with a member that has the entry.
+      const late = await start('late', `-memberlist.join=${reader.ready.memberlist}`)
+      await Promise.all([shows(late, 'bans', 'brief'), compares(reader)])
+      for (const daemon of [writer, late]) expect(await read(daemon, 'bans')).toContain('brief')
+      await eventually(
+        async () => (await fetch(`${writer.ready.http}/metrics`)).text(),
+        (metrics) => metrics.includes('hearsay_clock_skew_seconds{member="reader"}'),
+      )
+    },
+  )
 })

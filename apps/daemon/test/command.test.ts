@@ -433,9 +433,12 @@ describe('a CLI error', () => {
     expect(err).not.toMatch(/\n {4}at /)
   })
 
-  it.each([['--help'], ['kv', '--help'], ['--version']])('is not raised for %s, which prints its output and exits with status 0', async (...argv) => {
-    const { status, out, err } = await run(argv)
-    expect([status, err]).toEqual([0, ''])
-    expect(out.length).toBeGreaterThan(5)
-  })
+  it.each([['--help'], ['kv', '--help'], ['--version']])(
+    'is not raised for %s, which prints its output and exits with status 0',
+    async (...argv) => {
+      const { status, out, err } = await run(argv)
+      expect([status, err]).toEqual([0, ''])
+      expect(out.length).toBeGreaterThan(5)
+    },
+  )
 })

@@ -65,22 +65,25 @@ describe('-ring.key', () => {
   it.each([
     { flags: [], status: 409 },
     { flags: ['-ring.heartbeat-timeout=1m'], status: 204 },
-  ])('responds with $status to a request to forget a slow server without a member, given $flags', async ({ flags, status }) => {
-    const { http, get } = await start('-memberlist.nodename=a', '-ring.key=collectors/ring', ...flags)
-    const send = async (method: string, path: string, body: object) => {
-      const headers = { 'content-type': 'application/json' }
-      return (await fetch(`${http}/api/v1/${path}`, { method, headers, body: JSON.stringify(body) })).status
-    }
-    const aged = (seconds: number) => ({
-      addr: `127.0.0.2:${seconds}`,
-      timestamp: Math.floor(Date.now() / 1000) - seconds,
-      tokens: [seconds],
-    })
-    await send('PUT', 'kv/collectors%2Fring?codec=ringDesc', { ingesters: { slow: aged(119), gone: aged(160) } })
-    await soon(async () => (await get('/api/v1/rings/collectors%2Fring')).instances).toHaveLength(3)
-    expect(await send('POST', 'rings/collectors%2Fring/forget', { instance: 'gone' })).toBe(204)
-    expect(await send('POST', 'rings/collectors%2Fring/forget', { instance: 'slow' })).toBe(status)
-  })
+  ])(
+    'responds with $status to a request to forget a slow server without a member, given $flags',
+    async ({ flags, status }) => {
+      const { http, get } = await start('-memberlist.nodename=a', '-ring.key=collectors/ring', ...flags)
+      const send = async (method: string, path: string, body: object) => {
+        const headers = { 'content-type': 'application/json' }
+        return (await fetch(`${http}/api/v1/${path}`, { method, headers, body: JSON.stringify(body) })).status
+      }
+      const aged = (seconds: number) => ({
+        addr: `127.0.0.2:${seconds}`,
+        timestamp: Math.floor(Date.now() / 1000) - seconds,
+        tokens: [seconds],
+      })
+      await send('PUT', 'kv/collectors%2Fring?codec=ringDesc', { ingesters: { slow: aged(119), gone: aged(160) } })
+      await soon(async () => (await get('/api/v1/rings/collectors%2Fring')).instances).toHaveLength(3)
+      expect(await send('POST', 'rings/collectors%2Fring/forget', { instance: 'gone' })).toBe(204)
+      expect(await send('POST', 'rings/collectors%2Fring/forget', { instance: 'slow' })).toBe(status)
+    },
+  )
 
   it('stops the daemon when its tokens belong to another instance', async () => {
     const file = join(mkdtempSync(join(tmpdir(), 'hearsayd-ring-')), 'tokens.json')

@@ -205,12 +205,15 @@ describe('GET /api/v1/kv', () => {
     })
   })
 
-  it.each(['"x", "boot-a-1"', 'W/"boot-a-1"', '*'])('responds with 304 and no body if If-None-Match is %s', async (known) => {
-    const { call } = setUp()
-    await call(`${ring}?codec=ringDesc`, put(halves()))
-    const response = await call(ring, { headers: { 'if-none-match': known } })
-    expect([response.status, await response.text()]).toEqual([304, ''])
-  })
+  it.each(['"x", "boot-a-1"', 'W/"boot-a-1"', '*'])(
+    'responds with 304 and no body if If-None-Match is %s',
+    async (known) => {
+      const { call } = setUp()
+      await call(`${ring}?codec=ringDesc`, put(halves()))
+      const response = await call(ring, { headers: { 'if-none-match': known } })
+      expect([response.status, await response.text()]).toEqual([304, ''])
+    },
+  )
 
   it('responds with 404 for an unknown key', async () => {
     expect(await problemType(await setUp().call(ring))).toBe('key-unknown')

@@ -345,10 +345,13 @@ describe('/memberlist', () => {
 })
 
 describe('request handling', () => {
-  it.each(['/nowhere', '/api', '/api/v1', '/api/v1/kv/', '/api/v1/kv/a/b', '/live/'])('responds with 404 for %s', async (path) => {
-    const response = await setUp().call(path)
-    expect([response.status, await problemType(response)]).toEqual([404, 'not-found'])
-  })
+  it.each(['/nowhere', '/api', '/api/v1', '/api/v1/kv/', '/api/v1/kv/a/b', '/live/'])(
+    'responds with 404 for %s',
+    async (path) => {
+      const response = await setUp().call(path)
+      expect([response.status, await problemType(response)]).toEqual([404, 'not-found'])
+    },
+  )
 
   it.each([
     ['/live', 'POST', 'GET, HEAD'],

@@ -302,12 +302,15 @@ describe('configuration errors', () => {
     expect(lines[0]).toMatch(/^-\S+: \S/)
   })
 
-  it.each(['join_members', 'join-members', 'joinmembers'])('suggest the right flag when the file key %s is used as a flag', (key) => {
-    // This profile ignores unknown flags, so the member would otherwise start without seeds.
-    expect(problems('-profile=mimir', `-memberlist.${key}=a`)).toEqual([
-      { flag: `-memberlist.${key}`, message: expect.stringContaining('did you mean -memberlist.join?') },
-    ])
-  })
+  it.each(['join_members', 'join-members', 'joinmembers'])(
+    'suggest the right flag when the file key %s is used as a flag',
+    (key) => {
+      // This profile ignores unknown flags, so the member would otherwise start without seeds.
+      expect(problems('-profile=mimir', `-memberlist.${key}=a`)).toEqual([
+        { flag: `-memberlist.${key}`, message: expect.stringContaining('did you mean -memberlist.join?') },
+      ])
+    },
+  )
 
   it('suggest the mimir profile for Loki and Tempo', () => {
     expect(problems('-profile=loki')).toEqual([{ flag: '-profile', message: expect.stringContaining('mimir') }])
