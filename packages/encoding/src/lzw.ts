@@ -244,7 +244,7 @@ function makeEncoder(): (input: Uint8Array, maxBytes: number, sampleBytes?: numb
     restBits = 1
     let size = 1
     let at = 0
-    let isJudged = false
+    let isSampleChecked = false
     for (;;) {
       at = phrases.find(input, at)
       const isLast = phrases.count < DICTIONARY_PHRASES
@@ -256,9 +256,9 @@ function makeEncoder(): (input: Uint8Array, maxBytes: number, sampleBytes?: numb
       pieces.push(packed.slice(0, out))
       if (isLast) return concatBytes(pieces)
       // Check the compression ratio once, when the next dictionary could extend past the sample.
-      if (!isJudged && at >= sampleBytes - 2 * DICTIONARY_PHRASES) {
+      if (!isSampleChecked && at >= sampleBytes - 2 * DICTIONARY_PHRASES) {
         if (size >= at) return undefined
-        isJudged = true
+        isSampleChecked = true
       }
     }
   }

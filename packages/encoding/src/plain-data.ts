@@ -3,7 +3,7 @@
  * reference codec, so a getter in a value may be read more than once.
  */
 import { fastDecode } from './plain-data/fast-decoder.ts'
-import { fastEncode, NO_ROOM } from './plain-data/fast-encoder.ts'
+import { BUFFER_FULL, fastEncode } from './plain-data/fast-encoder.ts'
 import { referenceDecode, referenceEncode } from './plain-data/reference.ts'
 import { type InvalidData, MAX_VALUE_OBJECTS, type PlainValue } from './plain-data/values.ts'
 
@@ -44,7 +44,7 @@ export function encodeData(value: unknown, path: string, invalid: InvalidData): 
 /** The size of the buffers that {@link encodePooledData} shares between values. */
 const SLAB_BYTES = 8192
 /** A slab with less free space than this is replaced, so that values up to this size are always encoded in one pass. */
-const MIN_SLAB_ROOM_BYTES = 1024
+const MIN_SLAB_FREE_BYTES = 1024
 
 let slab = new Uint8Array(0)
 let slabBuffer = slab.buffer
@@ -57,14 +57,14 @@ let slabOffset = 0
  */
 export function encodePooledData(value: unknown, path: string, invalid: InvalidData): Uint8Array {
   if (isEncoding) return referenceEncode(value, path, invalid)
-  if (slab.length - slabOffset < MIN_SLAB_ROOM_BYTES) {
+  if (slab.length - slabOffset < MIN_SLAB_FREE_BYTES) {
     slab = new Uint8Array(SLAB_BYTES)
     slabBuffer = slab.buffer
     slabOffset = 0
   }
   const start = slabOffset
   const end = encodeExclusively(value, slab, start)
-  if (end < 0) return end === NO_ROOM ? encodeData(value, path, invalid) : referenceEncode(value, path, invalid)
+  if (end < 0) return end === BUFFER_FULL ? encodeData(value, path, invalid) : referenceEncode(value, path, invalid)
   slabOffset = end
   return new Uint8Array(slabBuffer, start, end - start)
 }

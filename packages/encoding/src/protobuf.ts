@@ -357,7 +357,7 @@ export class RepeatedUint32 {
         this.#values = page.subarray(free, free + count)
         free += count
       } else {
-        this.#makeRoom(count)
+        this.#ensureCapacity(count)
         this.#values.set(page.subarray(free, free + count), this.#length)
       }
       this.#length += count
@@ -369,7 +369,7 @@ export class RepeatedUint32 {
     return this.#length === this.#values.length ? this.#values : this.#values.slice(0, this.#length)
   }
 
-  #makeRoom(count: number): void {
+  #ensureCapacity(count: number): void {
     const needed = this.#length + count
     if (needed <= this.#values.length) return
     const grown = new Uint32Array(Math.max(needed, this.#values.length * 2))

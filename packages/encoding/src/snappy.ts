@@ -107,7 +107,7 @@ export function uncompressSnappy(block: Uint8Array, maxOutputBytes: number, room
   // Reject an impossible declared size before allocating. One element of two or three bytes yields at most 64 bytes.
   if (size > Math.ceil(reader.remaining / 2) * 64)
     reader.fail('malformed', `${reader.remaining} bytes cannot expand to the declared ${size}`, 0)
-  const output = room !== undefined && size <= room.length ? room.subarray(0, size) : unwritten(size)
+  const output = room !== undefined && size <= room.length ? room.subarray(0, size) : allocateUninitialized(size)
   uncompressBody(block, reader.offset, output)
   return output
 }
@@ -116,7 +116,7 @@ export function uncompressSnappy(block: Uint8Array, maxOutputBytes: number, room
 const LARGE_BYTES = 64 * 1024
 
 /** Allocates a buffer that may be uninitialized. The caller must overwrite all of it. */
-function unwritten(size: number): Uint8Array {
+function allocateUninitialized(size: number): Uint8Array {
   const { Buffer } = globalThis
   return size < LARGE_BYTES || !Buffer ? new Uint8Array(size) : new Uint8Array(Buffer.allocUnsafeSlow(size).buffer)
 }

@@ -200,7 +200,7 @@ export class TextCache {
   decode(bytes: Uint8Array, start: number, end: number): string {
     const length = end - start
     if (length > MAX_CACHED_TEXT_BYTES) return decodeText(bytes, start, end)
-    const slot = this.#gather(bytes, start, end)
+    const slot = this.#packAndHash(bytes, start, end)
     const count = (length + 3) >> 2
     if (this.#lengths[slot] === length && this.#holds(slot, count)) return this.#texts[slot]!
     const text = decodeText(bytes, start, end)
@@ -211,7 +211,7 @@ export class TextCache {
   }
 
   /** Packs the bytes into {@link #wanted}, and returns the slot that they hash to. */
-  #gather(bytes: Uint8Array, start: number, end: number): number {
+  #packAndHash(bytes: Uint8Array, start: number, end: number): number {
     const wanted = this.#wanted
     let hash = end - start
     let count = 0

@@ -5,7 +5,7 @@ import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fastDecode } from '../src/plain-data/fast-decoder.ts'
-import { fastEncode, NO_ROOM } from '../src/plain-data/fast-encoder.ts'
+import { BUFFER_FULL, fastEncode } from '../src/plain-data/fast-encoder.ts'
 import { referenceDecode, referenceEncode } from '../src/plain-data/reference.ts'
 import { decodeData, decodeDataRange, encodeData } from '../src/plain-data.ts'
 import { damage } from './property-samples.ts'
@@ -153,7 +153,7 @@ describe('the plain data codec', () => {
         const expected = referenceEncode(value, '$', invalid)
         const target = new Uint8Array(offset + Math.max(0, expected.length + spare)).fill(0xc1)
         const end = fastEncode(value, target, offset, target.length, 0)
-        expect(end).toBe(spare < 0 ? NO_ROOM : offset + expected.length)
+        expect(end).toBe(spare < 0 ? BUFFER_FULL : offset + expected.length)
         if (spare < 0) return
         const whole = Buffer.concat([Buffer.alloc(offset, 0xc1), expected, Buffer.alloc(spare, 0xc1)])
         expect(Buffer.compare(target, whole)).toBe(0)

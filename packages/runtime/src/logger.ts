@@ -85,14 +85,14 @@ const peerFields = ['peer', 'from', 'writer', 'claimedBy', 'member', 'name', 'se
 
 /** Returns a logger that passes warnings and errors to `process.emitWarning`, once per combination of code, peer and error. */
 function processWarnings(): ProblemLogger {
-  const said = new Set<string>()
+  const emitted = new Set<string>()
   const warn = (message: string, { code, ...fields }: ProblemFields): void => {
     const peer = peerFields.map((name) => fields[name]).find((value) => value !== undefined)
     const [error = '', ...stack] = stringOf(fields.error ?? '').split('\n')
     // Deduplicate by host, since a peer that reconnects has a different source port.
     const subject = [code, hostOf(peer), error].join(' ')
-    if (said.has(subject) || said.size >= MAX_LOGGED_SUBJECTS) return
-    said.add(subject)
+    if (emitted.has(subject) || emitted.size >= MAX_LOGGED_SUBJECTS) return
+    emitted.add(subject)
     const shown = Object.entries({ ...fields, ...(error && { error }) })
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => `${name}=${typeof value === 'string' ? value : textOf(value)}`)
@@ -141,7 +141,7 @@ export class ThrottledLogger {
   warn(subject: string, message: string, fields: ProblemFields): void {
     if (!this.#logger) return
     const now = this.#clock.now()
-    const key = this.#hasRoomFor(subject, now) ? subject : ''
+    const key = this.#hasCapacityFor(subject, now) ? subject : ''
     const last = this.#subjects.get(key)
     if (last && now - last.loggedAt < LOG_PERIOD_MS) {
       last.leftOut++
@@ -152,7 +152,7 @@ export class ThrottledLogger {
     this.#logger.warn(message, last?.leftOut ? { ...fields, alsoSinceThen: last.leftOut } : fields)
   }
 
-  #hasRoomFor(subject: string, now: number): boolean {
+  #hasCapacityFor(subject: string, now: number): boolean {
     if (this.#subjects.has(subject) || this.#subjects.size < MAX_LOGGED_SUBJECTS) return true
     const [oldest] = this.#subjects
     if (!oldest || now - oldest[1].loggedAt < LOG_PERIOD_MS) return false

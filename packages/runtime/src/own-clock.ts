@@ -29,7 +29,7 @@ export class OwnClock {
     this.#aheadOf.delete(peer)
     this.#aheadOf.set(peer, aheadMs)
     if (this.#aheadOf.size > MAX_COMPARED_PEERS) this.#aheadOf.delete(this.#aheadOf.keys().next().value!)
-    if (Math.abs(aheadMs) <= MAX_CLOCK_DIFFERENCE_MS || !this.#isSoForMost(Math.sign(aheadMs))) return false
+    if (Math.abs(aheadMs) <= MAX_CLOCK_DIFFERENCE_MS || !this.#isSkewedAgainstMajority(Math.sign(aheadMs))) return false
     const aheadSeconds = Math.round(aheadMs / 1000)
     if (aheadMs > 0)
       this.#warnings.warn(
@@ -46,7 +46,7 @@ export class OwnClock {
     return true
   }
 
-  #isSoForMost(sign: number): boolean {
+  #isSkewedAgainstMajority(sign: number): boolean {
     const count = [...this.#aheadOf.values()].filter((aheadMs) => aheadMs * sign > MAX_CLOCK_DIFFERENCE_MS).length
     return 2 * count > this.#aheadOf.size && (sign > 0 || count > 1)
   }

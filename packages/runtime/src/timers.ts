@@ -99,12 +99,12 @@ export class TimeLimit {
   /** Resolves to true if `step` completes before the deadline, and to false otherwise. Rejects if `step` rejects first. */
   allows(step: Promise<unknown>): Promise<boolean> {
     const stopTimer = new AbortController()
-    const timeIsOver = pause(
+    const expired = pause(
       this.timers,
       this.atMost(Number.POSITIVE_INFINITY),
       AbortSignal.any([stopTimer.signal, this.signal]),
     )
-    const outcomes = [step.then(() => true), timeIsOver.then(() => false)]
+    const outcomes = [step.then(() => true), expired.then(() => false)]
     return Promise.race(outcomes).finally(() => stopTimer.abort())
   }
 }

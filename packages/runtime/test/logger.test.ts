@@ -39,10 +39,10 @@ it('ThrottledLogger throttles subjects beyond its limit together until older sub
 
 describe('the logger option', () => {
   afterEach(() => vi.restoreAllMocks())
-  const heard = () => vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  const spyOnWarnings = () => vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
 
   it('defaults to one process warning for each code, peer and error', () => {
-    const warned = heard()
+    const warned = spyOnWarnings()
     const logger = loggerOf(undefined)
     for (const port of [1, 2])
       logger.warn('the label differs', { peer: `10.0.0.1:${port}`, code: 'HEARSAY_LABEL_MISMATCH' })
@@ -61,7 +61,7 @@ describe('the logger option', () => {
   })
 
   it('limits the number of peers for which process warnings are emitted', () => {
-    const warned = heard()
+    const warned = spyOnWarnings()
     const logger = loggerOf(undefined)
     for (let peer = 0; peer < 2 * MAX_LOGGED_SUBJECTS; peer++)
       logger.warn('it happened', { peer: `${peer}.example`, code })
@@ -69,7 +69,7 @@ describe('the logger option', () => {
   })
 
   it('disables logging when it is false', () => {
-    const warned = heard()
+    const warned = spyOnWarnings()
     loggerOf(false).error('it happened', { code })
     expect(warned).not.toHaveBeenCalled()
   })

@@ -20,7 +20,7 @@ export interface ContractTest {
 }
 
 /** Timeout for every expected event, long enough for a slow machine. */
-export const patienceMs = 30_000
+export const WAIT_TIMEOUT_MS = 30_000
 
 /** A listening transport and its recorded events. */
 export interface Side {
@@ -35,12 +35,12 @@ export interface Side {
 }
 
 /** Runs a test body with two listening transports, and closes them afterwards. */
-export async function withPair(make: MakeTransports, law: (a: Side, b: Side) => Promise<void>): Promise<void> {
+export async function withPair(make: MakeTransports, body: (a: Side, b: Side) => Promise<void>): Promise<void> {
   const pair = await make()
   try {
     const a = await listen(pair.a)
     const b = await listen(pair.b)
-    await law(a, b)
+    await body(a, b)
     a.guard.check()
     b.guard.check()
   } finally {
@@ -113,7 +113,7 @@ export interface RecordedStream {
 }
 
 /** Starts receiving from a stream, records each event, and then forwards it to the optional handler. */
-export function record(stream: TransportStream, guard: Guard, face: Partial<StreamHandler> = {}): RecordedStream {
+export function record(stream: TransportStream, guard: Guard, handler: Partial<StreamHandler> = {}): RecordedStream {
   const recorded: RecordedStream = { stream, chunks: [], receivedBytes: 0, ends: 0, closes: [], late: 0 }
   const noteCall = (name: string) => {
     guard.called(name)
@@ -125,17 +125,17 @@ export function record(stream: TransportStream, guard: Guard, face: Partial<Stre
         noteCall('onData')
         recorded.chunks.push(chunk)
         recorded.receivedBytes += chunk.length
-        face.onData?.(chunk)
+        handler.onData?.(chunk)
       },
       onEnd() {
         noteCall('onEnd')
         recorded.ends++
-        face.onEnd?.()
+        handler.onEnd?.()
       },
       onClose(error) {
         noteCall('onClose')
         recorded.closes.push(error)
-        face.onClose?.(error)
+        handler.onClose?.(error)
       },
     }),
   )
@@ -143,7 +143,7 @@ export function record(stream: TransportStream, guard: Guard, face: Partial<Stre
 }
 
 export async function dial(from: Side, to: Side): Promise<RecordedStream> {
-  const stream = await from.transport.dial(to.listening.advertised, { timeoutMs: patienceMs })
+  const stream = await from.transport.dial(to.listening.advertised, { timeoutMs: WAIT_TIMEOUT_MS })
   return record(stream, from.guard)
 }
 
@@ -163,7 +163,7 @@ export async function streamPair(a: Side, b: Side): Promise<[RecordedStream, Rec
 /** Polls until `condition` holds, and fails after {@link WAIT_TIMEOUT_MS}. */
 export async function eventually(what: string, condition: () => boolean): Promise<void> {
   for (let waitedMs = 0; !condition(); waitedMs += 5) {
-    assert.ok(waitedMs < patienceMs, `timed out waiting until ${what}`)
+    assert.ok(waitedMs < WAIT_TIMEOUT_MS, `timed out waiting until ${what}`)
     await pause(5)
   }
 }
@@ -175,7 +175,7 @@ export async function deliver(from: Side, to: Side, packet: Uint8Array): Promise
   const before = to.packets.length
   for (let attempt = 0; attempt < 5 && to.packets.length === before; attempt++) {
     from.guard.during('send', () => from.transport.send(to.listening.advertised, packet, 'gossip'))
-    for (let waitedMs = 0; waitedMs < patienceMs / 5 && to.packets.length === before; waitedMs += 5) await pause(5)
+    for (let waitedMs = 0; waitedMs < WAIT_TIMEOUT_MS / 5 && to.packets.length === before; waitedMs += 5) await pause(5)
   }
   assert.ok(to.packets.length > before, `a packet of ${packet.length} bytes did not arrive`)
   return to.packets[before]!

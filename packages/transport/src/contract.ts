@@ -11,12 +11,12 @@ import {
   eventually,
   listen,
   type MakeTransports,
-  patienceMs,
   pattern,
   pause,
   record,
   type Side,
   streamPair,
+  WAIT_TIMEOUT_MS,
   withPair,
 } from './contract-kit.ts'
 
@@ -36,24 +36,24 @@ export type { ContractTest, MakeTransports, TransportPair } from './contract-kit
  * ```
  */
 export function transportContract(make: MakeTransports, { describe, it }: ContractTest): void {
-  const law = (title: string, body: (a: Side, b: Side) => Promise<void>) => it(title, () => withPair(make, body))
+  const itWithPair = (title: string, body: (a: Side, b: Side) => Promise<void>) => it(title, () => withPair(make, body))
 
   describe('packets', () => {
-    law('arrive whole and unchanged: one byte', async (a, b) => {
+    itWithPair('arrive whole and unchanged: one byte', async (a, b) => {
       assertSameBytes((await deliver(a, b, Uint8Array.of(0))).bytes, Uint8Array.of(0))
     })
 
-    law('arrive whole and unchanged: every byte value', async (a, b) => {
+    itWithPair('arrive whole and unchanged: every byte value', async (a, b) => {
       const packet = Uint8Array.from({ length: 512 }, (_, i) => i & 255)
       assertSameBytes((await deliver(a, b, packet)).bytes, packet)
     })
 
-    law('arrive whole and unchanged: as large as the budget allows', async (a, b) => {
+    itWithPair('arrive whole and unchanged: as large as the budget allows', async (a, b) => {
       const packet = pattern(a.transport.packetBudgetBytes)
       assertSameBytes((await deliver(a, b, packet)).bytes, packet)
     })
 
-    law('arrive in both lanes, and also at the sender itself', async (a, b) => {
+    itWithPair('arrive in both lanes, and also at the sender itself', async (a, b) => {
       await eventually('a probe arrives', () => {
         if (b.packets.length === 0) a.transport.send(b.listening.advertised, Uint8Array.of(1), 'probe')
         return b.packets.length > 0
@@ -61,7 +61,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       await deliver(a, a, Uint8Array.of(2))
     })
 
-    law("carry their sender's advertised address, which can be replied to", async (a, b) => {
+    itWithPair("carry their sender's advertised address, which can be replied to", async (a, b) => {
       const { from } = await deliver(a, b, Uint8Array.of(1))
       assert.equal(from, a.listening.advertised)
       await eventually('the answer arrives', () => {
@@ -71,22 +71,25 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(a.packets[0]!.from, b.listening.advertised)
     })
 
-    law('are owned by the receiver: modifying one affects neither the sender nor later packets', async (a, b) => {
-      const packet = Uint8Array.of(1, 2, 3)
-      const first = await deliver(a, b, packet)
-      first.bytes.fill(9)
-      assertSameBytes(packet, Uint8Array.of(1, 2, 3))
-      assertSameBytes((await deliver(a, b, packet)).bytes, Uint8Array.of(1, 2, 3))
-    })
+    itWithPair(
+      'are owned by the receiver: modifying one affects neither the sender nor later packets',
+      async (a, b) => {
+        const packet = Uint8Array.of(1, 2, 3)
+        const first = await deliver(a, b, packet)
+        first.bytes.fill(9)
+        assertSameBytes(packet, Uint8Array.of(1, 2, 3))
+        assertSameBytes((await deliver(a, b, packet)).bytes, Uint8Array.of(1, 2, 3))
+      },
+    )
 
-    law('to an address without a listener are lost without an exception', async (a, b) => {
+    itWithPair('to an address without a listener are lost without an exception', async (a, b) => {
       const gone = b.listening.advertised
       await b.transport.close()
       for (const lane of ['gossip', 'probe'] as const) a.transport.send(gone, Uint8Array.of(1), lane)
       await pause(50)
     })
 
-    law('to an invalid address are dropped, counted and reported, and cause no exception', async (a) => {
+    itWithPair('to an invalid address are dropped, counted and reported, and cause no exception', async (a) => {
       a.guard.during('send', () => a.transport.send('', Uint8Array.of(1), 'gossip'))
       // A transport with its own address format may treat this as an unknown peer, and lose the packet without reporting a drop.
       await pause(20)
@@ -94,7 +97,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(a.drops.length, counted)
     })
 
-    law('that are too large are dropped, counted and reported', async (a, b) => {
+    itWithPair('that are too large are dropped, counted and reported', async (a, b) => {
       const packet = new Uint8Array(Math.max(a.transport.packetBudgetBytes, 65_507) + 1)
       a.guard.during('send', () => a.transport.send(b.listening.advertised, packet, 'gossip'))
       await eventually('the drop is reported', () => a.drops.length > 0)
@@ -103,7 +106,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(b.packets.length, 0)
     })
 
-    law('are counted, with their payload bytes', async (a, b) => {
+    itWithPair('are counted, with their payload bytes', async (a, b) => {
       await deliver(a, b, new Uint8Array(100))
       const sent = a.transport.stats()
       const received = b.transport.stats()
@@ -113,7 +116,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(received.packetBytesReceived, b.packets.length * 100)
     })
 
-    law('arrive during a burst of gossip to an unreachable peer', async (a, b) => {
+    itWithPair('arrive during a burst of gossip to an unreachable peer', async (a, b) => {
       const { transport } = a
       for (let i = 0; i < 50; i++) transport.send('127.0.0.1:9', Uint8Array.of(1), 'gossip')
       let rounds = 0
@@ -121,12 +124,12 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
         if (rounds++ % 20 === 0) transport.send(b.listening.advertised, Uint8Array.of(7), 'probe')
         return b.packets.length > 0
       })
-      assert.ok(rounds * 5 < patienceMs)
+      assert.ok(rounds * 5 < WAIT_TIMEOUT_MS)
     })
   })
 
   describe('streams', () => {
-    law('carry a megabyte in both directions at once, in order and unchanged', async (a, b) => {
+    itWithPair('carry a megabyte in both directions at once, in order and unchanged', async (a, b) => {
       const [near, far] = await streamPair(a, b)
       const there = pattern(1024 * 1024, 1)
       const back = pattern(1024 * 1024, 2)
@@ -143,7 +146,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.deepEqual([near.ends, far.ends], [1, 1])
     })
 
-    law('can be half closed: after an end the other side can still write', async (a, b) => {
+    itWithPair('can be half closed: after an end the other side can still write', async (a, b) => {
       const [near, far] = await streamPair(a, b)
       near.stream.write(Uint8Array.of(1, 2, 3))
       near.stream.end()
@@ -157,7 +160,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.deepEqual([near.closes, far.closes], [[undefined], [undefined]])
     })
 
-    law('buffer incoming data until `receive` is called', async (a, b) => {
+    itWithPair('buffer incoming data until `receive` is called', async (a, b) => {
       const stream = await a.transport.dial(b.listening.advertised, { timeoutMs: 5000 })
       stream.write(Uint8Array.of(0))
       await eventually('the stream is accepted', () => b.accepted.length === 1)
@@ -169,7 +172,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assertSameBytes(Buffer.concat(near.chunks), Uint8Array.of(1, 2))
     })
 
-    law('call `onClose` once and last when destroyed, with an error', async (a, b) => {
+    itWithPair('call `onClose` once and last when destroyed, with an error', async (a, b) => {
       const [near, far] = await streamPair(a, b)
       far.stream.write(pattern(100_000))
       a.guard.during('destroy', () => near.stream.destroy())
@@ -190,7 +193,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.deepEqual([near.late, far.late], [0, 0])
     })
 
-    law('call nothing but `onClose` after they are destroyed in a handler', async (a, b) => {
+    itWithPair('call nothing but `onClose` after they are destroyed in a handler', async (a, b) => {
       const stream = await a.transport.dial(b.listening.advertised, { timeoutMs: 5000 })
       stream.write(Uint8Array.of(0))
       await eventually('the stream is accepted', () => b.accepted.length === 1)
@@ -203,7 +206,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.deepEqual([near.chunks.length, near.ends, near.closes.length, near.late], [1, 0, 1, 0])
     })
 
-    law('call `onClose` even if `receive` is called after they closed', async (a, b) => {
+    itWithPair('call `onClose` even if `receive` is called after they closed', async (a, b) => {
       const stream = await a.transport.dial(b.listening.advertised, { timeoutMs: 5000 })
       stream.destroy()
       await pause(30)
@@ -213,12 +216,12 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(near.chunks.length, 0)
     })
 
-    law('allow `receive` only once', async (a, b) => {
+    itWithPair('allow `receive` only once', async (a, b) => {
       const near = await dial(a, b)
       assert.throws(() => record(near.stream, a.guard), { code: 'ALREADY_STARTED' })
     })
 
-    law('can be open in the hundreds concurrently', async (a, b) => {
+    itWithPair('can be open in the hundreds concurrently', async (a, b) => {
       b.onStream = (stream) =>
         record(stream, b.guard, { onData: (chunk) => stream.write(chunk), onEnd: () => stream.end() })
       const all = await Promise.all(Array.from({ length: 200 }, () => dial(a, b)))
@@ -232,14 +235,14 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(b.accepted.length, 200)
     })
 
-    law('are counted', async (a, b) => {
+    itWithPair('are counted', async (a, b) => {
       await streamPair(a, b)
       await streamPair(a, b)
       assert.equal(a.transport.stats().streamsOpened, 2)
       assert.equal(b.transport.stats().streamsAccepted, 2)
     })
 
-    law('have the dialled address as `remote`', async (a, b) => {
+    itWithPair('have the dialled address as `remote`', async (a, b) => {
       const [near, far] = await streamPair(a, b)
       assert.equal(near.stream.remote, b.listening.advertised)
       assert.notEqual(far.stream.remote, '')
@@ -247,7 +250,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
   })
 
   describe('dials', () => {
-    law('to an address without a listener are rejected with a code, within their timeout', async (a, b) => {
+    itWithPair('to an address without a listener are rejected with a code, within their timeout', async (a, b) => {
       const gone = b.listening.advertised
       await b.transport.close()
       const error = await rejection(a.transport.dial(gone, { timeoutMs: 2000 }))
@@ -256,13 +259,13 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(error.address, gone)
     })
 
-    law('that are aborted before they begin are rejected', async (a, b) => {
+    itWithPair('that are aborted before they begin are rejected', async (a, b) => {
       const signal = AbortSignal.abort(new Error('no longer wanted'))
       const error = await rejection(a.transport.dial(b.listening.advertised, { timeoutMs: 2000, signal }))
       assert.equal(error.code, 'ABORTED')
     })
 
-    law('that are aborted in flight are rejected', async (a, b) => {
+    itWithPair('that are aborted in flight are rejected', async (a, b) => {
       const controller = new AbortController()
       const dialling = a.transport.dial(b.listening.advertised, { timeoutMs: 2000, signal: controller.signal })
       controller.abort(new Error('no longer wanted'))
@@ -271,7 +274,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal((error.cause as Error).message, 'no longer wanted')
     })
 
-    law('are not affected by a signal that aborts later', async (a, b) => {
+    itWithPair('are not affected by a signal that aborts later', async (a, b) => {
       const controller = new AbortController()
       const { advertised } = b.listening
       const near = record(await a.transport.dial(advertised, { timeoutMs: 2000, signal: controller.signal }), a.guard)
@@ -282,19 +285,19 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(near.closes.length, 0)
     })
 
-    law('that are pending when the transport closes are rejected', async (a, b) => {
+    itWithPair('that are pending when the transport closes are rejected', async (a, b) => {
       const dialling = rejection(a.transport.dial(b.listening.advertised, { timeoutMs: 5000 }))
       await a.transport.close()
       assert.equal((await dialling).code, 'CLOSED')
     })
 
-    law('after the transport closed are rejected', async (a, b) => {
+    itWithPair('after the transport closed are rejected', async (a, b) => {
       await a.transport.close()
       const error = await rejection(a.transport.dial(b.listening.advertised, { timeoutMs: 1000 }))
       assert.equal(error.code, 'CLOSED')
     })
 
-    law('work in both directions concurrently', async (a, b) => {
+    itWithPair('work in both directions concurrently', async (a, b) => {
       const [there, back] = await Promise.all([dial(a, b), dial(b, a)])
       there.stream.write(Uint8Array.of(1))
       back.stream.write(Uint8Array.of(2))
@@ -306,11 +309,11 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
   })
 
   describe('opening and closing', () => {
-    law('listens once', async (a) => {
+    itWithPair('listens once', async (a) => {
       await assert.rejects(listen(a.transport), { code: 'ALREADY_STARTED' })
     })
 
-    law('cannot be opened again after closing', async (a) => {
+    itWithPair('cannot be opened again after closing', async (a) => {
       await a.transport.close()
       await assert.rejects(listen(a.transport), { code: 'CLOSED' })
     })
@@ -326,7 +329,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       await cleanup()
     })
 
-    law('ends its streams when it closes, at both ends', async (a, b) => {
+    itWithPair('ends its streams when it closes, at both ends', async (a, b) => {
       const [near, far] = await streamPair(a, b)
       await a.transport.close()
       assert.equal(near.closes.length, 1)
@@ -334,7 +337,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       await eventually('the peer notices', () => far.ends + far.closes.length > 0)
     })
 
-    law('calls no handler after it has closed', async (a, b) => {
+    itWithPair('calls no handler after it has closed', async (a, b) => {
       await deliver(a, b, Uint8Array.of(1))
       const [near, far] = await streamPair(a, b)
       for (let i = 0; i < 20; i++) a.transport.send(b.listening.advertised, Uint8Array.of(2), 'gossip')
@@ -351,13 +354,13 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(far.late, 0)
     })
 
-    law('counts what is sent after closing as lost, and does not throw', async (a, b) => {
+    itWithPair('counts what is sent after closing as lost, and does not throw', async (a, b) => {
       await a.transport.close()
       a.transport.send(b.listening.advertised, Uint8Array.of(1), 'gossip')
       assert.equal(a.transport.stats().drops.closed, 1)
     })
 
-    law('increases `activity`, if there is one, when something arrives', async (a, b) => {
+    itWithPair('increases `activity`, if there is one, when something arrives', async (a, b) => {
       if (b.transport.activity === undefined) return
       const before = b.transport.activity()
       await deliver(a, b, Uint8Array.of(1))

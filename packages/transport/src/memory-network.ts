@@ -192,15 +192,15 @@ export class Network {
       stats.lost++
       return this.later(from, to, done)
     }
-    let underWay = this.#happens(duplicate) ? 2 : 1
-    if (underWay === 2) stats.duplicated++
-    for (let copy = underWay; copy > 0; copy--) {
+    let copiesInFlight = this.#happens(duplicate) ? 2 : 1
+    if (copiesInFlight === 2) stats.duplicated++
+    for (let copy = copiesInFlight; copy > 0; copy--) {
       // Copy the packet, since the receiver may modify it.
       const bytes = new Uint8Array(packet)
       const isDelayed = this.#happens(reorder) && reorderByMs > 0
       if (isDelayed) stats.reordered++
       const arrive = () => {
-        if (--underWay === 0) done()
+        if (--copiesInFlight === 0) done()
         const transport = this.transports.get(to)
         if (this.isCut(from, to)) stats.cut++
         else if (transport === undefined) stats.unclaimed++
@@ -313,13 +313,13 @@ class MemoryTransport implements Transport {
       signal?.addEventListener('abort', onAbort, { once: true })
       this.#abandonDials.add(abandon)
       // Simulate a TCP handshake with one round trip. On a cut link, the dial times out.
-      const isOver = () => !this.#abandonDials.has(abandon)
+      const isSettled = () => !this.#abandonDials.has(abandon)
       network.later(from, to, () => {
-        if (isOver() || network.isCut(from, to)) return
+        if (isSettled() || network.isCut(from, to)) return
         const peer = network.transports.get(to)
         stream = peer && this.#connect(peer, to)
         network.later(to, from, () => {
-          if (isOver() || network.isCut(to, from)) return
+          if (isSettled() || network.isCut(to, from)) return
           if (stream === undefined) return fail(dialRefused(to))
           settle()
           this.#counters.streamsOpened++
@@ -379,7 +379,7 @@ class MemoryTransport implements Transport {
     peer.#counters.streamsAccepted++
     peer.#counters.activity++
     peer.#handler?.onStream(far)
-    if (!far.taken) far.destroy()
+    if (!far.isReceiving) far.destroy()
     return near
   }
 

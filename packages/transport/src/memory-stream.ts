@@ -49,7 +49,7 @@ export class MemoryStream implements TransportStream {
   }
 
   /** Whether `receive` was called. */
-  get taken(): boolean {
+  get isReceiving(): boolean {
     return this.#handler !== undefined
   }
 

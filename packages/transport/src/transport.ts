@@ -301,7 +301,7 @@ const MAX_WAITING_DIALS = 16_384
 /** Limits the number of concurrent dials to each peer. */
 export class DialBudget {
   readonly #schedule: Schedule
-  readonly #peers = new Map<Address, { underWay: number; readonly waiting: Set<() => void> }>()
+  readonly #peers = new Map<Address, { inFlight: number; readonly waiting: Set<() => void> }>()
 
   constructor(schedule: Schedule) {
     this.#schedule = schedule
@@ -311,21 +311,21 @@ export class DialBudget {
    * Runs `dial` once fewer than {@link MAX_DIALS_PER_PEER} dials to `to` are in flight. The timeout and signal also apply to the wait.
    */
   async within<T>(to: Address, options: DialOptions, dial: () => Promise<T>): Promise<T> {
-    const peer = this.#peers.get(to) ?? { underWay: 0, waiting: new Set() }
+    const peer = this.#peers.get(to) ?? { inFlight: 0, waiting: new Set() }
     this.#peers.set(to, peer)
-    if (peer.underWay < MAX_DIALS_PER_PEER) peer.underWay++
-    else await this.#turn(to, options, peer.waiting)
+    if (peer.inFlight < MAX_DIALS_PER_PEER) peer.inFlight++
+    else await this.#waitForSlot(to, options, peer.waiting)
     try {
       return await dial()
     } finally {
       const [next] = peer.waiting
       if (next) next()
-      else if (--peer.underWay === 0) this.#peers.delete(to)
+      else if (--peer.inFlight === 0) this.#peers.delete(to)
     }
   }
 
   /** Queues a dial, and resolves when a finished dial hands over its slot. */
-  #turn(to: Address, { timeoutMs, signal }: DialOptions, waiting: Set<() => void>): Promise<void> {
+  #waitForSlot(to: Address, { timeoutMs, signal }: DialOptions, waiting: Set<() => void>): Promise<void> {
     return new Promise((resolve, reject) => {
       if (waiting.size >= MAX_WAITING_DIALS)
         throw new TransportError('DIAL_FAILED', `Too many dials to ${to} are queued: ${waiting.size}.`, to)

@@ -19,7 +19,7 @@ class StubbornSocket implements DatagramSocket {
   }
 
   /** Flushes the socket's send queue and accepts all later datagrams. */
-  relent(): void {
+  unblock(): void {
     this.refuses = false
     for (const { packet, onSettled } of this.queue.splice(0)) {
       this.sent.push(`${packet[0]} queued`)
@@ -53,7 +53,7 @@ describe('datagrams', () => {
     sender.send(peer, Uint8Array.of(99), 'probe')
     // The first gossip packet is in the socket's send queue, and the probe follows it, ahead of the other four.
     expect(socket.queue.map(({ packet }) => packet[0])).toEqual([1, 99])
-    socket.relent()
+    socket.unblock()
     expect(socket.sent).toEqual([
       '1 queued',
       '2 to 10.0.0.1 7946',
@@ -97,7 +97,7 @@ describe('datagrams', () => {
     expect(counters.stats().drops).toEqual({ 'queue-full': 3 })
     sender.send(peer, Uint8Array.of(2), 'gossip')
     expect(socket.queue).toHaveLength(datagramSenderLimits.maxQueuedProbes)
-    socket.relent()
+    socket.unblock()
     expect(socket.sent.at(-1)).toBe('2 to 10.0.0.1 7946')
   })
 

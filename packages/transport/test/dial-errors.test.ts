@@ -7,8 +7,8 @@ it.each([
   ['EHOSTUNREACH', 'correct the address, or check the network'],
   ['ENETUNREACH', 'correct the address, or check the network'],
   ['EMFILE', 'cannot be reached: EMFILE'],
-])('the dial error for %s suggests a remedy', (code, told) => {
-  expect(dialFailed('10.0.0.9:7946', Object.assign(new Error(code), { code })).message).toContain(told)
+])('the dial error for %s suggests a remedy', (code, remedy) => {
+  expect(dialFailed('10.0.0.9:7946', Object.assign(new Error(code), { code })).message).toContain(remedy)
 })
 
 it('the error for a refused IPv6 dial suggests making the peer listen on IPv6', () => {

@@ -452,11 +452,11 @@ export function blockWith(sizeBytes: number): ByteWriter {
 }
 
 /** Free space reserved for encoding one message, which suffices for nearly all of them. The writer grows for a larger one. */
-const ENOUGH_BYTES = 1024
+const MESSAGE_RESERVE_BYTES = 1024
 
 /** Encodes a message, starting with its type byte. Returns a read-only view of a shared block. */
 export function encodeMessage(message: PacketMessage): Uint8Array {
-  const writer = blockWith(message.type === 'user' ? 1 + message.payload.length : ENOUGH_BYTES)
+  const writer = blockWith(message.type === 'user' ? 1 + message.payload.length : MESSAGE_RESERVE_BYTES)
   const start = writer.size
   if (message.type === 'user') {
     writer.u8(MessageType.user)

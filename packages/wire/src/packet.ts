@@ -69,12 +69,12 @@ export function openPacket(
   datagram: Uint8Array,
   { label = '', labelMode = 'strict', encryption }: OpenOptions = {},
 ): Opened {
-  if (datagram.length === 0) return refused('empty', 0, 'an empty datagram')
+  if (datagram.length === 0) return rejected('empty', 0, 'an empty datagram')
   // Sockets deliver Buffers, whose `slice()` does not copy, so a sliced field would retain the whole packet.
   const bytes = plainBytes(datagram)
   const read = readLabel(bytes)
   if (read.kind === 'malformed') return { ok: false, drop: read.drop }
-  if (read.kind === 'need-more') return refused('label-malformed', datagram.length, 'the label header is truncated')
+  if (read.kind === 'need-more') return rejected('label-malformed', datagram.length, 'the label header is truncated')
   const drop = checkLabel(read.label, label, labelMode)
   if (drop) return { ok: false, drop }
   const { sizeBytes } = read
@@ -82,7 +82,7 @@ export function openPacket(
   const keys = encryption?.keyring.keys() ?? []
   if (keys.length === 0)
     return looksEncrypted(body)
-      ? refused('encrypted', sizeBytes, 'the packet appears to be encrypted, but no key is installed')
+      ? rejected('encrypted', sizeBytes, 'the packet appears to be encrypted, but no key is installed')
       : { ok: true, payload: body }
   let payload = openBody(body, keys, labelBytes(label))
   // The label is associated data. During a label change, peers may encrypt under either the old or the new label.
@@ -90,15 +90,15 @@ export function openPacket(
   if (payload) return { ok: true, payload }
   if (!requiresEncryption(encryption)) return { ok: true, payload: body }
   return looksPlain(body)
-    ? refused('not-encrypted', sizeBytes, 'the packet is not encrypted, but encryption is required')
-    : refused(
+    ? rejected('not-encrypted', sizeBytes, 'the packet is not encrypted, but encryption is required')
+    : rejected(
         'decrypt-failed',
         sizeBytes,
         'decryption failed with every installed key: wrong key, wrong label, or corrupt data',
       )
 }
 
-function refused(reason: DropReason, offset: number, detail: string): Opened {
+function rejected(reason: DropReason, offset: number, detail: string): Opened {
   return { ok: false, drop: { reason, offset, detail } }
 }
 

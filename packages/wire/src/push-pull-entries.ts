@@ -53,11 +53,11 @@ export const wordsOf = (bytes: Uint8Array): Words => ({
 })
 
 /** Maximum size of an encoded entry, excluding the contents of its name, address and metadata. */
-const ENTRY_ROOM_BYTES = 96
+const ENTRY_OVERHEAD_BYTES = 96
 
 /** Returns an upper bound on the encoded size of an entry. */
-export const entryRoom = ({ name, address, meta }: NodeState): number =>
-  ENTRY_ROOM_BYTES + textFieldRoom(name) + (address?.length ?? 0) + (meta?.length ?? 0)
+export const maxEntrySize = ({ name, address, meta }: NodeState): number =>
+  ENTRY_OVERHEAD_BYTES + textFieldRoom(name) + (address?.length ?? 0) + (meta?.length ?? 0)
 
 /** Writes an entry at `start` and returns the offset after it. The buffer must have enough free space; see {@link maxEntrySize}. */
 export function putEntry({ bytes, view }: Words, start: number, node: NodeState): number {
@@ -83,7 +83,7 @@ export function entryEnd({ bytes, view }: Words, start: number, end: number): nu
 }
 
 /** Returns whether the two entries that end at the given offsets have the same state and versions. */
-export function isOfKind(bytes: Uint8Array, end: number, otherEnd: number): boolean {
+export function haveSameKind(bytes: Uint8Array, end: number, otherEnd: number): boolean {
   for (let back = KIND_BYTES; back > 0; back--) if (bytes[end - back] !== bytes[otherEnd - back]) return false
   return true
 }
@@ -240,7 +240,7 @@ export class PackedStates implements NodeStates {
   }
 
   add(entry: NodeState): void {
-    const needed = this.#end + entryRoom(entry)
+    const needed = this.#end + maxEntrySize(entry)
     if (needed > this.#words.bytes.length) this.#grow(needed)
     this.#end = putEntry(this.#words, this.#end, entry)
     this.#length++
@@ -300,7 +300,7 @@ export class ReceivedStates implements NodeStates {
       const past = entryEnd(words, offset, Math.min(end, offset + MAX_NODE_STATE_BYTES))
       if (past < 0) return
       entries.push(offset)
-      if (this.#kindEnd === 0 || !isOfKind(bytes, past, this.#kindEnd)) {
+      if (this.#kindEnd === 0 || !haveSameKind(bytes, past, this.#kindEnd)) {
         this.#kinds.push(offset)
         this.#kindEnd = past
       }

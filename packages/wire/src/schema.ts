@@ -205,7 +205,7 @@ export class BodyCodec<Body extends object> {
       const value = body[property]
       if (omitEmpty && isEmpty(value)) continue
       // The estimate is faster than the exact size, which is computed only when the estimate does not fit.
-      if (at + keyBytes.length + valueRoom(type, value) > target.length) {
+      if (at + keyBytes.length + maxValueSize(type, value) > target.length) {
         writer.seek(at)
         target = writer.claim(keyBytes.length + valueSize(type, value))
       }
@@ -321,7 +321,7 @@ function valueSize(type: FieldType, value: unknown): number {
 }
 
 /** Returns an upper bound on the encoded size of a value. */
-function valueRoom(type: FieldType, value: unknown): number {
+function maxValueSize(type: FieldType, value: unknown): number {
   if (type === 'text') return textFieldRoom(value as string)
   const isBytes = type === 'bytes' || type === 'hello'
   return SCALAR_ROOM_BYTES + (isBytes && value !== null ? (value as Uint8Array).length : 0)

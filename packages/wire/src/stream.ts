@@ -153,11 +153,11 @@ export type StreamResult =
 
 const needMore: StreamResult = { kind: 'need-more' }
 
-function failure(reason: DropReason, offset: number, detail: string, answer = false): StreamResult {
-  return { kind: 'failed', drop: { reason, offset, detail }, reply: answer ? detail : undefined }
+function failure(reason: DropReason, offset: number, detail: string, shouldReply = false): StreamResult {
+  return { kind: 'failed', drop: { reason, offset, detail }, reply: shouldReply ? detail : undefined }
 }
 
-const above = (most: number, offset: number, what: string): StreamResult =>
+const tooLarge = (most: number, offset: number, what: string): StreamResult =>
   failure('too-large', offset, `${what}; the limit is ${most}`)
 
 const allowedTypes: Readonly<Record<StreamRole, ReadonlySet<number>>> = {
@@ -170,7 +170,7 @@ class MessageReader {
   readonly #role: StreamRole
   readonly #maxUserStateBytes: number
   readonly #maxNodeStates: number
-  #unusualNodes = 0
+  #nonCanonicalNodes = 0
   isPushPull = false
   #map = new MapProgress()
   /** The push/pull header, once it has been decoded. */
@@ -230,7 +230,7 @@ class MessageReader {
   #readUser(reader: ByteReader): StreamResult {
     const { payloadBytes } = this.#bounded(userHeader, reader, MAX_SMALL_MESSAGE_BYTES)
     if (payloadBytes < 0 || payloadBytes > MAX_STREAM_USER_BYTES)
-      return above(MAX_STREAM_USER_BYTES, this.offset, `a user message of ${payloadBytes} bytes`)
+      return tooLarge(MAX_STREAM_USER_BYTES, this.offset, `a user message of ${payloadBytes} bytes`)
     if (payloadBytes > reader.remaining) return needMore
     return { kind: 'message', message: { type: 'user', payload: reader.take(payloadBytes) } }
   }
@@ -239,7 +239,7 @@ class MessageReader {
     this.isPushPull = true
     const header = this.#bounded(pushPullHeader, reader, MAX_SMALL_MESSAGE_BYTES)
     if (header.nodeCount < 0 || header.nodeCount > this.#maxNodeStates)
-      return above(this.#maxNodeStates, this.offset, `${header.nodeCount} entries`)
+      return tooLarge(this.#maxNodeStates, this.offset, `${header.nodeCount} entries`)
     this.#header = header
     this.offset = reader.offset
     return this.#readNodes(reader, header)
@@ -253,7 +253,7 @@ class MessageReader {
       if (!this.#map.values) nodes.read(reader, nodeCount)
       this.offset = reader.offset
       if (nodes.length === nodeCount) break
-      if (this.#unusualNodes >= MAX_UNUSUAL_NODE_STATES)
+      if (this.#nonCanonicalNodes >= MAX_UNUSUAL_NODE_STATES)
         return failure(
           'too-large',
           this.offset,
@@ -261,11 +261,11 @@ class MessageReader {
         )
       nodes.add(this.#bounded(nodeState, reader, MAX_NODE_STATE_BYTES))
       // A canonical entry also takes the slow path if it is split across chunks, and must not count towards the limit.
-      if (entryEnd(wordsOf(reader.bytes), this.offset, reader.offset) < 0) this.#unusualNodes++
+      if (entryEnd(wordsOf(reader.bytes), this.offset, reader.offset) < 0) this.#nonCanonicalNodes++
       this.offset = reader.offset
     }
     if (userStateBytes < 0 || userStateBytes > this.#maxUserStateBytes)
-      return above(this.#maxUserStateBytes, reader.offset, `a user state of ${userStateBytes} bytes`)
+      return tooLarge(this.#maxUserStateBytes, reader.offset, `a user state of ${userStateBytes} bytes`)
     if (userStateBytes > reader.remaining) return needMore
     const message: PushPull = {
       type: 'push-pull',
@@ -371,7 +371,7 @@ export class StreamReader {
   /** Returns the message if it is complete, or else the current state. Never throws. */
   next(): StreamResult {
     if (this.#result.kind === 'need-more') this.#result = this.#read()
-    if (this.#result.kind === 'need-more' && this.#ended) this.#result = this.#cutShort()
+    if (this.#result.kind === 'need-more' && this.#ended) this.#result = this.#truncated()
     return this.#result
   }
 
@@ -501,7 +501,7 @@ export class StreamReader {
     return failure(reason, this.#offset, `inside the ${wrapped} message: ${detail}`)
   }
 
-  #cutShort(): StreamResult {
+  #truncated(): StreamResult {
     if (this.#length === 0) return failure('empty', 0, 'the stream ended before its first byte')
     if (!this.#labelRead) return failure('label-malformed', this.#length, 'the stream ended inside the label header')
     return failure('truncated', this.#length, 'the stream ended inside a message')

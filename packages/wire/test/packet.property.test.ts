@@ -7,21 +7,21 @@ import { checkLabel, labelHeader, readLabel } from '../src/label.ts'
 import { MAX_LABEL_BYTES } from '../src/limits.ts'
 import type { PacketMessage } from '../src/messages.ts'
 import { type DecodedPacket, decodePacket, encodePacket, openPacket, Part, sealPacket } from '../src/packet.ts'
-import { canonical, damage, join, packetMessages, type Surroundings, surroundings } from './property-samples.ts'
+import { canonical, damage, join, packetMessages, type WireSettings, wireSettings } from './property-samples.ts'
 
 const compression = fc.constantFrom('none', 'lzw', 'snappy')
 const options = fc.record({ compression, checksum: fc.boolean() })
 const lists = fc.array(packetMessages, { minLength: 1, maxLength: 12 })
-const packets = fc.tuple(lists, options, surroundings)
+const packets = fc.tuple(lists, options, wireSettings)
 const partsOf = (messages: readonly PacketMessage[]): Part[] => messages.map((message) => new Part(message))
 const build = ([messages, how, around]: readonly [
   PacketMessage[],
   typeof options extends fc.Arbitrary<infer T> ? T : never,
-  Surroundings,
+  WireSettings,
 ]) => sealPacket(encodePacket(partsOf(messages), how), around)
 
 /** Opens and decodes a datagram as a receiver would. */
-function receive(datagram: Uint8Array, around: Surroundings): DecodedPacket {
+function receive(datagram: Uint8Array, around: WireSettings): DecodedPacket {
   const opened = openPacket(datagram, around)
   return opened.ok ? decodePacket(opened.payload) : { messages: [], drops: [opened.drop] }
 }

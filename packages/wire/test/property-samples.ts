@@ -48,14 +48,14 @@ export const damage: fc.Arbitrary<Damage> = fc.oneof(
 export const keys = [16, 24, 32].map((length) => new Uint8Array(length).fill(length))
 
 /** A cluster's wire settings: the label, the label mode, and encryption in either version or none. */
-export interface Surroundings {
+export interface WireSettings {
   readonly label: string
   readonly labelMode: LabelMode
   readonly encryption?: Encryption
 }
 
 /** Generates arbitrary wire settings. */
-export const surroundings: fc.Arbitrary<Surroundings> = fc
+export const wireSettings: fc.Arbitrary<WireSettings> = fc
   .record({
     label: fc.constantFrom('', 'prod', 'é'.repeat(127)),
     ignore: fc.boolean(),

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import type { KnownNames, NodeState, NodeStates, PushPull } from '../src/messages.ts'
 import { nodeState, pushPullHeader } from '../src/messages.ts'
-import { entryAt, entryEnd, entryRoom, PackedStates, putEntry, wordsOf } from '../src/push-pull-entries.ts'
+import { entryAt, entryEnd, maxEntrySize, PackedStates, putEntry, wordsOf } from '../src/push-pull-entries.ts'
 import { StreamReader } from '../src/stream.ts'
 import { join, nodeStates } from './property-samples.ts'
 import { edges, uint16, uint32, versions } from './samples.ts'
@@ -71,7 +71,7 @@ describe('a push/pull entry', () => {
   it('is encoded as by the schema, within its estimated size', () => {
     fc.assert(
       fc.property(entries, fc.nat(30), (node, start) => {
-        const bytes = new Uint8Array(start + entryRoom(node))
+        const bytes = new Uint8Array(start + maxEntrySize(node))
         const end = putEntry(wordsOf(bytes), start, node)
         expect(toHex(bytes.subarray(0, end))).toBe('00'.repeat(start) + toHex(bySchema(node)))
       }),

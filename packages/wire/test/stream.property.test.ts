@@ -7,13 +7,13 @@ import type { DropReason } from '../src/drop.ts'
 import { labelHeader } from '../src/label.ts'
 import type { StreamMessage } from '../src/messages.ts'
 import { encodeStreamMessage, StreamReader, type StreamResult, type StreamRole } from '../src/stream.ts'
-import { damage, join, replies, requests, type Surroundings, surroundings } from './property-samples.ts'
+import { damage, join, replies, requests, type WireSettings, wireSettings } from './property-samples.ts'
 
 const compression = fc.constantFrom('none', 'lzw', 'snappy')
 interface Sample {
   readonly role: StreamRole
   readonly message: StreamMessage
-  readonly around: Surroundings
+  readonly around: WireSettings
   readonly bytes: Uint8Array
 }
 const samples: fc.Arbitrary<Sample> = fc
@@ -23,7 +23,7 @@ const samples: fc.Arbitrary<Sample> = fc
       role: fc.constant(role),
       message: role === 'acceptor' ? requests : replies,
       compression,
-      around: surroundings,
+      around: wireSettings,
     }),
   )
   .map(({ role, message, compression, around }) => {
@@ -48,7 +48,7 @@ function readIn(sizes: readonly number[], sample: Sample, bytes: Uint8Array, end
 }
 
 /** Reduces a result to the parts that must not depend on chunking: the message, or the drop reason and reply. Bytes become hex. */
-function told(result: StreamResult): unknown {
+function comparable(result: StreamResult): unknown {
   if (result.kind === 'failed') return { kind: 'failed', reason: result.drop.reason, reply: result.reply }
   return result.kind === 'need-more' ? result : plain(result.message)
 }
@@ -67,10 +67,10 @@ describe('a stream', () => {
     fc.assert(
       fc.property(samples, sizes, fc.uint8Array({ maxLength: 30 }), (sample, pieces, tail) => {
         const sent = plain(sample.message)
-        expect(told(readIn(WHOLE, sample, sample.bytes, true))).toEqual(sent)
-        expect(told(readIn(pieces, sample, sample.bytes, false))).toEqual(sent)
-        expect(told(readIn([1], sample, join(sample.bytes, tail), true))).toEqual(sent)
-        expect(told(readIn(pieces, sample, join(sample.bytes, sample.bytes), true))).toEqual(sent)
+        expect(comparable(readIn(WHOLE, sample, sample.bytes, true))).toEqual(sent)
+        expect(comparable(readIn(pieces, sample, sample.bytes, false))).toEqual(sent)
+        expect(comparable(readIn([1], sample, join(sample.bytes, tail), true))).toEqual(sent)
+        expect(comparable(readIn(pieces, sample, join(sample.bytes, sample.bytes), true))).toEqual(sent)
       }),
       { numRuns: runs(150) },
     )
@@ -101,8 +101,8 @@ describe('a stream', () => {
         const bytes = harm(sample.bytes, other.bytes)
         const whole = readIn(WHOLE, sample, bytes, end)
         kinds.set(whole.kind, (kinds.get(whole.kind) ?? 0) + 1)
-        expect(told(readIn(pieces, sample, bytes, end))).toEqual(told(whole))
-        expect(told(readIn([1], sample, bytes, end))).toEqual(told(whole))
+        expect(comparable(readIn(pieces, sample, bytes, end))).toEqual(comparable(whole))
+        expect(comparable(readIn([1], sample, bytes, end))).toEqual(comparable(whole))
         if (whole.kind !== 'message') return
         const encode = (message: StreamMessage): Uint8Array => encodeStreamMessage(message, { compression: 'none' })
         const shortest = encode(whole.message)
@@ -123,7 +123,7 @@ describe('a stream', () => {
         const bytes = join(Uint8Array.from(head), tail)
         const whole = readIn(WHOLE, sample, bytes, true)
         expect(whole.kind).not.toBe('need-more')
-        expect(told(readIn(pieces, sample, bytes, true))).toEqual(told(whole))
+        expect(comparable(readIn(pieces, sample, bytes, true))).toEqual(comparable(whole))
       }),
       { numRuns: runs(800) },
     )

@@ -7,7 +7,7 @@
 import { MAX_VALUE_DEPTH, TIMESTAMP_TYPE, wellFormed } from './values.ts'
 
 /** The result when the encoded value does not fit before the limit. */
-export const NO_ROOM = -1
+export const BUFFER_FULL = -1
 /** The result for an invalid or unusual value, such as an object from another realm, which is left to the reference codec. */
 const DECLINED = -2
 
@@ -46,7 +46,7 @@ function writeObject(
   depth: number,
 ): number {
   if (depth >= MAX_VALUE_DEPTH) return DECLINED
-  if (start >= limit) return NO_ROOM
+  if (start >= limit) return BUFFER_FULL
   let at = start + 1
   let count = 0
   // V8 compiles `for … in` with this check to loads by index. `Object.keys` and `Object.hasOwn` look up each name.
@@ -68,7 +68,7 @@ function writeObject(
   }
   // Shift the contents to fit a longer header. The count was not known earlier, since `undefined` properties are omitted.
   const extraBytes = count < 0x1_0000 ? 2 : 4
-  if (at + extraBytes > limit) return NO_ROOM
+  if (at + extraBytes > limit) return BUFFER_FULL
   bytes.copyWithin(start + 1 + extraBytes, start + 1, at)
   writeCount(0xde, count, bytes, start, limit)
   return at + extraBytes
@@ -98,7 +98,7 @@ function writeShortAscii(text: string, bytes: Uint8Array, at: number, limit: num
   const { length } = text
   if (length > SHORT_TEXT_LENGTH) return DECLINED
   const start = at + (length < 32 ? 1 : 2)
-  if (start + length > limit) return NO_ROOM
+  if (start + length > limit) return BUFFER_FULL
   let allUnits = 0
   for (let index = 0; index < length; index++) {
     const unit = text.charCodeAt(index)
@@ -115,17 +115,17 @@ function writeShortAscii(text: string, bytes: Uint8Array, at: number, limit: num
 }
 
 function writeUtf8(text: string, bytes: Uint8Array, at: number, limit: number): number {
-  if (at + text.length > limit) return NO_ROOM
+  if (at + text.length > limit) return BUFFER_FULL
   const size = Buffer.byteLength(text)
   const start = size < 32 ? writeToken(0xa0 | size, bytes, at, limit) : writeSize(0xd9, size, bytes, at, limit)
-  if (start < 0 || start + size > limit) return NO_ROOM
+  if (start < 0 || start + size > limit) return BUFFER_FULL
   return utf8Write.call(bytes, text, start, size) === size ? start + size : DECLINED
 }
 
 function writeBytes(value: Uint8Array, bytes: Uint8Array, at: number, limit: number): number {
   const { length } = value
   const start = writeSize(0xc4, length, bytes, at, limit)
-  if (start < 0 || start + length > limit) return NO_ROOM
+  if (start < 0 || start + length > limit) return BUFFER_FULL
   bytes.set(value, start)
   return start + length
 }
@@ -157,14 +157,14 @@ function writeDate(date: Date, bytes: Uint8Array, at: number, limit: number): nu
   const seconds = Math.floor(time / 1000)
   const nanoseconds = (time - seconds * 1000) * 1e6
   if (seconds >>> 0 !== seconds) {
-    if (at + 15 > limit) return NO_ROOM
+    if (at + 15 > limit) return BUFFER_FULL
     write16(0xc7, (12 << 8) | TIMESTAMP_TYPE, bytes, at, limit)
     setInt32(bytes, at + 3, nanoseconds)
     setInt32(bytes, at + 7, Math.floor(seconds / TWO_TO_32))
     setInt32(bytes, at + 11, seconds)
     return at + 15
   }
-  if (writeToken(nanoseconds === 0 ? 0xd6 : 0xd7, bytes, at, limit) < 0) return NO_ROOM
+  if (writeToken(nanoseconds === 0 ? 0xd6 : 0xd7, bytes, at, limit) < 0) return BUFFER_FULL
   return nanoseconds === 0
     ? write32(TIMESTAMP_TYPE, seconds, bytes, at + 1, limit)
     : write64(TIMESTAMP_TYPE, nanoseconds << 2, seconds | 0, bytes, at + 1, limit)
@@ -181,20 +181,20 @@ function writeCount(token: number, count: number, bytes: Uint8Array, at: number,
 }
 
 function writeToken(token: number, bytes: Uint8Array, at: number, limit: number): number {
-  if (at >= limit) return NO_ROOM
+  if (at >= limit) return BUFFER_FULL
   bytes[at] = token
   return at + 1
 }
 
 function write8(token: number, value: number, bytes: Uint8Array, at: number, limit: number): number {
-  if (at + 2 > limit) return NO_ROOM
+  if (at + 2 > limit) return BUFFER_FULL
   bytes[at] = token
   bytes[at + 1] = value
   return at + 2
 }
 
 function write16(token: number, value: number, bytes: Uint8Array, at: number, limit: number): number {
-  if (at + 3 > limit) return NO_ROOM
+  if (at + 3 > limit) return BUFFER_FULL
   bytes[at] = token
   bytes[at + 1] = value >> 8
   bytes[at + 2] = value
@@ -202,14 +202,14 @@ function write16(token: number, value: number, bytes: Uint8Array, at: number, li
 }
 
 function write32(token: number, value: number, bytes: Uint8Array, at: number, limit: number): number {
-  if (at + 5 > limit) return NO_ROOM
+  if (at + 5 > limit) return BUFFER_FULL
   bytes[at] = token
   setInt32(bytes, at + 1, value)
   return at + 5
 }
 
 function write64(token: number, high: number, low: number, bytes: Uint8Array, at: number, limit: number): number {
-  if (at + 9 > limit) return NO_ROOM
+  if (at + 9 > limit) return BUFFER_FULL
   bytes[at] = token
   setInt32(bytes, at + 1, high)
   setInt32(bytes, at + 5, low)

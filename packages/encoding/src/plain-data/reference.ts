@@ -62,7 +62,7 @@ export class Scan {
 
   /** Throws unless all input has been consumed. */
   end(): void {
-    if (this.offset !== this.#bytes.length) throw this.#refused(this.offset, 'trailing bytes after the value')
+    if (this.offset !== this.#bytes.length) throw this.#malformed(this.offset, 'trailing bytes after the value')
   }
 
   /** Scans one value of any type. The cases follow the order of the MessagePack specification. */
@@ -114,7 +114,7 @@ export class Scan {
       case 0xdf:
         return this.#map(this.#uint(token === 0xde ? 2 : 4), depth)
       default:
-        throw this.#refused(at, `token 0x${token.toString(16)} is not plain data`)
+        throw this.#malformed(at, `token 0x${token.toString(16)} is not plain data`)
     }
   }
 
@@ -133,22 +133,22 @@ export class Scan {
 
   #enter(depth: number, itemCount: number): void {
     this.#countObject()
-    if (depth >= MAX_VALUE_DEPTH) throw this.#refused(this.offset, `nested deeper than ${MAX_VALUE_DEPTH}`)
+    if (depth >= MAX_VALUE_DEPTH) throw this.#malformed(this.offset, `nested deeper than ${MAX_VALUE_DEPTH}`)
     // Each item takes at least one byte, so a larger count is invalid and is rejected before anything is allocated.
-    if (itemCount > this.#bytes.length - this.offset) throw this.#refused(this.offset, 'unexpected end of input')
+    if (itemCount > this.#bytes.length - this.offset) throw this.#malformed(this.offset, 'unexpected end of input')
   }
 
   #key(): void {
     const at = this.offset
     const token = this.#uint(1)
     const isShort = token >= 0xa0 && token <= 0xbf
-    if (!isShort && !(token >= 0xd9 && token <= 0xdb)) throw this.#refused(at, 'a map key is not a string')
+    if (!isShort && !(token >= 0xd9 && token <= 0xdb)) throw this.#malformed(at, 'a map key is not a string')
     const length = isShort ? token & 0x1f : this.#uint(1 << (token - 0xd9))
     const start = this.offset
     this.#text(at, length)
     // Reject `__proto__`, since msgpackr would silently rename that key.
     if (length === PROTO.length && PROTO.every((byte, i) => this.#bytes[start + i] === byte))
-      throw this.#refused(at, '__proto__ is not allowed as a key')
+      throw this.#malformed(at, '__proto__ is not allowed as a key')
   }
 
   #text(at: number, length: number): void {
@@ -156,7 +156,7 @@ export class Scan {
     const start = this.offset
     this.#skip(length)
     if (isShortAscii(bytes, start, this.offset)) return
-    if (!isUtf8(bytes.subarray(start, this.offset))) throw this.#refused(start, 'a string is not valid UTF-8')
+    if (!isUtf8(bytes.subarray(start, this.offset))) throw this.#malformed(start, 'a string is not valid UTF-8')
     if (length > BOM_SAFE_TEXT_BYTES && bytes[start] === BOM[0] && BOM.every((byte, i) => bytes[start + i] === byte)) {
       this.textsWithBom ??= []
       this.textsWithBom.push({ at, start, end: this.offset })
@@ -172,12 +172,12 @@ export class Scan {
     const at = this.offset
     const type = this.#uint(1)
     if (type !== TIMESTAMP_TYPE || (length !== 4 && length !== 8 && length !== 12))
-      throw this.#refused(at, `unsupported extension ${type} of ${length} bytes`)
+      throw this.#malformed(at, `unsupported extension ${type} of ${length} bytes`)
     const start = this.offset
     this.#skip(length)
     if (length === 12) {
       const seconds = new DataView(this.#bytes.buffer, this.#bytes.byteOffset).getBigInt64(start + 4)
-      if (seconds > MAX_DATE_SECONDS || seconds < -MAX_DATE_SECONDS) throw this.#refused(at, 'timestamp out of range')
+      if (seconds > MAX_DATE_SECONDS || seconds < -MAX_DATE_SECONDS) throw this.#malformed(at, 'timestamp out of range')
     }
   }
 
@@ -190,7 +190,7 @@ export class Scan {
   }
 
   #skip(length: number): void {
-    if (length > this.#bytes.length - this.offset) throw this.#refused(this.offset, 'unexpected end of input')
+    if (length > this.#bytes.length - this.offset) throw this.#malformed(this.offset, 'unexpected end of input')
     this.offset += length
   }
 
@@ -200,7 +200,7 @@ export class Scan {
     )
   }
 
-  #refused(offset: number, why: string): Error {
+  #malformed(offset: number, why: string): Error {
     return this.#invalid(`invalid MessagePack value: ${why} (at byte ${offset})`)
   }
 }
@@ -282,19 +282,19 @@ function prepare(value: unknown, path: string, depth: number, invalid: InvalidDa
       return needs64Bits(value) ? BigInt(value) : value
     case 'bigint':
       if (BigInt.asIntN(64, value) !== value && BigInt.asUintN(64, value) !== value)
-        throw unfit(invalid, path, 'an integer beyond 64 bits')
+        throw notPlainData(invalid, path, 'an integer beyond 64 bits')
       return value
     case 'string':
       return wellFormed(value)
     case 'object':
       break
     default:
-      throw unfit(invalid, path, value === undefined ? 'undefined' : `a ${typeof value}`)
+      throw notPlainData(invalid, path, value === undefined ? 'undefined' : `a ${typeof value}`)
   }
   if (value === null) return null
   if (value instanceof Uint8Array) return value
   if (value instanceof Date) {
-    if (Number.isNaN(value.getTime())) throw unfit(invalid, path, 'an invalid Date')
+    if (Number.isNaN(value.getTime())) throw notPlainData(invalid, path, 'an invalid Date')
     return value
   }
   const isList = Array.isArray(value)
@@ -305,11 +305,11 @@ function prepare(value: unknown, path: string, depth: number, invalid: InvalidDa
     if (isDate(value)) return prepare(new Date(value.getTime()), path, depth, invalid)
   }
   if (depth >= MAX_VALUE_DEPTH)
-    throw unfit(invalid, path, `a value nested deeper than ${MAX_VALUE_DEPTH} (does it contain itself?)`)
+    throw notPlainData(invalid, path, `a value nested deeper than ${MAX_VALUE_DEPTH} (does it contain itself?)`)
   if (isList) return prepareArray(value, path, depth, invalid)
   if (prototype === null || isObjectPrototype(prototype))
     return prepareObject(value as Record<string, unknown>, path, depth, invalid)
-  throw unfit(invalid, path, `an instance of ${(value as object).constructor?.name || 'a class'}`)
+  throw notPlainData(invalid, path, `an instance of ${(value as object).constructor?.name || 'a class'}`)
 }
 
 function prepareArray(
@@ -339,11 +339,11 @@ function prepareObject(
   const prepared: Record<string, unknown> = {}
   for (const given of Object.keys(object)) {
     const item = object[given]
-    if (given === '__proto__') throw unfit(invalid, path, 'a property named __proto__')
+    if (given === '__proto__') throw notPlainData(invalid, path, 'a property named __proto__')
     if (item === undefined) continue
     const name = wellFormed(given)
     if (name !== given && (Object.hasOwn(object, name) || Object.hasOwn(prepared, name)))
-      throw unfit(invalid, path, 'two property names that differ only in a lone surrogate')
+      throw notPlainData(invalid, path, 'two property names that differ only in a lone surrogate')
     prepared[name] = prepare(item, `${path}.${name}`, depth + 1, invalid)
   }
   // Always return the copy, since a getter could give the encoder a different value from the one that was validated.
@@ -354,7 +354,7 @@ function prepareObject(
 const needs64Bits = (value: number): boolean =>
   Number.isSafeInteger(value) && (value > 0xffff_ffff || value < -0x8000_0000)
 
-function unfit(invalid: InvalidData, path: string, what: string): Error {
+function notPlainData(invalid: InvalidData, path: string, what: string): Error {
   const place = path.length > MAX_SHOWN_PATH_LENGTH ? `${path.slice(0, MAX_SHOWN_PATH_LENGTH)}…` : path
   const allowed = 'null, booleans, numbers, strings, dates, byte arrays, arrays and plain objects'
   return invalid(`${place}: ${what} cannot be stored or sent; use only ${allowed}`)

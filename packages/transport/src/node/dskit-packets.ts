@@ -187,7 +187,7 @@ export class PacketReader {
       idle.refresh()
       events.active()
       if (sizeBytes > maxPacketBytes) fail('packet-too-large', `more than ${maxPacketBytes} bytes`)
-      else this.#boundMemory()
+      else this.#enforceMemoryLimit()
     }
     socket.on('data', onData)
     socket.once('end', () => {
@@ -208,7 +208,7 @@ export class PacketReader {
   }
 
   /** Enforces the memory limit by dropping the largest incomplete packet, so that slow senders cannot block small probe packets. */
-  #boundMemory(): void {
+  #enforceMemoryLimit(): void {
     const { maxUnfinishedBytes } = this.#limits
     if (this.#heldBytes <= maxUnfinishedBytes) return
     const [first, ...others] = this.#unfinished

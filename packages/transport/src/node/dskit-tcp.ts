@@ -214,7 +214,7 @@ class DskitTcpTransport extends SocketTransport {
   protected override dialled(socket: Socket, to: Address): TransportStream {
     const { tls } = this
     socket.write(Uint8Array.of(streamConnection))
-    const explain = tls && ((error: Error, heard: boolean) => afterDialError(to, error, heard, tls))
+    const explain = tls && ((error: Error, hasReceivedData: boolean) => afterDialError(to, error, hasReceivedData, tls))
     return new SocketStream(socket, to, this.counters, explain)
   }
 
@@ -345,7 +345,7 @@ class DskitTcpTransport extends SocketTransport {
       },
       stream: (socket) => {
         if (this.handler !== undefined) metrics.incoming_streams_total++
-        this.giveStream(socket, remote, connection)
+        this.emitStream(socket, remote, connection)
       },
       unknown: () => metrics.unknown_connections_total++,
       dropped: (reason, detail) => counters.dropped(reason, remote, detail),

@@ -30,7 +30,7 @@ export class InboundConnections {
     this.#byHost.set(host, connections.set(socket, remote))
     this.#size++
     socket.once('close', () => this.#delete(host, socket))
-    return this.#size > this.#limit ? this.#takeSurplus() : undefined
+    return this.#size > this.#limit ? this.#evictOldest() : undefined
   }
 
   /** Stops tracking a connection without closing it. */
@@ -54,7 +54,7 @@ export class InboundConnections {
     for (const connections of this.#byHost.values()) for (const [socket] of connections) socket.destroy()
   }
 
-  #takeSurplus(): InboundConnection {
+  #evictOldest(): InboundConnection {
     let host = ''
     let most = 0
     for (const [each, { size }] of this.#byHost)

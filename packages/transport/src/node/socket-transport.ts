@@ -255,7 +255,7 @@ export abstract class SocketTransport implements Transport {
   protected abstract accepted(socket: Socket, remote: Address): void
 
   /** Passes an inbound stream to the handler. With TLS, `connection` is the underlying TCP socket. */
-  protected giveStream(socket: Socket, remote: Address, connection: Socket = socket): void {
+  protected emitStream(socket: Socket, remote: Address, connection: Socket = socket): void {
     const { handler } = this
     if (handler === undefined) return void socket.destroy()
     this.counters.streamsAccepted++
@@ -266,7 +266,7 @@ export abstract class SocketTransport implements Transport {
       if (!connection.destroyed) this.#count(this.#kept, connection, remote)
     })
     handler.onStream(stream)
-    if (!stream.taken) stream.destroy()
+    if (!stream.isReceiving) stream.destroy()
   }
 
   /** Returns the peer's address if `allows` accepts it. Otherwise counts a drop and returns `undefined`. */

@@ -90,7 +90,7 @@ const handshakeTimedOut = (to: Address, timeoutMs: number) =>
   new TransportError('DIAL_TIMEOUT', `${to} did not finish the TLS handshake within ${timeoutMs} ms.`, to)
 
 /** Converts a system error to a descriptive one. `hasReceivedData` is true if the peer has sent any data. */
-export type ExplainError = (error: Error, heard: boolean) => Error
+export type ExplainError = (error: Error, hasReceivedData: boolean) => Error
 
 /** Maximum number of bytes that Node.js reads from a socket in one call. */
 const FULL_READ_BYTES = 65_536
@@ -133,7 +133,7 @@ export class SocketStream implements TransportStream {
   }
 
   /** Whether `receive` was called. */
-  get taken(): boolean {
+  get isReceiving(): boolean {
     return this.#handler !== undefined
   }
 

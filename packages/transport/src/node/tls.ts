@@ -110,12 +110,12 @@ export interface TlsAcceptEvents {
 /** Starts a handshake on an accepted socket. When it fails, or takes longer than `timeoutMs`, the socket is closed. */
 export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number, events: TlsAcceptEvents): void {
   const gate = new TicketGate(raw)
-  let over = false
-  const finish = (tell: () => void) => {
-    if (over) return
-    over = true
+  let isFinished = false
+  const finish = (notify: () => void) => {
+    if (isFinished) return
+    isFinished = true
     clearTimeout(timer)
-    tell()
+    notify()
   }
   const fail = (detail: string) => {
     finish(() => events.failed(detail))
@@ -136,7 +136,7 @@ export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number,
     created: (socket) => events.created(socket.once('end', onGone).once('close', onGone)),
     error: (error) => onError(systemCode(error)),
     secure(socket, fault) {
-      if (over) return
+      if (isFinished) return
       if (fault !== undefined) return fail(acceptTlsDetail(fault, identity))
       if (socket.getProtocol() !== 'TLSv1.3') return finish(() => events.secured(socket))
       finish(() => gate.hold())
@@ -184,7 +184,7 @@ function nameFault(
   if (subjectaltname && checkServerIdentity(name, certificate) === undefined) return undefined
   const names = subjectaltname?.slice(0, MAX_QUOTED_CHARS) || 'nothing: it has no subject alternative names'
   const sentence = `the certificate of ${address} is not valid for the name ${name}, but for ${names}; set ${identity.name('serverName')}, or use a certificate for that name`
-  return Object.assign(new Error(sentence), { code: wrongName })
+  return Object.assign(new Error(sentence), { code: NAME_MISMATCH })
 }
 
 /**
@@ -247,9 +247,9 @@ export class TicketGate extends Duplex {
 export function dialTlsError(to: Address, cause: unknown, identity: TlsIdentity): TransportError {
   const code = systemCode(cause)
   const sentence =
-    (code === wrongName ? (cause as Error).message : undefined) ??
+    (code === NAME_MISMATCH ? (cause as Error).message : undefined) ??
     certificateFault(code, `the certificate of ${to}`, identity) ??
-    alertSentence(code, to, identity) ??
+    describeAlert(code, to, identity) ??
     handshakeFault(code, to, identity) ??
     (isHangUp(code)
       ? `${to} closed the connection during the TLS handshake: it may not use TLS`
@@ -262,11 +262,11 @@ export function dialTlsError(to: Address, cause: unknown, identity: TlsIdentity)
  * the server rejected its certificate. If `hasReceivedData` is true, the server has sent data, and has therefore accepted the
  * certificate.
  */
-export function afterDialError(to: Address, cause: Error, heard: boolean, identity: TlsIdentity): Error {
+export function afterDialError(to: Address, cause: Error, hasReceivedData: boolean, identity: TlsIdentity): Error {
   const code = systemCode(cause)
   const sentence =
-    alertSentence(code, to, identity) ??
-    (!heard && isHangUp(code)
+    describeAlert(code, to, identity) ??
+    (!hasReceivedData && isHangUp(code)
       ? `${to} closed the connection right after the TLS handshake: it may require a client certificate from a CA that it trusts` +
         (identity.hasCertificate ? '' : `, and none is configured (set ${identity.certificateOptions})`)
       : undefined)
@@ -279,14 +279,14 @@ function acceptTlsDetail(code: string, identity: TlsIdentity): string {
     return `it offered no client certificate, and ${identity.name('clientAuth')} is require`
   return (
     certificateFault(code, 'its client certificate', identity) ??
-    alertSentence(code, 'it', identity) ??
+    describeAlert(code, 'it', identity) ??
     handshakeFault(code, 'it', identity) ??
     (isHangUp(code) ? 'it closed the connection during the TLS handshake' : `the TLS handshake failed: ${code}`)
   )
 }
 
 /** The error code for a certificate name mismatch. */
-const wrongName = 'ERR_TLS_CERT_ALTNAME_INVALID'
+const NAME_MISMATCH = 'ERR_TLS_CERT_ALTNAME_INVALID'
 
 const isHangUp = (code: string) => code === 'ECONNRESET' || code === 'EPIPE' || code === 'ECONNABORTED'
 
@@ -315,7 +315,7 @@ function certificateFault(code: string, whose: string, identity: TlsIdentity): s
 }
 
 /** Describes a TLS alert received from the peer. Returns `undefined` if `code` is not an alert. */
-function alertSentence(code: string, who: string, identity: TlsIdentity): string | undefined {
+function describeAlert(code: string, who: string, identity: TlsIdentity): string | undefined {
   // OpenSSL names an alert after the protocol that introduced it, and 3.2 renamed SSLV3 to SSL/TLS.
   const alert = /^ERR_SSL_[A-Z0-9/]+_ALERT_(\w+)$/.exec(code)?.[1]
   switch (alert) {

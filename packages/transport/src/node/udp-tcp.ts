@@ -101,7 +101,7 @@ class UdpTcpTransport extends SocketTransport {
 
   protected accepted(socket: Socket, remote: Address): void {
     this.connections.track(socket)
-    this.giveStream(socket, remote)
+    this.emitStream(socket, remote)
   }
 
   #packet(packet: Uint8Array, { address, port }: RemoteInfo): void {

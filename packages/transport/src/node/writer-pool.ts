@@ -83,7 +83,7 @@ export class WriterPool {
     this.#cancelTimer = undefined
     for (const packet of this.#waiting.splice(0)) this.#system.dropped('closed', packet.to, 'the transport closed')
     this.#waitingBytes = 0
-    this.#tellIdle()
+    this.#notifyIfIdle()
   }
 
   #mayStart(to: Address): boolean {
@@ -101,23 +101,23 @@ export class WriterPool {
     this.#dialling.add(to)
     if (slow) this.#slowDials++
     let dialling = true
-    const dialOver = () => {
+    const finishDial = () => {
       if (!dialling) return
       dialling = false
       this.#dialling.delete(to)
       if (slow) this.#slowDials--
     }
     const connected = () => {
-      dialOver()
+      finishDial()
       this.#slowUntil.delete(to)
       this.#pump()
     }
     const done = (dialled: boolean) => {
-      dialOver()
+      finishDial()
       if (!dialled) this.#markSlow(to)
       this.#writing--
       this.#pump()
-      this.#tellIdle()
+      this.#notifyIfIdle()
     }
     this.#system.write(packet, connected, done)
   }
@@ -160,7 +160,7 @@ export class WriterPool {
       this.#system.dropped('no-writer', to, `no writer was free for ${this.#limits.acquireWriterTimeoutMs} ms`)
     }
     this.#arm()
-    this.#tellIdle()
+    this.#notifyIfIdle()
   }
 
   #isSlow(to: Address): boolean {
@@ -180,7 +180,7 @@ export class WriterPool {
     return this.#writing === 0 && this.#waiting.length === 0
   }
 
-  #tellIdle(): void {
+  #notifyIfIdle(): void {
     if (this.#isIdle()) for (const resolve of this.#whenIdle.splice(0)) resolve()
   }
 }

@@ -81,15 +81,15 @@ type Mutable<T> = { -readonly [Property in keyof T]: T[Property] }
 export type OpenEntry = Mutable<DumpEntry>
 
 /** Collects the entries and problems of one dump, up to their limits. */
-export class Sheet {
+export class DumpBuilder {
   readonly dump: Mutable<Dump> & { entries: DumpEntry[]; problems: DumpProblem[] }
   /** The writer for top-level entries of the input. */
-  readonly pen: Pen
+  readonly writer: EntryWriter
   readonly #layers = new Map<string, number>()
 
   constructor(kind: Dump['kind'], bytes: Uint8Array) {
     this.dump = { kind, sizeBytes: bytes.length, entries: [], omittedEntries: 0, problems: [], omittedProblems: 0 }
-    this.pen = new Pen(this, bytes, undefined, 0)
+    this.writer = new EntryWriter(this, bytes, undefined, 0)
   }
 
   /** Whether the entry limit has been reached. Further entries are only counted, so their values need not be formatted. */
@@ -116,22 +116,22 @@ export class Sheet {
 }
 
 /** Writes the dump entries of one layer at one depth. Offsets are relative to the layer. */
-export class Pen {
-  readonly sheet: Sheet
+export class EntryWriter {
+  readonly builder: DumpBuilder
   readonly bytes: Uint8Array
   readonly #layer: string | undefined
   readonly #depth: number
 
-  constructor(sheet: Sheet, bytes: Uint8Array, layer: string | undefined, depth: number) {
-    this.sheet = sheet
+  constructor(builder: DumpBuilder, bytes: Uint8Array, layer: string | undefined, depth: number) {
+    this.builder = builder
     this.bytes = bytes
     this.#layer = layer
     this.#depth = depth
   }
 
   /** Returns a writer for entries nested one level deeper. */
-  deeper(): Pen {
-    return new Pen(this.sheet, this.bytes, this.#layer, this.#depth + 1)
+  nested(): EntryWriter {
+    return new EntryWriter(this.builder, this.bytes, this.#layer, this.#depth + 1)
   }
 
   /** Adds an entry for the bytes from `start` to `end`. The caller may increase its size afterwards. */
@@ -145,7 +145,7 @@ export class Pen {
       ...(end > start ? { bytes: this.bytes.subarray(start, end) } : {}),
       ...this.#place(),
     }
-    this.sheet.add(entry)
+    this.builder.add(entry)
     return entry
   }
 
@@ -155,19 +155,19 @@ export class Pen {
   }
 
   /** Adds a heading for decrypted or decompressed bytes, and returns the writer for their entries. */
-  layer(name: string, bytes: Uint8Array, value: string): Pen {
-    const layer = this.sheet.layerName(name)
-    this.sheet.add({ offset: 0, sizeBytes: bytes.length, depth: this.#depth, name: layer, value, layer })
-    return new Pen(this.sheet, bytes, layer, this.#depth + 1)
+  layer(name: string, bytes: Uint8Array, value: string): EntryWriter {
+    const layer = this.builder.layerName(name)
+    this.builder.add({ offset: 0, sizeBytes: bytes.length, depth: this.#depth, name: layer, value, layer })
+    return new EntryWriter(this.builder, bytes, layer, this.#depth + 1)
   }
 
   problem(reason: DumpReason, offset: number, detail: string): void {
     // Some decoder error messages quote received bytes, so they must be escaped.
-    this.sheet.fail({ reason, offset, detail: harmless(detail), ...this.#place() })
+    this.builder.fail({ reason, offset, detail: escapeControlCharacters(detail), ...this.#place() })
   }
 
   /** Reports a problem and marks the bytes from `start` to `end` as unreadable. */
-  refuse(reason: DumpReason, start: number, end: number, detail: string, offset = start): void {
+  reject(reason: DumpReason, start: number, end: number, detail: string, offset = start): void {
     this.rest(start, end, 'unreadable', detail)
     this.problem(reason, offset, detail)
   }
@@ -195,7 +195,7 @@ export interface Title {
  * the readable fields and the unreadable remainder, then throws `DecodeError`.
  */
 export function dumpBody<Body extends object>(
-  pen: Pen,
+  writer: EntryWriter,
   reader: ByteReader,
   codec: BodyCodec<Body>,
   { start, name, value = '' }: Title,
@@ -205,8 +205,8 @@ export function dumpBody<Body extends object>(
   let title: OpenEntry | undefined
   try {
     const count = readMapHeader(reader)
-    title = pen.entry(start, reader.offset, name, value)
-    const inner = pen.deeper()
+    title = writer.entry(start, reader.offset, name, value)
+    const inner = writer.nested()
     const seen = new Set<string>()
     for (let left = count; left > 0; left--) {
       at = reader.offset
@@ -216,14 +216,19 @@ export function dumpBody<Body extends object>(
     return { body: codec.read(new ByteReader(reader.bytes, bodyStart, reader.end)), title }
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
-    title ??= pen.entry(start, bodyStart, name, value)
+    title ??= writer.entry(start, bodyStart, name, value)
     title.sizeBytes = reader.end - start
-    pen.deeper().rest(at, reader.end, 'unreadable', error.message)
+    writer.nested().rest(at, reader.end, 'unreadable', error.message)
     throw error
   }
 }
 
-function dumpField<Body extends object>(pen: Pen, reader: ByteReader, codec: BodyCodec<Body>, seen: Set<string>): void {
+function dumpField<Body extends object>(
+  writer: EntryWriter,
+  reader: ByteReader,
+  codec: BodyCodec<Body>,
+  seen: Set<string>,
+): void {
   const start = reader.offset
   const name = readKey(reader)
   const field = codec.field(name)
@@ -231,11 +236,11 @@ function dumpField<Body extends object>(pen: Pen, reader: ByteReader, codec: Bod
   if (field === undefined) {
     skipValue(reader)
     const size = bytesText(reader.offset - valueStart)
-    return void pen.entry(start, reader.offset, quotedBytes(name), `unknown, ignored (${size} of value)`)
+    return void writer.entry(start, reader.offset, quotedBytes(name), `unknown, ignored (${size} of value)`)
   }
   const value = readValue(reader, field.type)
-  const text = pen.sheet.isFull ? '' : valueText(field, value, reader, valueStart)
-  pen.entry(start, reader.offset, field.key, seen.has(field.key) ? `${text} (duplicate: this one is used)` : text)
+  const text = writer.builder.isFull ? '' : valueText(field, value, reader, valueStart)
+  writer.entry(start, reader.offset, field.key, seen.has(field.key) ? `${text} (duplicate: this one is used)` : text)
   seen.add(field.key)
 }
 
@@ -275,12 +280,13 @@ export const bytesText = (count: number): string => `${count} ${count === 1 ? 'b
 export function quoted(text: string): string {
   // Truncate by code point, so that no surrogate pair is split.
   const start = [...text.slice(0, 2 * MAX_PREVIEW_BYTES)].slice(0, MAX_PREVIEW_BYTES).join('')
-  const shown = `"${harmless(start.replace(/["\\]/g, '\\$&'))}"`
+  const shown = `"${escapeControlCharacters(start.replace(/["\\]/g, '\\$&'))}"`
   return start.length === text.length ? shown : `${shown}… (${text.length} characters)`
 }
 
 /** Escapes invisible and control characters. */
-export const harmless = (text: string): string => text.replace(/[\p{Cc}\p{Cf}\p{Cs}\u2028\u2029]/gu, escaped)
+export const escapeControlCharacters = (text: string): string =>
+  text.replace(/[\p{Cc}\p{Cf}\p{Cs}\u2028\u2029]/gu, escaped)
 
 function escaped(character: string): string {
   const point = character.codePointAt(0)!

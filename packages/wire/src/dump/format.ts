@@ -12,8 +12,8 @@ export interface FormatOptions {
   readonly problems?: boolean | undefined
 }
 
-const BYTES_A_ROW = 8
-const ROW_WIDTH = 3 * BYTES_A_ROW - 1
+const BYTES_PER_ROW = 8
+const ROW_WIDTH = 3 * BYTES_PER_ROW - 1
 /** Maximum number of rows shown for one dump entry. Further bytes are only counted. */
 const MAX_ROWS = 4
 
@@ -52,7 +52,7 @@ export function formatEntry(entry: DumpEntry, paint: Painter = painter(false)): 
   const rows = bytes === undefined ? [''] : hexRows(bytes)
   const indent = ' '.repeat(2 * depth)
   return rows.map((row, index) => {
-    const place = row.startsWith('…') ? '    ' : hexOffset(offset + BYTES_A_ROW * index)
+    const place = row.startsWith('…') ? '    ' : hexOffset(offset + BYTES_PER_ROW * index)
     const isBad = name === 'unreadable'
     const text = index > 0 ? '' : `${indent}${isBad ? paint('problem', titled(entry)) : titled(entry, paint)}`
     return `${paint('offset', place)}  ${row.padEnd(ROW_WIDTH)}  ${text}`.trimEnd()
@@ -75,12 +75,12 @@ const hexOffset = (offset: number): string => offset.toString(16).padStart(4, '0
 
 function hexRows(bytes: Uint8Array): string[] {
   const rows: string[] = []
-  for (let at = 0; at < bytes.length; at += BYTES_A_ROW) {
-    if (rows.length === MAX_ROWS - 1 && bytes.length > MAX_ROWS * BYTES_A_ROW) {
+  for (let at = 0; at < bytes.length; at += BYTES_PER_ROW) {
+    if (rows.length === MAX_ROWS - 1 && bytes.length > MAX_ROWS * BYTES_PER_ROW) {
       rows.push(`… ${bytes.length - at} more`)
       break
     }
-    rows.push(Array.from(bytes.subarray(at, at + BYTES_A_ROW), byteText).join(' '))
+    rows.push(Array.from(bytes.subarray(at, at + BYTES_PER_ROW), byteText).join(' '))
   }
   return rows
 }
@@ -142,13 +142,14 @@ function differingEntries(expected: readonly DumpEntry[], actual: readonly DumpE
   const shorter = Math.min(expected.length, actual.length)
   let start = 0
   while (start < shorter && sameEntry(expected[start]!, actual[start]!)) start++
-  let behind = 0
-  while (behind < shorter - start && sameEntry(expected.at(-1 - behind)!, actual.at(-1 - behind)!)) behind++
+  let commonSuffix = 0
+  while (commonSuffix < shorter - start && sameEntry(expected.at(-1 - commonSuffix)!, actual.at(-1 - commonSuffix)!))
+    commonSuffix++
   return [
     ...marked('  ', expected.slice(Math.max(0, start - CONTEXT_ENTRIES), start)),
-    ...marked('- ', expected.slice(start, expected.length - behind)),
-    ...marked('+ ', actual.slice(start, actual.length - behind)),
-    ...marked('  ', expected.slice(expected.length - behind).slice(0, CONTEXT_ENTRIES)),
+    ...marked('- ', expected.slice(start, expected.length - commonSuffix)),
+    ...marked('+ ', actual.slice(start, actual.length - commonSuffix)),
+    ...marked('  ', expected.slice(expected.length - commonSuffix).slice(0, CONTEXT_ENTRIES)),
   ]
 }
 

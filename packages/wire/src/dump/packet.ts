@@ -14,13 +14,13 @@ import { NONCE_BYTES } from '../system.ts'
 import {
   bytesText,
   type Dump,
+  DumpBuilder,
   type DumpOptions,
   dumpBody,
+  type EntryWriter,
   hex32,
-  type Pen,
   preview,
   quotedBytes,
-  Sheet,
 } from './entries.ts'
 
 export type PacketDumpOptions = DumpOptions
@@ -36,40 +36,40 @@ export function dumpPacket(bytes: Uint8Array, options: PacketDumpOptions = {}): 
     labelMode: options.labelMode ?? 'ignore',
     encryption: { keyring: new Keyring(options.keys), verifyIncoming: options.verifyIncoming ?? true },
   }
-  const { pen, dump } = new Sheet('packet', bytes)
-  if (options.framing === 'dskit') dumpPacketFrame(pen, (start, end) => dumpDatagram(pen, start, end, settings))
-  else dumpDatagram(pen, 0, bytes.length, settings)
+  const { writer, dump } = new DumpBuilder('packet', bytes)
+  if (options.framing === 'dskit') dumpPacketFrame(writer, (start, end) => dumpDatagram(writer, start, end, settings))
+  else dumpDatagram(writer, 0, bytes.length, settings)
   return dump
 }
 
 type Settings = PacketDumpOptions & { readonly labelMode: LabelMode; readonly encryption: Encryption }
 
-function dumpDatagram(pen: Pen, start: number, end: number, settings: Settings): void {
-  const datagram = pen.bytes.subarray(start, end)
-  const header = dumpLabel(pen, start, end)
+function dumpDatagram(writer: EntryWriter, start: number, end: number, settings: Settings): void {
+  const datagram = writer.bytes.subarray(start, end)
+  const header = dumpLabel(writer, start, end)
   const received = header ? decodeText(header.label) : ''
   const open = (options: Pick<OpenOptions, 'label' | 'labelMode'>) => {
     const opened = openPacket(datagram, { ...options, encryption: settings.encryption })
-    if (!opened.ok) pen.problem(opened.drop.reason, start + opened.drop.offset, opened.drop.detail)
+    if (!opened.ok) writer.problem(opened.drop.reason, start + opened.drop.offset, opened.drop.detail)
     return opened
   }
   let label = settings.label ?? received
   let opened = open({ label, labelMode: settings.labelMode })
-  if (!header) return pen.rest(start, end, 'unreadable', opened.ok ? '' : opened.drop.detail)
+  if (!header) return writer.rest(start, end, 'unreadable', opened.ok ? '' : opened.drop.detail)
   if (!opened.ok && opened.drop.reason === 'label-mismatch') {
     // Continue with the received label, so that the rest of the packet can be shown.
     label = received
     opened = open({ label, labelMode: 'ignore' })
   }
   const { keyring } = settings.encryption
-  const sealed = openWith(pen.bytes.subarray(header.end, end), keyring.keys(), labelBytes(label))
+  const sealed = openWith(writer.bytes.subarray(header.end, end), keyring.keys(), labelBytes(label))
   const walk = new PayloadWalk(settings.maxDecompressedBytes ?? MAX_DECOMPRESSED_BYTES)
   if (sealed) {
-    dumpSealed(pen, header.end, end)
-    const inner = pen.layer('decrypted', sealed.plaintext, sealed.by)
+    dumpSealed(writer, header.end, end)
+    const inner = writer.layer('decrypted', sealed.plaintext, sealed.by)
     walk.payload(inner, 0, inner.bytes.length)
-  } else if (opened.ok || opened.drop.reason === 'not-encrypted') walk.payload(pen, header.end, end)
-  else dumpSealed(pen, header.end, end)
+  } else if (opened.ok || opened.drop.reason === 'not-encrypted') walk.payload(writer, header.end, end)
+  else dumpSealed(writer, header.end, end)
 }
 
 /** Maximum number of part lengths listed for a compound message in a dump. */
@@ -84,65 +84,65 @@ class PayloadWalk {
   }
 
   /** Dumps the checksum, if there is one, and the message. A checksum mismatch does not stop the dump. */
-  payload(pen: Pen, start: number, end: number): void {
-    const { bytes } = pen
-    if (bytes[start] !== MessageType.hasCrc || end - start < CHECKSUM_BYTES) return this.#message(pen, start, end, 0)
+  payload(writer: EntryWriter, start: number, end: number): void {
+    const { bytes } = writer
+    if (bytes[start] !== MessageType.hasCrc || end - start < CHECKSUM_BYTES) return this.#message(writer, start, end, 0)
     const stated = new DataView(bytes.buffer, bytes.byteOffset).getUint32(start + 1)
     const computed = crc32(bytes.subarray(start + CHECKSUM_BYTES, end))
     const verdict = stated === computed ? 'correct' : `computed ${hex32(computed)}`
-    pen.entry(start, start + CHECKSUM_BYTES, 'checksum', `${hex32(stated)}, ${verdict}`)
-    if (stated !== computed) pen.problem('checksum-mismatch', start, 'the checksum does not match')
-    this.#message(pen, start + CHECKSUM_BYTES, end, 0)
+    writer.entry(start, start + CHECKSUM_BYTES, 'checksum', `${hex32(stated)}, ${verdict}`)
+    if (stated !== computed) writer.problem('checksum-mismatch', start, 'the checksum does not match')
+    this.#message(writer, start + CHECKSUM_BYTES, end, 0)
   }
 
   /** Dumps one message. `nesting` is the number of enclosing wrappers, and `place` is its position in a compound message. */
-  #message(pen: Pen, start: number, end: number, nesting: number, place = ''): void {
+  #message(writer: EntryWriter, start: number, end: number, nesting: number, place = ''): void {
     if (start === end) {
-      pen.entry(start, end, 'nothing', place)
-      return pen.problem('empty', start, 'a message without a type byte')
+      writer.entry(start, end, 'nothing', place)
+      return writer.problem('empty', start, 'a message without a type byte')
     }
     if (nesting > MAX_WRAPPER_DEPTH)
-      return pen.refuse('too-deep', start, end, `wrappers nested more than ${MAX_WRAPPER_DEPTH} deep`)
+      return writer.reject('too-deep', start, end, `wrappers nested more than ${MAX_WRAPPER_DEPTH} deep`)
     try {
-      this.#typed(pen, start, end, nesting, place)
+      this.#typed(writer, start, end, nesting, place)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
-      pen.problem(error.reason, error.offset, error.message)
+      writer.problem(error.reason, error.offset, error.message)
     }
   }
 
-  #typed(pen: Pen, start: number, end: number, nesting: number, place: string): void {
-    const type = pen.bytes[start]!
-    const reader = new ByteReader(pen.bytes, start + 1, end)
-    if (type === MessageType.compound) return this.#compound(pen, reader, nesting, place)
-    if (type === MessageType.compress) return this.#compressed(pen, reader, nesting, place)
+  #typed(writer: EntryWriter, start: number, end: number, nesting: number, place: string): void {
+    const type = writer.bytes[start]!
+    const reader = new ByteReader(writer.bytes, start + 1, end)
+    if (type === MessageType.compound) return this.#compound(writer, reader, nesting, place)
+    if (type === MessageType.compress) return this.#compressed(writer, reader, nesting, place)
     if (type === MessageType.user) {
-      pen.entry(start, start + 1, 'user', place).sizeBytes = end - start
-      return pen.deeper().rest(start + 1, end, 'payload', preview(pen.bytes.subarray(start + 1, end)))
+      writer.entry(start, start + 1, 'user', place).sizeBytes = end - start
+      return writer.nested().rest(start + 1, end, 'payload', preview(writer.bytes.subarray(start + 1, end)))
     }
     const codec = packetCodec(type)
     if (codec === undefined)
-      return pen.refuse('unknown-type', start, end, `messages of type ${typeText(type)} are not allowed in packets`)
+      return writer.reject('unknown-type', start, end, `messages of type ${typeText(type)} are not allowed in packets`)
     const name = typeNames.get(type)!.replace('P', ' p')
-    const { body } = dumpBody(pen, reader, codec, { start, name, value: place })
-    pen.deeper().rest(reader.offset, end, 'trailing data', `${bytesText(end - reader.offset)}, ignored`)
+    const { body } = dumpBody(writer, reader, codec, { start, name, value: place })
+    writer.nested().rest(reader.offset, end, 'trailing data', `${bytesText(end - reader.offset)}, ignored`)
     if (body.type === 'indirect-ping' && body.target?.length !== 4 && body.target?.length !== 16)
-      pen.problem('malformed', start, 'an indirect ping whose target is not an IP address')
+      writer.problem('malformed', start, 'an indirect ping whose target is not an IP address')
   }
 
-  #compound(pen: Pen, reader: ByteReader, nesting: number, place: string): void {
+  #compound(writer: EntryWriter, reader: ByteReader, nesting: number, place: string): void {
     const start = reader.offset - 1
     const { end } = reader
-    const inner = pen.deeper()
+    const inner = writer.nested()
     let lengths: ByteReader
     let count: number
     try {
       count = reader.u8()
       const value = `${place}${place && ': '}${count} ${count === 1 ? 'part' : 'parts'}`
-      pen.entry(start, reader.offset, 'compound', value).sizeBytes = end - start
+      writer.entry(start, reader.offset, 'compound', value).sizeBytes = end - start
       lengths = reader.window(2 * count)
     } catch (error) {
-      if (reader.offset === start + 1) pen.entry(start, end, 'compound', place)
+      if (reader.offset === start + 1) writer.entry(start, end, 'compound', place)
       else inner.rest(reader.offset, end, 'unreadable', (error as Error).message)
       throw error
     }
@@ -152,7 +152,7 @@ class PayloadWalk {
       const at = reader.offset
       const part = `part ${index} of ${count}`
       if (length > reader.remaining)
-        return inner.refuse(
+        return inner.reject(
           'compound-truncated',
           at,
           end,
@@ -164,10 +164,10 @@ class PayloadWalk {
     inner.rest(reader.offset, end, 'trailing data', `${bytesText(reader.remaining)}, ignored`)
   }
 
-  #compressed(pen: Pen, reader: ByteReader, nesting: number, place: string): void {
+  #compressed(writer: EntryWriter, reader: ByteReader, nesting: number, place: string): void {
     const start = reader.offset - 1
-    const { body } = dumpBody(pen, reader, compressed, { start, name: 'compress', value: place })
-    const inner = pen.deeper()
+    const { body } = dumpBody(writer, reader, compressed, { start, name: 'compress', value: place })
+    const inner = writer.nested()
     inner.rest(reader.offset, reader.end, 'trailing data', `${bytesText(reader.remaining)}, ignored`)
     const inside = expand(inner, start, body, this.#expandableBytes)
     if (inside === undefined) return
@@ -188,15 +188,20 @@ const typeNames = new Map<number, string>(Object.entries(MessageType).map(([name
 export const typeText = (type: number): string => `${type} (${typeNames.get(type) ?? 'not assigned'})`
 
 /** Decompresses a message into a new layer. On failure, reports a problem at `start` and returns `undefined`. */
-export function expand(pen: Pen, start: number, wrapper: Compressed, maxBytes: number): Pen | undefined {
+export function expand(
+  writer: EntryWriter,
+  start: number,
+  wrapper: Compressed,
+  maxBytes: number,
+): EntryWriter | undefined {
   try {
     const message = expandMessage(wrapper, maxBytes)
     const size = wrapper.data?.length ?? 0
     const ratio = size === 0 ? '' : `, ${(message.length / size).toFixed(2)} times the ${bytesText(size)}`
-    return pen.layer('expanded', message, `${bytesText(message.length)}${ratio}`)
+    return writer.layer('expanded', message, `${bytesText(message.length)}${ratio}`)
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
-    pen.problem(error.reason === 'too-large' ? 'too-large' : 'compression', start, error.message)
+    writer.problem(error.reason === 'too-large' ? 'too-large' : 'compression', start, error.message)
     return undefined
   }
 }
@@ -204,12 +209,12 @@ export function expand(pen: Pen, start: number, wrapper: Compressed, maxBytes: n
 const TAG_BYTES = 16
 
 /** Dumps version, nonce, ciphertext and tag of an encrypted body. */
-export function dumpSealed(pen: Pen, start: number, end: number): void {
-  const version = pen.bytes[start]
+export function dumpSealed(writer: EntryWriter, start: number, end: number): void {
+  const version = writer.bytes[start]
   if (start >= end) return
-  if (version !== 0 && version !== 1) return pen.rest(start, end, 'unreadable', bytesText(end - start))
-  pen.entry(start, start + 1, 'encrypted', `version ${version}`).sizeBytes = end - start
-  const inner = pen.deeper()
+  if (version !== 0 && version !== 1) return writer.rest(start, end, 'unreadable', bytesText(end - start))
+  writer.entry(start, start + 1, 'encrypted', `version ${version}`).sizeBytes = end - start
+  const inner = writer.nested()
   if (end - start < ENCRYPTION_OVERHEAD_BYTES[version])
     return inner.rest(
       start + 1,
@@ -246,13 +251,13 @@ export function openWith(
 
 /** Dumps the label header, if any. Returns the label and the header's end offset, or `undefined` if the header is invalid. */
 export function dumpLabel(
-  pen: Pen,
+  writer: EntryWriter,
   start: number,
   end: number,
 ): { readonly label: Uint8Array; readonly end: number } | undefined {
-  const read = readLabel(pen.bytes.subarray(start, end))
+  const read = readLabel(writer.bytes.subarray(start, end))
   if (read.kind !== 'label') return undefined
-  if (read.sizeBytes > 0) pen.entry(start, start + read.sizeBytes, 'label', quotedBytes(read.label))
+  if (read.sizeBytes > 0) writer.entry(start, start + read.sizeBytes, 'label', quotedBytes(read.label))
   return { label: read.label, end: start + read.sizeBytes }
 }
 
@@ -261,18 +266,18 @@ const STREAM_CONNECTION = 2
 const DIGEST_BYTES = 16
 
 /** Dumps the header and digest of dskit's TCP transport. `inside` dumps the packet between them. */
-function dumpPacketFrame(pen: Pen, inside: (start: number, end: number) => void): void {
-  const { bytes } = pen
-  if (!isConnection(pen, PACKET_CONNECTION, 'packet')) return
+function dumpPacketFrame(writer: EntryWriter, inside: (start: number, end: number) => void): void {
+  const { bytes } = writer
+  if (!isConnection(writer, PACKET_CONNECTION, 'packet')) return
   const addressEnd = 2 + (bytes[1] ?? 0)
   if (bytes.length < addressEnd)
-    return pen.refuse('frame-malformed', 1, bytes.length, 'the address is missing or truncated')
+    return writer.reject('frame-malformed', 1, bytes.length, 'the address is missing or truncated')
   const from = bytes.subarray(2, addressEnd)
-  pen.entry(1, addressEnd, 'from', quotedBytes(from))
-  if (parseAddress(decodeText(from)) === undefined) pen.problem('frame-malformed', 1, 'the address is not ip:port')
+  writer.entry(1, addressEnd, 'from', quotedBytes(from))
+  if (parseAddress(decodeText(from)) === undefined) writer.problem('frame-malformed', 1, 'the address is not ip:port')
   const payloadEnd = bytes.length - DIGEST_BYTES
   if (payloadEnd < addressEnd)
-    return pen.refuse(
+    return writer.reject(
       'frame-malformed',
       addressEnd,
       bytes.length,
@@ -283,22 +288,22 @@ function dumpPacketFrame(pen: Pen, inside: (start: number, end: number) => void)
   const computed = md5(bytes.subarray(addressEnd, payloadEnd))
   const isCorrect = computed && equalBytes(stated, computed)
   const verdict = !computed ? 'not checked' : isCorrect ? 'correct' : `computed ${toHex(computed)}`
-  pen.entry(payloadEnd, bytes.length, 'MD5', `${toHex(stated)}, ${verdict}`)
+  writer.entry(payloadEnd, bytes.length, 'MD5', `${toHex(stated)}, ${verdict}`)
   if (isCorrect === false)
-    pen.problem('digest-mismatch', payloadEnd, `the digest of ${payloadEnd - addressEnd} bytes does not match`)
+    writer.problem('digest-mismatch', payloadEnd, `the digest of ${payloadEnd - addressEnd} bytes does not match`)
 }
 
 /** Dumps the first byte of a stream of dskit's TCP transport. Returns false if that byte is invalid. */
-export const dumpStreamFrame = (pen: Pen): boolean => isConnection(pen, STREAM_CONNECTION, 'stream')
+export const dumpStreamFrame = (writer: EntryWriter): boolean => isConnection(writer, STREAM_CONNECTION, 'stream')
 
-function isConnection(pen: Pen, wanted: number, name: string): boolean {
-  const type = pen.bytes[0]
+function isConnection(writer: EntryWriter, wanted: number, name: string): boolean {
+  const type = writer.bytes[0]
   if (type === wanted) {
-    pen.entry(0, 1, 'connection', name)
+    writer.entry(0, 1, 'connection', name)
     return true
   }
   const detail = type === undefined ? 'an empty connection' : `a ${name} connection begins with ${wanted}, not ${type}`
-  pen.refuse('frame-malformed', 0, pen.bytes.length, detail)
+  writer.reject('frame-malformed', 0, writer.bytes.length, detail)
   return false
 }
 
