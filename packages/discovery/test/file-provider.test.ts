@@ -1,4 +1,4 @@
-// Goal: a seed file is read as people and programs write it, or the error names the cause.
+// Seed files are parsed in the formats that people and programs write, and errors name their cause.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// Goal: a SeedJoiner that is used without a node refuses options that cannot work, all in one error.
+// A standalone SeedJoiner rejects invalid options and lists them all in one error.
 import { Memberlist } from '@hearsay/membership'
 import { memoryNetwork } from '@hearsay/transport'
 import { expect, it } from 'vitest'

@@ -1,5 +1,5 @@
-// A name moves to another address only when its member is gone, and accusations of the earlier member do not hit the new one.
-// One machine gets alive messages from new addresses, while the old address answers or not.
+// A name moves to another address only when its member is gone, and accusations against the previous holder do not affect the new one.
+// One state machine receives alive messages from new addresses, with and without a response from the old address.
 import type { PacketMessage, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
@@ -24,7 +24,7 @@ const tuning = { ...quiet, rejoin: { ...quiet.rejoin, intervalMs: 0 } }
 const moving = (incarnation: number) => aliveOf(2, incarnation, { address: ip(3) })
 const farewell = { type: 'dead', incarnation: 9, node: 'n2', from: 'n2' }
 
-/** n2 left at incarnation 9. */
+/** Returns a bench in which n2 left at incarnation 9. */
 function left(options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning, ...options })
   bench.known(2, 'left', 9)
@@ -78,7 +78,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.piggyback()).toContainEqual(claim)
     bench.hear(endpoint(2), { type: 'ack', seqNo, payload: null })
     expect(bench.piggyback()).not.toContainEqual(claim)
-    // What the old one says of itself stays.
+    // The previous holder's own alive message stays queued.
     const other = left()
     const [question] = pinged(other.hear(peer, moving(1))) as [Ping]
     other.hear(endpoint(2), aliveOf(2, 10), { type: 'ack', seqNo: question.seqNo, payload: null })
@@ -87,7 +87,7 @@ describe('the name of a member that left, announced from another address', () =>
 
   it('is gossiped among Go members only once it has moved', () => {
     const claim = expect.objectContaining({ type: 'alive', node: 'n2', address: ip(3) })
-    // Only hearsay's incarnations are this high.
+    // Only hearsay members have incarnations this high.
     const fromClock = 200_000_000
     for (const [incarnation, isGossipedAtOnce] of [
       [1, false],
@@ -238,7 +238,7 @@ describe('a member that takes over a name with a lower incarnation', () => {
 })
 
 describe('a live member whose address is claimed by another', () => {
-  /** n2 to n6 are known, and nobody is being probed. */
+  /** Returns a bench that knows n2 to n6 and has no probe in flight. */
   function six(options: BenchOptions = {}): Bench {
     const bench = new Bench({ tuning: { ...probing, rejoin: tuning.rejoin }, ...options })
     for (const host of [2, 3, 4, 5, 6]) bench.hear(peer, aliveOf(host, 5))
@@ -247,7 +247,7 @@ describe('a live member whose address is claimed by another', () => {
     return bench
   }
 
-  /** Lets time pass; everybody but `silent` answers pings at once. Returns how often each was pinged. */
+  /** Advances time while every member but `silent` acknowledges pings immediately. Returns the ping count per member. */
   function live(bench: Bench, until: number, silent?: string, eachStep = (): void => {}): Map<string, number> {
     const pings = new Map<string, number>()
     for (;;) {
@@ -290,7 +290,7 @@ describe('a live member whose address is claimed by another', () => {
     expect(bench.status('n2')).toBe('alive')
     live(bench, from + 1000, 'n2')
     expect(bench.status('n2')).toBe('suspect')
-    // The shortest timeout is 4 s here, the usual one 24 s.
+    // The minimum suspicion timeout is 4 s here, and the maximum 24 s.
     live(bench, from + 4_999, 'n2')
     expect(bench.status('n2')).toBe('suspect')
     live(bench, from + 5_000, 'n2')
@@ -334,7 +334,7 @@ describe('a live member whose address is claimed by another', () => {
   it('is also probed when another name is announced from its address', () => {
     const renamed = (host: number, incarnation: number) => aliveOf(host, incarnation, { address: ip(2) })
     expect(pinged(six().hear(peer, renamed(7, 1))).map(({ node }) => node)).toEqual(['n2'])
-    // Also when the name is not new, but moves there, or comes back there.
+    // The probe also happens when a known name moves to that address or rejoins there.
     const moved = six({ isAuthenticated: () => true })
     moved.hear(peer, { type: 'dead', incarnation: 5, node: 'n6', from: 'n6' })
     expect(pinged(moved.hear(peer, renamed(6, 1))).map(({ node }) => node)).toEqual(['n2'])
@@ -359,7 +359,7 @@ describe('a live member whose address is claimed by another', () => {
 
   it('does not delay the regular probe that was held up', () => {
     const bench = six()
-    // A refutation: windows are two intervals long.
+    // A refutation raises the health score, so that each probe lasts two intervals.
     bench.hear(peer, { type: 'suspect', incarnation: 1, node: 'me', from: 'x' })
     bench.take()
     bench.runTo(bench.machine.nextDeadline()!.at)

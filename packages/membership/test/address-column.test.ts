@@ -1,5 +1,5 @@
-// Goal: addresses come out as they went in, and are the same in all their forms. Method: an array of addresses as the model,
-// longer ones coming in at any time, the column growing meanwhile; `formatAddress` says which are the same.
+// Addresses are stored unchanged, and match in both their IPv4 and IPv4-mapped forms. The column is compared with an array while it grows
+// and receives 16-byte addresses. `formatAddress` defines which addresses are equal.
 import { formatAddress } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -9,7 +9,7 @@ import { AddressColumn, hashEndpoint } from '../src/protocol/member-index.ts'
 const PORT = 7946
 const v4 = fc.tuple(fc.constant(10), fc.nat(1), fc.nat(1), fc.nat(3)).map((bytes) => Uint8Array.from(bytes))
 const mapped = v4.map((bytes) => Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, ...bytes))
-// Some differ from a mapped one in the first bytes alone, or have the same four at their end.
+// Some IPv6 addresses differ from an IPv4-mapped one only in the first bytes, or share its last four.
 const v6 = fc
   .tuple(fc.constantFrom(0, 0x20), fc.constantFrom(0, 0xff), v4)
   .map(([first, tenth, last]) => Uint8Array.of(first, 0, 0, 0, 0, 0, 0, 0, 0, 0, tenth, 255, ...last))
@@ -29,7 +29,7 @@ describe('the column of addresses', () => {
         }
         for (const [number, index] of changed.entries()) {
           if (index >= model.length) continue
-          // Lent by itself, as often as not from where others are kept.
+          // Store a view borrowed from the column itself, which often aliases the storage being written.
           column.set(index, column.get(number % model.length))
           model[index] = model[number % model.length]!
         }

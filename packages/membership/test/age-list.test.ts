@@ -1,5 +1,5 @@
-// A list by age stays in order, and what a queue does with it stays cheap. Random operations are compared with an array, and
-// steps are counted while old items are sent and new ones arrive.
+// An `AgeList` stays sorted, and the queue's access pattern stays cheap. Random operations are compared with an array, and search steps
+// are counted while old items are sent and new ones arrive.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { AgeList } from '../src/protocol/broadcast-order.ts'
@@ -54,7 +54,7 @@ describe('a list ordered by age', () => {
   })
 
   it('finds positions in few steps when old items are sent newest first while new ones arrive', () => {
-    // What waits for its first transmission, in order of arrival; the list is of those that had it.
+    // Items awaiting their first transmission, in order of arrival. The list holds those already transmitted.
     const waiting: Item[] = []
     const list = new AgeList<Item>()
     let nextId = 0
@@ -64,7 +64,7 @@ describe('a list ordered by age', () => {
     const send = (count: number): void => {
       for (let each = 0; each < count && waiting.length > 0; each++) list.insert(waiting.pop()!)
     }
-    // Layers of backlogs, each begun and left.
+    // Build several backlogs, each only partly sent.
     for (let layer = 0; layer < 3; layer++) {
       arrive(4000)
       send(1000)

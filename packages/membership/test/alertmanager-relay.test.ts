@@ -1,4 +1,4 @@
-// Which messages the relay forwards. tests/interop has it among real Alertmanagers.
+// Tests which messages the relay forwards. tests/interop runs it against real Alertmanagers.
 import { expect, it } from 'vitest'
 import { alertmanagerRelay, MAX_FORWARDED_HASHES } from '../src/alertmanager-relay.ts'
 import { delegateHost } from '../src/delegates.ts'

@@ -5,7 +5,7 @@ import { aliveOf, Bench, endpoint, quiet } from './harness.ts'
 const peer = endpoint(99)
 const tuning = { ...quiet, probe: { ...quiet.probe, intervalMs: 1000, timeoutMs: 500 } }
 
-/** When a confirmed suspicion ends in a death, if the backlog lasts until `backlogUntilMs`. */
+/** Returns the time at which a confirmed suspect is declared dead if the backlog lasts until `backlogUntilMs`. */
 function declaredDeadAtMs(backlogUntilMs: number): number {
   const bench = new Bench({ tuning })
   for (const host of [2, 3, 4]) bench.hear(peer, aliveOf(host, 5))

@@ -1,7 +1,6 @@
-// Goal: a queue of very many items does what a short one does, and each step stays cheap. Method: the former plain queue,
-// one sorted list for each class, as the reference for long runs of all operations; and work counted: sizes compared,
-// look-ups in maps, elements that searches through arrays look at, elements that have to move. Four times the items may
-// take little more than four times the work.
+// A very long queue behaves like a short one, and each operation stays cheap. Long runs of all operations are compared with a reference
+// queue that has one sorted list per class. Cost is measured by counting size comparisons, map lookups, and array elements searched or
+// moved: four times as many items may cost only slightly more than four times as much.
 import { Part } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -20,7 +19,7 @@ interface PlainItem {
   transmits: number
 }
 
-/** Looks at everything each time. */
+/** A naive reference queue that scans all items on every operation. */
 class PlainQueue {
   items: PlainItem[] = []
   readonly ends: string[] = []
@@ -100,7 +99,7 @@ const step = fc.oneof(
   fc.record({ drop: fc.integer({ min: 0, max: 400 }).map(String) }),
 )
 
-/** What `run` does, counted. */
+/** Returns the number of basic operations that `run` performs. */
 function work(run: () => void): number {
   let count = 1
   const undo: (() => void)[] = []
@@ -201,7 +200,7 @@ describe('a queue with many items', () => {
     queue.stop()
     expect(ends).toEqual(plain.ends)
     for (const { items, bytes } of Object.values(queue.depths())) expect([items, bytes]).toEqual([0, 0])
-    // More than one chunk of a list, or the run says nothing new.
+    // The run is only meaningful if the queue grew long.
     expect(longest).toBeGreaterThan(150)
   })
 

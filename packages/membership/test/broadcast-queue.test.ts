@@ -17,7 +17,7 @@ import {
 import { MAX_QUEUED_ITEMS } from '../src/protocol/tuning.ts'
 
 const always = (limit: number): TransmitLimits => ({ control: limit, local: limit, relayed: limit, user: limit })
-/** A payload whose part has this many bytes: the type byte is one of them. */
+/** Creates a payload whose encoded part has `sizeBytes` bytes, including the type byte. */
 const sized = (sizeBytes: number, mark = 0): Uint8Array => new Uint8Array(sizeBytes - 1).fill(mark)
 const item = (key: string, sizeBytes: number, rest: Partial<Broadcast> = {}): Broadcast => ({
   key,
@@ -124,7 +124,7 @@ describe('filling a packet', () => {
     const parts = queue.fill(1000, 2, 255, 0.2, always(100))
     const others = parts.filter((part) => part.message.type === 'user')
     expect(others.length * 32).toBeGreaterThanOrEqual(200 - 32)
-    // Not reserved when nobody else waits.
+    // The share is not reserved when no other class has queued items.
     const alone = new BroadcastQueue()
     for (let node = 0; node < 200; node++)
       alone.control(node, new Part({ type: 'dead', incarnation: 1, node: `n${node}`, from: 'x' }))
@@ -149,7 +149,7 @@ describe('filling a packet', () => {
     for (let key = 0; key < 100; key++) queue.payload(item(`k${key}`, 30))
     for (let packet = 0; packet < 20; packet++) {
       const parts = queue.fill(1000, 2, 255, 0.2, always(1000)).filter((part) => part.message.type === 'dead')
-      // What does not fit exactly is at most one part on either side.
+      // The imprecision is at most one part in either direction.
       expect(parts.reduce((sum, part) => sum + part.sizeBytes + 2, 0)).toBeGreaterThanOrEqual(800 - 2 * 60)
     }
   })

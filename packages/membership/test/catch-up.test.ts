@@ -1,5 +1,4 @@
-// After a push/pull that found members there is another one soon, until two find none. Push/pulls are answered by hand, on
-// virtual time.
+// A push/pull that discovers members is soon followed by more, until two discover none. The tests supply the replies, on virtual time.
 import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import { aliveOf, Bench, type BenchOptions, endpoint, packets, quiet, stateOf, streams } from './harness.ts'
@@ -11,14 +10,14 @@ const node = (host: number, state = 0): NodeState => {
 }
 const range = (from: number, count: number): number[] => Array.from({ length: count }, (_, index) => from + index)
 
-/** No periodic exchange comes in between. */
+/** Tuning in which no periodic push/pull occurs during a test. */
 const rarely = {
   ...quiet,
   pushPull: { ...quiet.pushPull, intervalMs: 1e9 },
   rejoin: { intervalMs: 0, forgetAfterMs: 0 },
 }
 
-/** Knows n2, n3 and n4, and has nothing to ask. */
+/** Returns a bench that knows n2, n3 and n4 and has no catch-up pending. */
 function settled(options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning: rarely, ...options })
   for (const host of [2, 3, 4]) bench.known(host, 'alive', 1)
@@ -26,7 +25,7 @@ function settled(options: BenchOptions = {}): Bench {
   return bench
 }
 
-/** Answers each exchange with what `known` says, for ten seconds: when there were any, and with whom. */
+/** Replies to each push/pull with `known` for ten seconds. Returns the time and peer of each. */
 function follow(bench: Bench, known: (to: string) => readonly NodeState[]): { at: number; to: string }[] {
   const all: { at: number; to: string }[] = []
   const end = bench.now + 10_000
@@ -40,7 +39,7 @@ function follow(bench: Bench, known: (to: string) => readonly NodeState[]): { at
   return all
 }
 
-/** An exchange that the application asks for, answered with these. */
+/** Performs an application-requested push/pull whose reply contains the given entries. */
 function exchange(bench: Bench, answer: readonly NodeState[]): void {
   const [stream] = streams(bench.give({ kind: 'exchange', node: 'n2' }))
   bench.give({ kind: 'stream-reply', exchange: stream!.exchange, message: stateOf([...answer]) })
@@ -122,7 +121,7 @@ describe('many members that join at once', () => {
 it('a member that has left does not begin further push/pulls', () => {
   const bench = settled()
   exchange(bench, [node(5)])
-  // Members that did not acknowledge the leave message would be told in a push/pull.
+  // Acknowledge the leave message, since members that do not would get a push/pull instead.
   for (const { to, parts } of packets(bench.give({ kind: 'leave', request: 1, timeoutMs: 1000 })))
     for (const { message } of parts)
       if (message.type === 'ping') bench.hear(to, { type: 'ack', seqNo: message.seqNo, payload: null })

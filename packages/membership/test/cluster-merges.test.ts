@@ -1,4 +1,4 @@
-// Goal: two clusters that become one say so, and neither a start nor a healed partition does. Method: whole members on virtual time.
+// A merge of two clusters is logged, but neither startup nor a healed partition is. Runs complete members on virtual time.
 import { expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'
 import { brisk, World } from './virtual-world.ts'
@@ -24,7 +24,7 @@ function worldWithLog() {
   return { world, network, start, lines }
 }
 
-/** Each member of the two clusters names those of the other. */
+/** The expected log lines: each member of either cluster lists the members of the other. */
 const others = (level: string) =>
   ['a1', 'a2', 'b1', 'b2'].map((name) => {
     const other = name.startsWith('a') ? 'b' : 'a'
@@ -82,7 +82,7 @@ it('a partition that heals is no other cluster, though members joined one side m
     for (const one of left) for (const other of right) network.cut(one.address, other.address, 'both')
   }
   cut([a1, a2], [b1, b2])
-  // Longer than records and tombstones are kept.
+  // Wait longer than records and tombstones are kept.
   await world.pass(20_000)
   const meanwhile = [await start('b3', [b1]), await start('b4', [b1])]
   cut([a1, a2], meanwhile)
@@ -91,6 +91,6 @@ it('a partition that heals is no other cluster, though members joined one side m
   network.heal()
   await world.until(() => [a1, a2, b1, b2, ...meanwhile].every((member) => member.members().length === 6))
   await world.pass(5000)
-  // Those who joined meanwhile have never heard of the other side.
+  // Members that joined during the partition have never seen the other side, so they may report a merge.
   expect(lines.filter((line) => !/^b[34] /.test(line))).toEqual([])
 })

@@ -1,4 +1,4 @@
-// Goal: a table grows without copying everything again and again, and without room for many who never come. Method: counts.
+// Columns grow with amortized copying and little unused capacity.
 import { describe, expect, it } from 'vitest'
 import { grown, roomFor } from '../src/protocol/member-index.ts'
 

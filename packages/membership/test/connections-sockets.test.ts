@@ -26,7 +26,7 @@ async function start(
   return member
 }
 
-/** Answers every connection with itself. */
+/** Makes a member accept every connection and echo its data. */
 function echo(member: Memberlist): MemberConnection[] {
   const opened: MemberConnection[] = []
   member.acceptConnections({
@@ -40,7 +40,7 @@ function echo(member: Memberlist): MemberConnection[] {
   return opened
 }
 
-/** Sends bytes and the end, and resolves with everything that comes back. */
+/** Writes bytes, ends the stream, and resolves with the complete response. */
 const exchange = ({ stream }: MemberConnection, bytes: Uint8Array): Promise<Buffer> =>
   new Promise((resolve, reject) => {
     const chunks: Uint8Array[] = []
@@ -101,7 +101,7 @@ it.each([
   const port = Number(a.address.split(':')[1])
   const strangers = Array.from({ length: 1100 }, () => connect({ host: '127.0.0.1', port }).on('error', () => {}))
   await Promise.all(strangers.map((socket) => new Promise((resolve) => socket.once('connect', resolve))))
-  // The first of them had to go.
+  // The oldest foreign connection is evicted.
   await new Promise((resolve) => strangers[0]!.resume().once('close', resolve))
   const answers = await Promise.all(connections.map((connection, index) => exchange(connection, Uint8Array.of(index))))
   expect(answers.map(([byte]) => byte)).toEqual(connections.map((_, index) => index & 255))

@@ -1,5 +1,5 @@
-// Members keep streams open with each other. Method: whole `Memberlist`s over a memory network on virtual time. A plain stream of another
-// transport plays a stranger, whose bytes are made by the codec.
+// Persistent streams between members. Runs complete `Memberlist`s over a memory network on virtual time. A raw stream from another
+// transport, with messages built by the codec, acts as a foreign peer.
 import type { MemoryNetwork, Transport, TransportStream } from '@hearsay/transport'
 import {
   defaultVersions,
@@ -20,14 +20,14 @@ const text = (words: string): Uint8Array => new TextEncoder().encode(words)
 const words = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes)
 const hello = text('from a')
 
-/** What a member gets of its streams. */
+/** Makes a member accept every connection, and returns the list that collects them. */
 function agreeing(member: Memberlist, answer: Uint8Array | undefined = text('from b')) {
   const opened: MemberConnection[] = []
   member.acceptConnections({ answer: () => answer, opened: (connection) => opened.push(connection) })
   return opened
 }
 
-/** Reads a stream: its text, and whether it has ended or closed. */
+/** Collects a stream's text and records whether it has ended or closed. */
 function read(stream: TransportStream) {
   const seen = { text: '', ended: false, closed: false }
   stream.receive({
@@ -76,7 +76,7 @@ describe('a connection', () => {
       answer: () => text('from b'),
       opened: (connection) => {
         opened.push(connection)
-        // On the wire this is right behind the ack.
+        // On the wire, these writes directly follow the ack.
         for (let i = 0; i < 50; i++) connection.stream.write(text(`${i} `))
       },
     })
@@ -140,7 +140,7 @@ describe('a member that keeps no streams open answers with an ordinary ack:', ()
     expect(await world.finish(a.connect('b', hello))).toBeUndefined()
     expect(opened ?? []).toEqual([])
     expect(b.metrics().messagesIn).toMatchObject({ 'stream-ping': 1 })
-    // A faithful member asks nobody.
+    // A member with the faithful policy never requests a connection.
     const sent = b.metrics().messagesOut['stream-ping']
     agreeing(a)
     if (options?.policy) expect(await world.finish(b.connect('a', hello))).toBeUndefined()
@@ -185,7 +185,7 @@ describe('connect', () => {
       onDrop: () => {},
     })
     const { ip, port } = parseAddress(advertised)!
-    // Any member may say who is there.
+    // Any peer can announce a member, so a forged alive message is enough here.
     const alive = {
       type: 'alive',
       incarnation: 1,
@@ -207,7 +207,7 @@ describe('connect', () => {
 })
 
 describe('a ping that asks for a connection', () => {
-  /** Dials `b` from an address of its own. */
+  /** Dials `b` from a separate address. */
   async function ask(world: World, network: MemoryNetwork, b: Memberlist, ping: Partial<Ping>) {
     const transport: Transport = network.transport()
     const { advertised } = await transport.listen({ onPacket: () => {}, onStream: () => {}, onDrop: () => {} })
@@ -284,7 +284,7 @@ describe('an async handler that rejects', () => {
     const { world, a, b } = await pair()
     b.acceptConnections({ answer: reject as never, opened: () => {} })
     expect(await world.finish(a.connect('b', hello))).toBeUndefined()
-    // One for the rejection, and one because a promise is no hello.
+    // One error for the rejection, and one because a promise is not a valid hello.
     expect(b.metrics().delegateErrors).toBe(2)
   })
 })

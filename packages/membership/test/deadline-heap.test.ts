@@ -1,5 +1,5 @@
-// Goal: entries leave in order of time, those with equal times in the order in which they came, and the deadline is always that
-// of the first. Method: a sorted array.
+// Entries are removed in time order, ties in insertion order, and the deadline always tracks the first entry. The heap is compared with a
+// sorted array.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -46,7 +46,7 @@ describe('a heap of deadlines', () => {
             gone.push(...model.map(({ ticket }) => ticket))
             model = []
           } else if (kind === 'again' && gone.length > 0) {
-            // An entry that has left changes nothing.
+            // Operations on a removed entry have no effect.
             heap.move(gone[which % gone.length]!, at)
             heap.remove(gone[which % gone.length]!)
           } else if (kind === 'shift') {

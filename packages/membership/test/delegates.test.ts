@@ -1,5 +1,5 @@
-// Goal: what an application may decide, fill in and be told, it does, and nothing it does there hurts. Method: whole
-// members on virtual time, with delegates that veto, answer, throw, dawdle, and call back.
+// Delegate hooks can veto, supply data and receive notifications, and a misbehaving hook cannot harm the member. Runs complete members on
+// virtual time, with delegates that veto, respond, throw, stall and re-enter the API.
 import { encodePacket, Part } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Delegate, DelegateHost } from '../src/delegates.ts'
@@ -18,7 +18,7 @@ const names = (member: Memberlist): string[] =>
     .sort()
 const code = (error: unknown) => (error as { code: unknown }).code
 
-/** Without what brings members together beside exchanges of states. */
+/** Tuning without probes and gossip, so that only push/pulls spread membership. */
 const quiet: Tuning = { ...brisk, probe: { ...brisk.probe, intervalMs: 0 }, gossip: { ...brisk.gossip, intervalMs: 0 } }
 
 /** Two started members, the second with a delegate. */
@@ -36,7 +36,7 @@ async function pair(
   return { world, network, a, b }
 }
 
-/** A member as the wire has it. */
+/** Builds an alive message for a member. */
 const alive = (node: string, incarnation: number, last: number) =>
   new Part({
     type: 'alive',
@@ -188,7 +188,7 @@ describe('the merge hook', () => {
     const { seeds } = await world.finish(a.join([b.address]))
     expect(names(b)).toEqual(['b'])
     expect(names(a)).toEqual(['a', 'b'])
-    // What the exchange alone would not tell: b did not take us.
+    // The join is unconfirmed because b rejected this member, which a single push/pull would not reveal.
     expect(seeds[0]).toMatchObject({ ok: true, confirmed: false })
     expect(b.metrics().mergeVetoes).toBeGreaterThan(0)
   })
@@ -225,7 +225,7 @@ describe('the ping hooks', () => {
     await world.until(() => told.length >= 2)
     for (const each of told) expect(each).toEqual(['a', expect.closeTo(8, 6), 'coordinate'])
     const count = told.length
-    // An application's own ping is not the detector's.
+    // An application ping does not trigger the hook, which reports only the failure detector's probes.
     await world.finish(b.ping('a'))
     expect(told.length).toBe(count)
   })
@@ -305,7 +305,7 @@ describe('the host of a delegate', () => {
     }
     const { world, a, b } = await pair({ attach }, { tuning })
     await world.finish(b.join([a.address]))
-    // A join is followed by a few.
+    // Wait for the catch-up push/pulls that follow a join.
     await world.pass(5000)
     const before = b.metrics().pushPullsInitiated
     await world.pass(5000)
@@ -343,7 +343,7 @@ describe('any hook', () => {
     const world = new World()
     const network = world.network()
     const busy: Memberlist = world.member('busy', network)
-    /** A hook that calls everything, the first three times. */
+    /** Creates a hook that calls every method on its first three invocations. */
     const calling =
       <T>(hook: string, answer: T) =>
       (): T => {

@@ -1,6 +1,5 @@
-// Goal: the driver keeps its promises about order, time and fairness. Method: a host whose clock, event loop and socket
-// buffer are plain variables, so that a packet can have arrived and yet be unread; a machine that follows a script, and
-// for verdicts, the real one.
+// Tests the driver's guarantees on ordering, timing and fairness. The host's clock, event loop and socket buffer are plain variables, so
+// that a packet can have arrived but be unread. The machine is scripted, except in the failure detection tests.
 import { defaultVersions } from '@hearsay/wire'
 import { describe, expect, it, vi } from 'vitest'
 import { MembershipDriver, PACKETS_PER_TURN, WAITING_PACKETS_LIMIT } from '../src/io/driver.ts'
@@ -24,7 +23,7 @@ describe('order', () => {
     }
     effects.perform = (effect) => {
       log.push(`effect ${(effect as { score: number }).score}`)
-      // A listener asks for something in the middle of an effect.
+      // A listener submits an input while an effect is being performed.
       if ((effect as { score: number }).score === 1) driver.input({ kind: 'stop' })
       log.push('done')
     }
@@ -86,7 +85,7 @@ describe('time', () => {
     const { host, machine, driver, arrive } = scripted([[100, 'suspicion']])
     driver.input({ kind: 'start' })
     host.nowMs = 100
-    // Stopped in the middle of draining.
+    // Stop the driver while it is draining.
     host.round()
     driver.stop()
     arrive(packet())
@@ -130,7 +129,7 @@ describe('draining before a verdict', () => {
     driver.input({ kind: 'start' })
     host.nowMs = 100
     arrive(packet())
-    host.unread.push(() => {}) // a round in which nothing can be read yet
+    host.unread.push(() => {}) // a turn in which nothing is readable yet
     arrive(packet())
     host.rounds()
     expect(machine.kinds()).toEqual(['start', 'packet', 'packet', 'deadline'])
@@ -149,7 +148,7 @@ describe('draining before a verdict', () => {
     const startedAt = host.nowMs
     for (let i = 0; i < 100 && !machine.kinds().includes('deadline'); i++) host.round()
     expect(machine.kinds()).toContain('deadline')
-    // A hundred milliseconds, and at most one round more.
+    // Draining takes 100 ms, plus at most one more turn.
     expect(host.nowMs - startedAt).toBeGreaterThanOrEqual(90)
     expect(host.nowMs - startedAt).toBeLessThanOrEqual(120)
   })
@@ -173,7 +172,7 @@ describe('draining before a verdict', () => {
 })
 
 describe('failure detection behind the driver', () => {
-  /** A member that knows `n2` and nobody else, and probes it. */
+  /** Creates a member that knows only `n2` and probes it. */
   function prober() {
     const host = new Host()
     const machine = makeMachine({ tuning: { ...probing, probe: { ...probing.probe, streamFallback: false } } })

@@ -1,5 +1,5 @@
-// Goal: keys, protocol versions and networks as members use them: nobody reads along, nobody is lost when they change.
-// Method: whole `Memberlist`s over a memory network on virtual time; what is on the wire is listened to.
+// Tests keys, protocol versions and allowed networks: no plaintext is sent, and no member is lost when the settings change. Runs complete
+// `Memberlist`s over a memory network on virtual time, and inspects the traffic.
 import type { MemoryNetwork, TransportHandler } from '@hearsay/transport'
 import { type Encryption, encodePacket, Keyring, MAX_FRAME_BYTES, Part, sealPacket } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
@@ -17,7 +17,7 @@ const live = (member: Memberlist): string[] =>
 const drops = (member: Memberlist): Readonly<Record<string, number>> => member.metrics().drops
 const names = ['a', 'b', 'c', 'd']
 
-/** Members with options of their own, of which all but the first have tried to join the first. */
+/** Starts members with individual options. Each one after the first tries to join the first. */
 async function cluster(
   world: World,
   network: MemoryNetwork,
@@ -29,7 +29,7 @@ async function cluster(
   return members
 }
 
-/** Switches that can be thrown while members run. */
+/** Encryption settings that can be changed while members run. */
 class Switches implements Omit<Encryption, 'version'> {
   readonly keyring: Keyring
   verifyIncoming = true
@@ -40,7 +40,7 @@ class Switches implements Omit<Encryption, 'version'> {
   }
 }
 
-/** The network, and everything that is sent over it as packets. */
+/** Creates a network that records every packet sent over it. */
 function tapped(world: World): { readonly network: MemoryNetwork; readonly packets: Uint8Array[] } {
   const packets: Uint8Array[] = []
   const network = world.network()

@@ -1,11 +1,11 @@
-// The index finds the members at an endpoint, at a cost that attackers cannot raise. It is compared with a map, with few different
-// hashes, so that chains are long.
+// The index finds the members at an endpoint, at a cost that attackers cannot raise. It is compared with a map, using few distinct hashes
+// so that chains are long.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { EndpointIndex, MAX_CHAIN_STEPS } from '../src/protocol/member-index.ts'
 
-/** Everything in the chain of a hash that has this very hash. Nobody else is in it who is in none. */
+/** Returns all records with exactly this hash, and asserts that its chain contains no removed record. */
 function all(index: EndpointIndex, hashes: ReadonlyMap<number, number>, hash: number): number[] {
   const found: number[] = []
   index.find(hash, (each) => {
@@ -19,7 +19,7 @@ function all(index: EndpointIndex, hashes: ReadonlyMap<number, number>, hash: nu
 const operation = fc.record({
   kind: fc.constantFrom('add', 'add', 'remove', 'move', 'find'),
   record: fc.nat(200),
-  // Of 32 bits, and equal in the low ones as often as not.
+  // 32-bit hashes whose low bits often collide.
   hash: fc.tuple(fc.nat(7), fc.constantFrom(0, 64, 0xffff_ff00)).map(([low, high]) => (high + low) >>> 0),
 })
 

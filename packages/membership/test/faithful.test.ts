@@ -1,5 +1,5 @@
-// With the faithful policy, a member behaves as memberlist v0.7.0. One machine has all switches off. `tests/interop` compares it with
-// a real one, step by step.
+// With the faithful policy, a member behaves like memberlist v0.7.0. These tests run one state machine with all switches off.
+// `tests/interop` compares it step by step with a real Go member.
 import type { IndirectPing, NodeState, PacketMessage, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
@@ -32,7 +32,7 @@ const said = (effects: readonly Effect[]): PacketMessage[] =>
 const ofType = <Type extends PacketMessage['type']>(effects: readonly Effect[], type: Type) =>
   said(effects).filter((message): message is Extract<PacketMessage, { type: Type }> => message.type === type)
 
-/** Until `name` is pinged; whoever else is pinged answers. */
+/** Advances time until `name` is pinged, acknowledging all other pings. */
 function pingOf(bench: Bench, name: string): Ping {
   for (;;) {
     bench.runTo(bench.machine.nextDeadline()!.at)
@@ -124,7 +124,7 @@ describe('with the faithful policy, a received state', () => {
   }
 
   it('gives the same records as in memberlist', () => {
-    // Where Go tells nobody of a suspicion and its end, we do.
+    // Unlike Go, hearsay emits events when a suspicion starts and ends.
     expect(merged('suspect', 2, 0)).toEqual(['alive', ['alive n2']])
     expect(merged('alive', 1, 1)).toEqual(['suspect', ['suspect n2']])
     expect(merged('alive', 1, 2)).toEqual(['suspect', ['suspect n2']])
@@ -239,10 +239,10 @@ describe('with the faithful policy, a member waits', () => {
     const bench = prober({ intervalMs: 200, timeoutMs: 10 })
     bench.hear(peer, aliveOf(2, 1), aliveOf(3, 1), aliveOf(4, 1), aliveOf(5, 1))
     const { seqNo } = pingOf(bench, 'n2')
-    // One refutation: the score of the probe that follows.
+    // One refutation sets the health score to 1 for the next probe.
     bench.hear(peer, { type: 'ack', seqNo, payload: null }, { type: 'suspect', incarnation: 1, node: 'me', from: 'x' })
     expect(bench.machine.healthScore).toBe(1)
-    // Whoever is probed next stays silent, and all relays say so.
+    // The next probe target does not respond, and every relay sends a nack.
     let ping: Ping | undefined
     while (!ping) {
       bench.runTo(bench.machine.nextDeadline()!.at)

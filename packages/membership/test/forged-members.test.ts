@@ -1,9 +1,9 @@
-// Forged members fill the table of a member. Memory stays bounded, no healthy member is held dead, and every refusal is counted.
+// Forged members fill a member's table. Memory stays bounded, no healthy member is declared dead, and every rejection is counted.
 import { describe, expect, it } from 'vitest'
 import { MAX_MEMBERS } from '../src/protocol/tuning.ts'
 import { alive, allAlive, besieged, FORGED_NAMES, flood, heapBytes, suspect, views } from './forged-messages.ts'
 
-/** 4 · log10(65,536) probe intervals, six times that without confirmations, and a little for the answer. */
+/** The maximum suspicion timeout: 6 · 4 · log10(65,536) probe intervals, plus a margin for the response. */
 const LONGEST_SUSPICION_S = 120
 
 describe('a storm of forged messages', () => {
@@ -16,7 +16,7 @@ describe('a storm of forged messages', () => {
     const admitted = Math.min(FORGED_NAMES, MAX_MEMBERS - 3)
     expect(a.metrics().members).toBe(3 + admitted)
     expect(a.metrics().ignored['too-many-members'] ?? 0).toBe(FORGED_NAMES - admitted)
-    // A record, its index, and the announcement that is passed on.
+    // Each member costs a record, an index entry and a queued alive message.
     expect((full - empty) / admitted).toBeLessThan(2048)
     await flood(world, stranger, a.address, FORGED_NAMES, (index) => alive(FORGED_NAMES + index))
     expect(heapBytes() / full).toBeLessThan(1.1)
@@ -28,7 +28,7 @@ describe('a storm of forged messages', () => {
     expect(views(members)).toEqual(allAlive(members))
   })
 
-  // What a member says of itself waits behind all the rest in the queue, until it leads each packet.
+  // A member's own messages go first in each packet, so that a full queue does not delay a refutation.
 
   it('against all members, behind a full table, kills no healthy member', async () => {
     const { world, members, lost, stranger } = await besieged()
@@ -40,8 +40,8 @@ describe('a storm of forged messages', () => {
         const { name, self } = members[index]!
         return suspect(name, self.incarnation + 1)
       })
-    // Among so many names a refutation seldom meets the few who wait for it. Whoever still does asks the accused before
-    // the verdict: the time of the longest suspicion has to pass, and nobody may have been lost.
+    // With so many names, gossip rarely delivers a refutation to the few members that need it. Those probe the suspect directly before
+    // declaring it dead, so no member may be lost even after the maximum suspicion timeout.
     const isCalm = (): boolean => views(members).join() === allAlive(members).join()
     for (let seconds = 0; seconds < LONGEST_SUSPICION_S && !isCalm(); seconds++) await world.pass(1000)
     expect(lost).toEqual([])

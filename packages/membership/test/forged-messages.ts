@@ -9,9 +9,9 @@ import type { MemberEvent } from '../src/protocol/members.ts'
 import { MAX_MEMBERS } from '../src/protocol/tuning.ts'
 import { World } from './virtual-world.ts'
 
-/** How many members are invented: more than the table holds. */
+/** Number of forged members, which exceeds the table's capacity. */
 export const FORGED_NAMES = Math.max(runs(100_000), MAX_MEMBERS + 500)
-/** For tests that need not fill the table. */
+/** Number of forged members for tests that need not fill the table. */
 export const FEWER = 10_000
 const MESSAGES_PER_PACKET = 200
 const PACKETS_PER_STEP = 50
@@ -50,7 +50,9 @@ export const nack = (seqNo: number): PacketMessage => ({ type: 'nack', seqNo })
 
 setFlagsFromString('--expose_gc')
 const collectGarbage = runInNewContext('gc') as () => void
-/** What is in use. Buffers are let go only after the objects that held them: garbage is collected until nothing more goes. */
+/**
+ * Returns the memory in use. Buffers are freed only after the objects that held them, so it collects garbage until usage stops falling.
+ */
 export const heapBytes = (): number => {
   for (let before = Number.POSITIVE_INFINITY; ; ) {
     collectGarbage()
@@ -60,7 +62,7 @@ export const heapBytes = (): number => {
   }
 }
 
-/** Three members that know each other, everything they say about each other, and a stranger who knows their addresses. */
+/** Creates a cluster of three members with their events recorded, and an attacker that knows their addresses. */
 export async function besieged() {
   const world = new World()
   const network = world.network({ delayMs: 1 })
@@ -97,7 +99,7 @@ export async function flood(
   await world.pass(5)
 }
 
-/** What each of them thinks of each of them. */
+/** Returns each member's view of the status of all members. */
 export const views = (members: readonly Memberlist[]): string[] =>
   members.flatMap((observer) =>
     members.map(({ name }) => `${observer.name} has ${name} ${observer.member(name)?.status}`),

@@ -18,7 +18,7 @@ import {
   views,
 } from './forged-messages.ts'
 
-/** How often each reason has been counted since `before`. */
+/** Returns the increase in each reason's counter since `before`. */
 function since(before: Readonly<Record<string, number>>, member: Memberlist): Record<string, number> {
   const now = member.metrics().ignored
   return Object.fromEntries(Object.entries(now).map(([reason, count]) => [reason, count - (before[reason] ?? 0)]))
@@ -38,9 +38,9 @@ describe('a storm of forged messages', () => {
     await storm()
     const [before, heapBefore] = [a.metrics().ignored, heapBytes()]
     await storm()
-    // Less than any trace of them would take; what is in flight comes and goes.
+    // The bound is below the cost of retaining anything per message, but allows for data in flight.
     expect((heapBytes() - heapBefore) / (4 * FEWER)).toBeLessThan(32)
-    // One in 2^32 could be a number that was just given out.
+    // A forged ack has a 1 in 2^32 chance of matching a sequence number in use.
     expect(since(before, a)).toMatchObject({
       S1: FEWER,
       D1: FEWER,
@@ -65,7 +65,7 @@ describe('a storm of forged messages', () => {
     for (const [index, member] of members.entries())
       expect(since(before[index]!, member)['incarnation-ceiling']).toBe(3 * 2 * each + each)
     expect(members.map((member) => member.metrics().refutations)).toEqual([0, 0, 0])
-    // The highest accusation that is honoured can be outbid, again and again.
+    // The highest accepted accusation can be refuted repeatedly.
     for (let round = 1; round <= 3; round++) {
       for (const { address } of members)
         await flood(world, stranger, address, 3, (index) => suspect(members[index]!.name, ACCUSATION_CEILING - 1))
@@ -87,12 +87,12 @@ describe('a storm of forged messages', () => {
     await flood(world, stranger, a.address, FEWER, (index) => alive(index))
     const full = heapBytes()
     await flood(world, stranger, a.address, FEWER, (index) => suspect(`forged-${index}`, 1))
-    // As many suspicions as members, and no more.
+    // There is at most one suspicion per member.
     expect((heapBytes() - empty) / (full - empty)).toBeLessThan(2)
     for (let seconds = 0; a.members().length > 3 && seconds < 60; seconds++) await world.pass(1000)
     expect(a.members()).toHaveLength(3)
-    // Room for a next time, tombstones and the addresses of the dead are kept, each within its bound: about as much as the
-    // members took, and not the suspicions, events and queued items besides.
+    // Spare capacity, tombstones and the addresses of dead members are retained, each within its limit. Together they take about as much
+    // memory as the members did. Suspicions, events and queued items must be freed.
     expect((heapBytes() - empty) / (full - empty)).toBeLessThan(1.25)
     expect(lost).toEqual([])
     expect(views(members)).toEqual(allAlive(members))

@@ -1,4 +1,4 @@
-// A change is gossiped at once after a quiet time, without more rounds in total. Rounds are counted on virtual time.
+// A change after an idle period is gossiped immediately, without increasing the number of rounds. Rounds are counted on virtual time.
 import { describe, expect, it } from 'vitest'
 import { MAX_BURST_BYTES, PROMPT_GOSSIP_MS } from '../src/protocol/gossip.ts'
 import { lan } from '../src/protocol/tuning.ts'
@@ -8,7 +8,7 @@ const peer = endpoint(99)
 const tuning = { ...probing, probe: quiet.probe, gossip: lan.gossip, rejoin: { ...quiet.rejoin, intervalMs: 0 } }
 const { intervalMs } = lan.gossip
 
-/** Knows some members, and has said all that there was to say of them. */
+/** Returns a bench that knows some members and has an empty gossip queue. */
 function settled(options: Partial<BenchOptions> = {}, others = 5): Bench {
   const bench = new Bench({ tuning, ...options })
   for (let host = 2; host < 2 + others; host++) bench.hear(peer, aliveOf(host, 1))
@@ -16,7 +16,7 @@ function settled(options: Partial<BenchOptions> = {}, others = 5): Bench {
   return bench
 }
 
-/** When there were rounds until `end`. */
+/** Returns the times of the gossip rounds up to `end`. */
 function rounds(bench: Bench, end: number): number[] {
   const all: number[] = []
   for (let due = bench.machine.nextDeadline(); due && due.at <= end; due = bench.machine.nextDeadline()) {

@@ -1,6 +1,6 @@
 /**
- * Goal: drive machines on virtual time. Method: a `Bench` holds one machine and what it said; a `Cluster` connects
- * several and passes messages by reference, after a delay.
+ * Drives state machines on virtual time. A `Bench` holds one machine and its effects. A `Cluster` connects several, and passes messages
+ * by reference after a delay.
  */
 import {
   type Alive,
@@ -19,7 +19,7 @@ import { lan, type Tuning } from '../src/protocol/tuning.ts'
 
 export type EffectOf<Kind extends Effect['kind']> = Extract<Effect, { readonly kind: Kind }>
 
-/** mulberry32: small, seeded, good enough to draw with. */
+/** mulberry32, a small seeded random number generator. */
 export function seeded(seed: number): () => number {
   let state = seed >>> 0
   return () => {
@@ -33,7 +33,7 @@ export function seeded(seed: number): () => number {
 export const ip = (last: number): Uint8Array => Uint8Array.of(10, 0, Math.floor(last / 250), last % 250)
 export const endpoint = (last: number): string => formatAddress(ip(last), 7946)
 
-/** What a table holds of a member that is alive. */
+/** Builds the table record of an alive member. */
 export const recordOf = (host: number): PeerRecord => ({
   name: `n${host}`,
   address: ip(host),
@@ -46,7 +46,7 @@ export const recordOf = (host: number): PeerRecord => ({
   statusSinceMs: 0,
 })
 
-/** Loops off: only what a test hands in happens. */
+/** Tuning with all periodic work disabled, so that only the test's inputs have effects. */
 export const quiet: Tuning = {
   ...lan,
   probe: { ...lan.probe, intervalMs: 0 },
@@ -54,7 +54,7 @@ export const quiet: Tuning = {
   pushPull: { ...lan.pushPull, intervalMs: 0 },
 }
 
-/** Only the failure detector runs. */
+/** Tuning in which only the failure detector runs. */
 export const probing: Tuning = { ...lan, gossip: quiet.gossip, pushPull: quiet.pushPull }
 
 export interface BenchOptions extends Partial<Omit<MachineOptions, 'self'>> {
@@ -82,7 +82,7 @@ export function makeMachine({
   })
 }
 
-/** An alive of member `nNN` at `10.0.0.NN:7946`. */
+/** Builds an alive message for member `nNN` at `10.0.0.NN:7946`. */
 export function aliveOf(host: number, incarnation: number, changes: Partial<Alive> = {}): Alive {
   return {
     type: 'alive',
@@ -98,7 +98,7 @@ export function aliveOf(host: number, incarnation: number, changes: Partial<Aliv
 
 export const versionsOf = (changes: Partial<Versions>): Versions => ({ ...defaultVersions, ...changes })
 
-/** One machine, started at time 0, and everything it said since the last `take`. */
+/** One state machine, started at time 0, and its effects since the last `take`. */
 export class Bench {
   readonly machine: Machine
   now = 0
@@ -120,7 +120,7 @@ export class Bench {
     return this.give({ kind: 'packet', from, messages })
   }
 
-  /** Lets time pass until `at`, firing what falls due, each at its own time. */
+  /** Advances time to `at`, firing each deadline at its due time. */
   runTo(at: number): void {
     for (let due = this.machine.nextDeadline(); due !== undefined && due.at <= at; due = this.machine.nextDeadline()) {
       this.now = Math.max(this.now, due.at)
@@ -139,7 +139,7 @@ export class Bench {
     return this.machine.member(name)?.status
   }
 
-  /** Sets up member `nNN` in a state, as peers' messages would. */
+  /** Puts member `nNN` in the given status by delivering the corresponding messages. */
   known(host: number, status: MemberStatus, incarnation: number, accuser = 'x'): void {
     const node = `n${host}`
     this.hear(endpoint(99), aliveOf(host, incarnation))
@@ -149,7 +149,7 @@ export class Bench {
     this.take()
   }
 
-  /** What waits in the queue, seen by making the machine answer a ping until nothing is left to piggyback. */
+  /** Drains the gossip queue by pinging the machine until its acks carry no more broadcasts, and returns those messages. */
   piggyback(): PacketMessage[] {
     const [packet] = packets(this.hear(endpoint(99), pingFor(this.machine.self.name)))
     return packet!.parts.slice(1).map((part) => part.message)
@@ -197,13 +197,13 @@ interface Delivery {
   readonly input: Input
 }
 
-/** Several machines, a fixed delay between them, and a log of everything. */
+/** Several state machines connected with a fixed delay, and a log of their effects. */
 export class Cluster {
   readonly machines: Machine[] = []
   readonly events: { readonly at: number; readonly node: number; readonly event: MemberEvent }[] = []
   readonly settled: { readonly node: number; readonly request: number; readonly outcome: Outcome }[] = []
   readonly trace: string[] = []
-  /** Says whether something between two members is lost. */
+  /** Returns whether a message between two members is dropped. */
   cut: (from: number, to: number, message: string) => boolean = () => false
   now = 0
   #deliveries: Delivery[] = []
@@ -242,7 +242,7 @@ export class Cluster {
       const at = Math.min(delivery?.at ?? Number.POSITIVE_INFINITY, due?.at ?? Number.POSITIVE_INFINITY)
       if (at > end) break
       this.now = Math.max(this.now, at)
-      // What has arrived is read before anybody is judged.
+      // Deliver the messages that have arrived before firing deadlines.
       if (delivery !== undefined && delivery.at <= at) {
         this.#deliveries.shift()
         this.give(delivery.to, delivery.input)
@@ -251,7 +251,7 @@ export class Cluster {
     this.now = end
   }
 
-  /** What member `node` believes about each name. */
+  /** Returns the status of each member as seen by `node`. */
   view(node: number): Record<string, MemberStatus> {
     return Object.fromEntries(this.machines[node]!.members().map((member) => [member.name, member.status]))
   }
@@ -288,7 +288,7 @@ export class Cluster {
     }
   }
 
-  /** The other side answers within one call of its machine: the reply is the `close-stream` it returns. */
+  /** Simulates a stream. The peer replies synchronously, through the `close-stream` effect that its machine returns. */
   #stream(node: number, effect: EffectOf<'open-stream'>): void {
     const to = this.#at(effect.to)
     const { exchange } = effect

@@ -1,5 +1,4 @@
-// The application decides which members may join, and may take its time. Joins in both directions are accepted, refused, too many,
-// or too late.
+// The application approves joins asynchronously. Inbound and outbound joins are accepted, rejected, over the limit, or decided too late.
 import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
@@ -50,7 +49,7 @@ describe('a join of another member', () => {
     expect(merged).toContainEqual(
       expect.objectContaining({ kind: 'remote-state', state: Uint8Array.of(7), join: true }),
     )
-    // Once.
+    // A repeated decision has no effect.
     expect(bench.give({ kind: 'merge-answer', ask: ask!.ask, accept: true })).toEqual([])
   })
 
@@ -82,7 +81,7 @@ describe('a join of another member', () => {
     expect(effects).toContainEqual(expect.objectContaining({ state: Uint8Array.of(7) }))
   })
 
-  // Also of what will not be merged, as Go does: the application may object to it.
+  // As in Go, entries that will not be merged are included, since the application may want to veto them.
   it('is shown with all its entries, also those with unknown states or without an address', () => {
     const [ask] = asks(request(asking(), true, [node(2, 9), node(3, 0, { address: null }), node(4)]))
     expect(ask!.members.map(({ name, status }) => `${name} ${status}`)).toEqual(['n2 dead', 'n3 alive', 'n4 alive'])

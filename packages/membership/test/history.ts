@@ -1,6 +1,6 @@
 /**
- * Goal: random histories of one machine, to look at invariants after each input. Method: random claims about a few names with
- * few incarnations, exchanges, commands and time; what was before and after each input is handed to a check.
+ * Generates random input histories for one state machine, to check invariants after each input. A history mixes claims about a few names
+ * and incarnations with push/pulls, commands and time. Each check receives the state before and after an input.
  */
 import { defaultVersions, type NodeState, type PacketMessage } from '@hearsay/wire'
 import fc from 'fast-check'
@@ -17,7 +17,7 @@ export const tuning = { ...lan, deadNodeReclaimMs: 3000, gossip: { ...lan.gossip
 
 export const claim = fc.record({
   kind: fc.constantFrom('alive', 'alive', 'suspect', 'dead', 'left', 'move', 'move'),
-  // 1 is ourselves.
+  // Host 1 is the local member.
   host: fc.integer({ min: 1, max: 4 }),
   incarnation: fc.oneof(
     { weight: 9, arbitrary: fc.nat(6) },
@@ -96,7 +96,7 @@ export interface Moment {
   readonly effects: readonly Effect[]
 }
 
-/** Inputs that a step stands for, one claim each, so that what one does can be told from what the next does. */
+/** Expands a step into inputs with one claim each, so that the effect of each claim can be checked separately. */
 export function* inputsOf(each: Step, request: number): Generator<Input> {
   if (each.does === 'hear')
     for (const one of each.claims) yield { kind: 'packet', from: peer, messages: [messageOf(one)] }
@@ -108,13 +108,10 @@ export function* inputsOf(each: Step, request: number): Generator<Input> {
   else if (each.does === 'meta') yield { kind: 'update-meta', request, meta: Uint8Array.of(request), timeoutMs: 500 }
 }
 
-/** Rounds of histories after which too few moments are no bad luck. */
+/** Number of rounds after which too few applicable cases indicate a broken generator rather than chance. */
 const MOST_ROUNDS = 50
 
-/**
- * Runs histories, and hands each moment of each to `check`. At least `least` of them must have had something to look at: as long as
- * they had not, there are more histories.
- */
+/** Runs random histories and passes every transition to `check`. Runs more until the check has applied to at least `least` transitions. */
 export function always(check: (moment: Moment) => boolean | undefined, least = 25, policy: Partial<Policy> = {}): void {
   let looked = 0
   const history = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), fc.nat(1000), (steps, seed) => {

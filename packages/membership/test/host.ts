@@ -10,10 +10,10 @@ import {
 import type { Deadline, DeadlineReason } from '../src/protocol/deadlines.ts'
 import type { Effect, Input } from '../src/protocol/inputs-effects.ts'
 
-/** A process: its clock, its one event loop, and a socket that holds what was not read yet. */
+/** A fake process with a clock, an event loop, and a socket buffer of unread input. */
 export class Host implements System {
   nowMs = 0
-  /** Arrived and unread; each round of the loop reads one. */
+  /** Input that has arrived but is unread. Each event loop turn reads one item. */
   readonly unread: (() => void)[] = []
   readonly #timers = new Set<{ readonly at: number; readonly callback: () => void }>()
   readonly #immediates: (() => void)[] = []
@@ -36,7 +36,7 @@ export class Host implements System {
     return [...this.#timers].map((timer) => timer.at)
   }
 
-  /** One round of the event loop as Node runs it: timers, then reading, then what waited for reading. */
+  /** Runs one event loop turn in Node.js order: timers, then I/O, then `afterIo` callbacks. */
   round(earlyMs = 0): void {
     for (const timer of [...this.#timers]) {
       if (timer.at - earlyMs > this.nowMs || !this.#timers.delete(timer)) continue
@@ -46,7 +46,7 @@ export class Host implements System {
     for (const callback of this.#immediates.splice(0)) callback()
   }
 
-  /** Rounds until nothing is left to do at this moment. */
+  /** Runs event loop turns until nothing is left to do at the current time. */
   rounds(limit = 100): number {
     let count = 0
     const idle = (): boolean =>
@@ -64,7 +64,7 @@ export class Host implements System {
 export const health = (score: number): Effect => ({ kind: 'health', score })
 export const packet = (...messages: PacketMessage[]): Input => ({ kind: 'packet', from: '10.0.0.2:7946', messages })
 
-/** A machine that says what it is told to say, and writes down what it hears. */
+/** A fake state machine that returns scripted effects and records its inputs. */
 export class Script implements DrivenMachine {
   readonly heard: Input[] = []
   deadlines: Deadline[] = []
@@ -92,14 +92,14 @@ export class ScriptedEffects implements MembershipHost {
   perform: (effect: Effect) => void = () => {}
 }
 
-/** A driver over all of that. */
+/** Creates a driver with a fake host and a scripted machine. */
 export function scripted(deadlines: [number, DeadlineReason][] = [], probeTimeoutMs = 400, watcher?: DriverWatcher) {
   const host = new Host()
   const machine = new Script()
   machine.deadlines = deadlines.map(([at, reason]) => ({ at, reason }))
   const effects = new ScriptedEffects()
   const driver = new MembershipDriver(machine, effects, host, probeTimeoutMs, watcher)
-  /** Something is on its way in: it counts as activity when it is read. */
+  /** Queues an inbound input, which counts as activity once it is read. */
   const arrive = (input: Input): void => {
     host.unread.push(() => {
       effects.activity++

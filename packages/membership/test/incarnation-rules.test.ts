@@ -58,7 +58,7 @@ describe('messages about another member', () => {
           const bench = new Bench()
           bench.known(2, status, record)
           say(bench, claim, incarnation)
-          // In every snapshot, that of an event as well.
+          // The status must be correct in every snapshot, including those in events.
           expect(bench.status('n2')).toBe(expected)
           for (const { type, member } of events(bench.take()))
             if (type !== 'update') expect(member.status).toBe(expected)

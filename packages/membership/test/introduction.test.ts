@@ -1,10 +1,10 @@
-// Members that gossip missed learn of a change with the next ping. Gossip is off here, so that only pings can tell them.
+// Members that gossip missed receive a change with the next ping. Gossip is disabled here, so that only pings can deliver it.
 import { describe, expect, it } from 'vitest'
 import { aliveOf, Bench, type BenchOptions, endpoint, packets, probing } from './harness.ts'
 
 const others = [2, 3, 4, 5, 6]
 
-/** For each of so many pings, whom it was for and what it said of the local member beside it. Everybody answers. */
+/** Acknowledges the next `count` pings. Returns each one's target and its piggybacked message about the local member. */
 function pings(bench: Bench, count: number): { to: string; said: object | undefined }[] {
   const all: { to: string; said: object | undefined }[] = []
   while (all.length < count) {
@@ -19,7 +19,7 @@ function pings(bench: Bench, count: number): { to: string; said: object | undefi
   return all
 }
 
-/** A member that told all others of itself as often as gossip does. */
+/** Returns a bench whose own alive message has reached its transmit limit. */
 function known(options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning: probing, ...options })
   for (const host of others) bench.hear(endpoint(host), aliveOf(host, 1))
@@ -27,7 +27,7 @@ function known(options: BenchOptions = {}): Bench {
   return bench
 }
 
-/** Until there is nothing left to tell, to whomever. */
+/** Drains the gossip queue. */
 function gossip(bench: Bench): void {
   while (bench.machine.queueDepths().control.items > 0) bench.piggyback()
 }
@@ -41,7 +41,7 @@ describe('a member', () => {
   it('does so again when its record has changed, and is quiet otherwise', () => {
     const bench = known()
     pings(bench, 2 * others.length)
-    // It ends in the middle of a round: those who come next are not everybody.
+    // Stop in the middle of a round, so that the rest of that round does not cover every member.
     expect(pings(bench, 22).filter(({ said }) => said)).toEqual([])
     bench.give({ kind: 'update-meta', request: 1, meta: Uint8Array.of(7), timeoutMs: 1000 })
     gossip(bench)

@@ -22,7 +22,7 @@ const peer = endpoint(99)
 const tuning = { ...quiet, gossip: lan.gossip, rejoin: { intervalMs: 0, forgetAfterMs: 0 } }
 const kill = (host: number) => ({ type: 'dead', incarnation: 1, node: `n${host}`, from: 'x' }) as const
 
-/** With n2 there. */
+/** Returns a bench that knows n2. */
 function two(): Bench {
   const bench = new Bench({ tuning })
   bench.hear(peer, aliveOf(2, 1))
@@ -180,7 +180,7 @@ describe('a request to leave or to announce metadata settles once, as', () => {
         const count = (effects: readonly Effect[]): void => {
           for (const effect of effects) {
             if (effect.kind === 'settle') counts.set(effect.request, counts.get(effect.request)! + 1)
-            // Every stream ends, one way or the other: that is what a driver promises.
+            // End every stream with a reply or a failure, as a driver guarantees.
             if (effect.kind === 'open-stream')
               count(bench.give({ kind: 'stream-failed', exchange: effect.exchange, contacted: false, reason: 'x' }))
           }

@@ -1,4 +1,4 @@
-// Rules for the failure detector, relays and the health score that always hold. Random members answer probes at random times.
+// Invariants of the failure detector, relays and the health score. Random members acknowledge probes at random times.
 import type { PacketMessage, Ping } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -43,13 +43,13 @@ describe('the failure detector', () => {
     let overlapped = 0
     fc.assert(
       fc.property(fc.array(fc.oneof(fc.constant(-1), fc.nat(4000)), { minLength: 5, maxLength: 20 }), (delays) => {
-        // The pings of hearings are no probes.
+        // Disable `hearings`, whose extra pings are not probes.
         const bench = known(5, { policy: { hearings: false } })
-        // How long the one under way may last, unless it is answered.
+        // The time until which the probe in flight may last unless it is acknowledged.
         let busyUntil = Number.NEGATIVE_INFINITY
         let answer: { readonly at: number; readonly seqNo: number } | undefined
         for (const delay of delays) {
-          // Until the next probe begins, or nobody is left to be probed.
+          // Advance until the next probe starts or no member is left to probe.
           while (bench.machine.memberCount() > 1) {
             const due = bench.machine.nextDeadline()!.at
             if (answer && answer.at <= due) {
@@ -70,7 +70,7 @@ describe('the failure detector', () => {
         }
       }),
     )
-    // Some followed at once, when one that held the next turn up was over.
+    // Some probes must have started right after a slow one that deferred them.
     expect(overlapped).toBeGreaterThan(0)
   })
 
@@ -81,7 +81,7 @@ describe('the failure detector', () => {
         fc.array(fc.nat(froms.length - 1), { maxLength: 8 }),
         fc.integer({ min: 1, max: 5 }),
         (nacks, count) => {
-          // Two members at least: no relay is left for one.
+          // At least two other members are needed, since a single one leaves no relay.
           const bench = known(count)
           const { seqNo } = firstPing(bench)
           const from = bench.now
@@ -149,7 +149,7 @@ describe('the failure detector', () => {
         (number, ack, how) => {
           const bench = known(4)
           const { seqNo } = firstPing(bench)
-          // Late nacks are waited for until 2.2 timeouts are over.
+          // Late nacks are accepted for 2.2 probe timeouts.
           if (how === 'expired') bench.runTo(bench.now + 1101)
           else if (how === 'acked') bench.hear(peer, { type: 'ack', seqNo, payload: null })
           const used = new Set(pings(bench.take()).map((ping) => ping.seqNo))
@@ -174,7 +174,7 @@ describe('the failure detector', () => {
         const bench = known(4, { hooks: { tellsPings: true } })
         const { seqNo } = firstPing(bench)
         const from = bench.now
-        // Late: the answer is read before the timers that were due meanwhile.
+        // Simulate lag: the ack is read before the timers that became due in the meantime.
         if (late) bench.now = from + after
         else bench.runTo(from + after)
         const [stream] = streams(bench.take())

@@ -1,4 +1,4 @@
-// Rules for the queue and for packets that always hold. Random items and budgets are used, and the end of each item is recorded.
+// Invariants of the broadcast queue and of packets, checked with random items and budgets. Each item's completion is recorded.
 import { MAX_COMPOUND_PARTS, MAX_PART_BYTES, Part } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -45,7 +45,7 @@ interface Account {
   sent: number
 }
 
-/** Plays operations with a ledger; the limit rises as the cluster grows. */
+/** Applies operations to a queue and records the results. The transmit limit rises as the cluster grows. */
 function play(
   operations: readonly (typeof operation extends fc.Arbitrary<infer Value> ? Value : never)[],
   onSent: (account: Account, limit: number) => void = () => {},
@@ -171,7 +171,7 @@ describe('the queue', () => {
 describe('packets', () => {
   const budgetBytes = 1400
   const overheadBytes = 61
-  /** Everything that a machine with much to say sends within a while. */
+  /** Returns the output of a machine with a busy gossip queue over a period of time. */
   function chatter(hosts: number, metaBytes: number, userBytes: readonly number[]): readonly Effect[] {
     const bench = new Bench({ tuning: lan, packet: { budgetBytes, overheadBytes: () => overheadBytes } })
     for (let host = 2; host < hosts + 2; host++)
@@ -233,7 +233,7 @@ describe('packets', () => {
     expect(Math.max(...sent.map(({ parts }) => parts.length))).toBe(MAX_COMPOUND_PARTS)
     for (const { parts } of sent)
       for (const part of parts) expect(part.sizeBytes <= MAX_PART_BYTES || parts.length === 1).toBe(true)
-    // The larger ones did go, alone.
+    // The larger parts were sent too, each in its own packet.
     expect(
       sent.filter(({ parts }) => parts.length === 1 && parts[0]!.sizeBytes > MAX_PART_BYTES).length,
     ).toBeGreaterThan(0)

@@ -1,4 +1,4 @@
-// Rules for records and suspicions that hold after every input, for the random histories of `history.ts`. Others are in
+// Invariants of records and suspicions, checked after every input of the random histories from `history.ts`. See also
 // `invariants-detector.test.ts`, `invariants-queue.test.ts` and `invariants-commands.test.ts`.
 import { defaultVersions, type PacketMessage } from '@hearsay/wire'
 import fc from 'fast-check'
@@ -66,7 +66,7 @@ describe('after every input', () => {
       if (!('node' in message && 'incarnation' in message)) return false
       const was = moment.before.members.get(message.node)
       if (!was || message.incarnation >= was.incarnation) return false
-      // A newcomer may take over the name of one who left, or of one who is long dead.
+      // A new member may take over the name of one that left or has long been dead.
       if (message.type === 'alive' && was.address !== `10.0.0.${message.address![3]}:7946`) return false
       expect(moment.after.members.get(message.node)).toEqual(was)
       expect(events(moment.effects)).toEqual([])
@@ -110,7 +110,7 @@ describe('after every input', () => {
       const all = pairs(moment).filter(moved)
       for (const [was, is] of all) {
         expect(['dead', 'left']).toContain(was.status)
-        // One state may hold the claim that moves it and another about the same name behind it.
+        // One state may contain the claim that moves a name, followed by another claim about the same name.
         if (!saysMoreThanOnce(moment.input, is.name)) expect(is.status).toBe('alive')
       }
       return all.length > 0
@@ -151,10 +151,10 @@ describe('after every input', () => {
         fc.array(claim, { maxLength: 6, size: 'max' }),
         fc.array(claim, { maxLength: 6, size: 'max' }),
         (first, state) => {
-          // A take-over has its question first, and the second merge finds it pending; here it is at once.
+          // Use authentication so that names move immediately. Otherwise the second merge would find the address change pending.
           const bench = new Bench({ tuning, isAuthenticated: () => true })
           for (const one of first) bench.hear(peer, messageOf(one))
-          // Each name once, as a state has it; ourselves we refute each time.
+          // A state lists each name once. The local member is excluded, because it refutes on every merge.
           const nodes = [
             ...new Map(state.filter(({ host }) => host > 1).map((one) => [one.host, nodeOf(one)])).values(),
           ]
@@ -251,7 +251,7 @@ describe('after every input', () => {
       if (suspects.length === 0) expect(next?.reason).not.toBe('suspicion')
       return input.kind === 'packet' && suspects.length > 0
     })
-    // And it fires: without another word every suspect is dead after the longest time there can be.
+    // The timeout must also fire: without further input, every suspect is dead after the maximum timeout.
     fc.assert(
       fc.property(fc.array(claim, { maxLength: 12 }), (claims) => {
         const bench = new Bench({
@@ -274,7 +274,7 @@ describe('after every input', () => {
       expect(after.score).toBeGreaterThanOrEqual(0)
       expect(after.score).toBeLessThanOrEqual(7)
       const [was, is] = [before.members.get('me')!, after.members.get('me')!]
-      // Who has left insists on that, and refutes nothing.
+      // A member that has left repeats its leave message instead of refuting.
       if (input.kind !== 'packet' || is.incarnation === was.incarnation || is.status === 'left') return false
       expect(after.score).toBe(Math.min(7, before.score + 1))
       return bench.machine.counts().refutations > 0

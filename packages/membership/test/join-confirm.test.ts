@@ -1,4 +1,4 @@
-// A join is reported as confirmed only if the other side has this member as alive. Push/pulls are answered by hand.
+// A join is reported as confirmed only if the peer lists this member as alive. The tests supply the push/pull replies.
 import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import { aliveOf, Bench, type BenchOptions, Cluster, endpoint, quiet, settled, stateOf, streams } from './harness.ts'
@@ -11,7 +11,7 @@ const node = (host: number, name = `n${host}`, state = 0): NodeState => {
 const them = node(9)
 const us = node(1, 'me')
 
-/** Answers each exchange of a join with the next of `answers`; what they were, and how it was settled. */
+/** Replies to each push/pull of a join with the next of `answers`. Returns the push/pulls and the join's outcome. */
 function joined(answers: readonly (readonly NodeState[] | 'fails' | 'refuses')[], options: BenchOptions = {}) {
   const bench = new Bench(options)
   const asked: boolean[] = []

@@ -1,14 +1,14 @@
-// The application's state may be large: a member that joins gets it once from each cluster, however many of its members it contacts.
+// The application state may be large, so a joining member receives it once per cluster, however many members it contacts.
 import type { PushPull } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import { lan } from '../src/protocol/tuning.ts'
 import { aliveOf, Bench, type BenchOptions, Cluster, endpoint, settled, stateOf, streams } from './harness.ts'
 
 const userState = new Uint8Array(8)
-/** Periodic exchanges are too rare to be seen here, but those that look for more members take place. */
+/** Tuning in which periodic push/pulls never occur during a test, but catch-up push/pulls do. */
 const tuning = { ...lan, pushPull: { ...lan.pushPull, intervalMs: 1e9 } }
 
-/** How many states of the application each member got since the last call. */
+/** Returns how many application states each member has received since the last call. */
 function received(cluster: Cluster): number[] {
   const lines = cluster.trace.splice(0).filter((line) => line.includes('"kind":"remote-state"'))
   return cluster.machines.map((_, node) => lines.filter((line) => line.split(' ')[1] === String(node)).length)
@@ -79,7 +79,7 @@ describe('the state of the application', () => {
     const said = bench.give({ kind: 'stream-failed', exchange, contacted: true, reason: 'closed' })
     expect(streams(said).map(hasState)).toEqual([true])
     expect(settled(said)).toMatchObject([{ seeds: [{ address: endpoint(8), ok: false }] }])
-    // Where only the check fails, the member has joined all the same.
+    // The join still succeeds if only the confirming push/pull fails.
     const end = bench.give({ kind: 'stream-failed', exchange: check!.exchange, contacted: true, reason: 'closed' })
     expect(settled(end)).toMatchObject([{ seeds: [{ address: endpoint(9), ok: true, confirmed: false }] }])
   })

@@ -1,5 +1,5 @@
-// Goal: whatever an application asks for is answered, or said not to be; a call that nobody waits for ends no process. Method: whole
-// members on virtual time; the test runner fails on any rejection that nobody handles.
+// Every API call resolves or rejects, and an ignored promise never crashes the process. Runs complete members on virtual time. The test
+// runner fails on any unhandled rejection.
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'
 import { MAX_QUEUED_ITEMS } from '../src/protocol/tuning.ts'

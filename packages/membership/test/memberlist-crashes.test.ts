@@ -1,5 +1,5 @@
-// Goal: members that crash together and come back together, each at a new address, as containers do, are all known where they are
-// within a few probes. Method: whole members on virtual time, in a tenth of memberlist's times.
+// Members that crash together and restart at new addresses, as containers do, are recognized there within a few probes. Runs complete
+// members on virtual time, with a tenth of memberlist's intervals.
 import { expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'
 import { brisk, World } from './virtual-world.ts'
@@ -31,7 +31,7 @@ it.each([
     return known?.status === 'alive' && known.address === other.address
   }
   await world.until(() => members.every((member) => members.every((other) => knows(member, other))))
-  // A death would be found out after 0.4 s at the earliest, and forgotten after 3 s.
+  // Failure detection would take at least 0.4 s, and reaping 3 s.
   expect(world.now - from).toBeLessThan(4 * brisk.probe.intervalMs)
   await world.finish(Promise.all(members.map((member) => member.close())))
 })

@@ -1,5 +1,5 @@
-// Goal: leaving, coming back and changing metadata say how far the news got, whatever state the cluster is in. Method:
-// whole members on virtual time; peers that are there, gone, or cut off.
+// `leave`, `rejoin` and `updateMeta` report how far their announcement spread, in any cluster state. Runs complete members on virtual
+// time, with peers that are running, stopped or partitioned.
 import { describe, expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'
 import { brisk, World } from './virtual-world.ts'
@@ -16,7 +16,7 @@ async function trio() {
   return { world, network, a, b, c }
 }
 
-/** Two members, and a third that never thinks it has told enough. */
+/** Starts three members. The third has such a high transmit limit that its broadcasts never finish. */
 async function withTheDying() {
   const world = new World()
   const network = world.network({ delayMs: 1 })

@@ -1,5 +1,4 @@
-// Goal: what a friendly run does not show of a memberlist: slow names, early ends, mute peers, misuse. Method: whole
-// members on virtual time.
+// Tests a `Memberlist` under faults: slow DNS, early shutdown, unresponsive peers and API misuse. Runs complete members on virtual time.
 import type { TransportStream } from '@hearsay/transport'
 import { defaultVersions, encodePacket, Part } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
@@ -192,7 +191,7 @@ describe('many unfinished requests', () => {
     const stranger = network.transport()
     for (const each of [a, { start: () => stranger.listen({ onPacket() {}, onStream() {}, onDrop() {} }) }])
       await world.finish(Promise.resolve(each.start()))
-    // A push/pull that announces an application's state of 64 MiB and brings nearly all of it.
+    // A push/pull that declares 64 MiB of application state and sends nearly all of it.
     const header = Buffer.from('0683a44a6f696ec2a54e6f64657300ac5573657253746174654c656ece04000000', 'hex')
     const unfinished = Buffer.concat([header, Buffer.alloc(64 * 1024 * 1024 - 1)])
     const closed: number[] = []
@@ -204,7 +203,7 @@ describe('many unfinished requests', () => {
     }
     expect(closed).toEqual([0])
     expect(a.metrics().drops['too-many-unfinished-bytes']).toBe(1)
-    // What the others held is free again once they have gone.
+    // The memory of the other requests is released once their streams have closed.
     await world.pass(2000)
     expect(closed).toEqual([0, 1, 2, 3])
     const stream = await world.finish(stranger.dial(a.address, { timeoutMs: 100 }))

@@ -1,5 +1,5 @@
-// Goal: a member never starts below an incarnation it once had, whatever the clock and the store do. Method:
-// members on virtual time with a store in memory that can be slow, broken, or full of nonsense.
+// A member never starts below an incarnation that it has used before, regardless of the clock and the store. Runs members on virtual time
+// with an in-memory store that can be slow, failing or corrupt.
 import { describe, expect, it } from 'vitest'
 import { INCARNATIONS_AHEAD, type IncarnationStore, SAVE_INTERVAL_MS } from '../src/incarnation.ts'
 import type { Memberlist } from '../src/memberlist.ts'
@@ -32,7 +32,7 @@ class MemoryStore implements IncarnationStore {
   }
 }
 
-/** A started member of a world whose clock says something. */
+/** Starts a member with the given store and wall clock time. */
 async function started(store: IncarnationStore, wallMs?: number, world = new World()) {
   const system = world.system()
   const logged: string[] = []
@@ -61,7 +61,7 @@ describe('the first incarnation', () => {
     const store = new MemoryStore(saved)
     const { member } = await started(store, wallMs)
     expect(member.self.incarnation).toBe(first)
-    // Before anybody can hear of it.
+    // The incarnation is saved before any peer can receive it.
     expect(store.saves).toEqual([Math.min(MAX_INCARNATION, first + INCARNATIONS_AHEAD)])
   })
 

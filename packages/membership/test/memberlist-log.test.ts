@@ -1,11 +1,11 @@
-// Goal: what nobody sees while it happens is in the log afterwards. Method: whole members on virtual time.
+// Failures, recoveries and name conflicts are logged. Runs complete members on virtual time.
 import type { Logger } from '@hearsay/runtime'
 import { expect, it } from 'vitest'
 
 import type { Memberlist } from '../src/memberlist.ts'
 import { World } from './virtual-world.ts'
 
-/** Started members of these names, all with one log, which has no `debug`. */
+/** Starts members with these names that share one log, which omits debug messages. */
 async function logged(...names: string[]) {
   const world = new World()
   const network = world.network()

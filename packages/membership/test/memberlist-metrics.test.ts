@@ -1,5 +1,5 @@
-// Goal: what happens to a member can be read from its counters. Method: each thing is made to happen
-// once, or a known number of times, on virtual time; counters are compared before and after.
+// A member's metrics reflect its activity. Each test causes an event a known number of times on virtual time, and compares the counters
+// before and after.
 import type { MemoryNetwork } from '@hearsay/transport'
 import { encodePacket, type PacketMessage, Part } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
@@ -7,7 +7,7 @@ import type { Memberlist } from '../src/memberlist.ts'
 import { MAX_RELAYS } from '../src/protocol/tuning.ts'
 import { brisk, World } from './virtual-world.ts'
 
-/** Sends messages as somebody who is no member. */
+/** Sends messages from an address that is not a member. */
 async function whisper(network: MemoryNetwork, to: string, messages: readonly PacketMessage[]): Promise<void> {
   const transport = network.transport()
   await transport.listen({ onPacket: () => {}, onStream: () => {}, onDrop: () => {} })
@@ -42,7 +42,7 @@ describe('metrics', () => {
     })
     await whisper(network, a.address, [
       accusation('suspect', incarnation),
-      // Contradicted by the same answer.
+      // This accusation is covered by the same refutation.
       accusation('suspect', incarnation),
       accusation('dead', incarnation + 5),
     ])
@@ -80,7 +80,7 @@ describe('metrics', () => {
     const { world, a, b } = await pair()
     await world.pass(1000)
     expect(a.metrics().lag.count).toBe(0)
-    // A stall: the clock goes on, and nothing is done.
+    // Simulate a blocked event loop: the clock advances while nothing runs.
     world.now += 400
     await world.pass(1000)
     for (const member of [a, b]) {

@@ -1,5 +1,5 @@
-// Goal: options that cannot work are refused, all at once, each by its path and with what is allowed. Method: one table
-// of bad values for every option; each alone, then all together in one call.
+// Invalid options are rejected together, each with its path and the allowed values. A table lists invalid values for every option, which
+// are tried one at a time and then all in one call.
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import { nodeSystem } from '../src/io/system.ts'
@@ -13,7 +13,7 @@ const NOT_NUMBERS = [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFIN
 const NOT_COUNTS = [...NOT_NUMBERS, 1.5]
 const NOT_OBJECTS = [null, 7, 'text', [], true]
 
-/** Path, and values that it must not have. */
+/** Each tuning path with values that are invalid for it. */
 const badTuning: readonly [path: string, values: readonly unknown[]][] = [
   ['probe.intervalMs', [...NOT_NUMBERS, -1]],
   ['probe.timeoutMs', [...NOT_NUMBERS, -1, 0, 0.5, 1000, 1001]],
@@ -100,7 +100,7 @@ function problemsOf(options: unknown): MemberlistConfigError['problems'] {
     new Memberlist(options as MemberlistOptions)
     return []
   } catch (error) {
-    // Anything else is a crash of ours on bad input.
+    // Any other error type would mean that validation crashed on invalid input.
     expect(error).toBeInstanceOf(MemberlistConfigError)
     const { code, problems, message } = error as MemberlistConfigError
     expect(code).toBe('CONFIG_INVALID')
@@ -109,7 +109,7 @@ function problemsOf(options: unknown): MemberlistConfigError['problems'] {
   }
 }
 
-/** A tuning with one value changed, by its path. */
+/** Returns a tuning with the value at `path` replaced. */
 function withValue(path: string, value: unknown): unknown {
   const [group, name] = path.split('.') as [keyof Tuning, string | undefined]
   return { ...lan, [group]: name === undefined ? value : { ...(lan[group] as object), [name]: value } }
@@ -218,7 +218,7 @@ describe('options that are allowed', () => {
     const fine = { ...lan, probe: { ...lan.probe, intervalMs: 1000, timeoutMs: 454 } }
     expect(checkOptions({ ...sound, tuning: tight, policy: faithful }).warnings).toHaveLength(1)
     expect(checkOptions({ ...sound, tuning: fine, policy: faithful }).warnings).toEqual([])
-    // Our own nacks are in time, and so is our counting of others'.
+    // With `earlyNacks`, nacks are sent and counted in time, so there is no warning.
     expect(checkOptions({ ...sound, tuning: tight }).warnings).toEqual([])
     const world = new World()
     const warned: string[] = []

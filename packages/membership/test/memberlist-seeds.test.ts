@@ -1,5 +1,5 @@
-// Goal: a member finds its cluster again through the seeds it was given, also when their names have come to stand for other
-// addresses, and whether or not it is alone. Method: virtual time, a resolver that counts.
+// A member finds its cluster again through its seeds, whether or not it is alone, even if their names now resolve to other addresses.
+// Runs on virtual time with a resolver that counts lookups.
 import { describe, expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'
 import type { MemberlistOptions } from '../src/options.ts'

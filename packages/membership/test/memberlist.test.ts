@@ -1,5 +1,5 @@
-// Goal: members as an application uses them find each other, tell each other, and notice who goes. Method: whole
-// `Memberlist`s over a memory network, bytes and all, on virtual time; a stranger is a bare transport on that network.
+// Members discover each other, exchange messages and detect departures through the public API. Runs complete `Memberlist`s with real
+// encoding over a memory network on virtual time. A bare transport on that network acts as a foreign peer.
 import type { MemoryNetwork, Transport } from '@hearsay/transport'
 import { encodePacket, Part, sealPacket } from '@hearsay/wire'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -23,7 +23,7 @@ const names = (member: Memberlist): string[] =>
 const statusOf = (member: Memberlist, name: string): string | undefined =>
   member.members().find((each) => each.name === name)?.status
 
-/** Everything a member has seen about the others, as `type name`. */
+/** Records the membership events that a member emits. */
 function watch(member: Memberlist): MemberEvent[] {
   const seen: MemberEvent[] = []
   member.on('member', (event) => seen.push(event))
@@ -39,14 +39,14 @@ function inbox(member: Memberlist): Message[] {
   return messages
 }
 
-/** Somebody on the network who speaks no protocol: sends bytes, and answers nothing. */
+/** Creates a foreign peer that can send raw bytes and never responds. */
 async function stranger(network: MemoryNetwork): Promise<Transport> {
   const transport = network.transport()
   await transport.listen({ onPacket: () => {}, onStream: () => {}, onDrop: () => {} })
   return transport
 }
 
-/** What a promise was rejected with. */
+/** Returns the error with which a promise rejects. */
 async function rejection(world: World, promise: Promise<unknown>): Promise<{ code?: string; message: string }> {
   try {
     await world.finish(promise)
@@ -65,7 +65,7 @@ const collectLog = () => {
   return { lines, debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
 }
 
-// Nothing here may ever end a process that uses us.
+// No test may cause an uncaught error, which would crash an application's process.
 const escaped: unknown[] = []
 process.on('unhandledRejection', (reason) => escaped.push(reason))
 afterEach(() => {
@@ -168,7 +168,7 @@ describe('joining', () => {
     world.names.set('one.internal', ['10.0.0.1'])
     const { joinedCount } = await world.finish(b.join([a.address, 'one.internal', `x/${a.address}`]))
     expect(joinedCount).toBe(3)
-    // One to join, one to see that it was taken in.
+    // One push/pull joins, and a second confirms that the member was accepted.
     expect(b.metrics().pushPullsInitiated).toBe(2)
   })
 })
@@ -184,7 +184,7 @@ describe('telling', () => {
     await world.until(() => names(a).length === 3)
     const payload = text('hello')
     const sent = a.send('b', payload, { reliable })
-    payload.fill(0) // what was handed over is ours to change again
+    payload.fill(0) // the caller may reuse its buffer after the call
     await world.finish(sent)
     await world.until(() => atB.length > 0)
     expect(atB.map((message) => [words(message.payload), message.channel])).toEqual([['hello', channel]])
@@ -214,7 +214,7 @@ describe('telling', () => {
 
   it('gossips broadcasts, and only the newest for each key', async () => {
     const world = new World()
-    // Receivers do not pass user messages on: four members are as many as one round of gossip (`gossip.nodes`, 3) reaches.
+    // Recipients do not forward user messages, so use four members: one gossip round (`gossip.nodes` is 3) reaches all the others.
     const members = await world.cluster(['a', 'b', 'c', 'd'], world.network())
     await world.until(() => members.every((member) => names(member).length === 4))
     const others = members.slice(1).map(inbox)

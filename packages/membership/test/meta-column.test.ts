@@ -1,4 +1,4 @@
-// Goal: metadata comes out as it went in, however often it grows and shrinks. Method: a map of arrays as the model.
+// Metadata is stored unchanged, however often it grows and shrinks. The column is compared with a map of arrays.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -71,7 +71,7 @@ describe('the column of metadata', () => {
         column.set(index, bytes(450, 0))
         column.set(index, bytes(500, round))
       }
-    // Lent is a view of all that it has.
+    // The returned value is a view of the column's whole buffer, which reveals its size.
     expect(column.get(0).buffer.byteLength).toBeLessThan(8 * 1024)
   })
 })

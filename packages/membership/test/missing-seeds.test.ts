@@ -1,4 +1,4 @@
-// Seeds that are not among the live members are contacted for as long as the process runs: soon at first, then rarely.
+// Seeds that are not live members are retried for the life of the process: frequently at first, then less often.
 import { describe, expect, it } from 'vitest'
 import { clockIncarnation } from '../src/protocol/clock-incarnation.ts'
 import { MAX_REJOIN_SEEDS, SOON_FOR_MS, SOON_MS } from '../src/protocol/missing-seeds.ts'
@@ -20,7 +20,7 @@ function bench(hosts: readonly number[], tuning = tuned()): Bench {
   return made
 }
 
-/** Contacts until then, each of which fails. */
+/** Advances time to `untilMs`, failing every contact attempt, and returns the attempts. */
 function contacts(made: Bench, untilMs: number): { at: number; to: string }[] {
   const all: { at: number; to: string }[] = []
   for (;;) {

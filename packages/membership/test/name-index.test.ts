@@ -1,5 +1,5 @@
-// Goal: names are found as in a map, whatever they are, and nobody can make a search long. Method: the same random operations
-// on the index and on a map, with good keys and with keys that are all the same; names that were made to collide.
+// The index finds any name like a map does, and crafted names cannot make lookups slow. The same random operations run on the index and
+// on a map, with random keys, with degenerate keys, and with names crafted to collide.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NAME_KEYS, NameIndex } from '../src/protocol/member-index.ts'
@@ -9,9 +9,9 @@ const keysOf = (seed: number): Int32Array => {
   const random = seeded(seed)
   return Int32Array.from({ length: NAME_KEYS }, () => Math.floor(random() * 2 ** 32) | 0)
 }
-/** Everything is in one chain. */
+/** All-zero keys, which put every name in one chain. */
 const noKeys = new Int32Array(NAME_KEYS)
-/** Longer than what is hashed at first, and equal there. */
+/** A common suffix that is longer than the initially hashed part of a name. */
 const tail = '-of-one-and-the-same-cluster.example'
 
 const name = fc.oneof(
@@ -23,7 +23,7 @@ const name = fc.oneof(
 )
 const operation = fc.record({ kind: fc.constantFrom('add', 'add', 'add', 'remove'), name })
 
-/** For an index without gaps. */
+/** Returns the length of the longest chain. The index must have no gaps. */
 const longestChain = (index: NameIndex): number =>
   Math.max(...Array.from({ length: index.size }, (_, record) => index.chainLength(record)))
 
@@ -35,7 +35,7 @@ function compare(index: NameIndex, model: ReadonlyMap<string, number>): void {
   }
 }
 
-/** An index with the names of 0 to below `count`. */
+/** Creates an index with the names for 0 to `count - 1`. */
 function indexOf(count: number, nameOf: (number: number) => string, keys = keysOf(5)): NameIndex {
   const index = new NameIndex(keys)
   index.resize(count)
@@ -98,7 +98,7 @@ describe('the index of names', () => {
 
   it('puts names that collide by some keys into many chains by others', () => {
     const [known, others] = [keysOf(11), keysOf(12)]
-    // 64 chains: one in 64 of all names lies in the chain of the first one.
+    // With 64 chains, one name in 64 falls into the same chain as the first.
     const isForged = (each: string): boolean => {
       const both = indexOf(2, (number) => (number === 0 ? 'n0' : each), known)
       return longestChain(both) === 2

@@ -1,5 +1,5 @@
-// Goal: names are found as the system's own programs find them, and a name server that does not answer holds up nobody.
-// Method: a small name server on loopback, and files in place of /etc/hosts and /etc/resolv.conf.
+// Names resolve as they do for the system's own programs, and an unresponsive name server blocks nothing. Uses a small name server on
+// loopback, and temporary files in place of /etc/hosts and /etc/resolv.conf.
 import { createSocket, type Socket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -20,7 +20,7 @@ afterEach(() => {
 const nameBytes = (name: string): Buffer =>
   Buffer.concat([...name.split('.').map((part) => Buffer.from([part.length, ...Buffer.from(part)])), Buffer.of(0)])
 
-/** Records by type and full name, such as `A a.internal`; `undefined` answers nothing at all. */
+/** Starts a name server with records keyed by type and full name, such as `A a.internal`. With `undefined`, it never responds. */
 async function server(records: Readonly<Record<string, readonly Buffer[]>> | undefined) {
   const socket = createSocket('udp4')
   sockets.push(socket)
@@ -77,7 +77,7 @@ describe('a name server that does not answer', () => {
     const since = performance.now()
     shared.cancel()
     expect(await Promise.all(lookups)).toEqual(Array(5).fill('ECANCELLED'))
-    // The name server would be given up after five.
+    // Without cancellation, the query would take at least five seconds to time out.
     expect(performance.now() - since).toBeLessThan(4000)
   })
 

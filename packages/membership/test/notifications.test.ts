@@ -1,6 +1,5 @@
-// Goal: what listeners and hooks are told comes in one order, after what it tells of, early enough for whoever waits, and
-// within a bound. Method: the queue alone, then members on virtual time, then one exchange that brings more events than
-// any queue holds.
+// Notifications reach listeners and hooks in a single order, after the change that they report and before a waiting caller resumes,
+// through a bounded queue. Tests the queue alone, members on virtual time, and one push/pull with more events than any queue holds.
 import { encodeStreamMessage } from '@hearsay/wire'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Notifications } from '../src/events.ts'
@@ -172,7 +171,7 @@ describe('an exchange of states with more members than any queue holds', () => {
     const heard: string[] = []
     a.on('member', ({ member }) => {
       heard.push(member.name)
-      // At least as new as what it tells of.
+      // The member list must be at least as recent as the event.
       if (!a.member(member.name)) heard.push('not there')
     })
     const read: string[] = []
@@ -206,7 +205,7 @@ describe('an exchange of states with more members than any queue holds', () => {
     const expected = nodes.map(({ name }) => name)
     expect(heard.filter((name) => name.startsWith('m-'))).toEqual(expected)
     expect(heard).not.toContain('not there')
-    // Who joins is told of all of them before the join is over.
+    // A joining member receives events for all members before its join resolves.
     const b = world.member('b', network)
     await world.finish(b.start())
     const told = new Set<string>()

@@ -1,5 +1,5 @@
-// Goal: a member that advertises loopback does not join members on other hosts, which could not reach it.
-// Method: whole members on virtual time, some of whose addresses belong to one host.
+// A member that advertises loopback does not join members on other hosts, which could not reach it. Runs complete members on virtual
+// time, with some addresses belonging to the same host.
 import type { Logger } from '@hearsay/runtime'
 import { expect, it } from 'vitest'
 import { World } from './virtual-world.ts'
@@ -34,7 +34,7 @@ it('joins members on its own host, and refuses others with what to set', async (
     { ok: true },
     { ok: false, reason: expect.stringMatching(/advertises 127.0.0.1:7001.* set .*advertiseAddress of the transport/) },
   ])
-  // Nor later, when it is alone and tries its seeds again.
+  // The member must not join later either, when it is alone and retries its seeds.
   await world.finish(neighbour.close())
   await world.pass(120_000)
   expect(remote.members()).toHaveLength(1)

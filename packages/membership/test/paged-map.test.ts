@@ -1,4 +1,4 @@
-// Goal: a paged map does what a map does. Method: random operations beside a Map.
+// A `PagedMap` behaves like a `Map` under random operations.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PagedMap } from '../src/protocol/member-index.ts'

@@ -1,4 +1,4 @@
-// The table of members does what a map of objects does. The same random operations run on both, and all values are compared.
+// The member table behaves like a map of objects. The same random operations run on both, and all values are compared.
 import { formatAddress, type Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -21,7 +21,7 @@ const v6 = (last: number): Uint8Array => {
   bytes[15] = last
   return bytes
 }
-/** Few, so that two names often share one, and each in all its forms. */
+/** A small set of addresses in all their forms, so that two names often share one. */
 const addresses = [ip(1), ip(2), mapped(1), mapped(2), v6(1), v6(2), new Uint8Array(4)]
 const ports = [7946, 7947, 1, 65_535]
 const metas = [0, 1, 3, 64, 512, 600].map((length) => Uint8Array.from({ length }, (_, at) => (at * 7 + length) & 255))
@@ -73,7 +73,7 @@ function apply(table: PeerColumns, model: Map<string, Model>, each: Operation): 
   if (each.kind === 'add') {
     if (found) return
     const record = recordOf(each)
-    // Lent: whoever gave it may write over it afterwards.
+    // The buffers are only borrowed, so the caller may overwrite them afterwards.
     const [address, meta] = [record.address.slice(), record.meta.slice()]
     const index = table.add({ ...record, address, meta })
     address.fill(0xaa)
@@ -265,7 +265,7 @@ describe('the table of members', () => {
     const work = (count: number): number => {
       const there = Array.from({ length: count }, (_, at) => table.add({ ...self, name: `x${at}`, status: 'dead' }))
       let reads = 0
-      // The hash of an endpoint is made of its bytes: each call shows in a multiplication.
+      // Hashing an endpoint multiplies once per byte, so counting `Math.imul` calls measures the work.
       const { imul } = Math
       Math.imul = (a, b) => {
         reads++

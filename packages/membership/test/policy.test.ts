@@ -1,5 +1,5 @@
-// Each switch of the policy does what it says, and has the behaviour of memberlist when it is off. Some switches have their own files:
-// `tombstones`, `address-changes`, `join-confirm`, `accusation-reminders`, `probe-targets`, `suspect-probes`.
+// Tests each policy switch when enabled, and that memberlist's behaviour applies when it is disabled. Some switches have their own files:
+// `tombstones`, `address-changes`, `join-confirm`, `accusation-reminders`, `probe-targets` and `suspect-probes`.
 import type { IndirectPing, PacketMessage, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
@@ -36,7 +36,7 @@ const ofType = <Type extends PacketMessage['type']>(effects: readonly Effect[], 
 
 const noRejoin = { intervalMs: 0, forgetAfterMs: 0 }
 
-/** n2 and its three possible relays; the first probe of n2 has just begun, and nobody else answers or is answered. */
+/** Returns a bench with n2 and three possible relays, in which the first probe of n2 has just started and nothing has responded. */
 function probingN2(options: BenchOptions = {}): { readonly bench: Bench; readonly ping: Ping; readonly from: number } {
   const bench = new Bench({ tuning: { ...probing, rejoin: noRejoin }, ...options })
   for (const host of [2, 3, 4, 5]) bench.hear(peer, aliveOf(host, 1))
@@ -70,7 +70,7 @@ describe('earlyNacks', () => {
     sourcePort: 7946,
     sourceNode: 'n3',
   }
-  /** When the relay says that it heard nothing, and whether an ack right after that is still handed on. */
+  /** Returns when the relay sends its nack, and whether an ack right after it is still forwarded. */
   const relayed = (probe: Partial<Tuning['probe']>, options: BenchOptions = {}) => {
     const tuning = { ...quiet, probe: { ...lan.probe, ...probe }, rejoin: noRejoin }
     const bench = new Bench({ tuning, ...options })
@@ -102,7 +102,7 @@ describe('earlyNacks', () => {
     const { bench, ping, from } = probingN2(options)
     bench.runTo(from + at)
     for (const host of [3, 4, 5]) bench.hear(endpoint(host), { type: 'nack', seqNo: ping.seqNo })
-    // Another probe is under way by then; its own verdict is later.
+    // Another probe is in flight by then, but it ends later.
     bench.runTo(from + 1150)
     return bench.machine.healthScore
   }
@@ -301,7 +301,7 @@ describe('hooks', () => {
     expect(reasons(bench.hear(peer, aliveOf(2, 1, { meta: Uint8Array.of(1) }), aliveOf(3, 1)))).toEqual([
       'refused-by-application',
     ])
-    // Also a stale one is asked about, as in Go; and one about ourselves is not.
+    // As in Go, the hook is called for stale messages too, but not for messages about the local member.
     expect(reasons(bench.hear(peer, aliveOf(2, 1), aliveOf(2, 5), aliveOf(1, 9, { node: 'me' })))).toEqual([
       'stale-alive',
       'refused-by-application',
@@ -314,7 +314,7 @@ describe('hooks', () => {
     ])
     expect(bench.machine.member('n2')?.incarnation).toBe(1)
     expect(bench.machine.self.incarnation).toBe(10)
-    // The application is not asked about incomplete messages.
+    // The hook is not called for incomplete messages.
     bench.hear(peer, aliveOf(4, 1, { versions: versionsOf({ protocolMin: 0 }) }))
     expect(asked).toHaveLength(4)
   })

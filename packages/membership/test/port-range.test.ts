@@ -1,4 +1,5 @@
-// Goal: members on any ports of a range find each other, across hosts too. Method: whole members on virtual time, whose transports report a range.
+// Members on any ports of a range find each other, including across hosts. Runs complete members on virtual time, with transports that
+// report a port range.
 import type { PortRange } from '@hearsay/transport'
 import { expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'

@@ -1,4 +1,4 @@
-// A member that is back at another address after a crash reports its previous address as left, but only when nothing answers there.
+// A member that restarts at a new address after a crash announces a leave for its previous address, but only if nothing responds there.
 import type { Dead, PacketMessage } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
@@ -7,11 +7,11 @@ import { aliveOf, Bench, type BenchOptions, endpoint, ip, packets, quiet, reason
 
 const seed = endpoint(99)
 const { timeoutMs } = quiet.probe
-/** Of our name, at the old address. */
+/** Builds an alive message for the local member's name at its previous address. */
 const former = (incarnation: number, host = 50) => aliveOf(host, incarnation, { node: 'me' })
 const goodbye = (incarnation: number): Dead => ({ type: 'dead', incarnation, node: 'me', from: 'me' })
 
-/** Back at 10.0.0.1, among n2 and n3. */
+/** Returns a bench restarted at 10.0.0.1 that knows n2 and n3. */
 function back(options: BenchOptions = {}): Bench {
   const bench = new Bench({ initialIncarnation: 100, ...options })
   for (const host of [2, 3]) bench.hear(seed, aliveOf(host, 1))
@@ -21,13 +21,13 @@ function back(options: BenchOptions = {}): Bench {
 
 const sent = (effects: readonly Effect[]) =>
   packets(effects).map(({ to, parts }) => ({ to, messages: parts.map((part) => part.message) }))
-/** Packets that begin with a message of these types, in the order of their addresses. */
+/** Returns the packets whose first message has one of these types, sorted by address. */
 const saying = (effects: readonly Effect[], ...types: PacketMessage['type'][]) =>
   sent(effects)
     .filter(({ messages }) => types.includes(messages[0]!.type))
     .sort((a, b) => (a.to < b.to ? -1 : 1))
 const told = (effects: readonly Effect[]) => saying(effects, 'alive', 'dead')
-/** Addresses of other living members with our name. */
+/** Returns the addresses reported as other live members with the local member's name. */
 const warnings = (effects: readonly Effect[]): string[] =>
   effects.flatMap((effect) => (effect.kind === 'name-in-use' ? [effect.claimedBy] : []))
 const seqNos = (effects: readonly Effect[]): number[] =>
@@ -47,12 +47,12 @@ describe('the previous address of the local member', () => {
     expect(saying(asked, 'ping').map(({ to }) => to)).toEqual([endpoint(50), endpoint(50)])
     const [seqNo, ...others] = new Set([...seqNos(first), ...seqNos(asked)])
     expect(others).toEqual([])
-    // Others may reach whom we do not. Any of them, and each anew: a packet may be lost.
+    // Peers may reach an address that this member cannot. Relays are chosen again for each attempt, since packets may be lost.
     const relayed = saying(asked, 'indirect-ping')
     expect(relayed.map(({ to }) => to)).toEqual([2, 2, 3, 3].map(endpoint))
     expect(relayed[0]!.messages).toMatchObject([{ seqNo, node: 'me', target: ip(50), port: 7946, nack: false }])
     bench.runTo(timeoutMs)
-    // Below what we say of ourselves: whoever has us here already does not mind.
+    // The leave's incarnation is below the local member's, so peers that already know the new address ignore it.
     expect(told(bench.take())).toEqual([2, 3].map((host) => ({ to: endpoint(host), messages: [goodbye(97)] })))
     expect(bench.piggyback()).toContainEqual(expect.objectContaining({ type: 'alive', node: 'me', incarnation: 100 }))
   })
@@ -61,7 +61,7 @@ describe('the previous address of the local member', () => {
     const bench = back()
     const fellow = (incarnation: number) => aliveOf(2, incarnation, { address: ip(77) })
     bench.hear(seed, former(7))
-    // Before nobody answered, and after.
+    // One member restarts before the pings to the previous address time out, and another one afterwards.
     bench.hear(seed, fellow(50))
     bench.take()
     bench.runTo(timeoutMs)
@@ -69,7 +69,7 @@ describe('the previous address of the local member', () => {
     expect(early).toMatchObject([{ messages: [goodbye(97), { type: 'alive', node: 'me', address: ip(1) }] }])
     const late = bench.hear(seed, aliveOf(3, 50, { address: ip(78) }))
     expect(told(late)).toMatchObject([{ to: endpoint(78), messages: [goodbye(97), { type: 'alive', node: 'me' }] }])
-    // Once each, beside the good-byes for everybody.
+    // Each restarted member is notified once, in addition to the leave messages sent to all.
     expect(told(bench.hear(seed, aliveOf(3, 51, { address: ip(78) })))).toEqual([])
   })
 
@@ -100,7 +100,7 @@ describe('the previous address of the local member', () => {
     bench.hear(seed, former(7))
     bench.hear(seed, former(9, 51))
     bench.runTo(timeoutMs)
-    // Whoever knows us here already hears so before the good-bye, which would be ours otherwise.
+    // Peers that know the new address get a higher incarnation first. Otherwise the leave would apply to the running member.
     expect(told(bench.take())).toEqual([])
     expect(bench.piggyback()).toContainEqual(expect.objectContaining({ type: 'alive', node: 'me', incarnation: 13 }))
     bench.take()
@@ -115,7 +115,7 @@ describe('the previous address of the local member', () => {
     bench.take()
     expect(warnings(bench.hear(endpoint(50), { type: 'ack', seqNo: seqNo!, payload: null }))).toEqual([endpoint(50)])
     bench.runTo(10 * timeoutMs)
-    // The other member alone: it may not know of this one.
+    // Only the conflicting member is notified, since it may not know of this one.
     expect(sent(bench.take())).toMatchObject([
       { to: endpoint(50), messages: [{ type: 'alive', node: 'me', address: ip(1) }] },
     ])
@@ -158,14 +158,14 @@ describe('the previous address of the local member', () => {
       expect(sent(effects)).toMatchObject([{ to: endpoint(50), messages: [{ type: 'ping', node: 'me' }, goodbye(7)] }])
       bench.take()
       bench.runTo(timeoutMs)
-      // In memberlist the dead cannot leave.
+      // memberlist ignores a leave from a dead member, so an alive message comes first.
       expect(told(bench.take())).toMatchObject(
         [2, 3].map((host) => ({
           to: endpoint(host),
           messages: [{ type: 'alive', node: 'me', address, incarnation: 97 }, goodbye(97)],
         })),
       )
-      // At our own address there is nobody but us.
+      // An entry at the local member's own address is not a previous address.
       const own = back()
       const message = stateOf([{ ...node, address: ip(1) }])
       expect(sent(own.give({ kind: 'stream-request', exchange: -1, from: seed, message }))).toEqual([])

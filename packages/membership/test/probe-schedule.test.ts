@@ -1,5 +1,5 @@
-// Members that agree on the time and on the live members probe each of them once in every interval. Where they do not agree, no member
-// is missed for long. Many members calculate their schedules here, interval by interval.
+// Members that agree on the time and the live members probe each member once per interval. If they disagree, no member goes unprobed for
+// long. The tests compute the schedules of many members, interval by interval.
 import { describe, expect, it } from 'vitest'
 import { PeerColumns } from '../src/protocol/member-table.ts'
 import { MAX_WHOLE_ROUND, ProbeSchedule } from '../src/protocol/probe-schedule.ts'
@@ -7,7 +7,7 @@ import { recordOf, seeded } from './harness.ts'
 
 const T = 1000
 
-/** A member's table, filled in an order of its own, without those that it does not know of. */
+/** Builds a member's table in its own insertion order, omitting the members that it does not know. */
 function tableOf(
   self: number,
   size: number,
@@ -26,7 +26,7 @@ interface Look {
   readonly target: string | undefined
 }
 
-/** Its turns from `from` to `until`, each taken on time. Its clock is ahead of monotonic time by `wallOffsetMs`. */
+/** Returns a member's probes from `from` to `until`, each sent on time. Its wall clock is `wallOffsetMs` ahead of monotonic time. */
 function looks(table: PeerColumns, until: number, { from = 0, wallOffsetMs = 0 } = {}): Look[] {
   const rota = new ProbeSchedule({ table, intervalMs: T, wallOffsetMs: () => wallOffsetMs })
   const all: Look[] = []
@@ -48,7 +48,7 @@ describe('members that agree', () => {
       const intervals = 70
       const moments = new Map<string, number[]>()
       for (let self = 0; self < size; self++) {
-        // Processes start at different times; the clock that counts is the one on the wall.
+        // Processes start at different times, but the schedule depends only on the wall clock.
         const options = { from: began, wallOffsetMs: Math.floor(random() * 1e9) }
         for (const { at, target } of looks(tableOf(self, size, random), began + intervals * T, options))
           moments.set(target!, [...(moments.get(target!) ?? []), at - began])
@@ -88,7 +88,7 @@ it('of four hundred who each lack four others, more than nine in ten are looked 
     ))
       seen[Math.floor(at / T)]!.add(target!)
   const share = seen.reduce((sum, each) => sum + each.size, 0) / (size * intervals)
-  // Chance would look at 63 % of them.
+  // Random targets would cover 63% of the members.
   expect(share).toBeGreaterThan(0.9)
 })
 
@@ -145,7 +145,7 @@ describe('a rota', () => {
           at = rota.next(at)
           const target = rota.take()
           latest.set(target, turn)
-          // Turns come while the answer is waited for; the one that comes with its end is taken.
+          // Probes that come due while waiting for the ack are skipped, except the one due when the wait ends.
           if (target === silent) for (let left = 1; left < windows; left++) at = rota.next(at)
           longest = Math.max(longest, turn - Math.min(...latest.values()))
         }

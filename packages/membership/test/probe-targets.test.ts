@@ -1,5 +1,5 @@
-// Members that start together probe at different times, and no probe is lost; with the switch off they behave as memberlist. Pings are
-// counted on virtual time, and all are answered.
+// Members that start together probe at different times, and no probe is skipped. With the switch off they behave like memberlist. Pings
+// are counted on virtual time, and all are acknowledged.
 import type { Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
@@ -10,7 +10,7 @@ const peer = endpoint(99)
 const tuning = { ...probing, rejoin: { ...quiet.rejoin, intervalMs: 0 } }
 const go: BenchOptions = { tuning, policy: { trueStagger: false, probeRota: false } }
 const ours: BenchOptions = { tuning }
-/** Ours where each probes in an order and a phase of its own. */
+/** The improved policy without the shared schedule, so that each member has its own probe order and phase. */
 const alone: BenchOptions = { tuning, policy: { probeRota: false } }
 
 const pings = (effects: readonly Effect[]): Ping[] =>
@@ -18,7 +18,7 @@ const pings = (effects: readonly Effect[]): Ping[] =>
     .map(({ parts }) => parts[0]!.message)
     .filter((message): message is Ping => message.type === 'ping')
 
-/** Who was pinged when, until `end`; all answer at once. */
+/** Advances time to `end`, acknowledging every ping immediately. Returns the time and target of each ping. */
 function run(bench: Bench, end: number): { readonly at: number; readonly node: string }[] {
   const all: { at: number; node: string }[] = []
   bench.take()
@@ -95,8 +95,8 @@ describe('the first turn', () => {
 describe('the end of a pass', () => {
   it('probing costs two members about half of their turns in memberlist, and none in the improved policy', () => {
     const count = (options: BenchOptions): number => run(known([2], options), 4_000_500).length
-    // Whoever comes first in a pass is chance. The own record last: the next turn is for nothing. First: it is, in one case
-    // of two. So 1.75 turns a probe; bounds of six standard deviations.
+    // The order within a pass is random. If the local record comes last, the next tick is wasted. If it comes first, that happens half of
+    // the time. This gives 1.75 ticks per probe. The bounds are six standard deviations.
     const inGo = count({ ...go, random: seeded(4) })
     expect(inGo).toBeGreaterThan(4000 / 1.75 - 80)
     expect(inGo).toBeLessThan(4000 / 1.75 + 80)

@@ -1,5 +1,5 @@
-// Goal: the turns in which members look at each other hold between processes, which share a wall clock and no other. Method:
-// whole members on virtual time, whose monotonic clocks began at different times; who was probed, and when.
+// The shared probe schedule holds across processes that have only the wall clock in common. Runs complete members on virtual time with
+// different monotonic clock origins, and records who is probed when.
 import { expect, it } from 'vitest'
 import { brisk, World } from './virtual-world.ts'
 

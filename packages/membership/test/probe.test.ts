@@ -1,4 +1,4 @@
-// The failure detector, relays and answers to pings. One machine runs on virtual time, and its pings are answered by hand.
+// Tests the failure detector, relays and ping handling. One state machine runs on virtual time, and the tests supply the acks.
 import type { IndirectPing, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
@@ -23,7 +23,7 @@ import {
   versionsOf,
 } from './harness.ts'
 
-/** Health that has already suffered, or none. */
+/** Raises a bench's health score to `score` by making it refute accusations. */
 const at = (score: number, bench: Bench): Bench => {
   for (let incarnation = 1; incarnation <= score; incarnation++)
     bench.hear(endpoint(99), { type: 'suspect', incarnation, node: 'me', from: `x${incarnation}` })
@@ -42,7 +42,7 @@ interface Probed {
   readonly effects: readonly Effect[]
 }
 
-/** Lets time pass until the next ping of the detector to `host`, answering pings to anybody else at once. */
+/** Advances time to the next probe of `host`, acknowledging pings to other members immediately. */
 function probe(bench: Bench, host: number): Probed {
   for (let step = 0; step < 200; step++) {
     const due = bench.machine.nextDeadline()!
@@ -65,7 +65,7 @@ const two = (options: BenchOptions = {}): Bench => {
   return bench
 }
 
-/** A target n2 and relays n3 to n5. */
+/** Returns a bench with the target n2 and the relays n3 to n5. */
 const five = (options: BenchOptions = {}): Bench => {
   const bench = two(options)
   for (const host of [3, 4, 5]) member(bench, host)
@@ -291,12 +291,12 @@ describe('a probe', () => {
 })
 
 describe('a failed probe', () => {
-  /** Score after the failure and the time for nacks, with `nacks` answers from distinct relays. */
+  /** Returns the health score after a failed probe and its nack grace period, given the relays that send nacks. */
   const cost = (bench: Bench, nacks: readonly string[], nackAt = 600): number => {
     const { ping, startedAt } = probe(bench, 2)
     bench.runTo(startedAt + nackAt)
     for (const from of nacks) bench.hear(from, { type: 'nack', seqNo: ping.seqNo })
-    // 2.2 × 500 ms after the start the nacks are settled; whatever else is probed meanwhile stays unanswered.
+    // Nacks are counted 2.2 × 500 ms after the start. Other probes in the meantime go unacknowledged.
     bench.runTo(startedAt + 1100)
     return bench.machine.healthScore
   }
@@ -328,7 +328,7 @@ describe('a failed probe', () => {
 
   it('leaves the health score at 1 when all relays send nacks, and the probe takes two intervals', () => {
     const bench = at(1, five({ tuning: { ...probing, probe: { ...lan.probe, intervalMs: 200, timeoutMs: 10 } } }))
-    // Fix the score: nobody else may be probed in between.
+    // Keep the score fixed: no other member may be probed in between.
     const { ping, startedAt } = probe(bench, 2)
     const score = bench.machine.healthScore
     bench.runTo(startedAt + 15)
@@ -493,7 +493,7 @@ describe('a relay', () => {
     bench.hear(endpoint(3), request({ seqNo: 1, nack: false }))
     bench.now = 10
     bench.hear(endpoint(3), request({ seqNo: 2, nack: true }))
-    // The first ends at 500, the second nacks at 410. A driver that is late to 600 fires one timer: the earlier.
+    // The first relayed ping expires at 500, and the second is due to nack at 410. At 600, one deadline input handles the earlier one.
     bench.now = 600
     bench.take()
     bench.give({ kind: 'deadline' })

@@ -4,7 +4,7 @@ import { aliveOf, Bench, endpoint, quiet, stateOf, streams } from './harness.ts'
 
 const tuning = { ...quiet, pushPull: { intervalMs: 30_000, nodes: 1 }, rejoin: { intervalMs: 0, forgetAfterMs: 0 } }
 
-/** Until the next exchange begins. */
+/** Advances time until the next push/pull starts. */
 function nextRound(bench: Bench): { readonly at: number; readonly exchange: number } {
   for (;;) {
     bench.take()

@@ -9,7 +9,7 @@ import { seeded } from './harness.ts'
 const near = (count: number, draws: number, probability: number): boolean =>
   Math.abs(count - draws * probability) < 6 * Math.sqrt(draws * probability * (1 - probability))
 
-/** As much of a table as a choice looks at: `size` records, and holes where `isHole` says so. */
+/** Builds a minimal table stub with `size` records, and gaps where `isHole` returns true. */
 const tableOf = (size: number, isHole: (index: number) => boolean = () => false) =>
   ({ capacity: size, has: (index: number) => !isHole(index) }) as PeerTable
 
@@ -32,7 +32,7 @@ describe('a random choice of members', () => {
     )
   })
 
-  // Small tables are read through, large ones drawn from; where few are eligible, both happen.
+  // Small tables are scanned and large ones are sampled. If few members are eligible, sampling falls back to a scan.
   it.each([
     ['read through', 5, [0, 1, 3, 4]],
     ['drawn from', 20, [1, 5, 18, 19]],

@@ -1,5 +1,5 @@
-// Goal: a member that others do not reach finds out, and a few lost packets mislead nobody. Method: one machine on virtual time that hears
-// what it would hear in each case, and whole members whose advertised address leads nowhere.
+// A member detects that peers cannot reach it, and a few lost packets cause no false alarm. Tests one state machine with the inputs of
+// each scenario, and complete members with an unreachable advertised address.
 import type { Logger } from '@hearsay/runtime'
 import { describe, expect, it } from 'vitest'
 import { UNREACHED_INTERVALS } from '../src/protocol/reachability.ts'
@@ -10,7 +10,7 @@ import { World } from './virtual-world.ts'
 const { intervalMs } = lan.probe
 const silentMs = UNREACHED_INTERVALS * intervalMs
 
-/** A member among others, whose own probes are off. */
+/** Creates a member that has peers and does not probe them. */
 function member() {
   const bench = new Bench({ tuning: { ...quiet, probe: lan.probe } })
   const source = endpoint(2)
@@ -21,7 +21,7 @@ function member() {
     pass: (durationMs: number) => {
       bench.now += durationMs
     },
-    /** A push/pull that has this member as dead. */
+    /** Delivers a push/pull that lists this member as dead. */
     accuse: () => {
       const { address, port, meta, versions } = aliveOf(1, 1)
       const { incarnation } = bench.machine.self
@@ -59,7 +59,7 @@ describe('a member', () => {
       accuse()
       ping()
     }
-    // Several accusations at once, as after a partition.
+    // Several accusations arrive at once, as they do after a partition.
     pass(100 * silentMs)
     for (let count = 0; count < 9; count++) accuse()
     expect(said()).toEqual([])
@@ -75,7 +75,7 @@ describe('a member', () => {
   })
 })
 
-/** Members of which one, `lost`, advertises another address than it has. */
+/** Starts a cluster in which the member `lost` advertises an address that is not its own. */
 async function cluster(addresses: () => readonly string[], advertised: string) {
   const world = new World()
   const network = world.network({ delayMs: 1 })

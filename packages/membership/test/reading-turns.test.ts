@@ -1,5 +1,5 @@
-// Goal: large messages do not keep the process from anything else. Method: a host whose clock moves while something is read; then whole
-// members with sockets, and how many messages they read in one turn of the event loop.
+// Large messages do not block the event loop. The first tests use a host whose clock advances during decoding. The later ones run
+// complete members on sockets and count the messages decoded per event loop turn.
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -54,7 +54,7 @@ describe('packets that expand to much', () => {
     const heard: ReadPacket[] = []
     const packets = new LargePackets(host, new ReadingTurns(host), 40 * MIB, (_from, packet) => heard.push(packet))
     const encoded = new Map<number, Uint8Array>()
-    /** What became of a packet with a user message that expands to so much. */
+    /** Submits a packet whose user message expands to `expandedBytes`, and returns the result. */
     const send = (expandedBytes: number): string => {
       const part = Part.of({ type: 'user', payload: new Uint8Array(expandedBytes - 1) })
       const packet = encoded.get(expandedBytes) ?? encodePacket([part], { compression: 'snappy' })
@@ -71,7 +71,7 @@ describe('packets that expand to much', () => {
     const large = Array.from({ length: 20 }, () => send(39 * MIB))
     const readCount = large.lastIndexOf('user') + 1
     expect(readCount).toBeGreaterThanOrEqual(2)
-    // 192 MiB a second.
+    // The budget is 192 MiB per second.
     expect(readCount).toBeLessThanOrEqual(4)
     expect(new Set(large.slice(readCount))).toEqual(new Set(['too-many-expanded-bytes']))
     host.nowMs += 100
@@ -132,7 +132,7 @@ describe('a member that receives many large messages at once', () => {
   const byStream = (port: number) => {
     const sockets = Array.from({ length: 8 }, () => connect({ host: '127.0.0.1', port }).on('error', () => {}))
     const connected = sockets.map((socket) => new Promise((resolve) => socket.once('connect', resolve)))
-    // Once the member has accepted all of them.
+    // Send only after the member has accepted all connections.
     const sending = Promise.all(connected).then(() =>
       setTimeout(() => sockets.map((socket) => socket.end(request)), 200),
     )
@@ -175,7 +175,7 @@ it('a member that closes while a connection request waits for its turn does not 
   member.acceptConnections({
     answer(name) {
       answered.push(name)
-      // Uses up the turn.
+      // Exhaust this turn's time budget.
       extraMs += READING_TURN_MS
       return undefined
     },

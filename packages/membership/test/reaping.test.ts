@@ -1,4 +1,4 @@
-// Records of dead and left members are removed in time and not earlier, and no others. One machine runs on virtual time.
+// Only the records of dead and left members are reaped, and neither early nor late. One state machine runs on virtual time.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Context } from '../src/protocol/context.ts'
@@ -125,7 +125,7 @@ describe('a record is removed only when its member was dead or left for longer t
         let request = 1
         for (const host of [2, 3, 4]) bench.known(host, 'alive', 1)
         for (const { kind, host, waitMs } of steps) {
-          // One by one, so that what was believed just before is known.
+          // Fire deadlines one at a time, so that the state just before each is known.
           for (
             let due = bench.machine.nextDeadline();
             due && due.at <= bench.now + waitMs;

@@ -1,7 +1,7 @@
 /**
- * Goal: a state does the same whether it comes as records or as the bytes that a stream brings. Method: two machines with
- * one history; one is given the records, the other what is read of them; known and unknown names in any order, of every
- * state, with versions that fit or do not, in both roles.
+ * Merging a state has the same effect whether it arrives as decoded records or as encoded bytes. Two machines with the same history each
+ * receive one form. States mix known and unknown names in any order, all statuses, and compatible and incompatible versions, as both
+ * requests and replies.
  */
 import { defaultVersions, encodeStreamMessage, type NodeState, type PushPull, StreamReader } from '@hearsay/wire'
 import fc from 'fast-check'
@@ -11,7 +11,7 @@ import type { MemberStatus } from '../src/protocol/members.ts'
 import { faithful } from '../src/protocol/policy.ts'
 import { Bench, type BenchOptions, endpoint, ip, reasons, stateOf, streams, versionsOf } from './harness.ts'
 
-/** As a stream brings it. */
+/** Encodes and decodes a push/pull, as if it had arrived on a stream. */
 function received(message: PushPull): PushPull {
   const reader = new StreamReader({ role: 'initiator', label: '', labelMode: 'strict' })
   reader.push(encodeStreamMessage(message, { compression: 'none' }))
@@ -20,12 +20,12 @@ function received(message: PushPull): PushPull {
   return result.message
 }
 
-/** Entries as arrays: those of a state that is sent are bytes. */
+/** Serializes effects for comparison, expanding the encoded entries of outbound states into arrays. */
 const plain = (effects: readonly Effect[]): unknown => JSON.stringify(effects, (_, value) => shown(value))
 const shown = (value: unknown): unknown =>
   typeof value === 'object' && value !== null && Symbol.iterator in value ? [...(value as Iterable<unknown>)] : value
 
-/** Deeds in their order, and how often each thing was ignored: when it is counted matters to nobody. */
+/** Returns the effects in order, with `ignored` effects reduced to counts, since their position does not matter. */
 function outcome(effects: readonly Effect[]): unknown[] {
   const ignored: Record<string, number> = {}
   for (const effect of effects)
@@ -54,7 +54,7 @@ const entry: fc.Arbitrary<NodeState> = fc
     const place = name === 'me' ? 1 : (at ?? host)
     return { name: name ?? `n${host}`, address: ip(place), port: 7946, ...rest }
   })
-/** Now and then in the order in which they are known. */
+/** Random states, whose entries are sometimes in the same order as the local table. */
 const states = fc
   .tuple(fc.array(entry, { maxLength: 25 }), fc.boolean())
   .map(([nodes, isSorted]) =>

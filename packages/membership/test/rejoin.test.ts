@@ -1,5 +1,5 @@
-// Members that lost each other find each other again without too many contacts, and a member that left can come back. Push/pulls are
-// answered by hand; two machines are separated and connected again.
+// Members that lost contact reconnect without excessive attempts, and a member that left can rejoin. The tests supply the push/pull
+// replies, or partition and reconnect state machines.
 import { describe, expect, it } from 'vitest'
 import { faithful } from '../src/protocol/policy.ts'
 import { lan, type Tuning } from '../src/protocol/tuning.ts'
@@ -22,12 +22,12 @@ const peer = endpoint(99)
 const intervalMs = 1000
 const tuned = (changes: Partial<Tuning['rejoin']> = {}, toTheDeadMs = 10_000_000): Tuning => ({
   ...quiet,
-  // Nobody is reaped meanwhile: time stands still but for the rounds looked at.
+  // By default, records are kept long enough that none is reaped during a test.
   gossip: { ...quiet.gossip, toTheDeadMs },
   rejoin: { intervalMs, forgetAfterMs: 60_000, ...changes },
 })
 
-/** Live members n2 … as many as `live`; and dead ones from n50 on. */
+/** Returns a bench with `live` live members numbered from n2, and `dead` dead ones numbered from n50. */
 function bench(live: number, dead: number, options: BenchOptions = {}): Bench {
   const made = new Bench({ tuning: tuned(), policy: { catchUp: false }, ...options })
   for (let host = 2; host < 2 + live; host++) made.known(host, 'alive', 1)
@@ -35,7 +35,7 @@ function bench(live: number, dead: number, options: BenchOptions = {}): Bench {
   return made
 }
 
-/** Where exchanges go in the next rounds, with their times. */
+/** Returns the target and time of each push/pull in the next rounds. */
 function contacts(made: Bench, rounds: number): { at: number; to: string; sentCount: number }[] {
   const all: { at: number; to: string; sentCount: number }[] = []
   for (let round = 0; round < rounds; round++) {
@@ -71,12 +71,12 @@ describe('members that failed', () => {
   })
 
   it('are contacted less often when there are more live members', () => {
-    // Dead ÷ alive: the ten of us and one dead, in 400 rounds; bounds of six standard deviations.
+    // The chance per round is dead ÷ alive: 1 in 10, over 400 rounds. The bounds are six standard deviations.
     const made = bench(9, 1, { tuning: tuned({ forgetAfterMs: 10 * 400 * intervalMs }) })
     const count = contacts(made, 400).length
     expect(count).toBeGreaterThan(40 - 36)
     expect(count).toBeLessThan(40 + 36)
-    // As many dead as living, or more: each round. Four, twice as many of whom may be remembered.
+    // With at least as many dead members as live ones, every round makes an attempt. Four live members remember up to eight dead ones.
     expect(contacts(bench(3, 40), 30)).toHaveLength(30)
   })
 
@@ -112,7 +112,7 @@ describe('members that failed', () => {
 
   it('are remembered in twice the largest number of members, the latest ones', () => {
     const made = new Bench({ tuning: tuned({ forgetAfterMs: 10_000_000 }) })
-    // Never more than two at once: ourselves and one other.
+    // At most two members are live at once: the local one and one other.
     for (let host = 50; host < 60; host++) {
       made.hear(peer, aliveOf(host, 1))
       made.hear(peer, { type: 'dead', incarnation: 1, node: `n${host}`, from: 'x' })
@@ -143,7 +143,7 @@ describe('members that failed', () => {
     for (const { exchange } of streams(effects)) made.give({ kind: 'stream-reply', exchange, message })
     expect(made.status('stranger') === 'alive').toBe(isJoined)
     expect(made.machine.counts().rejoins).toEqual({ attempts: 1, successes: Number(isJoined) })
-    // A member that has left is not looked for again, and one that is back need not be.
+    // Neither a member that has left nor one that has rejoined is contacted again.
     made.take()
     expect(contacts(made, 1).length > 0).toBe(!isJoined)
   })
@@ -175,7 +175,7 @@ describe('two halves of a cluster that have each other as dead', () => {
       cluster.join()
       cluster.runTo(10_000)
       cluster.cut = (from, to) => from < 2 !== to < 2
-      // Long enough for everybody on the other side to be found dead, told no more, and forgotten.
+      // Wait until the members on the other side have been declared dead, no longer receive gossip, and are reaped.
       cluster.runTo(150_000)
       for (const machine of cluster.machines) expect(machine.memberCount()).toBe(2)
       cluster.cut = () => false

@@ -1,11 +1,10 @@
-// Goal: every form of a seed, and the addresses it stands for. Method: the forms that memberlist and dskit accept, against a
-// resolver that is a table.
+// Tests parsing and resolving every seed format that memberlist and dskit accept, against a table-based resolver.
 import { describe, expect, it } from 'vitest'
 import { parseSeed, type Resolver, resolveSeed } from '../src/seeds.ts'
 
 const P = 7946
 
-/** Nothing here may be asked. */
+/** A resolver that must not be called. */
 const noResolver: Resolver = {
   addresses: (host) => Promise.reject(new Error(`${host} was looked up`)),
   services: (name) => Promise.reject(new Error(`${name} was looked up`)),

@@ -1,4 +1,4 @@
-// Goal: a broadcast reaches every member of a small cluster by gossip. Receivers do not pass payloads of the application on.
+// A broadcast reaches every member of a small cluster by gossip, even though recipients do not forward application payloads.
 import { expect, it } from 'vitest'
 import { World } from './virtual-world.ts'
 

@@ -1,4 +1,4 @@
-// What alive, suspect and dead messages change, and which are ignored for what cause.
+// Tests the effects of alive, suspect and dead messages, and the reasons for which they are ignored.
 import { defaultVersions } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -71,7 +71,7 @@ describe('an alive message', () => {
   })
 
   it('with a name of 255 bytes is accepted, also if they are not UTF-8', () => {
-    // A loose byte of a name is a lone surrogate (the codec's docs); three bytes only for who encodes it as a character.
+    // The codec decodes an invalid byte in a name as a lone surrogate. It counts as one byte, not as the three of a UTF-8 character.
     const node = `${'n'.repeat(254)}\udcff`
     expect(types(new Bench().hear(peer, aliveOf(2, 1, { node })))).toEqual([`join ${node}`])
     const longer = `n${node}`
@@ -253,7 +253,7 @@ describe('a message about the local member', () => {
       bench.hear(peer, claim(40))
       expect(bench.machine.self).toMatchObject({ incarnation: 41, status: 'alive' })
       expect(bench.machine.healthScore).toBe(2)
-      // Keyed by name: one alive about us, the newest.
+      // The queue is keyed by member, so it holds only the newest alive message about the local member.
       const mine = bench.piggyback().filter((message) => 'node' in message && message.node === 'me')
       expect(mine).toEqual([aboutMe(41)])
     })

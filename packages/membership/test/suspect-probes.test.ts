@@ -1,4 +1,5 @@
-// A member is not declared dead, or kept as alive, only because gossip missed it. Gossip is off here, so that only pings and acks help.
+// A member is not declared dead, or kept alive, merely because gossip missed it. Gossip is disabled, so only pings and acks carry
+// updates.
 import type { Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Policy } from '../src/protocol/policy.ts'
@@ -8,7 +9,7 @@ const peer = endpoint(99)
 const off: BenchOptions = { policy: { hearings: false } }
 const suspectMe = { type: 'suspect', incarnation: 1, node: 'me', from: 'x' } as const
 
-/** Shortest and longest timeout of a suspicion among four, with one second between probes that do not take place. */
+/** Tuning for suspicion timeouts in a cluster of four with a one-second probe interval. */
 const suspecting = {
   ...quiet,
   probe: { ...quiet.probe, intervalMs: 1000 },
@@ -16,7 +17,7 @@ const suspecting = {
 }
 const HALF_MS = 2000
 
-/** Lets the next thing happen that is due; gives its packets if it is a hearing. */
+/** Fires the next deadline, and returns its packets if it was a suspect probe. */
 function nextHearing(bench: Bench) {
   const due = bench.machine.nextDeadline()!
   bench.now = Math.max(bench.now, due.at)
@@ -24,7 +25,7 @@ function nextHearing(bench: Bench) {
   return due.reason === 'suspect-probe' ? packets(effects) : []
 }
 
-/** Hearings of n2, with their times. Nobody answers any probe meanwhile. */
+/** Returns the suspect probes of n2 and their times. No probe is acknowledged in the meantime. */
 function askedOf(options: BenchOptions = {}, meanwhile: (bench: Bench) => void = () => {}) {
   const bench = new Bench({ tuning: suspecting, research: { synchronousPhases: true }, ...options })
   for (const host of [2, 3, 4]) bench.hear(peer, aliveOf(host, 5))
@@ -74,7 +75,7 @@ describe('a suspect', () => {
     const suspects = 1000
     for (let host = 2; host < suspects + 2; host++) bench.known(host, 'suspect', 5)
     const asked = new Set<string>()
-    // Half of the shortest timeout among a thousand is six seconds.
+    // With a thousand members, half of the minimum suspicion timeout is six seconds.
     while (bench.now < HALF_MS * 4) for (const { to } of nextHearing(bench)) asked.add(to)
     expect(asked.size).toBe(suspects)
   })

@@ -121,7 +121,7 @@ describe('a suspicion', () => {
     bench.hear(endpoint(3), { type: 'suspect', incarnation: 1, node: 'n2', from: 'a' })
     return bench
   }
-  // Only this episode is looked at: the detector's own suspicions about n2 would be confirmations.
+  // Consider only this suspicion, since the detector's own suspicions of n2 would count as confirmations.
   const failure = (bench: Bench) =>
     events(bench.take()).filter((event) => event.type === 'fail' && event.member.name === 'n2')
 

@@ -1,5 +1,5 @@
-// Goal: production draws numbers that are spread evenly from 0 to below 1 and never come again. Method: more draws than are
-// fetched at once; bounds are six standard deviations wide.
+// The production random source is uniform in [0, 1) and does not repeat. The tests draw more numbers than one pool holds, with bounds of
+// six standard deviations.
 import { describe, expect, it } from 'vitest'
 import { nodeSystem, secretKeys } from '../src/io/system.ts'
 

@@ -1,4 +1,4 @@
-// Goal: a tier gives what a sorted array gives, whatever comes in which order. Method: random operations beside the array.
+// A `TransmitTier` behaves like a sorted array under random operations in any order.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { TransmitTier } from '../src/protocol/broadcast-order.ts'
@@ -16,7 +16,7 @@ const itemOf = (id: number, sizeBytes: number): Item => {
 }
 const inOrder = (items: readonly Item[]): Item[] => [...items].sort((a, b) => b.sizeBytes - a.sizeBytes || b.id - a.id)
 
-// Few sizes, so that many items share one; some beyond the small ones, and on both sides of a word of the bitmap.
+// Use few sizes, so that many items share one. They include large sizes and both sides of a bitmap word boundary.
 const sizes = [1, 31, 32, 33, 63, 64, 100, 2047, 2048, 5000]
 const step = fc.oneof(
   { weight: 4, arbitrary: fc.record({ insert: fc.constantFrom(...sizes), id: fc.integer({ min: 0, max: 500 }) }) },

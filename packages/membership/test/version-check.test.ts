@@ -1,4 +1,4 @@
-// The check of versions finds the same as comparing each member with every other, in linear time.
+// The version check runs in linear time and gives the same result as comparing every pair of members.
 import type { NodeState, Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -35,7 +35,7 @@ const node = (name: string, versions: Versions | null, state: number = StateNumb
   versions,
 })
 
-/** Compares each live member here with each one there, in both directions. */
+/** Reference check that compares each local live member with each remote one, in both directions. */
 function plain(remote: readonly NodeState[], local: readonly Peer[]): readonly NodeState[] {
   const understands = (listener: Versions, speaker: Versions): boolean =>
     speaker.protocolCurrent >= listener.protocolMin &&
@@ -54,7 +54,7 @@ function plain(remote: readonly NodeState[], local: readonly Peer[]): readonly N
   })
 }
 
-/** Mostly fitting, now and then not: or nearly every case would be a disagreement with everybody. */
+/** Mostly compatible versions, since uniformly random ones would make nearly every case incompatible. */
 const anyVersions = fc.option(
   fc
     .tuple(...fields.map((name) => fc.integer(name.endsWith('Current') ? { min: 3, max: 5 } : { min: 0, max: 3 })))
@@ -84,7 +84,7 @@ describe('the check of versions', () => {
       ),
       { numRuns: 2000 },
     )
-    // The property says little unless both occur.
+    // The property is only meaningful if both outcomes occur often.
     expect(Math.min(agreed, partly)).toBeGreaterThan(100)
   })
 
@@ -186,13 +186,13 @@ describe('memberlist’s check of versions', () => {
     const narrow = of(4, 4, 4, 0, 9, 5)
     const wide = of(1, 5, 2, 0, 9, 5)
     const alive = { isAlive: true, versions: wide }
-    // The dead do not narrow the range, nor do suspects …
+    // Dead, left and suspect members do not narrow the supported range.
     for (const state of [StateNumber.suspect, StateNumber.dead, StateNumber.left])
       expect(strictDisagreement([node('gone', { ...narrow, protocolCurrent: 2 }, state)], [alive])).toBeUndefined()
     expect(
       strictDisagreement([], [alive, { isAlive: false, versions: { ...narrow, protocolCurrent: 2 } }]),
     ).toBeUndefined()
-    // … but what they speak has to lie in it.
+    // The current versions of dead, left and suspect members must still be within the range.
     const far = of(1, 5, 9, 0, 9, 5)
     for (const state of [StateNumber.alive, StateNumber.suspect, StateNumber.dead, StateNumber.left])
       expect(strictDisagreement([node('far', far, state)], [alive])).toContain('member far uses protocol 9')

@@ -1,4 +1,4 @@
-// Equal versions are kept once, and no longer than a record uses them. The pool is compared with an array of objects.
+// Equal version combinations are stored once, and only while a record uses them. The pool is compared with an array of objects.
 import type { Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -23,7 +23,7 @@ describe('the pool of versions', () => {
           model[record] = kind === null ? null : kindOf(kind)
           numbers[record] = pool.put(model[record])
           expect(numbers.map((number) => pool.get(number))).toEqual(model)
-          // One number for each kind that somebody has, and never more of them than there are records.
+          // There is exactly one number per combination in use, and never more numbers than records.
           expect(new Set(numbers).size).toBe(new Set(model.map((each) => JSON.stringify(each))).size)
           expect(Math.max(...numbers)).toBeLessThanOrEqual(RECORDS)
         }
@@ -45,7 +45,7 @@ describe('the pool of versions', () => {
     for (let kind = 0; kind < MAX_VERSION_KINDS; kind++) expect(pool.put(kindOf(kind))).toBe(kind + 1)
     expect(pool.put(kindOf(MAX_VERSION_KINDS))).toBe(0)
     expect(pool.put(kindOf(40_000))).toBe(40_001)
-    // Two have it.
+    // Two records use this combination.
     pool.drop(40_001)
     expect(pool.put(kindOf(MAX_VERSION_KINDS))).toBe(0)
     pool.drop(40_001)

@@ -1,6 +1,6 @@
 /**
- * Goal: whole `Memberlist`s on virtual time. Method: one list of things to do, in order of time and then of asking,
- * serves as clock, timers and event loop of the members and as the wires of a memory network.
+ * Runs complete `Memberlist`s on virtual time. One task queue, ordered by time and then by insertion, serves as the members' clock,
+ * timers and event loop, and as the links of a memory network.
  */
 import { type MemoryNetwork, type MemoryNetworkOptions, memoryNetwork, seededRandom } from '@hearsay/transport'
 import type { NodeSystem } from '../src/io/system.ts'
@@ -8,7 +8,7 @@ import { Memberlist } from '../src/memberlist.ts'
 import type { MemberlistOptions } from '../src/options.ts'
 import { lan, type Tuning } from '../src/protocol/tuning.ts'
 
-/** A tenth of memberlist's numbers for a local network. */
+/** Tuning with a tenth of memberlist's LAN intervals and timeouts. */
 export const brisk: Tuning = {
   ...lan,
   probe: { ...lan.probe, intervalMs: 100, timeoutMs: 50 },
@@ -26,11 +26,11 @@ interface Task {
 
 const isBefore = (a: Task, b: Task): boolean => a.at < b.at || (a.at === b.at && a.order < b.order)
 
-/** Tasks in a binary heap: a burst of packets makes tens of thousands of them. */
+/** A binary heap of tasks, since a burst of packets creates tens of thousands of them. */
 class Tasks {
   readonly #heap: Task[] = []
 
-  /** The next one. */
+  /** The earliest task. */
   get first(): Task | undefined {
     while (this.#heap[0]?.isCancelled) this.take()
     return this.#heap[0]
@@ -50,7 +50,7 @@ class Tasks {
     heap[at] = task
   }
 
-  /** Removes the first one. */
+  /** Removes the earliest task. */
   take(): void {
     const heap = this.#heap
     const last = heap.pop()
@@ -66,16 +66,16 @@ class Tasks {
   }
 }
 
-/** A clock that only moves when told to. */
+/** A virtual clock and event loop that advances only on request. */
 export class World {
   now = 0
   readonly #tasks = new Tasks()
   #taskCount = 0
-  /** Names that resolve; others do not exist. */
+  /** DNS names and their addresses. All other names fail to resolve. */
   readonly names = new Map<string, readonly string[]>()
   readonly services = new Map<string, readonly { readonly host: string; readonly port: number }[]>()
 
-  /** Things that are still to be done, timers among them. */
+  /** Number of pending tasks, including timers. */
   get pendingCount(): number {
     return this.#tasks.count
   }
@@ -106,7 +106,7 @@ export class World {
     }
   }
 
-  /** A member that is not started yet. */
+  /** Creates a member without starting it. */
   member(name: string, network: MemoryNetwork, options: Partial<MemberlistOptions> = {}): Memberlist {
     const seed = [...name].reduce((sum, letter) => sum * 31 + letter.charCodeAt(0), 7)
     return new Memberlist({
@@ -118,7 +118,7 @@ export class World {
     })
   }
 
-  /** Members that all joined the first of them. */
+  /** Starts members and joins each to the first. */
   async cluster(names: readonly string[], network: MemoryNetwork): Promise<Memberlist[]> {
     const members = names.map((name) => this.member(name, network))
     for (const member of members) await this.finish(member.start())
@@ -126,7 +126,7 @@ export class World {
     return members
   }
 
-  /** Lets `durationMs` pass. */
+  /** Advances virtual time by `durationMs`. */
   async pass(durationMs: number): Promise<void> {
     const end = this.now + durationMs
     for (;;) {
@@ -138,7 +138,7 @@ export class World {
     this.now = end
   }
 
-  /** Lets time pass until something holds; fails after `limitMs`. */
+  /** Advances virtual time until `holds` returns true. Fails after `limitMs`. */
   async until(holds: () => boolean, limitMs = 20_000): Promise<void> {
     const end = this.now + limitMs
     for (;;) {
@@ -150,7 +150,7 @@ export class World {
     }
   }
 
-  /** Lets time pass until a promise is settled, and gives what it came to. */
+  /** Advances virtual time until a promise settles, and returns its result. */
   async finish<T>(promise: Promise<T>, limitMs = 20_000): Promise<T> {
     let settled = false
     const note = (): void => {
@@ -174,5 +174,5 @@ export class World {
   }
 }
 
-/** What promises lead to happens before the clock moves on. */
+/** Runs pending promise callbacks, so that they complete before the clock advances. */
 const flushPromises = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))

@@ -1,10 +1,11 @@
-// Goal: who has a wrong clock is told, although the application exchanges nothing. Method: whole members on virtual time, some of them with another date.
+// A member with a wrong clock logs a warning, even without application traffic. Runs complete members on virtual time, some with a skewed
+// wall clock.
 import { expect, it } from 'vitest'
 import { World } from './virtual-world.ts'
 
 const DAY_MS = 86_400_000
 
-/** Members with clocks that are so far ahead, all of which join the first. Returns the codes that each of them logs. */
+/** Starts members with the given clock offsets and joins each to the first. Returns the warning codes that each one logs. */
 async function warningsOf(...aheadMs: readonly number[]) {
   const world = new World()
   const network = world.network()

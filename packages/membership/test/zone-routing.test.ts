@@ -36,7 +36,7 @@ describe('metadata with a zone', () => {
   })
 })
 
-/** A member of zone a among others; what it does is looked at. */
+/** Creates the member under test in zone a, with the given peers. */
 function zoned(role: number, others: readonly (readonly [host: number, zone: string, role: number])[]) {
   const routing = new ZoneRouting({ zone: 'a', role })
   routing.hasJoined = true
@@ -149,7 +149,7 @@ describe('when the only bridge of b becomes suspect', () => {
   it('a zone with only bridges needs no other, and the local member counts', () => {
     expect(zoned(member, [[2, 'b', bridge]]).candidates()).toEqual([2])
     expect(zoned(bridge, [[2, 'a', member]]).candidates()).toEqual([2])
-    // Nobody bridges zone a: the filter is off.
+    // Zone a has no bridge, so routing is unrestricted.
     expect(
       zoned(member, [
         [4, 'b', member],
