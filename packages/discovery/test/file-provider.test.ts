@@ -31,11 +31,11 @@ it.each([
   ['a YAML list', `---\n${seeds.map((seed) => `- '${seed}'\n`).join('')}`],
   ['a list without quotes', `[${seeds.join(', ')}]`],
   ['a row of a spreadsheet', `"${seeds.join('";"')}";;\r\n`],
-])('reads %s', async (_, content) => {
+])('fileProvider reads seeds from %s', async (_, content) => {
   expect(await read(content)).toEqual(seeds)
 })
 
-it('reads a JSON list with one seed or none', async () => {
+it('fileProvider reads a JSON list with one seed or none', async () => {
   expect(await read('["10.0.0.5:7946"]')).toEqual(['10.0.0.5:7946'])
   expect(await read('[]\n')).toEqual([])
 })
@@ -45,6 +45,6 @@ it.each([
   ['a list of objects', '[\n {"Address": "10.0.0.5"}]', /contains JSON objects/],
   ['UTF-32', Uint8Array.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0), /save it as UTF-8/],
   ['a huge file', Buffer.alloc(MAX_SEED_FILE_BYTES + 1, 'a'), /is larger than/],
-])('names the cause for %s', async (_, content, cause) => {
+])('fileProvider rejects with a descriptive error for %s', async (_, content, cause) => {
   await expect(read(content)).rejects.toThrow(cause)
 })

@@ -15,12 +15,12 @@ it.each([
     { joinRetry: { minBackoffMs: 9, maxBackoffMs: 0 }, onFailure: 1 },
     'joinRetry.maxBackoffMs must be a number of milliseconds above 0, not 0; onFailure must be a function, not 1',
   ],
-])('refuses %j', (options, message) => {
+])('SeedJoiner rejects the invalid options %j', (options, message) => {
   expect(() => create(options)).toThrow(
     expect.objectContaining({ code: 'CONFIG_INVALID', message: `SeedJoiner: ${message}` }),
   )
 })
 
-it('treats an option that is undefined as missing', () => {
+it('SeedJoiner treats an undefined option as omitted', () => {
   expect(create({ join: undefined, logger: undefined }).joined).toBe(true)
 })

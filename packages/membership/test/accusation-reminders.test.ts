@@ -26,7 +26,7 @@ describe('a reminder of an accusation', () => {
     expect(cluster.machines[0]!.member('m1')).toMatchObject({ status: 'alive', incarnation: 51 })
   })
 
-  it('has the highest known incarnation, also if the record has a lower one', () => {
+  it('carries the highest known incarnation, even if the record has a lower one', () => {
     const bench = new Bench()
     bench.known(2, 'dead', 5)
     bench.hear(peer, { type: 'dead', incarnation: 9, node: 'n2', from: 'x' })
@@ -36,7 +36,7 @@ describe('a reminder of an accusation', () => {
     ])
   })
 
-  it('has at least the incarnation of the record, also with evidenceMemory off', () => {
+  it("carries at least the record's incarnation, even with evidenceMemory off", () => {
     const bench = new Bench({ policy: { evidenceMemory: false } })
     bench.known(2, 'alive', 5)
     bench.hear(peer, { type: 'suspect', incarnation: 8, node: 'n2', from: 'x' })
@@ -55,7 +55,7 @@ describe('a reminder of an accusation', () => {
     expect(bench.piggyback()).not.toContainEqual(echo)
   })
 
-  it('answers an outdated alive message in a push/pull as well', () => {
+  it('is also sent in response to a stale alive entry in a push/pull', () => {
     const bench = new Bench()
     bench.known(2, 'dead', 5)
     const { address, port, versions } = aliveOf(2, 5)
@@ -64,7 +64,7 @@ describe('a reminder of an accusation', () => {
     expect(packets(effects).map(({ to }) => to)).toEqual([endpoint(2)])
   })
 
-  it('is not sent when the message has another address', () => {
+  it('is not sent when the alive message has a different address', () => {
     const bench = new Bench()
     bench.known(2, 'dead', 5)
     const effects = bench.hear(peer, aliveOf(2, 5, { port: 1 }))
@@ -72,7 +72,7 @@ describe('a reminder of an accusation', () => {
     expect(reasons(effects)).toEqual(['address-conflict'])
   })
 
-  it('is limited for each name separately', () => {
+  it('is rate-limited separately for each name', () => {
     const bench = new Bench()
     bench.known(2, 'dead', 5)
     bench.known(3, 'dead', 5)
@@ -80,7 +80,7 @@ describe('a reminder of an accusation', () => {
     expect([to(2), to(3), to(2), to(3)]).toEqual([[endpoint(2)], [endpoint(3)], [], []])
   })
 
-  it('is forgotten as soon as the next one may be sent', () => {
+  it('has its rate limit entry dropped as soon as the limit expires', () => {
     const asked: string[] = []
     const context = {
       policy: { echoAccusations: true },
@@ -98,7 +98,7 @@ describe('a reminder of an accusation', () => {
   })
 })
 
-it('a member hears who else has its name, unless it runs memberlist, which could only log it', () => {
+it('a conflicting name claim is forwarded to the current holder, unless that is a Go member', () => {
   for (const [incarnation, told] of [
     [220_000_000, [endpoint(2)]],
     [7, []],

@@ -39,7 +39,7 @@ const pinged = (effects: readonly Effect[]): Ping[] =>
     .filter((message): message is Ping => message.type === 'ping')
 
 describe('the name of a member that left, announced from another address', () => {
-  it('does not move while the old address is asked, with a ping and the leave message', () => {
+  it('does not move while the old address is checked with a ping and the leave message', () => {
     const bench = left()
     const before = bench.machine.member('n2')
     const effects = bench.hear(peer, moving(1))
@@ -60,7 +60,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.machine.nextDeadline()?.reason).not.toBe('address-change')
   })
 
-  it('does not move when a leave message comes from the new address meanwhile', () => {
+  it('does not move when a leave message arrives from the new address during the check', () => {
     const bench = left()
     bench.hear(peer, moving(20))
     bench.runTo(100)
@@ -71,7 +71,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.status('n2')).toBe('left')
   })
 
-  it('is gossiped to others while the old address is asked, and no longer when it answers', () => {
+  it('is gossiped while the old address is checked, and no longer once it responds', () => {
     const claim = expect.objectContaining({ type: 'alive', node: 'n2', address: ip(3), incarnation: 1 })
     const bench = left()
     const [{ seqNo }] = pinged(bench.hear(peer, moving(1))) as [Ping]
@@ -109,7 +109,7 @@ describe('the name of a member that left, announced from another address', () =>
     }
   })
 
-  it('does not move when the old address answers, which is a conflict', () => {
+  it('does not move and is reported as a conflict when the old address responds', () => {
     const bench = left()
     const before = bench.machine.member('n2')
     const [{ seqNo }] = pinged(bench.hear(peer, moving(1))) as [Ping]
@@ -122,7 +122,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.machine.member('n2')).toEqual(before)
   })
 
-  it('does not move when the member is back at the old address before the answer', () => {
+  it('does not move when the member rejoins at the old address during the check', () => {
     const bench = left()
     bench.hear(peer, moving(1))
     bench.hear(peer, aliveOf(2, 10))
@@ -130,7 +130,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.machine.member('n2')).toMatchObject({ address: endpoint(2), incarnation: 10, status: 'alive' })
   })
 
-  it('belongs to a new member when the old record was removed meanwhile', () => {
+  it('is assigned to a new member when the old record is reaped during the check', () => {
     const bench = left()
     bench.runTo(tuning.gossip.toTheDeadMs)
     bench.hear(peer, moving(1))
@@ -139,7 +139,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.machine.member('n2')?.address).toBe(endpoint(3))
   })
 
-  it('is kept as a copy: the caller may reuse its buffers', () => {
+  it('is copied while pending, so that the caller may reuse its buffers', () => {
     const bench = left()
     const address = ip(3)
     const meta = Uint8Array.of(1, 2, 3)
@@ -150,7 +150,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.machine.member('n2')).toMatchObject({ address: endpoint(3), meta: Uint8Array.of(1, 2, 3) })
   })
 
-  it('moves at once when messages are authenticated, and with the switch off', () => {
+  it('moves immediately when messages are authenticated or provenTakeover is off', () => {
     for (const options of [{ isAuthenticated: () => true }, { policy: { provenTakeover: false } }]) {
       const effects = left(options).hear(peer, moving(1))
       expect(types(effects)).toEqual(['join n2'])
@@ -158,7 +158,7 @@ describe('the name of a member that left, announced from another address', () =>
     }
   })
 
-  it('gets leave messages of others at its new address while it waits', () => {
+  it('receives direct leave messages at the new address while the check is pending', () => {
     const bench = left()
     bench.hear(peer, moving(1))
     const goodbyes = sent(bench.give({ kind: 'leave', request: 1, timeoutMs: 1000 }))
@@ -170,7 +170,7 @@ describe('the name of a member that left, announced from another address', () =>
     ])
   })
 
-  it('is asked about once at a time, and for a limited number of names', () => {
+  it('has one pending check at a time, and the number of pending names is limited', () => {
     const bench = new Bench({ tuning })
     for (let host = 2; host < MAX_ADDRESS_CHANGES + 4; host++) bench.known(host, 'left', 9)
     bench.take()
@@ -183,7 +183,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(pinged(bench.hear(peer, claims.at(-1)!))).toHaveLength(1)
   })
 
-  it('moves with the latest message of the first new address', () => {
+  it('moves using the latest message from the first new address', () => {
     const bench = left()
     const at = { address: ip(3) }
     bench.hear(peer, aliveOf(2, 1, { ...at, meta: Uint8Array.of(1) }))
@@ -203,7 +203,7 @@ describe('the name of a member that left, announced from another address', () =>
     })
   })
 
-  it('uses the usual port where the message has port 0', () => {
+  it('uses the local port when the message has port 0', () => {
     const bench = left({ bindPort: 8000 })
     const [{ seqNo }] = pinged(bench.hear(peer, aliveOf(2, 1, { port: 0 }))) as [Ping]
     const effects = bench.hear(endpoint(2), { type: 'ack', seqNo, payload: null })
@@ -217,14 +217,14 @@ describe('a member that takes over a name with a lower incarnation', () => {
     expect(sent(bench.hear(peer, moving(1)))).toEqual([{ to: endpoint(3), messages: [farewell] }])
   })
 
-  it('is told in the name of the local member when the earlier member had failed', () => {
+  it('receives an accusation from the local member when the previous holder had failed', () => {
     const bench = new Bench({ tuning: { ...tuning, deadNodeReclaimMs: 100 } })
     bench.known(2, 'dead', 9)
     bench.now = 101
     expect(sent(bench.hear(peer, moving(9)))).toEqual([{ to: endpoint(3), messages: [{ ...farewell, from: 'me' }] }])
   })
 
-  it('is told nothing when its incarnation is higher, or with the switch off', () => {
+  it('receives no accusation when its incarnation is higher or provenTakeover is off', () => {
     expect(sent(left({ isAuthenticated: () => true }).hear(peer, moving(10)))).toEqual([])
     expect(sent(left({ policy: { provenTakeover: false } }).hear(peer, moving(1)))).toEqual([])
   })
@@ -270,7 +270,7 @@ describe('a live member whose address is claimed by another', () => {
     expect(pinged(effects).map(({ node }) => node)).toEqual(['n2'])
   })
 
-  it('is not probed for an outdated message, when it is gone, or with the switch off', () => {
+  it('is not probed early when the claim is stale, it is no longer live, or provenTakeover is off', () => {
     expect(sent(contest(six(), 5))).toEqual([])
     expect(sent(contest(six({ policy: { provenTakeover: false } })))).toEqual([])
     const bench = six()
@@ -282,7 +282,7 @@ describe('a live member whose address is claimed by another', () => {
     expect(sent(contest(six({ tuning })))).toEqual([])
   })
 
-  it('is declared dead after the shortest timeout when it does not answer', () => {
+  it('is declared dead after the minimum suspicion timeout when it does not respond', () => {
     const bench = six()
     const from = bench.now
     contest(bench)
@@ -297,7 +297,7 @@ describe('a live member whose address is claimed by another', () => {
     expect(bench.status('n2')).toBe('dead')
   })
 
-  it('is declared dead after the shortest timeout also if it was suspect before', () => {
+  it('is declared dead after the minimum suspicion timeout even if it was already suspect', () => {
     const bench = six()
     bench.hear(peer, { type: 'suspect', incarnation: 5, node: 'n2', from: 'n3' })
     const from = bench.now
@@ -306,7 +306,7 @@ describe('a live member whose address is claimed by another', () => {
     expect(bench.status('n2')).toBe('dead')
   })
 
-  it('is probed early again when this process was too busy to judge the first probe', () => {
+  it('is probed early again when event loop lag made the first probe inconclusive', () => {
     const bench = six()
     const from = bench.now
     contest(bench)
@@ -318,13 +318,13 @@ describe('a live member whose address is claimed by another', () => {
     expect(bench.status('n2')).toBe('dead')
   })
 
-  it('is suspect for the usual time when it was probed in its turn', () => {
+  it('gets the normal suspicion timeout when a regular probe of it fails', () => {
     const bench = six()
     live(bench, 12_000, 'n2')
     expect(bench.status('n2')).toBe('suspect')
   })
 
-  it('keeps its name when it answers', () => {
+  it('keeps its name when it acknowledges the probe', () => {
     const bench = six()
     contest(bench)
     live(bench, 20_000)
@@ -357,7 +357,7 @@ describe('a live member whose address is claimed by another', () => {
     expect(pings).toBe(MAX_URGENT_PROBES)
   })
 
-  it('does not delay the regular probe that was held up', () => {
+  it('does not further delay a deferred regular probe with its early probe', () => {
     const bench = six()
     // A refutation raises the health score, so that each probe lasts two intervals.
     bench.hear(peer, { type: 'suspect', incarnation: 1, node: 'me', from: 'x' })

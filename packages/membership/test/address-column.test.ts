@@ -16,8 +16,8 @@ const v6 = fc
 const short = fc.array(v4, { maxLength: 40 })
 const mixed = fc.array(fc.oneof(v4, mapped, v6), { maxLength: 40 })
 
-describe('the column of addresses', () => {
-  it('holds what an array holds, and finds an address in all its forms', () => {
+describe('AddressColumn', () => {
+  it('matches an array model, and finds an address in both its 4-byte and 16-byte forms', () => {
     fc.assert(
       fc.property(short, mixed, fc.array(fc.nat(79), { maxLength: 20 }), (first, then, changed) => {
         const column = new AddressColumn()

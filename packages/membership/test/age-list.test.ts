@@ -24,8 +24,8 @@ class Item {
   }
 }
 
-describe('a list ordered by age', () => {
-  it('gives what a sorted array gives', () => {
+describe('AgeList', () => {
+  it('matches a sorted array under random operations', () => {
     const step = fc.record({ does: fc.constantFrom('insert', 'insert', 'remove', 'newest'), number: fc.nat(300) })
     fc.assert(
       fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {

@@ -21,7 +21,7 @@ const message = (id: number, sizeBytes = 3): Uint8Array => {
   return bytes
 }
 
-it('forwards a copy of each message of up to 700 bytes once, and nothing that Alertmanagers would not understand', () => {
+it('the Alertmanager relay forwards a copy of each message of up to 700 bytes once, and no other payloads', () => {
   const { forwarded, receive } = relay()
   const borrowed = message(1, 700)
   for (const payload of [borrowed, message(1, 700), message(2, 701), Uint8Array.of(1, 2), new Uint8Array()])
@@ -30,7 +30,7 @@ it('forwards a copy of each message of up to 700 bytes once, and nothing that Al
   expect(forwarded).toEqual([message(1, 700)])
 })
 
-it('remembers a bounded number of messages, the latest ones', () => {
+it('the Alertmanager relay remembers only a bounded number of the latest messages', () => {
   const { forwarded, receive } = relay()
   for (let id = 0; id <= MAX_FORWARDED_HASHES; id++) receive(message(id))
   forwarded.length = 0

@@ -158,8 +158,8 @@ function filled(count: number, key: (index: number) => string = (index) => `k${i
   return queue
 }
 
-describe('a queue with many items', () => {
-  it.each([1, 2, 3, 4, 5, 6])('does what lists sorted anew at each step do (%i)', (seed) => {
+describe('a broadcast queue with many items', () => {
+  it.each([1, 2, 3, 4, 5, 6])('matches a reference queue that is sorted at every step (seed %i)', (seed) => {
     const queue = new BroadcastQueue()
     const plain = new PlainQueue()
     const ends: string[] = []
@@ -206,7 +206,7 @@ describe('a queue with many items', () => {
 
   const grows = (measured: (count: number) => number): number => measured(MANY) / measured(FEW)
 
-  it('is filled, renewed and stopped in a time for each item that does not grow with their number', () => {
+  it('inserts, replaces and stops items at a constant cost per item', () => {
     expect(grows((count) => work(() => filled(count)))).toBeLessThan(6)
     expect(grows((count) => work(() => filled(count, () => 'one key')))).toBeLessThan(6)
     const renewed = (count: number): number => {
@@ -231,7 +231,7 @@ describe('a queue with many items', () => {
     expect(grows(stopped)).toBeLessThan(6)
   })
 
-  it('fills a packet in a time that hardly depends on their number, also when nothing fits', () => {
+  it('fills a packet at a cost nearly independent of the item count, even when nothing fits', () => {
     for (const budget of [1400, 60, 20]) {
       const packet = (count: number): number => {
         const queue = filled(count)

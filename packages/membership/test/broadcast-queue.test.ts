@@ -46,7 +46,7 @@ describe('the transmit limit', () => {
     expect([1, 9, 10, 99, 100, 999, 1000].map((n) => transmitLimit(4, n))).toEqual([4, 4, 8, 8, 12, 12, 16])
   })
 
-  it('is how often an item is sent before it leaves, but at least once', () => {
+  it('determines how often an item is sent before it is removed, with a minimum of once', () => {
     for (const [limit, selections] of [
       [0, 1],
       [1, 1],
@@ -81,7 +81,7 @@ describe('filling a packet', () => {
     return queue
   }
 
-  it('takes the same items as memberlist', () => {
+  it('selects the same items as memberlist', () => {
     expect(four().fill(80, 2, 255, 0.2, always(6))).toHaveLength(4)
     expect(four().fill(80, 3, 255, 0.2, always(6))).toHaveLength(3)
   })
@@ -91,7 +91,7 @@ describe('filling a packet', () => {
     expect([1, 2, 3, 4].map(() => queue.fill(80, 3, 255, 0.2, always(2)).length)).toEqual([3, 3, 2, 0])
   })
 
-  it('takes the least sent items first, then the longest, then the newest', () => {
+  it('selects the least transmitted items first, then the longest, then the newest', () => {
     const queue = new BroadcastQueue()
     for (const [key, size] of [
       ['a', 10],
@@ -107,7 +107,7 @@ describe('filling a packet', () => {
     expect(equal.fill(1e6, 2, 255, 0.2, always(9)).map((part) => part.bytes[1])).toEqual([3, 2, 1])
   })
 
-  it('takes control items first, then local, relayed and user items', () => {
+  it('selects control items first, then local, relayed and user items', () => {
     const queue = new BroadcastQueue()
     for (const name of ['user', 'relayed', 'local'] as const) queue.payload(item(name, 20, { class: name }))
     expect(queue.fill(22, 2, 255, 0, always(1)).length).toBe(1)
@@ -132,7 +132,7 @@ describe('filling a packet', () => {
     expect(bytes).toBeGreaterThan(950)
   })
 
-  it('sends an item that is larger than the share of one packet, although control items wait', () => {
+  it("eventually sends an item larger than its class's share of one packet while control items are queued", () => {
     const queue = new BroadcastQueue()
     for (let node = 0; node < 400; node++)
       queue.control(node, new Part({ type: 'dead', incarnation: 1, node: `n${node}`, from: 'x' }))
@@ -142,7 +142,7 @@ describe('filling a packet', () => {
     expect(sent.some((part) => part.message.type === 'user')).toBe(true)
   })
 
-  it('does not give other classes more than control items took from them', () => {
+  it('does not give other classes more space than control items used of their share', () => {
     const queue = new BroadcastQueue()
     for (let node = 0; node < 400; node++)
       queue.control(node, new Part({ type: 'dead', incarnation: 1, node: `n${node}`, from: 'x' }))
@@ -154,7 +154,7 @@ describe('filling a packet', () => {
     }
   })
 
-  it('never takes an item twice, and respects budget and count', () => {
+  it('never selects an item twice, and respects the byte budget and part limit', () => {
     fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 2, max: 200 }), { maxLength: 60 }),
@@ -174,7 +174,7 @@ describe('filling a packet', () => {
   })
 })
 
-describe('a newer item', () => {
+describe('a newer broadcast', () => {
   it('replaces older ones with its key whose names it includes', () => {
     const queue = new BroadcastQueue()
     const waiting = new Set<number>()
@@ -212,7 +212,7 @@ describe('a newer item', () => {
     expect(queue.depths().control.items).toBe(1)
   })
 
-  it('is sent from the beginning, however often the replaced one was sent', () => {
+  it('starts with a transmit count of zero, however often the replaced item was sent', () => {
     const queue = new BroadcastQueue()
     const dead = (node: string): Part => new Part({ type: 'dead', incarnation: 1, node, from: 'x' })
     const names = (budget: number): unknown[] =>
@@ -245,7 +245,7 @@ describe('a newer item', () => {
     expect(first()).toBe('much longer still')
   })
 
-  it('can be queued by the callback of another one without changing the current packet', () => {
+  it("can be queued from another item's callback without changing the current packet", () => {
     const queue = new BroadcastQueue()
     const dead = (node: string): Part => new Part({ type: 'dead', incarnation: 1, node, from: 'x' })
     queue.control(0, dead('a'))
@@ -259,8 +259,8 @@ describe('a newer item', () => {
   })
 })
 
-describe('an item', () => {
-  it('ends exactly once, with its cause', () => {
+describe('a queued broadcast', () => {
+  it('finishes exactly once and reports the reason', () => {
     const queue = new BroadcastQueue()
     const ends: string[] = []
     const watched = (key: string, rest: Partial<Broadcast> = {}): Broadcast =>
@@ -310,7 +310,7 @@ describe('an item', () => {
     expect(queue.depths().control.items).toBe(MAX_QUEUED_CONTROL_ITEMS)
   })
 
-  it('is pruned when control items take too many bytes', () => {
+  it('is pruned when control items exceed their byte limit', () => {
     const queue = new BroadcastQueue()
     const pruned: string[] = []
     const from = 'x'.repeat(MAX_QUEUED_CONTROL_BYTES / 4)
@@ -332,8 +332,8 @@ interface Model {
   transmits: number
 }
 
-describe('the queue', () => {
-  it('does what a list does that is sorted at each step', () => {
+describe('the broadcast queue', () => {
+  it('matches a list that is sorted at every step', () => {
     const name = fc.constantFrom('A', 'B', 'C')
     const step = fc.oneof(
       fc.record({

@@ -47,7 +47,7 @@ function exchange(bench: Bench, answer: readonly NodeState[]): void {
 }
 
 describe('a push/pull that found members', () => {
-  it('is followed by others, at growing distances, until two find none', () => {
+  it('is followed by more at increasing intervals, until two find no members', () => {
     const bench = settled()
     exchange(
       bench,
@@ -63,7 +63,7 @@ describe('a push/pull that found members', () => {
     expect(Math.max(...gaps)).toBeLessThanOrEqual(2500)
   })
 
-  it('is not followed by others when it found none, or with the switch or push/pulls off', () => {
+  it('triggers no catch-up when it found no new members, or when catchUp or push/pulls are disabled', () => {
     const quietly = settled()
     exchange(
       quietly,
@@ -84,7 +84,7 @@ describe('a push/pull that found members', () => {
     expect(follow(without, () => [])).toEqual([])
   })
 
-  it('is followed by one with the same member if that one has members as alive that are dead here', () => {
+  it('is repeated with the same peer if that peer lists locally dead members as alive', () => {
     const bench = settled()
     bench.known(50, 'dead', 1)
     exchange(bench, [node(2), node(50)])
@@ -102,7 +102,7 @@ describe('a push/pull that found members', () => {
 })
 
 describe('many members that join at once', () => {
-  it('cause two push/pulls, however the members became known', () => {
+  it('trigger two catch-up push/pulls, however they were discovered', () => {
     const bench = settled()
     for (const host of range(10, 20)) bench.hear(peer, aliveOf(host, 1))
     bench.take()
@@ -110,7 +110,7 @@ describe('many members that join at once', () => {
     expect(follow(bench, () => everybody)).toHaveLength(2)
   })
 
-  it('cause none when few join, one after the other', () => {
+  it('trigger no catch-up when only a few join, one at a time', () => {
     const bench = settled()
     for (const host of range(10, 4)) bench.hear(peer, aliveOf(host, 1))
     bench.take()

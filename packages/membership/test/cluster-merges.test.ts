@@ -42,7 +42,7 @@ async function twoClusters() {
 it.each([
   [10_000, 'info'],
   [120_000, 'warn'],
-])('two clusters that are %d ms old and meet through a member with seeds in both', async (ageMs, level) => {
+])('two clusters that are %d ms old log a merge when one member joins both', async (ageMs, level) => {
   const { world, start, lines, a1, b1, b2 } = await twoClusters()
   await world.pass(ageMs)
   expect(lines).toEqual([])
@@ -52,7 +52,7 @@ it.each([
   expect(lines.toSorted()).toEqual(others(level))
 })
 
-it('two clusters that join the same seed, which is new', async () => {
+it('two clusters log a merge when they join the same new seed', async () => {
   const { world, start, lines, a2, b2 } = await twoClusters()
   await world.pass(10_000)
   const common = await start('common')
@@ -61,7 +61,7 @@ it('two clusters that join the same seed, which is new', async () => {
   expect(lines.toSorted()).toEqual(others('info'))
 })
 
-it('members that start in groups or join one by one are no other cluster', async () => {
+it('members that start in groups or join one by one cause no cluster merge warning', async () => {
   const { world, start, lines, a1, b1 } = await twoClusters()
   await world.finish(b1.join([a1.address]))
   await world.pass(10_000)
@@ -74,7 +74,7 @@ it('members that start in groups or join one by one are no other cluster', async
   expect(lines).toEqual([])
 })
 
-it('a partition that heals is no other cluster, though members joined one side meanwhile', async () => {
+it('a healed partition is not reported as a cluster merge, even if members joined one side during it', async () => {
   const { world, network, start, lines, a1, a2, b1, b2 } = await twoClusters()
   await world.finish(b1.join([a1.address]))
   await world.pass(5000)

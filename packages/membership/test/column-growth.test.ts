@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { grown, roomFor } from '../src/protocol/member-index.ts'
 
 describe('a growing column', () => {
-  it('is copied only a few times in total, and has an eighth of unused memory', () => {
+  it('is copied only a few times in total, and leaves about an eighth of its capacity unused', () => {
     let [capacity, copied] = [0, 0]
     for (let count = 1; count <= 100_000; count++) {
       if (count <= capacity) continue

@@ -89,7 +89,7 @@ describe.each<readonly [string, () => Promise<() => Transport>, Partial<Memberli
 it.each([
   ['UDP and TCP', () => udpTcpTransport(bind)],
   ["dskit's transport", () => tcpTransport(bind)],
-])('1,100 connections from one host stay open, while strangers open as many: %s', async (_name, make) => {
+])('1,100 member connections from one host stay open while foreign peers open as many: %s', async (_name, make) => {
   const [a, b] = [await start('a', make()), await start('b', make())]
   await b.join([a.address])
   const opened = echo(a)

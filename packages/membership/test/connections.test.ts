@@ -69,7 +69,7 @@ describe('a connection', () => {
     expect([far!.member, words(far!.hello), words(far!.ownHello)]).toEqual(['a', 'from a', 'from b'])
   })
 
-  it('brings everything behind the handshake in order, also what follows it at once', async () => {
+  it('delivers all data after the handshake in order, including data that follows it immediately', async () => {
     const { world, a, b } = await pair()
     const opened: MemberConnection[] = []
     b.acceptConnections({
@@ -94,7 +94,7 @@ describe('a connection', () => {
     await world.until(() => atA.closed && atB.closed)
   })
 
-  it('stays open for longer than any step of an exchange may take, and until the member closes', async () => {
+  it('stays open beyond the stream timeout, until the member closes', async () => {
     const { world, a, b } = await pair()
     const opened = agreeing(b)
     const near = (await world.finish(a.connect('b', hello)))!
@@ -107,7 +107,7 @@ describe('a connection', () => {
     await world.until(() => atA.closed && atB.closed)
   })
 
-  it('that nobody reads holds a bounded number of bytes', async () => {
+  it('buffers a bounded number of bytes while it is not being read', async () => {
     const { world, a, b } = await pair()
     const opened = agreeing(b)
     const near = (await world.finish(a.connect('b', hello)))!
@@ -124,7 +124,7 @@ describe('a connection', () => {
   })
 })
 
-describe('a member that keeps no streams open answers with an ordinary ack:', () => {
+describe('a member that declines persistent connections replies with an ordinary ack', () => {
   it.each<readonly [string, Parameters<World['member']>[2], (b: Memberlist) => unknown]>([
     ['without a handler', {}, () => undefined],
     ['when the handler refuses', {}, (b) => b.acceptConnections({ answer: () => undefined, opened: () => {} })],
@@ -157,7 +157,7 @@ describe('connect', () => {
       ),
     )
 
-  it('rejects with a code', async () => {
+  it('rejects with an error code when it cannot connect', async () => {
     const { world, network, a, b } = await pair()
     expect(await code(world, a.connect('nobody', hello))).toBe('UNKNOWN_MEMBER')
     expect(await code(world, a.connect('a', hello))).toBe('UNKNOWN_MEMBER')
@@ -176,7 +176,7 @@ describe('connect', () => {
     expect(await code(world, b.connect('a', hello))).toBe('CLOSED')
   })
 
-  it('ends when the other side accepts the stream and says nothing, and when it is called off meanwhile', async () => {
+  it('rejects when the peer accepts the stream but never responds, or when it is aborted', async () => {
     const { world, network, a } = await pair()
     const silent = network.transport()
     const { advertised } = await silent.listen({
@@ -206,7 +206,7 @@ describe('connect', () => {
   })
 })
 
-describe('a ping that asks for a connection', () => {
+describe('a ping that requests a persistent connection', () => {
   /** Dials `b` from a separate address. */
   async function ask(world: World, network: MemoryNetwork, b: Memberlist, ping: Partial<Ping>) {
     const transport: Transport = network.transport()
@@ -231,7 +231,7 @@ describe('a ping that asks for a connection', () => {
   const agreed = { answer: { type: 'ack', seqNo: 7, payload: null, connection: text('from b') }, closed: false }
   const ordinary = { answer: { type: 'ack', seqNo: 7, payload: null }, closed: true }
 
-  it('is agreed to when no member has that name yet, since gossip may be later', async () => {
+  it('is accepted from an unknown name, since gossip about the member may lag', async () => {
     const { world, network, b } = await pair()
     const opened = agreeing(b)
     expect(await ask(world, network, b, {})).toEqual(agreed)
@@ -251,13 +251,13 @@ describe('a ping that asks for a connection', () => {
     expect(b.metrics().drops).toMatchObject({ 'connection-from-stranger': 1 })
   })
 
-  it('for another member gets no answer', async () => {
+  it('gets no reply when it is addressed to another member', async () => {
     const { world, network, b } = await pair()
     agreeing(b)
     expect(await ask(world, network, b, { node: 'c' })).toEqual({ answer: undefined, closed: true })
   })
 
-  it('gets an ordinary ack when the handler throws, or gives a hello that is too long', async () => {
+  it('gets an ordinary ack when the handler throws or returns an oversized hello', async () => {
     const { world, network, b } = await pair()
     agreeing(b, new Uint8Array(65))
     expect(await ask(world, network, b, {})).toEqual(ordinary)
@@ -270,17 +270,17 @@ describe('a ping that asks for a connection', () => {
   })
 })
 
-describe('an async handler that rejects', () => {
+describe('a rejection from an async connection handler', () => {
   const reject = () => Promise.reject(new Error('a mistake of the application'))
 
-  it('is counted when it is `opened`, and the connection stays', async () => {
+  it('is counted and leaves the connection open when it comes from `opened`', async () => {
     const { world, a, b } = await pair()
     b.acceptConnections({ answer: () => text('from b'), opened: reject })
     expect(await world.finish(a.connect('b', hello))).toBeDefined()
     expect(b.metrics().delegateErrors).toBe(1)
   })
 
-  it('refuses the connection when it is `answer`', async () => {
+  it('declines the connection when it comes from `answer`', async () => {
     const { world, a, b } = await pair()
     b.acceptConnections({ answer: reject as never, opened: () => {} })
     expect(await world.finish(a.connect('b', hello))).toBeUndefined()

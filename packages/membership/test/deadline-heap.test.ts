@@ -25,8 +25,8 @@ const operation = fc.record({
   which: fc.nat(1000),
 })
 
-describe('a heap of deadlines', () => {
-  it('gives what a sorted array gives', () => {
+describe('DeadlineHeap', () => {
+  it('matches a sorted array under random operations', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 150, size: 'max' }), (operations) => {
         const deadlines = new Deadlines()

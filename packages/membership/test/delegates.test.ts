@@ -89,14 +89,14 @@ describe('the alive hook', () => {
       },
     ],
     ['promises to answer later', (() => Promise.resolve(true)) as never],
-  ])('that %s has vetoed, and is counted', async (_name, hook) => {
+  ])('counts as a veto and as a delegate error when it %s', async (_name, hook) => {
     const { world, a, b } = await pair({ alive: hook })
     await world.finish(b.join([a.address]))
     expect(names(b)).toEqual(['b'])
     expect(b.metrics().delegateErrors).toBeGreaterThan(0)
   })
 
-  it('needs the veto of only one delegate', async () => {
+  it('rejects a member if any one delegate vetoes it', async () => {
     const world = new World()
     const network = world.network()
     const a = world.member('a', network)
@@ -114,7 +114,7 @@ describe('the merge hook', () => {
     () =>
       new Promise((resolve) => void world().schedule(300, () => resolve(answer)))
 
-  it('sees the other members and where they come from, before they are merged, in both roles', async () => {
+  it("receives the peer's members and address before the merge, on both sides of a join", async () => {
     const asked: [names: string[], join: boolean, from: string, known: string[]][] = []
     const note = (who: () => Memberlist): Delegate => ({
       merge: (members, { join, from }) => {
@@ -138,7 +138,7 @@ describe('the merge hook', () => {
     ])
   })
 
-  it('may answer later, and the join waits for it', async () => {
+  it('may decide asynchronously, and the join waits for it', async () => {
     let world: World | undefined
     const made = await pair({ merge: later(true, () => world as World) }, {}, { tuning: quiet })
     world = made.world
@@ -160,7 +160,7 @@ describe('the merge hook', () => {
     ],
     ['rejects', () => () => Promise.reject(new Error('no idea'))],
     ['never answers', () => () => new Promise<boolean>(() => {})],
-  ])('that %s lets nobody in, and the join says why', async (_name, hook) => {
+  ])('admits no members and fails the join with a reason when it %s', async (_name, hook) => {
     let world: World | undefined
     const made = await pair({ merge: hook(() => world as World) }, {}, { tuning: quiet })
     world = made.world
@@ -183,7 +183,7 @@ describe('the merge hook', () => {
     expect(world.pendingCount).toBe(0)
   })
 
-  it('of the member that is joined keeps the new member out on that side only', async () => {
+  it("rejects the joining member only on the seed's side when the seed vetoes", async () => {
     const { world, a, b } = await pair({ merge: () => false }, {}, { tuning: quiet })
     const { seeds } = await world.finish(a.join([b.address]))
     expect(names(b)).toEqual(['b'])
@@ -195,7 +195,7 @@ describe('the merge hook', () => {
 })
 
 describe('the conflict hook', () => {
-  it('gets the member that has the name, and the address that claims it', async () => {
+  it('receives the member that holds the name and the address that claims it', async () => {
     const conflicts: [string, string, string][] = []
     const { world, network, a, b } = await pair({
       conflict: (existing, claimedBy) => void conflicts.push([existing.name, existing.address, claimedBy]),
@@ -238,7 +238,7 @@ describe('the ping hooks', () => {
         throw new Error('no idea')
       },
     ],
-  ])('whose payload %s answer without any, so that nobody is suspected', async (_name, pingPayload) => {
+  ])('send acks without a payload, and cause no suspicion, when the payload %s', async (_name, pingPayload) => {
     const payloads: number[] = []
     const world = new World()
     const network = world.network()
@@ -256,7 +256,7 @@ describe('the ping hooks', () => {
 })
 
 describe('metadata of a delegate', () => {
-  it('is asked for at the start, and by an update without bytes', async () => {
+  it('is requested at startup, and by updateMeta without an argument', async () => {
     let zone = 'zone-1'
     const { world, a, b } = await pair({ meta: () => text(zone) }, { meta: text('not this') })
     await world.finish(b.join([a.address]))
@@ -269,7 +269,7 @@ describe('metadata of a delegate', () => {
     await world.until(() => seen() === 'zone-3')
   })
 
-  it('falls back to that of the options when it is empty or its hook fails', async () => {
+  it('falls back to the meta option when it is empty or its hook fails', async () => {
     for (const meta of [
       () => new Uint8Array(0),
       () => {
@@ -281,7 +281,7 @@ describe('metadata of a delegate', () => {
     }
   })
 
-  it('that is too long is an error with a code, at the start and later', async () => {
+  it('causes an error with a code when it is too long, both at startup and later', async () => {
     let size = 513
     const world = new World()
     const b = world.member('b', world.network()).use({ meta: () => new Uint8Array(size) })
@@ -297,7 +297,7 @@ describe('metadata of a delegate', () => {
 })
 
 describe('the host of a delegate', () => {
-  it('starts additional push/pulls with as many members as asked for', async () => {
+  it('starts additional push/pulls with the requested number of members', async () => {
     let host: DelegateHost | undefined
     const tuning = { ...brisk, pushPull: { ...brisk.pushPull, intervalMs: 0 } }
     const attach = (given: DelegateHost): void => {
@@ -315,7 +315,7 @@ describe('the host of a delegate', () => {
     expect(b.metrics().pushPullsInitiated).toBe(before + 1)
   })
 
-  it('sends the first state that is not empty, and gives received states to all delegates', async () => {
+  it('sends the first non-empty state, and passes received states to all delegates', async () => {
     const heard: string[] = []
     const listen = (who: string): Delegate => ({
       mergeRemoteState: (state) => void heard.push(`${who}: ${words(state)}`),
@@ -335,7 +335,7 @@ describe('the host of a delegate', () => {
   })
 })
 
-describe('any hook', () => {
+describe('any delegate hook', () => {
   it('may call every method, and sees a state that is at least as new as the event', async () => {
     const wrong: string[] = []
     const results: Promise<unknown>[] = []

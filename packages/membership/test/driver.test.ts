@@ -9,8 +9,8 @@ import type { MemberEvent } from '../src/protocol/members.ts'
 import { aliveOf, makeMachine, probing } from './harness.ts'
 import { Host, health, packet, ScriptedEffects, scripted } from './host.ts'
 
-describe('order', () => {
-  it('finishes every effect of an input before it takes the next, and never enters the machine twice', () => {
+describe('driver ordering', () => {
+  it('performs all effects of an input before handling the next, and never re-enters the machine', () => {
     const { machine, effects, driver } = scripted()
     const log: string[] = []
     let inside = false
@@ -31,7 +31,7 @@ describe('order', () => {
     expect(log).toEqual(['start', 'effect 1', 'done', 'effect 2', 'done', 'stop'])
   })
 
-  it('takes the inputs of several effects in the order in which they came', () => {
+  it('handles inputs submitted by several effects in submission order', () => {
     const { machine, effects, driver } = scripted()
     machine.answer = (input) => (input.kind === 'start' ? [health(1), health(2), health(3)] : [])
     effects.perform = (effect) => driver.input({ kind: 'lag', lagMs: (effect as { score: number }).score })
@@ -40,7 +40,7 @@ describe('order', () => {
   })
 })
 
-describe('time', () => {
+describe('driver timers', () => {
   it('arms one timer, for the next deadline, and moves it when the deadline moves', () => {
     const { host, machine, driver } = scripted([[500, 'gossip']])
     driver.input({ kind: 'start' })
@@ -55,7 +55,7 @@ describe('time', () => {
     expect(machine.kinds()).not.toContain('deadline')
   })
 
-  it('looks again when a timer is early, and fires nothing before it is due', () => {
+  it('re-arms a timer that fires early, and fires no deadline before it is due', () => {
     const { host, machine, driver } = scripted([[500, 'gossip']])
     driver.input({ kind: 'start' })
     host.nowMs = 498.5
@@ -67,7 +67,7 @@ describe('time', () => {
     expect(machine.kinds()).toEqual(['start', 'deadline'])
   })
 
-  it('fires each due deadline by itself until none is due', () => {
+  it('fires due deadlines one at a time until none is due', () => {
     const { host, machine, driver } = scripted([
       [100, 'gossip'],
       [100, 'probe-tick'],
@@ -97,7 +97,7 @@ describe('time', () => {
   })
 })
 
-describe('stopping', () => {
+describe('stopping the driver', () => {
   it('cancels the timer', () => {
     const { host, driver } = scripted([[100, 'gossip']])
     driver.input({ kind: 'start' })
@@ -107,9 +107,9 @@ describe('stopping', () => {
   })
 })
 
-describe('draining before a verdict', () => {
+describe('draining input before a suspicion or death', () => {
   it.each<DeadlineReason>(['probe-direct', 'probe-deadline', 'suspicion'])(
-    'reads all that has arrived before a deadline of kind %s',
+    'reads all pending input before a deadline of kind %s',
     (reason) => {
       const { host, machine, driver, arrive } = scripted([[100, reason]])
       driver.input({ kind: 'start' })
@@ -124,7 +124,7 @@ describe('draining before a verdict', () => {
     },
   )
 
-  it('waits for two quiet rounds: one brings nothing while a connection is being accepted', () => {
+  it('waits for two idle turns, since accepting a connection takes one turn without data', () => {
     const { host, machine, driver, arrive } = scripted([[100, 'probe-deadline']])
     driver.input({ kind: 'start' })
     host.nowMs = 100
@@ -135,7 +135,7 @@ describe('draining before a verdict', () => {
     expect(machine.kinds()).toEqual(['start', 'packet', 'packet', 'deadline'])
   })
 
-  it('gives up after a quarter of the probe timeout when more keeps arriving', () => {
+  it('stops after a quarter of the probe timeout when input keeps arriving', () => {
     const { host, machine, driver, effects } = scripted([[100, 'suspicion']], 400)
     driver.input({ kind: 'start' })
     host.nowMs = 100
@@ -153,7 +153,7 @@ describe('draining before a verdict', () => {
     expect(host.nowMs - startedAt).toBeLessThanOrEqual(120)
   })
 
-  it('does not delay timers that are no verdicts', () => {
+  it('does not delay other kinds of deadline', () => {
     const { host, machine, driver, arrive } = scripted([[100, 'gossip']])
     driver.input({ kind: 'start' })
     host.nowMs = 100
@@ -162,7 +162,7 @@ describe('draining before a verdict', () => {
     expect(machine.kinds()).toEqual(['start', 'deadline', 'packet'])
   })
 
-  it('tells the machine how late it is before it judges', () => {
+  it('reports the lag to the machine before firing the deadline', () => {
     const { host, machine, driver } = scripted([[100, 'probe-deadline']])
     driver.input({ kind: 'start' })
     host.nowMs = 400
@@ -171,7 +171,7 @@ describe('draining before a verdict', () => {
   })
 })
 
-describe('failure detection behind the driver', () => {
+describe('failure detection through the driver', () => {
   /** Creates a member that knows only `n2` and probes it. */
   function prober() {
     const host = new Host()
@@ -205,7 +205,7 @@ describe('failure detection behind the driver', () => {
     return { host, machine, suspected, runTo, ackArrives }
   }
 
-  it('does not suspect a member whose answer has arrived and is not read yet', () => {
+  it('does not suspect a member whose ack has arrived but is still unread', () => {
     const { host, machine, suspected, runTo, ackArrives } = prober()
     runTo('probe-deadline')
     ackArrives()
@@ -223,7 +223,7 @@ describe('failure detection behind the driver', () => {
     expect(suspected()).toBe(true)
   })
 
-  it('lowers its own health, and suspects nobody, after a stall of its own', () => {
+  it('degrades its own health score and suspects no member after its event loop was blocked', () => {
     const { host, machine, suspected, runTo } = prober()
     runTo('probe-deadline')
     host.nowMs = machine.nextDeadline()!.at + probing.probe.timeoutMs
@@ -235,7 +235,7 @@ describe('failure detection behind the driver', () => {
 
 const lags = (heard: readonly { kind: string; lagMs?: number }[]) => heard.filter(({ kind }) => kind === 'lag')
 
-describe('a fault', () => {
+describe('an exception', () => {
   it('in one effect is reported, and the other effects are carried out', () => {
     const fault = vi.fn()
     const { machine, effects, driver } = scripted([], 400, { fault, overload() {} })
@@ -264,8 +264,8 @@ describe('a fault', () => {
   })
 })
 
-describe('stopping', () => {
-  it('in the middle of the effects skips the rest', () => {
+describe('stopping the driver', () => {
+  it('during an effect skips the remaining effects', () => {
     const { machine, effects, driver } = scripted()
     machine.answer = () => [health(1), health(2)]
     const done: unknown[] = []
@@ -278,8 +278,8 @@ describe('stopping', () => {
   })
 })
 
-describe('a flood', () => {
-  it('of packets lets the rest of the process run after 256 of them, and loses none', () => {
+describe('a packet flood', () => {
+  it('yields to the event loop after 256 packets, and loses none', () => {
     const { host, machine, driver } = scripted()
     for (let count = 0; count < 1000; count++) driver.input(packet())
     expect(machine.heard).toHaveLength(PACKETS_PER_TURN)
@@ -287,7 +287,7 @@ describe('a flood', () => {
     expect(machine.heard).toHaveLength(1000)
   })
 
-  it('beyond the packets that may wait loses the newest, and counts them', () => {
+  it('drops and counts the newest packets when the inbound queue is full', () => {
     const overload = vi.fn()
     const { host, machine, driver } = scripted([], 400, { fault() {}, overload })
     for (let count = 0; count < PACKETS_PER_TURN + WAITING_PACKETS_LIMIT + 7; count++) driver.input(packet())
@@ -297,8 +297,8 @@ describe('a flood', () => {
   })
 })
 
-describe('lateness', () => {
-  it('is reported once for one stall that delays a verdict', () => {
+describe('event loop lag', () => {
+  it('is reported once for a stall that delays a failure detection deadline', () => {
     const { host, machine, driver } = scripted([[100, 'suspicion']])
     driver.input({ kind: 'start' })
     host.nowMs = 400
@@ -318,7 +318,7 @@ describe('lateness', () => {
     expect(host.armedFor).toEqual([700])
   })
 
-  it('is reported for every timer, not only for verdicts', () => {
+  it('is reported for every timer, not only for failure detection deadlines', () => {
     const { host, machine, driver } = scripted([[100, 'gossip']])
     driver.input({ kind: 'start' })
     host.nowMs = 500
@@ -326,7 +326,7 @@ describe('lateness', () => {
     expect(machine.kinds()).toEqual(['start', 'lag', 'deadline'])
   })
 
-  it('is reported when draining was cut short, since something that arrived is unread', () => {
+  it('is reported when draining was cut short with input still unread', () => {
     const { host, machine, effects, driver } = scripted([[100, 'probe-deadline']])
     driver.input({ kind: 'start' })
     host.nowMs = 100
@@ -344,7 +344,7 @@ describe('a backlog in the transport', () => {
   it.each([
     [true, ['start', 'lag', 'backlog', 'deadline']],
     [false, ['start', 'lag', 'deadline']],
-  ])('is reported before a verdict when draining was cut short: %s', (hasBacklog, expected) => {
+  ])('is reported before a failure detection deadline when draining was cut short: %s', (hasBacklog, expected) => {
     const { host, machine, effects, driver } = scripted([[100, 'suspicion']])
     effects.hasBacklog = hasBacklog
     driver.input({ kind: 'start' })
@@ -358,8 +358,8 @@ describe('a backlog in the transport', () => {
   })
 })
 
-describe('the timers of this process', () => {
-  it('accept delays that are too long for Node, and do not go off at once', async () => {
+describe('the system timers', () => {
+  it('accept delays above the Node.js maximum without firing immediately', async () => {
     const fired = vi.fn()
     const disarm = nodeSystem().arm(2 ** 31 + 5, fired)
     await new Promise((resolve) => setTimeout(resolve, 10))

@@ -164,7 +164,7 @@ describe('an encrypted cluster', () => {
   })
 })
 
-describe('a state', () => {
+describe('a push/pull state', () => {
   it('that is too large for encryption is sent anyway, counted, and causes a warning', async () => {
     const world = new World()
     const network = world.network()
@@ -191,7 +191,7 @@ describe('a state', () => {
   })
 })
 
-describe('a stranger', () => {
+describe('a foreign peer', () => {
   interface Case {
     readonly name: string
     readonly ours: Partial<MemberlistOptions>
@@ -254,7 +254,7 @@ describe('a stranger', () => {
         expect(JSON.stringify(warnings)).not.toContain(Buffer.from(secret).toString(notation).slice(0, 10))
   })
 
-  it('that sends packets from ever new addresses does not make tables grow without bound', async () => {
+  it('that sends packets from many different addresses cannot grow the counters without bound', async () => {
     const world = new World()
     const network = world.network()
     const a = world.member('a', network, encrypted(old))
@@ -271,7 +271,7 @@ describe('a stranger', () => {
   })
 })
 
-describe('networks', () => {
+describe('allowed networks', () => {
   const alive = (node: string, address: Uint8Array): Uint8Array =>
     encodePacket(
       [
@@ -314,7 +314,7 @@ describe('networks', () => {
     expect(a.metrics().ignored).toMatchObject({ 'address-not-allowed': 1, 'source-not-allowed': 1 })
   })
 
-  it('are checked at the start, all of them', () => {
+  it('are all validated at startup', () => {
     const world = new World()
     const make = () =>
       world.member('a', world.network(), {
@@ -327,7 +327,7 @@ describe('networks', () => {
 })
 
 describe('protocol version 1', () => {
-  it('assumes that every member has its own port', async () => {
+  it('assumes that every member listens on the same port as the local one', async () => {
     const world = new World()
     const network = world.network()
     const a = world.member('a', network, { protocolVersion: 1 })

@@ -23,7 +23,7 @@ const operation = fc.record({
   hash: fc.tuple(fc.nat(7), fc.constantFrom(0, 64, 0xffff_ff00)).map(([low, high]) => (high + low) >>> 0),
 })
 
-describe('the index of endpoints', () => {
+describe('EndpointIndex', () => {
   it('finds exactly the records that it contains, after any operations', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 300, size: 'max' }), (operations) => {
@@ -63,7 +63,7 @@ describe('the index of endpoints', () => {
       expect(index.find(Math.imul(record, 0x9e3779b1) >>> 0, (each) => each === record)).toBe(record % 2 ? record : -1)
   })
 
-  it('has the newest record first in each chain, also after it has grown', () => {
+  it('keeps the newest record first in each chain, even after growing', () => {
     const hashOf = (record: number): number => (record * 7) % 200
     const index = new EndpointIndex(hashOf)
     for (let record = 0; record < 1000; record++) index.add(record)
@@ -78,7 +78,7 @@ describe('the index of endpoints', () => {
     }
   })
 
-  it('examines a limited number of records at one endpoint, the latest result first', () => {
+  it('examines a limited number of records at one endpoint, starting with the latest match', () => {
     const index = new EndpointIndex(() => 7)
     for (let record = 0; record < 1000; record++) index.add(record)
     const steps = (wanted: number): number => {

@@ -5,8 +5,8 @@ import { Bench, endpoint, quiet } from './harness.ts'
 
 const opened = (effects: readonly Effect[]) => effects.filter((effect) => effect.kind === 'open-stream')
 
-describe('a push/pull that is asked for by name', () => {
-  it('takes place unless one is under way with that member, or it is not live', () => {
+describe('a push/pull requested by member name', () => {
+  it('starts unless one with that member is in flight or the member is not live', () => {
     const bench = new Bench({ tuning: quiet })
     bench.known(2, 'alive', 1)
     bench.known(3, 'alive', 1)

@@ -14,8 +14,8 @@ const step = fc.record({
   number: fc.nat(12),
 })
 
-describe('failed members', () => {
-  it('are remembered as in a map by name', () => {
+describe('FailedContacts', () => {
+  it('matches a map keyed by name under random failures, rejoins and removals', () => {
     let longest = 0
     let withoutRecord = 0
     fc.assert(

@@ -44,14 +44,14 @@ function pingOf(bench: Bench, name: string): Ping {
 }
 
 describe('with the faithful policy, a member', () => {
-  it('accepts an alive message that is newer than the record, whatever came in between', () => {
+  it('accepts an alive message newer than the record, regardless of ignored messages in between', () => {
     const bench = go()
     bench.known(2, 'dead', 1)
     bench.hear(peer, { type: 'dead', incarnation: 10, node: 'n2', from: 'x' })
     expect(types(bench.hear(peer, aliveOf(2, 2)))).toEqual(['join n2'])
   })
 
-  it('ignores dead messages at the same incarnation about a dead member, and does not pass them on', () => {
+  it('ignores and does not rebroadcast a dead message about a dead member at the same incarnation', () => {
     const bench = go()
     bench.known(2, 'dead', 1)
     bench.piggyback()
@@ -68,7 +68,7 @@ describe('with the faithful policy, a member', () => {
     expect(types(bench.hear(peer, aliveOf(2, 1)))).toEqual(['join n2'])
   })
 
-  it('moves a name at once when its member has left, at any incarnation, and tells the new one nothing', () => {
+  it('moves the name of a left member immediately at any incarnation, and sends the new holder no accusation', () => {
     const bench = go()
     bench.known(2, 'left', 9)
     const effects = bench.hear(peer, aliveOf(2, 1, { address: ip(3) }))
@@ -77,7 +77,7 @@ describe('with the faithful policy, a member', () => {
     expect(bench.machine.member('n2')).toMatchObject({ incarnation: 1, address: endpoint(3) })
   })
 
-  it('does not move the name of a live member, and probes nobody for it', () => {
+  it('does not move the name of a live member, and starts no probe for the claim', () => {
     const bench = prober()
     bench.hear(peer, aliveOf(2, 1))
     const effects = bench.hear(peer, aliveOf(2, 9, { address: ip(3) }))
@@ -123,7 +123,7 @@ describe('with the faithful policy, a received state', () => {
     return [bench.status('n2'), types(effects)]
   }
 
-  it('gives the same records as in memberlist', () => {
+  it('produces the same records as in memberlist', () => {
     // Unlike Go, hearsay emits events when a suspicion starts and ends.
     expect(merged('suspect', 2, 0)).toEqual(['alive', ['alive n2']])
     expect(merged('alive', 1, 1)).toEqual(['suspect', ['suspect n2']])
@@ -144,7 +144,7 @@ describe('with the faithful policy, a received state', () => {
     expect(bench.machine.members()).toHaveLength(1)
   })
 
-  it('is asked for once in a join', () => {
+  it('is requested only once per join', () => {
     const bench = go()
     const [stream] = streams(bench.give({ kind: 'join', request: 1, addresses: [endpoint(9)] }))
     const { exchange } = stream!
@@ -184,7 +184,7 @@ describe('with the faithful policy, a member sends', () => {
     }
   })
 
-  it('a nack as a relay when its whole timeout is over', () => {
+  it('a nack as a relay only after the full probe timeout', () => {
     const bench = go({ tuning: { ...quiet, probe: { ...lan.probe }, rejoin } })
     bench.take()
     const request: IndirectPing = {
@@ -226,7 +226,7 @@ describe('with the faithful policy, a member waits', () => {
     }
   })
 
-  it('for the same times, however late it runs', () => {
+  it('for the same timeouts regardless of event loop lag', () => {
     const bench = prober({ indirectChecks: 0 })
     bench.hear(peer, aliveOf(2, 1))
     pingOf(bench, 'n2')
@@ -258,7 +258,7 @@ describe('with the faithful policy, a member waits', () => {
     expect(bench.machine.healthScore).toBe(1)
   })
 
-  it('and counts the nacks as missing that come after the probe of a dead member', () => {
+  it('for nacks only until the probe ends, and counts later ones as missing', () => {
     const bench = prober()
     bench.hear(peer, aliveOf(2, 1), aliveOf(3, 1), aliveOf(4, 1), aliveOf(5, 1))
     const { seqNo } = pingOf(bench, 'n2')

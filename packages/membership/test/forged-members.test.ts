@@ -6,8 +6,8 @@ import { alive, allAlive, besieged, FORGED_NAMES, flood, heapBytes, suspect, vie
 /** The maximum suspicion timeout: 6 · 4 · log10(65,536) probe intervals, plus a margin for the response. */
 const LONGEST_SUSPICION_S = 120
 
-describe('a storm of forged messages', () => {
-  it('of invented members fills the table and no more: memory is bounded, healthy members live, refusals are counted', async () => {
+describe('a flood of forged messages', () => {
+  it('about invented members fills the table, but memory stays bounded, healthy members survive and rejections are counted', async () => {
     const { world, members, lost, stranger } = await besieged()
     const [a] = members
     const empty = heapBytes()
@@ -30,7 +30,7 @@ describe('a storm of forged messages', () => {
 
   // A member's own messages go first in each packet, so that a full queue does not delay a refutation.
 
-  it('against all members, behind a full table, kills no healthy member', async () => {
+  it('that accuses all members while the table is full gets no healthy member declared dead', async () => {
     const { world, members, lost, stranger } = await besieged()
     const [a] = members
     await flood(world, stranger, a.address, FORGED_NAMES, (index) => alive(index))

@@ -24,8 +24,8 @@ function since(before: Readonly<Record<string, number>>, member: Memberlist): Re
   return Object.fromEntries(Object.entries(now).map(([reason, count]) => [reason, count - (before[reason] ?? 0)]))
 }
 
-describe('a storm of forged messages', () => {
-  it('of false suspicions and acks changes nothing but counters', async () => {
+describe('a flood of forged messages', () => {
+  it('with false suspicions and acks changes nothing but counters', async () => {
     const { world, members, lost, stranger } = await besieged()
     const [a] = members
     const storm = async (): Promise<void> => {
@@ -52,7 +52,7 @@ describe('a storm of forged messages', () => {
     expect(views(members)).toEqual(allAlive(members))
   })
 
-  it('of the highest incarnations is ignored, counted and refuted with a lower one', async () => {
+  it('with the highest incarnations is ignored and counted, while lower accusations are still refuted', async () => {
     const { world, members, lost, stranger } = await besieged()
     const highest = 2 ** 32 - 1
     const each = runs(1000)
@@ -80,7 +80,7 @@ describe('a storm of forged messages', () => {
     expect(await world.finish(members[0].updateMeta(Uint8Array.of(1)))).toBe('transmitted')
   })
 
-  it('against all invented members ends with all of them forgotten', async () => {
+  it('that accuses all invented members ends with all of them reaped', async () => {
     const { world, members, lost, stranger } = await besieged()
     const [a] = members
     const empty = heapBytes()

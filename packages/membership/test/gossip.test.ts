@@ -28,7 +28,7 @@ function rounds(bench: Bench, end: number): number[] {
   return all
 }
 
-describe('a change', () => {
+describe('a membership change', () => {
   it('is gossiped within milliseconds after a quiet time, together with what comes meanwhile', () => {
     const bench = settled()
     bench.hear(peer, aliveOf(2, 2))
@@ -41,7 +41,7 @@ describe('a change', () => {
     for (const { parts } of sent) expect(parts).toHaveLength(2)
   })
 
-  it('waits for the next round with the switch off', () => {
+  it('waits for the next regular round with promptGossip off', () => {
     for (const seed of [1, 2, 3]) {
       const bench = settled({ seed, policy: { promptGossip: false, trueStagger: false } })
       bench.hear(peer, aliveOf(2, 2))
@@ -63,7 +63,7 @@ describe('a change', () => {
     }
   })
 
-  it('is sent as often as in regular rounds, where that is often enough', () => {
+  it('is transmitted as often as without promptGossip when the normal transmit limit suffices', () => {
     const copies = (promptGossip: boolean): number => {
       const bench = settled({ policy: { promptGossip } }, 10)
       bench.hear(peer, aliveOf(2, 2))
@@ -124,7 +124,7 @@ describe('many changes at once', () => {
     for (const round of single.rounds) for (const sent of round.values()) expect(sent).toHaveLength(1)
   })
 
-  it('take one packet if they fit', () => {
+  it('are sent in one packet if they fit', () => {
     for (const round of burst(6).rounds) for (const sent of round.values()) expect(sent).toHaveLength(1)
   })
 })

@@ -29,8 +29,8 @@ const asking = (options: BenchOptions = {}): Bench => new Bench({ hooks: { asksB
 const request = (bench: Bench, join: boolean, nodes: NodeState[], userState = new Uint8Array(0)) =>
   bench.give({ kind: 'stream-request', exchange: -1, from: peer, message: stateOf(nodes, join, userState) })
 
-describe('a join of another member', () => {
-  it('is answered at once, and merged when the application agrees', () => {
+describe('an inbound join', () => {
+  it('gets an immediate reply, and is merged when the application approves', () => {
     const bench = asking()
     const effects = request(bench, true, [node(2), node(3, 2), node(4, 3)], Uint8Array.of(7))
     expect(closed(effects)).toBe(true)
@@ -53,7 +53,7 @@ describe('a join of another member', () => {
     expect(bench.give({ kind: 'merge-answer', ask: ask!.ask, accept: true })).toEqual([])
   })
 
-  it('changes nothing when the application refuses, or never answers', () => {
+  it('changes nothing when the application vetoes it or never decides', () => {
     for (const answered of [true, false]) {
       const bench = asking()
       const before = bench.machine.members()
@@ -64,12 +64,12 @@ describe('a join of another member', () => {
     }
   })
 
-  it('is not shown to the application when it is a periodic push/pull, or no hook is set', () => {
+  it('needs no approval when it is a periodic push/pull or no merge hook is set', () => {
     expect(types(request(asking(), false, [node(2)]))).toEqual(['join n2'])
     expect(types(request(new Bench(), true, [node(2)]))).toEqual(['join n2'])
   })
 
-  it('is kept as a copy: the caller and the application may reuse their buffers', () => {
+  it('is copied while pending, so that the caller and the application may reuse their buffers', () => {
     const bench = asking()
     const address = node(2).address!
     const meta = Uint8Array.of(1, 2)
@@ -82,12 +82,12 @@ describe('a join of another member', () => {
   })
 
   // As in Go, entries that will not be merged are included, since the application may want to veto them.
-  it('is shown with all its entries, also those with unknown states or without an address', () => {
+  it('is passed to the application with all entries, including those with an unknown state or no address', () => {
     const [ask] = asks(request(asking(), true, [node(2, 9), node(3, 0, { address: null }), node(4)]))
     expect(ask!.members.map(({ name, status }) => `${name} ${status}`)).toEqual(['n2 dead', 'n3 alive', 'n4 alive'])
   })
 
-  it('is refused when too many wait, until one is answered', () => {
+  it('is rejected while too many merges are pending, until one is decided', () => {
     const bench = asking()
     const held = Array.from({ length: MAX_HELD_MERGES }, () => asks(request(bench, true, [node(2)]))[0]!)
     expect(new Set(held.map(({ ask }) => ask)).size).toBe(MAX_HELD_MERGES)
@@ -97,7 +97,7 @@ describe('a join of another member', () => {
   })
 })
 
-describe('a join of the local member', () => {
+describe('an outbound join', () => {
   const joining = (bench: Bench) => {
     bench.give({ kind: 'join', request: 5, addresses: [peer] })
     const [stream] = streams(bench.take())
@@ -116,7 +116,7 @@ describe('a join of the local member', () => {
     }
   })
 
-  it('fails when too many wait', () => {
+  it('fails when too many merges are pending', () => {
     const bench = asking()
     for (let count = 0; count < MAX_HELD_MERGES; count++) request(bench, true, [node(2)])
     expect(settled(joining(bench))).toMatchObject([{ type: 'join', seeds: [{ ok: false }] }])

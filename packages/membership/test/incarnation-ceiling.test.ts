@@ -49,7 +49,7 @@ it.for([
   // A member that is dead elsewhere is only suspected here, and one that left is declared dead.
   { via: 'push/pull', state: 2, type: 'suspect', name: 'a', incarnation: ACCUSATION_CEILING },
   { via: 'push/pull', state: 3, type: 'dead', name: 'other', incarnation: ACCUSATION_CEILING },
-] as const)('names the sender of a $via with $type about $name at $incarnation', async (row) => {
+] as const)('logs the sender of an ignored $via with $type about $name at incarnation $incarnation', async (row) => {
   const { member, warnings, packet, pushPull } = await setUp()
   const { type, name, incarnation } = row
   if (row.via === 'push/pull') await pushPull(name, row.state, incarnation)
@@ -58,7 +58,7 @@ it.for([
   expect(member.metrics().dropsByPeer).toEqual({ '10.0.0.99': { 'incarnation-ceiling': 1 } })
 })
 
-it('logs a sender once per period, counts each message, and reports nothing below the ceiling', async () => {
+it('the incarnation ceiling logs each sender once per period, counts each message, and ignores none below it', async () => {
   const { world, member, warnings, packet } = await setUp()
   const accuse = (incarnation: number) => packet({ type: 'suspect', node: 'other', from: 'x', incarnation })
   await accuse(ACCUSATION_CEILING - 1)

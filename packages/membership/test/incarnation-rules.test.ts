@@ -54,7 +54,7 @@ describe('messages about another member', () => {
     for (const claim of ['alive', 'suspect', 'dead', 'left'] as const) {
       for (const [column, incarnation] of [below, record, above].entries()) {
         const expected = matrix[status][claim][column]!
-        it(`${status}@5 hears ${claim}@${incarnation} and is ${expected}`, () => {
+        it(`a record that is ${status}@5 is ${expected} after receiving ${claim}@${incarnation}`, () => {
           const bench = new Bench()
           bench.known(2, status, record)
           say(bench, claim, incarnation)
@@ -82,7 +82,7 @@ describe('messages about another member', () => {
     }
   })
 
-  it('leave an unknown name unknown when they are accusations', () => {
+  it('do not add an unknown member when they are accusations', () => {
     for (const claim of ['suspect', 'dead', 'left'] as const) {
       const bench = new Bench()
       say(bench, claim, 5)

@@ -33,12 +33,12 @@ function gossip(bench: Bench): void {
 }
 
 describe('a member', () => {
-  it('sends its own record with its pings, until each member was pinged once', () => {
+  it('piggybacks its own alive message on pings until every member has been pinged once', () => {
     const told = pings(known(), 2 * others.length)
     expect(new Set(told.filter(({ said }) => said).map(({ to }) => to))).toEqual(new Set(others.map(endpoint)))
   })
 
-  it('does so again when its record has changed, and is quiet otherwise', () => {
+  it('piggybacks its alive message again after its record changes, and not otherwise', () => {
     const bench = known()
     pings(bench, 2 * others.length)
     // Stop in the middle of a round, so that the rest of that round does not cover every member.
@@ -50,7 +50,7 @@ describe('a member', () => {
     for (const { said } of told) expect(said).toMatchObject({ meta: Uint8Array.of(7), incarnation: 2 })
   })
 
-  it('leaves it to gossip with the switch off, as memberlist', () => {
+  it('relies on gossip alone with ownNewsFirst off, like memberlist', () => {
     expect(pings(known({ policy: { ownNewsFirst: false } }), 20).filter(({ said }) => said)).toEqual([])
   })
 })

@@ -30,7 +30,7 @@ function two(): Bench {
   return bench
 }
 
-describe('the start', () => {
+describe('starting the state machine', () => {
   it('comes before all other inputs, and makes the record of the local member first', () => {
     const machine = makeMachine()
     const claim = aliveOf(1, 9, { node: 'me' })
@@ -51,14 +51,14 @@ describe('the start', () => {
   })
 })
 
-describe('a request to leave or to announce metadata settles once, as', () => {
+describe('a leave or metadata update settles exactly once', () => {
   const outcomes = (bench: Bench): Outcome[] => settled(bench.take())
   const ask = (bench: Bench, kind: 'leave' | 'update-meta', timeoutMs = 60_000) =>
     bench.give(
       kind === 'leave' ? { kind, request: 1, timeoutMs } : { kind, request: 1, timeoutMs, meta: Uint8Array.of(1) },
     )
 
-  it('transmitted, when the message was sent as often as planned', () => {
+  it('as transmitted when the message reaches its transmit limit', () => {
     for (const kind of ['leave', 'update-meta'] as const) {
       const bench = two()
       ask(bench, kind)
@@ -69,7 +69,7 @@ describe('a request to leave or to announce metadata settles once, as', () => {
     }
   })
 
-  it('superseded, when a newer message replaces it', () => {
+  it('as superseded when a newer message replaces it', () => {
     const bench = two()
     ask(bench, 'update-meta')
     bench.hear(peer, { type: 'suspect', incarnation: 2, node: 'me', from: 'x' })
@@ -77,7 +77,7 @@ describe('a request to leave or to announce metadata settles once, as', () => {
     expect(outcomes(bench)).toEqual([{ type: 'update-meta', result: 'superseded' }])
   })
 
-  it('no-peers, at once when there are no other members, or when the last one goes', () => {
+  it('as no-peers immediately when there are no other members, or when the last one departs', () => {
     for (const kind of ['leave', 'update-meta'] as const) {
       expect(settled(ask(new Bench({ tuning }), kind))).toEqual([{ type: kind, result: 'no-peers' }])
       const bench = two()
@@ -88,7 +88,7 @@ describe('a request to leave or to announce metadata settles once, as', () => {
     }
   })
 
-  it('transmitted, when the leave message had to be repeated at a higher incarnation', () => {
+  it('as transmitted when the leave message had to be repeated at a higher incarnation', () => {
     const bench = two()
     ask(bench, 'leave')
     const others = bench.hear(peer, aliveOf(1, 100, { node: 'me' }))
@@ -107,14 +107,14 @@ describe('a request to leave or to announce metadata settles once, as', () => {
     expect(saidAbove).toBeGreaterThan(1)
   })
 
-  it('no-peers, at once, also while a push/pull with the last other member is under way', () => {
+  it('as no-peers immediately, even while a push/pull with the last other member is in flight', () => {
     const bench = two()
     bench.give({ kind: 'push-pull', count: 1 })
     expect(settled(ask(bench, 'leave'))).toEqual([])
     expect(settled(bench.hear(peer, kill(2)))).toEqual([{ type: 'leave', result: 'no-peers' }])
   })
 
-  it('a join that ends, without asking further addresses, when the member leaves', () => {
+  it('and a leave ends a join in progress without contacting further addresses', () => {
     const bench = two()
     const addresses = Array.from({ length: 20 }, (_, host) => endpoint(100 + host))
     const begun = streams(bench.give({ kind: 'join', request: 7, addresses }))
@@ -140,7 +140,7 @@ describe('a request to leave or to announce metadata settles once, as', () => {
     }
   })
 
-  it('rejected, when the last incarnation is reached', () => {
+  it('as rejected when the incarnation is exhausted', () => {
     const bench = two()
     bench.hear(peer, aliveOf(1, 2 ** 32 - 2, { node: 'me', meta: Uint8Array.of(9) }))
     expect(bench.machine.self.incarnation).toBe(2 ** 32 - 2)
@@ -154,7 +154,7 @@ describe('a request to leave or to announce metadata settles once, as', () => {
     expect(bench.machine.self.status).toBe('left')
   })
 
-  it('one result, whatever else is asked and happens', () => {
+  it('under any sequence of other commands and events', () => {
     const step = fc.record({
       does: fc.constantFrom(
         'leave',

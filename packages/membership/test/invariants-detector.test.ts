@@ -140,7 +140,7 @@ describe('the failure detector', () => {
     expect(relayed).toBeGreaterThan(50)
   })
 
-  it('ignores acks and nacks with unknown or old numbers', () => {
+  it('ignores acks and nacks with unknown or old sequence numbers', () => {
     fc.assert(
       fc.property(
         fc.nat(2 ** 32 - 1),
@@ -167,7 +167,7 @@ describe('the failure detector', () => {
     )
   })
 
-  it('reports a round-trip time only for direct answers within the probe timeout, never a negative one', () => {
+  it('reports a non-negative round-trip time, and only for direct acks within the probe timeout', () => {
     let told = 0
     fc.assert(
       fc.property(fc.nat(1300), fc.boolean(), fc.boolean(), (after, onStream, late) => {

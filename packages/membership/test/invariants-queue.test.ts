@@ -97,7 +97,7 @@ const operations = fc.array(operation, { maxLength: 60, size: 'max' })
 const queued = (queue: BroadcastQueue): number =>
   Object.values(queue.depths()).reduce((all, { items }) => all + items, 0)
 
-describe('the queue', () => {
+describe('the broadcast queue', () => {
   it('has at most one control item for each name', () => {
     fc.assert(
       fc.property(operations, (all) => {
@@ -110,7 +110,7 @@ describe('the queue', () => {
     )
   })
 
-  it('ends every item exactly once, with one cause', () => {
+  it('finishes every item exactly once, with one reason', () => {
     const causes = new Set<BroadcastEnd>()
     fc.assert(
       fc.property(operations, (all) => {
@@ -127,7 +127,7 @@ describe('the queue', () => {
     expect(causes).toEqual(new Set(['transmitted', 'superseded', 'pruned', 'stopped']))
   })
 
-  it('sends no item more often than its limit, or once', () => {
+  it('sends no item more often than its transmit limit, or once if the limit is lower', () => {
     let last = 0
     fc.assert(
       fc.property(operations, (all) => {
@@ -141,7 +141,7 @@ describe('the queue', () => {
     expect(last).toBeGreaterThan(50)
   })
 
-  it('keeps every item that has not ended', () => {
+  it('keeps every item that has not finished', () => {
     fc.assert(
       fc.property(operations, (all) => {
         const { queue, accounts } = play(all)
@@ -155,7 +155,7 @@ describe('the queue', () => {
     )
   })
 
-  it('fills no packet with an item twice, or above its budget', () => {
+  it('never puts an item in a packet twice or exceeds the packet budget', () => {
     fc.assert(
       fc.property(operations, (all) => {
         play(all, undefined, (parts, budget) => {
@@ -213,7 +213,7 @@ describe('packets', () => {
     expect(full).toBeGreaterThan(100)
   })
 
-  it('are replaced by a stream for what does not fit any packet', () => {
+  it('are replaced by a stream for a broadcast that fits in no packet', () => {
     const effects = chatter(3, 0, [2000])
     const [stream] = streams(effects).filter(({ message }) => message.type === 'user')
     expect(stream).toMatchObject({ expectReply: false, message: { payload: new Uint8Array(2000) } })

@@ -74,7 +74,7 @@ describe('after every input', () => {
     })
   })
 
-  it('no member came back at the same address without an incarnation above all others', () => {
+  it('no member has rejoined at the same address without an incarnation above all earlier ones', () => {
     always((moment) => {
       const revived = pairs(moment).filter(
         (pair) => !moved(pair) && pair[0].status !== 'alive' && pair[1].status === 'alive',
@@ -84,7 +84,7 @@ describe('after every input', () => {
     }, 10)
   })
 
-  it('the local member is alive, or left after it left', () => {
+  it("the local member's status is alive, or left once it has called leave", () => {
     let left = false
     always(({ input, before, after, effects }) => {
       left = before.members.get('me')!.status === 'left'
@@ -95,7 +95,7 @@ describe('after every input', () => {
     })
   })
 
-  it('after the local member left, no message makes it alive, and none that it is alive is queued', () => {
+  it('a local member that has left stays left, and has no alive message queued', () => {
     always(({ bench, input, before }) => {
       if (before.members.get('me')!.status !== 'left' || input.kind !== 'packet') return false
       expect(bench.machine.self.status).toBe('left')
@@ -105,7 +105,7 @@ describe('after every input', () => {
     }, 10)
   })
 
-  it('a name has moved only if its member was gone', () => {
+  it('a name has moved only if its member was dead or left', () => {
     always((moment) => {
       const all = pairs(moment).filter(moved)
       for (const [was, is] of all) {
@@ -117,7 +117,7 @@ describe('after every input', () => {
     }, 10)
   })
 
-  it('a conflict has left the record as it was', () => {
+  it('a name conflict has not changed the record', () => {
     always((moment) => {
       const conflicts = events(moment.effects).filter(({ type }) => type === 'conflict')
       if (conflicts.length === 0 || moment.input.kind !== 'packet') return false
@@ -135,7 +135,7 @@ describe('after every input', () => {
     }, 10)
   })
 
-  it('the numbers of records and of live members are those of the table', () => {
+  it('the record count and live member count match the table', () => {
     always(({ bench, after, before }) => {
       const { machine } = bench
       const all = [...after.members.values()]
@@ -244,7 +244,7 @@ describe('after every input', () => {
     )
   })
 
-  it('exactly the suspects have a timeout', () => {
+  it('every suspect has a suspicion timeout, and no other member does', () => {
     always(({ bench, after, input }) => {
       const suspects = [...after.members.values()].filter(({ status }) => status === 'suspect')
       const next = bench.machine.nextDeadline()
@@ -281,7 +281,7 @@ describe('after every input', () => {
     }, 10)
   })
 
-  it('each accepted message is queued once for its member, also refutations', () => {
+  it('each accepted message or refutation is queued once for its member', () => {
     always(({ bench, input, before, after }) => {
       if (input.kind !== 'packet') return false
       const message = input.messages[0]!

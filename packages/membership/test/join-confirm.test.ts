@@ -36,22 +36,22 @@ describe('a join', () => {
     expect(joined([[them], [them, us]])).toEqual({ asked: [true, true], outcome: ok(true) })
   })
 
-  it('succeeds without confirmation when the other side does not have this member as alive', () => {
+  it('succeeds unconfirmed when the peer does not list this member as alive', () => {
     expect(joined([[them], [them]])).toEqual({ asked: [true, true], outcome: ok(false) })
     expect(joined([[them], [them, node(1, 'me', 2)]]).outcome).toEqual(ok(false))
   })
 
-  it('fails when the second push/pull fails, which has the state of the application', () => {
+  it('fails when the second push/pull, which carries the application state, fails', () => {
     expect(joined([[them], 'fails']).outcome).toMatchObject([{ seeds: [{ ok: false, reason: 'no way' }] }])
     expect(joined([[them], 'refuses']).outcome).toMatchObject([{ seeds: [{ ok: false }] }])
   })
 
-  it('is confirmed when the other side knew this member already', () => {
+  it('is confirmed when the peer already knew this member', () => {
     const knowsUs = [them, us]
     expect(joined([knowsUs, knowsUs])).toEqual({ asked: [true, true], outcome: ok(true) })
   })
 
-  it('exchanges states only once with the switch off', () => {
+  it('performs only one push/pull with confirmedJoin off', () => {
     expect(joined([[them]], { policy: { confirmedJoin: false } })).toEqual({ asked: [true], outcome: ok(false) })
   })
 

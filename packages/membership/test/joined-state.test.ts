@@ -22,15 +22,15 @@ const join = (cluster: Cluster, node: number, ...hosts: number[]) => {
   for (const host of hosts) cluster.give(node, { kind: 'join', request: host, addresses: [endpoint(host)] })
 }
 
-describe('the state of the application', () => {
-  it('comes once when a member joins, and goes once', () => {
+describe('the application state', () => {
+  it('is transferred once in each direction when a member joins', () => {
     const cluster = clusterOf(2)
     join(cluster, 1, 0)
     cluster.runTo(20_000)
     expect(received(cluster)).toEqual([1, 1])
   })
 
-  it('comes from one of several seeds of a cluster', () => {
+  it('is fetched from only one of several seeds in the same cluster', () => {
     const cluster = clusterOf(5)
     for (const node of [1, 2, 3]) join(cluster, node, 0)
     cluster.runTo(60_000)
@@ -41,7 +41,7 @@ describe('the state of the application', () => {
     expect(Object.keys(cluster.view(4))).toHaveLength(5)
   })
 
-  it('comes from each cluster that a member joins together', () => {
+  it('is fetched from each cluster when a member joins several at once', () => {
     const cluster = clusterOf(5)
     join(cluster, 1, 0)
     join(cluster, 3, 2)
@@ -53,14 +53,14 @@ describe('the state of the application', () => {
     for (const node of [0, 2, 4]) expect(Object.keys(cluster.view(node))).toHaveLength(5)
   })
 
-  it('comes with every exchange where the first answer to a join is not checked, as in memberlist', () => {
+  it('is transferred with every push/pull of a join when confirmedJoin is off, as in memberlist', () => {
     const cluster = clusterOf(2, { policy: { confirmedJoin: false, catchUp: false } })
     join(cluster, 1, 0)
     cluster.runTo(20_000)
     expect(received(cluster)).toEqual([1, 1])
   })
 
-  it('is asked of another member when the one that was to send it fails', () => {
+  it('is fetched from another member when the transfer from the first fails', () => {
     const bench = new Bench({ localState: () => userState })
     const nodes = [8, 9].map((host) => {
       const { address, port, versions } = aliveOf(host, 1)

@@ -39,7 +39,7 @@ const seed = 'dns+members.internal:7946'
 const lookupPlaces = (log: readonly string[]) => log.flatMap((what, place) => (what === 'lookup' ? [place] : []))
 
 describe('a join over many addresses', () => {
-  it('tries 250 in batches of at most 100, with a new resolution before each', async () => {
+  it('contacts 250 addresses in batches of at most 100, resolving names before each batch', async () => {
     const { host, log, most } = counting(() => pods(250))
     const result = await joinSeeds([seed], host, undefined)
     expect(lookupPlaces(log)).toEqual([0, 1 + MAX_JOIN_BATCH, 2 + 2 * MAX_JOIN_BATCH])
@@ -65,7 +65,7 @@ describe('a join over many addresses', () => {
     expect(log).toContain('10.0.0.254:7946')
   })
 
-  it('does not delay one seed by the lookup of another', async () => {
+  it('does not delay one seed while another is being resolved', async () => {
     const { host } = counting(() => pods(1))
     let answer = (_addresses: string[]) => {}
     const slow = new Promise<string[]>((resolve) => {
@@ -84,7 +84,7 @@ describe('a join over many addresses', () => {
     expect(contacted).toEqual(['10.0.0.0:7946', '10.1.0.0:7946'])
   })
 
-  it('resolves with what was reached when it is aborted, and contacts no more addresses', async () => {
+  it('resolves with partial results when it is aborted, and contacts no more addresses', async () => {
     const { host } = counting(() => pods(250))
     const off = new AbortController()
     let asked = 0
@@ -101,7 +101,7 @@ describe('a join over many addresses', () => {
     expect(result.reachedCount).toBeLessThan(30)
   })
 
-  it('counts an address of two seeds once', async () => {
+  it('counts an address shared by two seeds once', async () => {
     const { host } = counting(
       () => pods(3),
       (address) => address !== '10.0.0.2:7946',
@@ -111,7 +111,7 @@ describe('a join over many addresses', () => {
     expect(result.seeds[2]).toMatchObject({ ok: false, reason: expect.stringContaining('refused') })
   })
 
-  it('says why each seed has failed when the time is over before one was joined', async () => {
+  it('reports a reason for each seed when it times out before any is joined', async () => {
     const { host } = counting(() => {
       throw Object.assign(new Error('no such name'), { code: 'ENOTFOUND' })
     })
@@ -138,7 +138,7 @@ describe('a join over many addresses', () => {
   it.each([
     ['::1:7001', 'if 7001 is its port, write [::1]:7001'],
     ['fd00::a:17946', 'if 17946 is its port, write [fd00::a]:17946'],
-  ])('says how %s is written with a port', async (text, hint) => {
+  ])('suggests the bracketed form with a port for %s', async (text, hint) => {
     const { host } = counting(
       () => [],
       () => false,

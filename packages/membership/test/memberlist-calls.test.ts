@@ -14,7 +14,7 @@ async function started(names: readonly string[]) {
   return { world, members: members as [Memberlist, ...Memberlist[]] }
 }
 
-it('calls whose promise is dropped may fail without ending the process', async ({ onTestFinished }) => {
+it('a failing call whose promise is ignored does not crash the process', async ({ onTestFinished }) => {
   const unhandled: unknown[] = []
   const record = (reason: unknown): void => void unhandled.push(reason)
   process.on('unhandledRejection', record)
@@ -42,7 +42,7 @@ it('calls whose promise is dropped may fail without ending the process', async (
 it.each([
   ['a Uint8Array', Uint8Array.of(1)],
   ['a Buffer', Buffer.of(1)],
-])('the bytes of %s may be changed as soon as a call has returned', async (_what, payload) => {
+])('a payload passed as %s may be modified as soon as the call returns', async (_what, payload) => {
   const { world, members } = await started(['a', 'b'])
   const received: number[] = []
   members[1]!.on('message', (message) => received.push(message.payload[0]!))
@@ -54,8 +54,8 @@ it.each([
   expect([received.length >= 3, new Set(received)]).toEqual([true, new Set([1])])
 })
 
-describe('a call that is never answered', () => {
-  it('ends with an error when the member closes during a join', async () => {
+describe('a pending call', () => {
+  it('rejects when the member closes during a join', async () => {
     const world = new World()
     const system = world.system()
     const never = () => new Promise<never>(() => {})
@@ -68,7 +68,7 @@ describe('a call that is never answered', () => {
     expect(await world.finish(joining)).toBe('CLOSED')
   })
 
-  it('ends with an error when the member closes during its start', async () => {
+  it('rejects when the member closes during startup', async () => {
     const world = new World()
     const member = world.member('a', world.network(), {
       incarnationStore: { load: () => new Promise(() => {}), save: async () => {} },
@@ -79,7 +79,7 @@ describe('a call that is never answered', () => {
   })
 })
 
-it('a join fails where another living member has the name', async () => {
+it('a join fails when another live member has the same name', async () => {
   const world = new World()
   const network = world.network({ delayMs: 1 })
   const [first] = await world.cluster(['x', 'y'], network)
@@ -89,8 +89,8 @@ it('a join fails where another living member has the name', async () => {
   expect(seeds).toMatchObject([{ ok: false, nameHolder: first!.address }])
 })
 
-describe('a bad argument', () => {
-  it('is refused with a code', async () => {
+describe('an invalid argument', () => {
+  it('is rejected with an error code', async () => {
     const { world, members } = await started(['a'])
     const [a] = members
     for (const to of [undefined, null, 7, {}] as never[])
@@ -102,26 +102,26 @@ describe('a bad argument', () => {
 })
 
 describe('broadcasts', () => {
-  it('that are too large for any member are refused', async () => {
+  it('that are too large for any member are rejected', async () => {
     const { members } = await started(['a'])
     expect(() => members[0].broadcast('large', bytes(20 * 1024 * 1024 + 1))).toThrow(
       expect.objectContaining({ code: 'TOO_LARGE' }),
     )
   })
 
-  it('that were dropped for others are counted', async () => {
+  it('that are pruned from a full queue are counted', async () => {
     const { members } = await started(['a'])
     for (let index = 0; index < MAX_QUEUED_ITEMS + 5; index++) members[0].broadcast(`${index}`, bytes(1))
     expect(members[0].metrics().drops).toEqual({ 'broadcast-queue-full': 5 })
   })
 })
 
-describe('one signal for many calls', () => {
+describe('one abort signal shared by many calls', () => {
   const warnings: Error[] = []
   const warned = (warning: Error): void => void warnings.push(warning)
   afterEach(() => void process.off('warning', warned))
 
-  it('ends them all, and causes no warning about a leak', async () => {
+  it('aborts them all without a listener leak warning', async () => {
     process.on('warning', warned)
     const { world, members } = await started(['a'])
     const stop = new AbortController()

@@ -33,7 +33,7 @@ async function withTheDying() {
 }
 
 describe('leaving', () => {
-  it('resolves when it was spread, and all members record it as left', async () => {
+  it('resolves once the leave has been gossiped, and all members record it as left', async () => {
     const { world, a, b, c } = await trio()
     expect(await world.finish(c.leave())).toBe('transmitted')
     await world.until(() => [a, b].every((member) => statusOf(member, 'c') === 'left'))
@@ -49,14 +49,14 @@ describe('leaving', () => {
     expect(world.now).toBe(at)
   })
 
-  it('ends when all peers die in the middle of it', async () => {
+  it('resolves when all peers die during the leave', async () => {
     const { world, closing, c } = await withTheDying()
     const leaving = c.leave({ timeoutMs: Number.POSITIVE_INFINITY })
     await world.finish(closing())
     expect(await world.finish(leaving)).toBe('no-peers')
   })
 
-  it('that is not spread in time still takes effect, and another call waits on', async () => {
+  it('still takes effect after a timeout, and another call keeps waiting', async () => {
     const { world, network, a, b, c } = await trio()
     for (const other of [a, b]) network.cut(c.address, other.address)
     const at = world.now
@@ -70,7 +70,7 @@ describe('leaving', () => {
     expect(world.now).toBe(again)
   })
 
-  it('twice sends one good-bye, and each call has its own timeout and signal', async () => {
+  it('twice sends one leave message, and each call has its own timeout and signal', async () => {
     const { world, c } = await trio()
     const stop = new AbortController()
     const events: string[] = []
@@ -94,7 +94,7 @@ describe('leaving', () => {
     expect(events).toEqual(['leave'])
   })
 
-  it('goes on for other callers when the first one aborts', async () => {
+  it('continues for other callers when the first one aborts', async () => {
     const { world, a, b, c } = await trio()
     const stop = new AbortController()
     const first = c.leave({ signal: stop.signal }).catch(code)
@@ -105,7 +105,7 @@ describe('leaving', () => {
     await world.until(() => [a, b].every((member) => statusOf(member, 'c') === 'left'))
   })
 
-  it('is refused before the start and after closing', async () => {
+  it('is rejected before start and after close', async () => {
     const { world, c } = await trio()
     const fresh = world.member('fresh', world.network())
     expect(await world.finish(fresh.leave().catch(code))).toBe('NOT_STARTED')
@@ -115,14 +115,14 @@ describe('leaving', () => {
     expect(await world.finish(c.rejoin().catch(code))).toBe('CLOSED')
   })
 
-  it('ends with CLOSED when the member closes in the middle of it', async () => {
+  it('rejects with CLOSED when the member closes during the leave', async () => {
     const { world, c } = await trio()
     const leaving = c.leave().catch(code)
     await world.finish(c.close())
     expect(await world.finish(leaving)).toBe('CLOSED')
   })
 
-  it('refuses a bad timeout', async () => {
+  it('rejects an invalid timeout', async () => {
     const { world, c } = await trio()
     for (const timeoutMs of [-1, Number.NaN, '5', null] as number[]) {
       expect(await world.finish(c.leave({ timeoutMs }).catch(code))).toBe('INVALID_ARGUMENT')
@@ -132,8 +132,8 @@ describe('leaving', () => {
   })
 })
 
-describe('leaving in the middle of something', () => {
-  it('of a join is seen as a departure, not as a failure', async () => {
+describe('leaving during another operation', () => {
+  it('is seen as a leave, not a failure, during a join', async () => {
     for (const delayMs of [0, 1, 2, 3]) {
       const world = new World()
       const network = world.network({ delayMs: 1 })
@@ -152,7 +152,7 @@ describe('leaving in the middle of something', () => {
     }
   })
 
-  it('of a join that is never answered waits no longer than a probe', async () => {
+  it('waits at most one probe timeout during an unanswered join', async () => {
     const world = new World()
     const network = world.network({ delayMs: 1 })
     const [a, b] = [world.member('a', network), world.member('b', network)]
@@ -166,7 +166,7 @@ describe('leaving in the middle of something', () => {
     await world.finish(joining)
   })
 
-  it('of coming back is another departure, even if nothing is awaited', async () => {
+  it('is seen as a second leave during a rejoin, even if no call is awaited', async () => {
     const { world, a, b, c } = await trio()
     await world.finish(c.leave())
     void c.rejoin()
@@ -179,7 +179,7 @@ describe('leaving in the middle of something', () => {
 })
 
 describe('a member that has left', () => {
-  it('still answers, and refuses other calls with a code', async () => {
+  it('still responds to peers, and rejects other calls with a code', async () => {
     const { world, a, c } = await trio()
     await world.finish(c.leave())
     expect(await world.finish(a.ping('c'))).toBeGreaterThan(0)
@@ -188,7 +188,7 @@ describe('a member that has left', () => {
     expect(seeds).toBe('LEFT')
   })
 
-  it('comes back for all members with rejoin, with a higher incarnation', async () => {
+  it('is seen as alive by all members after rejoin, with a higher incarnation', async () => {
     const { world, a, b, c } = await trio()
     await world.finish(c.updateMeta(text('kept')))
     const heard: string[] = []
@@ -209,7 +209,7 @@ describe('a member that has left', () => {
     expect([a, b].map((member) => statusOf(member, 'c'))).toEqual(['alive', 'alive'])
   })
 
-  it('can leave again after coming back', async () => {
+  it('can leave again after rejoining', async () => {
     const { world, a, b, c } = await trio()
     for (let round = 0; round < 3; round++) {
       expect(await world.finish(c.leave())).toBe('transmitted')
@@ -219,15 +219,15 @@ describe('a member that has left', () => {
     }
   })
 
-  it('can rejoin, and no other member can', async () => {
+  it('is the only one that may rejoin: a running member gets NOT_LEFT', async () => {
     const { world, a } = await trio()
     expect(await world.finish(a.rejoin().catch(code))).toBe('NOT_LEFT')
     expect(a.self.status).toBe('alive')
   })
 })
 
-describe('new metadata', () => {
-  it('resolves with how far it got: transmitted, superseded, no peers, or timeout', async () => {
+describe('updateMeta', () => {
+  it('resolves with the gossip result: transmitted, superseded, no-peers or timeout', async () => {
     const { world, network, a, b, c } = await trio()
     const older = c.updateMeta(text('older'))
     const newer = c.updateMeta(text('newer'))
@@ -241,14 +241,14 @@ describe('new metadata', () => {
     expect(await world.finish(c.updateMeta(text('alone')))).toBe('no-peers')
   })
 
-  it('ends when all peers die in the middle of it', async () => {
+  it('resolves when all peers die during the update', async () => {
     const { world, closing, c } = await withTheDying()
     const changing = c.updateMeta(text('x'), { timeoutMs: Number.POSITIVE_INFINITY })
     await world.finish(closing())
     expect(await world.finish(changing)).toBe('no-peers')
   })
 
-  it('that is too long, or not bytes, is refused with a code and changes nothing', async () => {
+  it('rejects oversized or non-binary metadata with a code, and changes nothing', async () => {
     const { world, c } = await trio()
     const before = c.self
     expect(await world.finish(c.updateMeta('zone' as never).catch(code))).toBe('INVALID_ARGUMENT')

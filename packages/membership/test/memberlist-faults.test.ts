@@ -11,7 +11,7 @@ const ignore = { onData() {}, onEnd() {}, onClose() {} }
 const code = (error: unknown) => (error as { code: unknown }).code
 
 describe('joining', () => {
-  it('does not wait for a slow name, nor for anything after it was aborted', async () => {
+  it('does not wait for a slow DNS lookup, or for anything else once aborted', async () => {
     const world = new World()
     const network = world.network()
     const a = world.member('a', network)
@@ -34,7 +34,7 @@ describe('joining', () => {
     })
   })
 
-  it('rejects when it was aborted before the first answer', async () => {
+  it('rejects when it is aborted before the first response', async () => {
     const world = new World()
     const network = world.network()
     const b = world.member('b', network)
@@ -49,14 +49,14 @@ describe('joining', () => {
 })
 
 describe('sending', () => {
-  it('refuses an empty payload and more than 20 MiB, which peers drop silently', async () => {
+  it('rejects an empty payload or one above 20 MiB, which peers would drop silently', async () => {
     const world = new World()
     const [a] = await world.cluster(['a', 'b'], world.network())
     expect(await world.finish(a!.send('b', new Uint8Array(0)).catch(code))).toBe('EMPTY')
     expect(await world.finish(a!.send('b', new Uint8Array(20 * 1024 * 1024 + 1)).catch(code))).toBe('TOO_LARGE')
   })
 
-  it('may fail without ending the process when its promise is dropped', async () => {
+  it('does not crash the process when it fails and its promise is ignored', async () => {
     const world = new World()
     const a = world.member('a', world.network())
     await world.finish(a.start())
@@ -70,7 +70,7 @@ describe('sending', () => {
     expect(lost).toEqual([])
   })
 
-  it('gives up at its deadline when the peer never reads', async () => {
+  it('times out when the peer never reads', async () => {
     const world = new World()
     const network = world.network()
     const a = world.member('a', network)
@@ -103,8 +103,8 @@ describe('sending', () => {
   })
 })
 
-describe('a lifetime', () => {
-  it('that ends during the start leaves nothing running', async () => {
+describe('a member', () => {
+  it('that is closed during startup leaves nothing running', async () => {
     const world = new World()
     const a = world.member('a', world.network())
     const starting = a.start().catch(code)
@@ -141,8 +141,8 @@ describe('options', () => {
   })
 })
 
-describe('watching', () => {
-  it('asks the transport for other arrivals before a verdict', async () => {
+describe('inbound traffic monitoring', () => {
+  it('checks the transport for pending activity before suspecting a member', async () => {
     const world = new World()
     const network = world.network()
     const transport = network.transport()
@@ -163,7 +163,7 @@ describe('watching', () => {
     expect(askedCount).toBeGreaterThan(0)
   })
 
-  it('warns of a foreign label once a minute for a host, whatever port it dials from', async () => {
+  it('warns of a label mismatch once a minute per host, regardless of the source port', async () => {
     const world = new World()
     const network = world.network()
     const warnings: string[] = []
@@ -183,8 +183,8 @@ describe('watching', () => {
   })
 })
 
-describe('many unfinished requests', () => {
-  it('take a bounded amount of memory together, and the largest beyond it is closed', async () => {
+describe('many incomplete stream requests', () => {
+  it('share a memory limit, above which the largest is closed', async () => {
     const world = new World()
     const network = world.network()
     const a = world.member('a', network)

@@ -65,7 +65,7 @@ describe('the first incarnation', () => {
     expect(store.saves).toEqual([Math.min(MAX_INCARNATION, first + INCARNATIONS_AHEAD)])
   })
 
-  it('is always higher than in earlier runs, even with a clock that stands still', async () => {
+  it('is always higher than in earlier runs, even with a frozen clock', async () => {
     const store = new MemoryStore()
     const seen: number[] = []
     for (let run = 0; run < 5; run++) {
@@ -80,7 +80,7 @@ describe('the first incarnation', () => {
   })
 
   it.each([-1, 1.5, Number.NaN, MAX_INCARNATION + 1, 'many' as never])(
-    'does not come from a saved %s, and says so',
+    'ignores an invalid saved value of %s and logs a warning',
     async (saved) => {
       const { member, logged } = await started(new MemoryStore(saved))
       expect(member.self.incarnation).toBe(clock)
@@ -88,12 +88,12 @@ describe('the first incarnation', () => {
     },
   )
 
-  it('that is used up is logged as an error', async () => {
+  it('is logged as an error when the incarnations are exhausted', async () => {
     const { logged } = await started(new MemoryStore(MAX_INCARNATION))
     expect(logged).toContainEqual(expect.stringContaining('choose another name'))
   })
 
-  it('from a broken store rejects with a code and a cause before the member listens', async () => {
+  it('fails with a code and a cause before the member listens when the store is broken', async () => {
     const store = new MemoryStore()
     store.failing = true
     const world = new World()
@@ -105,7 +105,7 @@ describe('the first incarnation', () => {
     expect(world.pendingCount).toBe(0)
   })
 
-  it('that is still being read when the member closes starts nothing', async () => {
+  it('starts nothing when the member closes while it is being loaded', async () => {
     const world = new World()
     let answer: (saved: number) => void = () => {}
     const store: IncarnationStore = {
@@ -129,7 +129,7 @@ describe('a changed incarnation', () => {
     for (let count = 0; count < times; count++) await world.finish(member.updateMeta(text(`${count}`)))
   }
 
-  it('is never above the saved one, which is not written for each change', async () => {
+  it('never exceeds the saved value, although not every change is written', async () => {
     const store = new MemoryStore()
     const { world, member } = await started(store)
     for (let seconds = 0; seconds < 100; seconds++) {

@@ -17,7 +17,7 @@ async function logged(...names: string[]) {
   return { world, network, lines, members: members as [Memberlist, Memberlist] }
 }
 
-it('says who was declared dead, who accused it, and who is back', async () => {
+it('logs a member declared dead with its accuser, and logs its return', async () => {
   const { world, network, lines, members } = await logged('a', 'b')
   const [a, b] = members
   await world.finish(b.join([a.address]))
@@ -31,7 +31,7 @@ it('says who was declared dead, who accused it, and who is back', async () => {
   ])
 })
 
-it('warns once of a member that is found dead again and again', async () => {
+it('warns once about a member that is repeatedly declared dead', async () => {
   const { world, network, lines, members } = await logged('a', 'b')
   const [a, b] = members
   await world.finish(b.join([a.address]))
@@ -47,7 +47,7 @@ it('warns once of a member that is found dead again and again', async () => {
   }
 })
 
-it('warns once a minute of two members with one name', async () => {
+it('warns once a minute about two members with the same name', async () => {
   const { world, lines, members } = await logged('vm', 'vm')
   const [one, other] = members
   for (let round = 0; round < 3; round++) await world.finish(other.join([one.address]))

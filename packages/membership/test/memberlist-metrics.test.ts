@@ -51,7 +51,7 @@ describe('metrics', () => {
     expect(a.self.incarnation).toBe(incarnation + 6)
   })
 
-  it('show indirect pings that are under way, and count refused ones', async () => {
+  it('show indirect pings in flight, and count rejected ones', async () => {
     const { world, network, a } = await pair()
     const request = (seqNo: number): PacketMessage => ({
       type: 'indirect-ping',
@@ -76,7 +76,7 @@ describe('metrics', () => {
     expect(a.metrics().relays).toBe(0)
   })
 
-  it('show how late this process was', async () => {
+  it('show event loop lag', async () => {
     const { world, a, b } = await pair()
     await world.pass(1000)
     expect(a.metrics().lag.count).toBe(0)
@@ -92,7 +92,7 @@ describe('metrics', () => {
     }
   })
 
-  it('count attempts to find lost members, and forgotten members', async () => {
+  it('count rejoin attempts and reaped members', async () => {
     const world = new World()
     const network = world.network()
     const tuning = { ...brisk, rejoin: { intervalMs: 500, forgetAfterMs: 60_000 } }
@@ -110,7 +110,7 @@ describe('metrics', () => {
     expect(a.metrics().events.reap).toBeGreaterThan(0)
   })
 
-  it('show what waits to be gossiped, by class', async () => {
+  it('show the gossip queue depth by class', async () => {
     const world = new World()
     const a = world.member('a', world.network())
     await world.finish(a.start())

@@ -122,21 +122,21 @@ describe('an option', () => {
       values.map((value) => ({ tuning: withValue(path, value) })),
     ]),
     ...badOptions.map(([option, values, path]) => [path ?? option, values.map((value) => ({ [option]: value }))]),
-  ] as [string, object[]][])('%s is refused by its path, and nothing else is', (path, bad) => {
+  ] as [string, object[]][])('%s with an invalid value is reported under its own path only', (path, bad) => {
     for (const options of bad) {
       const problems = problemsOf({ ...sound, ...options })
       expect({ options, paths: problems.map((problem) => problem.path) }).toEqual({ options, paths: [path] })
     }
   })
 
-  it('object that is missing, or something else, is refused with a code', () => {
+  it('object that is missing or of the wrong type is rejected with a code', () => {
     for (const options of [undefined, null, 7, [], 'name'])
       expect(problemsOf(options).map(({ path }) => path)).toEqual(['options'])
     expect(problemsOf({}).map(({ path }) => path)).toEqual(['name', 'transport'])
   })
 })
 
-describe('problems', () => {
+describe('option problems', () => {
   it('are reported together, for every option at once', () => {
     const tuning: Record<string, Record<string, unknown>> = {}
     for (const [path, values] of badTuning) {
@@ -177,7 +177,7 @@ describe('problems', () => {
     ).toEqual(expected.sort())
   })
 
-  it('say what is allowed, and never show bytes', () => {
+  it('state the allowed values, and never include binary content', () => {
     const said = Object.fromEntries(
       problemsOf({
         ...sound,
@@ -194,8 +194,8 @@ describe('problems', () => {
   })
 })
 
-describe('options that are allowed', () => {
-  it('are every preset, under both policies, and the ends of every range', () => {
+describe('valid options', () => {
+  it('include every preset under both policies, and the limits of every range', () => {
     for (const tuning of [lan, wan, local, mimir])
       for (const policy of [improved, faithful, {}]) expect(problemsOf({ ...sound, tuning, policy })).toEqual([])
     const off: Tuning = {
@@ -213,7 +213,7 @@ describe('options that are allowed', () => {
     expect(problemsOf({ ...sound, name: 'ü'.repeat(127), label: 'l'.repeat(255) })).toEqual([])
   })
 
-  it('but hardly useful cause one warning at the start', async () => {
+  it('that are unlikely to work well cause one warning at startup', async () => {
     const tight = { ...lan, probe: { ...lan.probe, intervalMs: 1000, timeoutMs: 455 } }
     const fine = { ...lan, probe: { ...lan.probe, intervalMs: 1000, timeoutMs: 454 } }
     expect(checkOptions({ ...sound, tuning: tight, policy: faithful }).warnings).toHaveLength(1)

@@ -42,7 +42,7 @@ describe('a member that is alone', () => {
     expect(a.metrics().rejoins.successes).toBeGreaterThan(0)
   })
 
-  it('finds its cluster again when the name has other addresses, long after all members were forgotten', async () => {
+  it('finds its cluster again when the seed resolves to new addresses, long after all members were forgotten', async () => {
     const { world, network, a } = await alone()
     const b = world.member('b', network, { tuning: { ...tuning, rejoin: { intervalMs: 0, forgetAfterMs: 0 } } })
     await world.finish(b.start())
@@ -84,7 +84,7 @@ describe('a member that is alone', () => {
     expect(a.metrics()).toMatchObject({ seedLookups: asked.length, seedLookupFailures: asked.length })
   })
 
-  it('does not ask a resolver again that has not answered', async () => {
+  it('does not query the resolver again while a lookup is in flight', async () => {
     const world = new World()
     let asked = 0
     const addresses = (): Promise<never> => {
@@ -106,7 +106,7 @@ describe('a member that is alone', () => {
 describe('a member that is not alone', () => {
   const calm = { ...brisk, rejoin: { intervalMs: 30_000, forgetAfterMs: 60_000 } }
 
-  it('looks a name up once in 30 s, and finds who is new there within 35 s', async () => {
+  it('resolves a seed name every 30 s, and finds new members there within 35 s', async () => {
     const { world, network, a, asked } = await alone({ tuning: calm })
     const [b, c, d] = ['b', 'c', 'd'].map((name) => world.member(name, network, { tuning: calm })) as Memberlist[]
     for (const member of [b!, c!, d!]) await world.finish(member.start())
@@ -137,8 +137,8 @@ describe('a member that is not alone', () => {
   })
 })
 
-describe('a member whose lookups are off', () => {
-  it('looks up no names with an interval of 0, or after closing', async () => {
+describe('seed lookups', () => {
+  it('do not happen with a rejoin interval of 0, or after closing', async () => {
     const off = await alone({ tuning: { ...tuning, rejoin: { intervalMs: 0, forgetAfterMs: 0 } } })
     await off.world.finish(off.a.join(['members.internal']))
     off.asked.length = 0
@@ -153,7 +153,7 @@ describe('a member whose lookups are off', () => {
     expect(closed.world.pendingCount).toBe(0)
   })
 
-  it('remembers a bounded number of the latest seeds', async () => {
+  it('cover only a bounded number of the latest seeds', async () => {
     const { world, a, asked } = await alone()
     const seeds = Array.from({ length: MAX_REMEMBERED_SEEDS + 50 }, (_, index) => `m-${index}.internal`)
     await world.finish(a.join(seeds))
@@ -162,7 +162,7 @@ describe('a member whose lookups are off', () => {
     expect(new Set(asked)).toEqual(new Set(seeds.slice(50)))
   })
 
-  it('refuses bad seeds with a code', async () => {
+  it('reject invalid seeds with a code', async () => {
     const { world, a } = await alone()
     for (const seeds of ['a,b', [7], null] as never[])
       expect(await world.finish(a.join(seeds).catch(code))).toBe('INVALID_ARGUMENT')

@@ -123,7 +123,7 @@ describe('joining', () => {
     for (const member of [b, c]) await world.finish(member.close())
   })
 
-  it('resolves with the result of each seed, and with advice', async () => {
+  it('resolves with the result of each seed, including a remedy for failures', async () => {
     const world = new World()
     const network = world.network()
     const [a, b] = [world.member('a', network), world.member('b', network)]
@@ -159,7 +159,7 @@ describe('joining', () => {
     expect([a, b].map((member) => member.metrics().drops)).toEqual([{}, {}])
   })
 
-  it('contacts an address once, even if several seeds stand for it', async () => {
+  it('contacts an address once, even if several seeds resolve to it', async () => {
     const world = new World()
     const network = world.network()
     const [a, b] = [world.member('a', network), world.member('b', network)]
@@ -173,11 +173,11 @@ describe('joining', () => {
   })
 })
 
-describe('telling', () => {
+describe('messaging', () => {
   it.each([
     { reliable: true, channel: 'stream' },
     { reliable: false, channel: 'packet' },
-  ])('carries bytes to one member on a $channel', async ({ reliable, channel }) => {
+  ])('delivers bytes to one member over a $channel', async ({ reliable, channel }) => {
     const world = new World()
     const [a, b, c] = (await world.cluster(['a', 'b', 'c'], world.network())) as [Memberlist, Memberlist, Memberlist]
     const [atB, atC] = [inbox(b), inbox(c)]
@@ -192,7 +192,7 @@ describe('telling', () => {
     expect(atC).toEqual([])
   })
 
-  it('lends the bytes to delegates, and gives listeners a copy', async () => {
+  it('passes delegates a borrowed buffer, and listeners a copy', async () => {
     const world = new World()
     const network = world.network()
     const [a, b] = [world.member('a', network), world.member('b', network)]
@@ -239,13 +239,13 @@ describe('telling', () => {
     expect(words(a.self.meta)).toBe('zone-1')
   })
 
-  it('measures a round trip', async () => {
+  it('measures the round-trip time of a ping', async () => {
     const world = new World()
     const [a] = (await world.cluster(['a', 'b'], world.network({ delayMs: 7 }))) as [Memberlist]
     expect(await world.finish(a.ping('b'))).toBeCloseTo(14, 6)
   })
 
-  it('fails with a code that says why', async () => {
+  it('rejects with a code that identifies the failure', async () => {
     const world = new World()
     const network = world.network()
     const [a, b] = (await world.cluster(['a', 'b'], network)) as [Memberlist, Memberlist]
@@ -277,8 +277,8 @@ describe('telling', () => {
   })
 })
 
-describe('going', () => {
-  it('is seen as a departure after leave', async () => {
+describe('leaving the cluster', () => {
+  it('is seen as a leave when the member calls leave()', async () => {
     const world = new World()
     const [a, b, c] = (await world.cluster(['a', 'b', 'c'], world.network())) as [Memberlist, Memberlist, Memberlist]
     await world.until(() => [a, b, c].every((member) => names(member).length === 3))
@@ -294,7 +294,7 @@ describe('going', () => {
     ])
   })
 
-  it('is seen as a failure without leave, after a suspicion', async () => {
+  it('is seen as a suspicion and then a failure when the member does not call leave()', async () => {
     const world = new World()
     const [a, b, c] = (await world.cluster(['a', 'b', 'c'], world.network())) as [Memberlist, Memberlist, Memberlist]
     await world.until(() => [a, b, c].every((member) => names(member).length === 3))
@@ -318,7 +318,7 @@ describe('going', () => {
 })
 
 describe('closing', () => {
-  it('leaves no timer, ends every iterator and every wait, and is idempotent', async () => {
+  it('cancels all timers, ends all iterators and pending calls, and is idempotent', async () => {
     const world = new World()
     const network = world.network()
     const [a, b] = (await world.cluster(['a', 'b'], network)) as [Memberlist, Memberlist]
@@ -430,7 +430,7 @@ describe('delegates', () => {
   })
 })
 
-describe('other programs', () => {
+describe('foreign peers', () => {
   it.each([
     ['empty', nothing],
     ['unknown-type', Uint8Array.of(200, 1, 2, 3)],
@@ -439,7 +439,7 @@ describe('other programs', () => {
     ['truncated', Uint8Array.of(7, 2, 0)],
     ['compression', Uint8Array.of(9, 0x82, 0xa4, 0x41, 0x6c, 0x67, 0x6f, 99, 0xa3, 0x42, 0x75, 0x66, 0xa1, 0)],
     ['malformed', Uint8Array.of(0, 0xff)],
-  ])('whose packets are garbage are counted (%s), and nothing else happens', async (reason, bytes) => {
+  ])('that send malformed packets are counted (%s) and have no other effect', async (reason, bytes) => {
     const world = new World()
     const network = world.network()
     const a = world.member('a', network, { tuning: { ...brisk, probe: { ...brisk.probe, intervalMs: 0 } } })
@@ -456,7 +456,7 @@ describe('other programs', () => {
     expect(names(a)).toEqual(['a'])
   })
 
-  it('that send messages without effect are counted by cause', async () => {
+  it('that send ignored messages are counted by cause', async () => {
     const world = new World()
     const network = world.network()
     const a = world.member('a', network)
@@ -521,7 +521,7 @@ describe('other programs', () => {
     await world.until(() => closed, 100)
   })
 
-  it('get at most 127 push/pulls at the same time', async () => {
+  it('are limited to 127 concurrent push/pulls', async () => {
     const world = new World()
     const network = world.network()
     const a = world.member('a', network)
@@ -544,7 +544,7 @@ describe('other programs', () => {
     expect(a.metrics().drops['too-many-push-pulls']).toBe(3)
   })
 
-  it('get no more push/pulls by leaving requests unfinished', async () => {
+  it('cannot exceed the push/pull limit by leaving requests incomplete', async () => {
     const world = new World()
     const network = world.network()
     const a = world.member('a', network)
@@ -599,7 +599,7 @@ describe('options', () => {
     return []
   }
 
-  it('that are wrong are reported together, each with its path', () => {
+  it('that are invalid are reported together, each with its path', () => {
     expect(
       problemsOf({
         name: 'a/b',
@@ -631,13 +631,13 @@ describe('options', () => {
     )
   })
 
-  it('count names and labels in bytes, and allow 255 of them', () => {
+  it('measure names and labels in bytes, and allow up to 255', () => {
     expect(problemsOf({ name: 'n'.repeat(255), label: 'l'.repeat(255), meta: new Uint8Array(512) })).toEqual([])
     expect(problemsOf({ name: 'ü'.repeat(128) })).toEqual(['name'])
     expect(problemsOf({ name: '' })).toEqual(['name'])
   })
 
-  it('decide the first incarnation, which is the seconds since 2020 by default', async () => {
+  it('set the initial incarnation, which defaults to the seconds since 2020', async () => {
     const world = new World()
     const network = world.network()
     const [a, b] = [world.member('a', network), world.member('b', network, { initialIncarnation: 42 })]
@@ -649,7 +649,7 @@ describe('options', () => {
 })
 
 describe('event iterators', () => {
-  it('end with their signal, and when the loop is left', async () => {
+  it('end when their signal aborts or the loop exits', async () => {
     const world = new World()
     const a = world.member('a', world.network())
     const stop = new AbortController()

@@ -7,8 +7,8 @@ import { MetaColumn } from '../src/protocol/member-table.ts'
 const bytes = (length: number, fill: number): Uint8Array => new Uint8Array(length).fill(fill)
 const CAPACITY = 20
 
-describe('the column of metadata', () => {
-  it('holds what a map holds, after any changes', () => {
+describe('MetaColumn', () => {
+  it('matches a map under random changes', () => {
     fc.assert(
       fc.property(
         fc.array(
@@ -51,7 +51,7 @@ describe('the column of metadata', () => {
     expect(column.get(399)).toEqual(bytes(0, 0))
   })
 
-  it('accepts a value that it returned itself, also when that moves it', () => {
+  it('accepts a view of its own buffer as a value, even when storing it reallocates the buffer', () => {
     const column = new MetaColumn()
     column.resize(100)
     column.set(

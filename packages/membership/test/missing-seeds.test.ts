@@ -38,8 +38,8 @@ function contacts(made: Bench, untilMs: number): { at: number; to: string }[] {
   return all
 }
 
-describe('a seed', () => {
-  it('is contacted every two seconds at first, then every half a minute, for ever', () => {
+describe('a missing seed', () => {
+  it('is contacted every two seconds at first, then every 30 seconds indefinitely', () => {
     for (const others of [0, 2]) {
       const made = bench([7])
       for (let host = 20; host < 20 + others; host++) made.hear(peer, aliveOf(host, 1))
@@ -76,7 +76,7 @@ describe('a seed', () => {
     ['a cluster of Go members', [entry(7, 'new'), entry(30, 'x')], false],
     ['a cluster with the same names elsewhere', [entry(7, 'n8'), entry(30, 'n7')], false],
     ['an older cluster', [entry(7, 'new'), entry(30, 'x', clockIncarnation(wallOffsetMs - 3_600_000))], false],
-  ])('that was a member is asked first; %s at its address is joined: $2', (_, nodes, isJoined) => {
+  ])('that was a member is checked before joining; with %s at its address, joined: $2', (_, nodes, isJoined) => {
     const made = new Bench({ tuning: tuned(), policy: { catchUp: false }, wallOffsetMs: () => wallOffsetMs })
     made.hear(peer, aliveOf(8, 1), aliveOf(7, 1))
     made.give({ kind: 'set-seeds', addresses: [endpoint(7)] })
@@ -88,7 +88,7 @@ describe('a seed', () => {
     expect(next).toMatchObject(isJoined ? [{ to: endpoint(7), message: { join: true } }] : [])
   })
 
-  it('is contacted less often in a large cluster, and with many others that are missing', () => {
+  it('is contacted less often in a large cluster, or when many seeds are missing', () => {
     const large = bench([7])
     for (let host = 20; host < 119; host++) large.hear(peer, aliveOf(host, 1))
     expect(contacts(large, 100_000).length).toBeLessThanOrEqual(6)
@@ -96,7 +96,7 @@ describe('a seed', () => {
     expect(contacts(many, 100_000).length).toBeLessThanOrEqual((100_000 / SOON_MS / 0.8) * 9)
   })
 
-  it('that answers, but is at no member’s address, is contacted every half a minute', () => {
+  it('that responds from an address that no member advertises is contacted every 30 seconds', () => {
     const made = bench([7])
     made.runTo(SOON_MS)
     const [stream] = streams(made.take())
@@ -106,13 +106,13 @@ describe('a seed', () => {
     expect(contacts(made, SOON_MS + 0.75 * intervalMs).length).toBeLessThanOrEqual(1)
   })
 
-  it('is not contacted twice at once', () => {
+  it('is not contacted again while an attempt is in flight', () => {
     const made = bench([7])
     made.runTo(60_000)
     expect(streams(made.take())).toHaveLength(1)
   })
 
-  it('is not contacted when it is the local member, after that left, or with an interval of 0', () => {
+  it('is not contacted when it is the local member, after a local leave, or with an interval of 0', () => {
     const gone = bench([7])
     gone.give({ kind: 'leave', request: 1, timeoutMs: 10 })
     for (const made of [bench([1]), gone, bench([7], tuned({ intervalMs: 0 }))])

@@ -43,11 +43,11 @@ function indexOf(count: number, nameOf: (number: number) => string, keys = keysO
   return index
 }
 
-describe('the index of names', () => {
+describe('NameIndex', () => {
   it.each([
     ['keys as they should be', keysOf(1)],
     ['all names in one chain', noKeys],
-  ])('holds what a map holds, after any operations: %s', (_, keys) => {
+  ])('matches a map under random operations: %s', (_, keys) => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 200, size: 'max' }), (operations) => {
         const index = new NameIndex(keys)
@@ -92,11 +92,11 @@ describe('the index of names', () => {
     for (let number = 0; number < 20_000; number++) expect(index.find(nameOf(number))).toBe(number % 2 ? number : -1)
   })
 
-  it('has short chains for names that are nothing but zeros', () => {
+  it('has short chains for names that consist only of zeros', () => {
     expect(longestChain(indexOf(200, (number) => '\u0000'.repeat(number)))).toBeLessThan(12)
   })
 
-  it('puts names that collide by some keys into many chains by others', () => {
+  it('spreads names that collide under one set of keys over many chains under another', () => {
     const [known, others] = [keysOf(11), keysOf(12)]
     // With 64 chains, one name in 64 falls into the same chain as the first.
     const isForged = (each: string): boolean => {
@@ -111,7 +111,7 @@ describe('the index of names', () => {
     expect(longestChain(indexOf(30, (number) => forged[number]!, others))).toBeLessThan(8)
   })
 
-  it('hashes a name a few times, however many there are', () => {
+  it('hashes each name only a few times, regardless of the number of names', () => {
     const multiplications = (count: number): number => {
       let counted = 0
       const { imul } = Math

@@ -56,8 +56,8 @@ async function server(records: Readonly<Record<string, readonly Buffer[]>> | und
 const service = (port: number, target: string): Buffer =>
   Buffer.concat([Buffer.from([0, 0, 0, 0, port >> 8, port & 255]), nameBytes(target)])
 
-describe('a service', () => {
-  it('is found with the search domains, without the targets that have no address', async () => {
+describe('an SRV name', () => {
+  it('is resolved with the search domains, skipping targets that have no address', async () => {
     const { resolver } = await server({
       'SRV _gossip._tcp.flags.ns.svc.cluster.local': [service(7001, 'a.internal'), service(7002, 'gone.internal')],
       'A a.internal': [Buffer.of(10, 0, 0, 1)],
@@ -67,8 +67,8 @@ describe('a service', () => {
   })
 })
 
-describe('a name server that does not answer', () => {
-  it('is asked for each name once at a time, and no longer after cancelling', async () => {
+describe('an unresponsive name server', () => {
+  it('gets one query per name at a time, and none after cancellation', async () => {
     const { resolver, asked } = await server(undefined)
     const shared = new SharedLookups(resolver)
     const lookups = Array.from({ length: 5 }, () => shared.addresses('members.internal.').catch(({ code }) => code))
@@ -81,7 +81,7 @@ describe('a name server that does not answer', () => {
     expect(performance.now() - since).toBeLessThan(4000)
   })
 
-  it('is not asked for what /etc/hosts has, nor for localhost', async () => {
+  it('is not queried for names in /etc/hosts or for localhost', async () => {
     const { resolver, asked } = await server(undefined)
     expect(await resolver.addresses('known')).toEqual(['10.0.0.9'])
     expect(await resolver.addresses('localhost')).toEqual(['127.0.0.1', '::1'])
@@ -89,7 +89,7 @@ describe('a name server that does not answer', () => {
   })
 })
 
-describe('under a permission model that hides the files of the system', () => {
+describe('under a permission model that denies the system resolver files', () => {
   function denyAll(): void {
     Object.defineProperty(process, 'permission', { value: { has: () => false }, configurable: true })
     onTestFinished(() => void Reflect.deleteProperty(process, 'permission'))
@@ -111,8 +111,8 @@ describe('under a permission model that hides the files of the system', () => {
   })
 })
 
-describe('the files of the system', () => {
-  it('give the full names in the order of Go and glibc', () => {
+describe('the system resolver files', () => {
+  it('yield fully qualified names in the same order as Go and glibc', () => {
     const conf = 'nameserver 10.0.0.1 # ours\nsearch b.c. c ; more\noptions timeout:1 ndots:2\n'
     expect(fullNames(conf, 'a')).toEqual(['a.b.c', 'a.c', 'a'])
     expect(fullNames(conf, 'x.y.z')).toEqual(['x.y.z', 'x.y.z.b.c', 'x.y.z.c'])

@@ -5,7 +5,7 @@ import { type DeadlineKind, type DeadlineReason, Deadlines, deadlineOrder } from
 
 const reasons = Object.keys(deadlineOrder) as DeadlineReason[]
 
-it('the next deadline is the first of all, whatever was changed', () => {
+it('the next deadline is always the earliest one after any sequence of changes', () => {
   const at = fc.oneof(fc.nat(5), fc.constant(Number.POSITIVE_INFINITY))
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.constantFrom(...reasons), at), { maxLength: 60 }), (changes) => {

@@ -27,8 +27,8 @@ function opened() {
   return { notices, io, hurried: () => hurried, pendingIo: () => waiting.length }
 }
 
-describe('the queue', () => {
-  it('delivers nothing before it is opened, and never inside the call that adds something', async () => {
+describe('the notification queue', () => {
+  it('delivers nothing before it is opened, and never synchronously from push', async () => {
     const { notices, io } = opened()
     const told: number[] = []
     notices.push(() => void told.push(1))
@@ -42,7 +42,7 @@ describe('the queue', () => {
     expect(told).toEqual([1, 2])
   })
 
-  it('keeps the order, also of what is added while it delivers', async () => {
+  it('preserves the order, including for notifications added during delivery', async () => {
     const { notices, io } = opened()
     io()
     const told: string[] = []
@@ -55,7 +55,7 @@ describe('the queue', () => {
     expect(told).toEqual(['a', 'b', 'c'])
   })
 
-  it('keeps the order of several that came together, also when the rest is delivered from inside one of them', async () => {
+  it('preserves the order of a batch, even when a listener re-entrantly delivers the rest', async () => {
     const { notices, io } = opened()
     io()
     const told: (string | number)[] = []
@@ -71,7 +71,7 @@ describe('the queue', () => {
     expect(notices.isEmpty).toBe(true)
   })
 
-  it('lets the sockets be read after every 1024 notifications', async () => {
+  it('yields to I/O after every 1024 notifications', async () => {
     const { notices, io, pendingIo } = opened()
     io()
     let told = 0
@@ -85,7 +85,7 @@ describe('the queue', () => {
     expect([told, pendingIo()]).toEqual([2500, 0])
   })
 
-  it('loses nothing at its bounds, of items and of bytes: the oldest is delivered early, and counted', () => {
+  it('delivers the oldest early and counts it at the item or byte limit, losing nothing', () => {
     const { notices, hurried } = opened()
     const told: number[] = []
     for (let count = 0; count < MAX_WAITING_NOTICES + 5; count++) notices.push(() => void told.push(count))
@@ -102,7 +102,7 @@ describe('the queue', () => {
 })
 
 describe('listeners', () => {
-  it('are called after the start, and hear of a join before its caller', async () => {
+  it('are called after start resolves, and receive the events of a join before its caller resumes', async () => {
     const world = new World()
     const network = world.network()
     const [a, b] = [world.member('a', network), world.member('b', network)]
@@ -114,7 +114,7 @@ describe('listeners', () => {
     expect(order).toEqual(['started', 'join b', 'join a', 'joined'])
   })
 
-  it('hear nothing that happened before they were added or after they were removed', async () => {
+  it('receive no events from before they were added or after they were removed', async () => {
     const world = new World()
     const a = world.member('a', world.network())
     const heard: string[] = []
@@ -130,7 +130,7 @@ describe('listeners', () => {
     expect(heard).toEqual(['first'])
   })
 
-  it('get what still waits when the member closes', async () => {
+  it('receive the queued events when the member closes', async () => {
     const world = new World()
     const a = world.member('a', world.network())
     const heard: string[] = []
@@ -141,7 +141,7 @@ describe('listeners', () => {
     expect(heard).toEqual(['join'])
   })
 
-  it('may be async functions that fail: each failure is counted, and the process goes on', async () => {
+  it('may be async functions that reject: each rejection is counted and the process continues', async () => {
     const world = new World()
     const network = world.network()
     const [a, b] = [world.member('a', network), world.member('b', network)]
@@ -160,7 +160,7 @@ describe('listeners', () => {
   })
 })
 
-describe('an exchange of states with more members than any queue holds', () => {
+describe('a push/pull with more members than any queue holds', () => {
   const memberCount = 10_000
 
   it('reaches listeners and readers completely and in order', async () => {

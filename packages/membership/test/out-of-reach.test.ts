@@ -24,7 +24,7 @@ async function places(hostAddresses = () => ['127.0.0.1', '10.0.0.5', 'fd00::5']
   return { world, start, warnings }
 }
 
-it('joins members on its own host, and refuses others with what to set', async () => {
+it('a member that advertises loopback joins local members, and skips remote ones with a remedy', async () => {
   const { world, start } = await places()
   const local = await start('local', '127.0.0.1:7001')
   const neighbour = await start('neighbour', '10.0.0.5:7002')
@@ -40,7 +40,7 @@ it('joins members on its own host, and refuses others with what to set', async (
   expect(remote.members()).toHaveLength(1)
 })
 
-it('warns once when a member of another host joins it', async () => {
+it('a member that advertises loopback warns once when a member on another host joins it', async () => {
   const { world, start, warnings } = await places()
   const local = await start('local', '127.0.0.1:7001')
   const remote = await start('remote', '10.0.0.9:7946')
@@ -48,7 +48,7 @@ it('warns once when a member of another host joins it', async () => {
   expect(warnings).toEqual([expect.stringContaining('a member on another host has connected')])
 })
 
-it('says that it has to be restarted when the network came later than the process', async () => {
+it('a member that started before the network was up reports that it must be restarted', async () => {
   let addresses = ['127.0.0.1']
   const { world, start } = await places(() => addresses)
   const early = await start('early', '127.0.0.1:7946')

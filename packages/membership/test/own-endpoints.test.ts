@@ -13,7 +13,7 @@ describe('the endpoints of the local member', () => {
     expect(asked.map(isOwn)).toEqual([true, true, false, false, false])
   })
 
-  it('are those of all addresses of the host with the same port, when it is bound to all', () => {
+  it('include its port on every address of the host when it listens on all interfaces', () => {
     const isOwn = ownEndpoints({ advertised: '10.1.2.3:7946', bound: '0.0.0.0:7946' }, host)
     expect(['127.0.0.1:7946', '127.0.1.1:7946', '10.1.2.3:7946', '[fe80::1]:7946', '[::1]:7946'].map(isOwn)).toEqual(
       Array(5).fill(true),

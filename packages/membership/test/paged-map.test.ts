@@ -9,8 +9,8 @@ const step = fc.record({
   chance: fc.nat(20),
 })
 
-describe('a paged map', () => {
-  it('does what a map does', () => {
+describe('PagedMap', () => {
+  it('matches a Map under random operations', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 100, size: 'max' }), (steps) => {
         const map = new PagedMap<{ readonly at: number }>()

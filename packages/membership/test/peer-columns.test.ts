@@ -171,8 +171,8 @@ function compareAll(table: PeerColumns, model: Map<string, Model>): void {
   )
 }
 
-describe('the table of members', () => {
-  it('holds what a map of objects holds, after any operations', () => {
+describe('the member table', () => {
+  it('matches a map of objects under random operations', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 60, size: 'max' }), (operations) => {
         const table = new PeerColumns(self)
@@ -189,7 +189,7 @@ describe('the table of members', () => {
     )
   })
 
-  it('grows far beyond its first size, and uses freed indices again', () => {
+  it('grows far beyond its initial size, and reuses freed indices', () => {
     const table = new PeerColumns(self)
     const model = new Map<string, Model>([['me', { ...self, index: table.selfIndex, rttMs: undefined }]])
     const add = (number: number): void => {
@@ -215,7 +215,7 @@ describe('the table of members', () => {
     expect(table.find('me')).toBe(table.selfIndex)
   })
 
-  it('has no data of a removed member at an index that is used again', () => {
+  it('keeps no data of a removed member at a reused index', () => {
     const table = new PeerColumns(self)
     const former = table.add({ ...self, name: 'former' })
     table.setRtt(former, 12)

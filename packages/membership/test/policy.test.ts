@@ -50,7 +50,7 @@ function probingN2(options: BenchOptions = {}): { readonly bench: Bench; readonl
   }
 }
 
-describe('the two policies', () => {
+describe('the improved and faithful policies', () => {
   it('have the same switches, all on and all off', () => {
     expect(Object.keys(faithful).sort()).toEqual(Object.keys(improved).sort())
     expect(Object.values(improved).every((value) => value)).toBe(true)
@@ -93,7 +93,7 @@ describe('earlyNacks', () => {
     expect(relayed({ timeoutMs: 3000, intervalMs: 5000 })).toEqual({ at: 1600, handsOn: true })
   })
 
-  it('off, sends nacks when the timeout is over, and ignores later acks', () => {
+  it('when off, sends a nack after the full timeout and ignores later acks', () => {
     expect(relayed({}, off('earlyNacks'))).toEqual({ at: 500, handsOn: false })
     expect(relayed({ timeoutMs: 3000, intervalMs: 5000 }, off('earlyNacks'))?.at).toBe(3000)
   })
@@ -107,14 +107,14 @@ describe('earlyNacks', () => {
     return bench.machine.healthScore
   }
 
-  it('counts nacks until 2.2 timeouts after the start; off, until the probe ends', () => {
+  it('counts nacks for 2.2 timeouts from the probe start, or until the probe ends when off', () => {
     expect(nackedAt(1050)).toBe(0)
     expect(nackedAt(1101)).toBe(3)
     expect(nackedAt(900, off('earlyNacks'))).toBe(0)
     expect(nackedAt(1050, off('earlyNacks'))).toBe(3)
   })
 
-  it('declares suspects at the end of the probe, on and off', () => {
+  it('suspects the target at the end of the probe, whether on or off', () => {
     for (const options of [{}, off('earlyNacks')]) {
       const { bench, from } = probingN2(options)
       bench.runTo(from + 999)
@@ -141,7 +141,7 @@ describe('lagAwareness', () => {
     expect(judged(250)).toEqual({ status: 'suspect', score: 1 })
   })
 
-  it('off, suspects it', () => {
+  it('when off, suspects the target despite event loop lag', () => {
     expect(judged(60_000, off('lagAwareness')).status).toBe('suspect')
   })
 
@@ -183,7 +183,7 @@ describe('directGoodbye', () => {
     expect(told.length).toBe(MAX_DIRECT_LEAVE_MESSAGES)
   })
 
-  it('off, leaves it to gossip', () => {
+  it('when off, spreads the leave message only by gossip', () => {
     expect(goodbyes(off('directGoodbye'))).toEqual([])
     const bench = new Bench(off('directGoodbye'))
     bench.give({ kind: 'leave', request: 1, timeoutMs: 1000 })
@@ -221,7 +221,7 @@ describe('lenientVersions', () => {
     })
   })
 
-  it('off, refuses the whole state', () => {
+  it('when off, rejects the whole state', () => {
     for (const join of [false, true])
       expect(given(off('lenientVersions'), join, node(2), node(3, misfit))).toEqual({
         joined: [],
@@ -230,7 +230,7 @@ describe('lenientVersions', () => {
       })
   })
 
-  it('ignores dead members; off, counts those of both sides', () => {
+  it('ignores the versions of dead members, but checks those of both sides when off', () => {
     const dead = node(3, { protocolCurrent: 9 }, 2)
     expect(given({}, true, node(2), dead).joined).toEqual(['join n2'])
     expect(given(off('lenientVersions'), true, node(2), dead).joined).toEqual([])
@@ -267,7 +267,7 @@ describe('incarnationCeiling', () => {
     expect(rumours(off('incarnationCeiling')).at(-1)).toBe('dead')
   })
 
-  it('does not ignore failures that the local member finds itself, and gossips them', () => {
+  it('still applies and gossips failures detected by the local member', () => {
     const bench = new Bench({ tuning: { ...probing, rejoin: noRejoin } })
     bench.hear(peer, aliveOf(2, ceiling + 7))
     bench.runTo(3000)
@@ -322,7 +322,7 @@ describe('hooks', () => {
   const completions = (effects: readonly Effect[]): EffectOf<'ping-complete'>[] =>
     effects.filter((effect): effect is EffectOf<'ping-complete'> => effect.kind === 'ping-complete')
 
-  it('ping-complete: comes with round-trip time and payload, only for direct answers in time', () => {
+  it('ping-complete: carries the round-trip time and payload, only for timely direct acks', () => {
     const { bench, ping } = probingN2({ hooks: { tellsPings: true } })
     bench.now += 40
     const payload = Uint8Array.of(1, 2)
@@ -333,7 +333,7 @@ describe('hooks', () => {
     expect(completions(deaf.bench.hear(endpoint(2), { type: 'ack', seqNo: deaf.ping.seqNo, payload }))).toEqual([])
   })
 
-  it('ackPayload: is part of acks in packets, not on streams', () => {
+  it('ackPayload: is included in packet acks, but not in stream acks', () => {
     const bench = new Bench({ hooks: { ackPayload: () => Uint8Array.of(5) } })
     const ping: Ping = { type: 'ping', seqNo: 3, node: 'me', sourceAddress: null, sourcePort: 0, sourceNode: '' }
     expect(ofType(bench.hear(peer, ping), 'ack')).toEqual([{ type: 'ack', seqNo: 3, payload: Uint8Array.of(5) }])
@@ -368,15 +368,15 @@ describe('a list of allowed addresses', () => {
     expect(packets(new Bench({ isAllowed }).hear(peer, { ...request, target: ip(2) }))).toHaveLength(1)
   })
 
-  it('limits messages that have the local member at another address', () => {
+  it('also applies to messages that place the local member at another address', () => {
     const effects = new Bench({ isAllowed }).hear(peer, aliveOf(66, 9, { node: 'me' }))
     expect(reasons(effects)).toEqual(['address-not-allowed'])
     expect(types(effects)).toEqual([])
   })
 })
 
-describe('an answer', () => {
-  it('to a ping of the application settles it once, however many come', () => {
+describe('an ack', () => {
+  it('for an application ping settles it once, however many duplicates arrive', () => {
     const bench = new Bench()
     const [ping] = ofType(bench.give({ kind: 'ping', request: 4, node: 'n2', address: endpoint(2) }), 'ping')
     const ack = { type: 'ack', seqNo: ping!.seqNo, payload: null } as const

@@ -35,7 +35,7 @@ it('members of one host that start together become one cluster without seeds', a
 })
 
 it.each(['10.0.0.2', '10.0.0.2:8000', 'dns+app.internal:8003'])(
-  'the seed %s is joined at whichever port of its host',
+  'the seed %s is joined on whichever port of the range its host uses',
   async (seed) => {
     const { world, start } = hosts()
     world.names.set('app.internal', ['10.0.0.1', '10.0.0.2'])
@@ -48,7 +48,7 @@ it.each(['10.0.0.2', '10.0.0.2:8000', 'dns+app.internal:8003'])(
   },
 )
 
-it('works with IPv6', async () => {
+it('a port range join works with IPv6', async () => {
   const { world, start } = hosts()
   const members = [await start('[fd00::1]:8001'), await start('[fd00::1]:8004'), await start('[fd00::2]:8007')]
   await world.finish(members[0]!.join(['fd00::2']), 200)
@@ -64,7 +64,7 @@ it('a firewall that drops connections to unused ports hardly delays a join', asy
   expect(aliveCounts([a, b])).toEqual([2, 2])
 })
 
-it('a port of the own host that never answers delays a join by a second at most', async () => {
+it('an unresponsive port on the local host delays a join by at most a second', async () => {
   const { world, network, start } = hosts()
   const a = await start('10.0.0.1:8001')
   network.cut(a.address, '10.0.0.1:8000')
@@ -80,14 +80,14 @@ it('a host without members is one failure, which names the range', async () => {
   expect(JSON.stringify(seeds).match(/refused/g)).toHaveLength(1)
 })
 
-it('a seed outside the range keeps its outcome, and the range on its host is joined as well', async () => {
+it('a seed outside the range reports its own outcome, and the range on its host is joined too', async () => {
   const { world, start } = hosts()
   const members = [await start('10.0.0.1:8000'), await start('10.0.0.2:8003')]
   expect(await world.finish(members[0]!.join(['10.0.0.2:9000']), 200)).toMatchObject({ joinedCount: 0 })
   expect(aliveCounts(members)).toEqual([2, 2])
 })
 
-it('counts every member of a host as reached', async () => {
+it('a port range join counts every member on a host as reached', async () => {
   const { world, start } = hosts()
   const [a, b, c] = [await start('10.0.0.1:8000'), await start('10.0.0.1:8001'), await start('10.0.0.1:8002')]
   await world.finish(b.join([]))
@@ -96,7 +96,7 @@ it('counts every member of a host as reached', async () => {
   expect(await world.finish(c.join(['10.0.0.1']))).toMatchObject({ reachedCount: 2, includesSelf: true })
 })
 
-it('finds the host of a seed again on another port, and then contacts no unused port', async () => {
+it('a member finds a seed host again on another port, and then contacts no unused port', async () => {
   const { world, start } = hosts()
   const [a, sibling, b] = [await start('10.0.0.1:8000'), await start('10.0.0.1:8001'), await start('10.0.0.2:8000')]
   await world.finish(a.join(['10.0.0.2']))
@@ -111,7 +111,7 @@ it('finds the host of a seed again on another port, and then contacts no unused 
   expect(a.metrics().pushPullsFailed).toBe(failed)
 })
 
-it('accepts a process that overlaps with an earlier one of the same name once that has left', async () => {
+it('a process that overlaps with a predecessor of the same name is accepted once that has left', async () => {
   const { world, start } = hosts()
   const [old, other] = [await start('10.0.0.1:8000', 'app-0'), await start('10.0.0.1:8001', 'app-1')]
   await world.finish(other.join([]))
@@ -125,7 +125,7 @@ it('accepts a process that overlaps with an earlier one of the same name once th
   expect(aliveCounts([next, other])).toEqual([2, 2])
 })
 
-it('ends a join that is aborted or closed in the middle of the range', async () => {
+it('a port range join ends when it is aborted or closed during the scan', async () => {
   const { world, network, start } = hosts()
   const a = await start('10.0.0.1:8000')
   for (const port of ports) network.cut(a.address, `10.0.0.2:${port}`)

@@ -73,7 +73,7 @@ describe('the previous address of the local member', () => {
     expect(told(bench.hear(seed, aliveOf(3, 51, { address: ip(78) })))).toEqual([])
   })
 
-  it('is asked again after the member left and came back', () => {
+  it('is checked again after the member leaves and rejoins', () => {
     const bench = back()
     bench.hear(seed, former(7))
     bench.give({ kind: 'leave', request: 1, timeoutMs: 0 })
@@ -85,7 +85,7 @@ describe('the previous address of the local member', () => {
     expect(told(bench.take()).length).toBeGreaterThan(0)
   })
 
-  it('is reported as left three times, since members that miss it keep it for long', () => {
+  it('is reported as left three times, since members that miss the message keep it for a long time', () => {
     const bench = back()
     bench.hear(seed, former(7))
     bench.runTo(timeoutMs - 1)
@@ -95,7 +95,7 @@ describe('the previous address of the local member', () => {
     expect(toTwo.map(({ messages }) => messages)).toEqual([[goodbye(97)], [goodbye(98)], [goodbye(99)]])
   })
 
-  it('is reported as left above its incarnation, if that was higher', () => {
+  it('is reported as left above its previous incarnation if that was higher', () => {
     const bench = back({ initialIncarnation: 1 })
     bench.hear(seed, former(7))
     bench.hear(seed, former(9, 51))
@@ -109,7 +109,7 @@ describe('the previous address of the local member', () => {
     expect(bench.machine.self.incarnation).toBe(13)
   })
 
-  it('that answers stays a conflict, and others are told nothing', () => {
+  it('that responds remains a conflict, and no leave is announced', () => {
     const bench = back()
     const [seqNo] = seqNos(bench.hear(seed, former(7)))
     bench.take()
@@ -126,7 +126,7 @@ describe('the previous address of the local member', () => {
     expect(warnings(bench.hear(endpoint(50), { type: 'ack', seqNo: second!, payload: null }))).toEqual([endpoint(50)])
   })
 
-  it('that answers late becomes a conflict again', () => {
+  it('that responds late becomes a conflict again', () => {
     const bench = back()
     const [seqNo] = seqNos(bench.hear(seed, former(7)))
     bench.runTo(timeoutMs)
@@ -135,7 +135,7 @@ describe('the previous address of the local member', () => {
     expect(types(bench.hear(seed, former(7)))).toEqual(['conflict me'])
   })
 
-  it('is ignored afterwards, unless a message has a higher incarnation', () => {
+  it('is ignored once reported as left, unless a message has a higher incarnation', () => {
     const bench = back()
     bench.hear(seed, former(7))
     bench.runTo(3 * timeoutMs)
@@ -150,7 +150,7 @@ describe('the previous address of the local member', () => {
     [1, 'suspect'],
     [2, 'dead'],
   ] as const)
-    it(`is noticed in a state that has it as ${name}`, () => {
+    it(`is detected in a push/pull that lists it as ${name}`, () => {
       const bench = back()
       const { address, port, meta, versions } = aliveOf(50, 7)
       const node = { name: 'me', address, port, meta, incarnation: 7, state, versions }
@@ -171,7 +171,7 @@ describe('the previous address of the local member', () => {
       expect(sent(own.give({ kind: 'stream-request', exchange: -1, from: seed, message }))).toEqual([])
     })
 
-  it('is ignored when only an attacker can have used such a high incarnation', () => {
+  it('is ignored when its incarnation is above the accusation ceiling', () => {
     const bench = back()
     expect(packets(bench.hear(seed, former(ACCUSATION_CEILING)))).toEqual([])
     bench.runTo(10 * timeoutMs)
@@ -188,7 +188,7 @@ describe('the previous address of the local member', () => {
     expect(bench.machine.self.status).toBe('left')
   })
 
-  it('is a conflict with the switch off', () => {
+  it('is treated as a conflict with provenTakeover off', () => {
     const effects = back({ policy: { provenTakeover: false } }).hear(seed, former(7))
     expect(types(effects)).toEqual(['conflict me'])
     expect(packets(effects)).toEqual([])

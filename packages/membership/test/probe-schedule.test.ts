@@ -39,7 +39,7 @@ function looks(table: PeerColumns, until: number, { from = 0, wallOffsetMs = 0 }
   return all
 }
 
-describe('members that agree', () => {
+describe('members with the same clock and member list', () => {
   it.each([2, 3, 8, 33, MAX_WHOLE_ROUND + 1, MAX_WHOLE_ROUND + 2, 200])(
     'look at each of %i once in every interval, always at the same moment of it',
     (size) => {
@@ -62,7 +62,7 @@ describe('members that agree', () => {
     },
   )
 
-  it(`have looked at everybody else when a round is over, up to ${MAX_WHOLE_ROUND} others`, () => {
+  it(`each probe every peer within one round, for up to ${MAX_WHOLE_ROUND} peers`, () => {
     for (const others of [1, 5, MAX_WHOLE_ROUND]) {
       const seen = looks(tableOf(0, others + 1, seeded(1)), 3 * others * T)
       for (let round = 0; round < 3; round++)
@@ -70,13 +70,13 @@ describe('members that agree', () => {
     }
   })
 
-  it('do so in another order each time', () => {
+  it('use a different probe order in each round', () => {
     const seen = looks(tableOf(0, 9, seeded(1)), 16 * T).map(({ target }) => target)
     expect(seen.slice(0, 8)).not.toEqual(seen.slice(8))
   })
 })
 
-it('of four hundred who each lack four others, more than nine in ten are looked at in an interval', () => {
+it('still probe over 90% of 400 members per interval when each table lacks four members', () => {
   const size = 400
   const random = seeded(1)
   const intervals = 16
@@ -92,20 +92,20 @@ it('of four hundred who each lack four others, more than nine in ten are looked 
   expect(share).toBeGreaterThan(0.9)
 })
 
-describe('a rota', () => {
+describe('the probe schedule', () => {
   const begin = (size: number, clock = { offsetMs: 0 }) => {
     const table = tableOf(0, size, seeded(1))
     return { table, clock, rota: new ProbeSchedule({ table, intervalMs: T, wallOffsetMs: () => clock.offsetMs }) }
   }
 
-  it('has a turn in each interval also for whoever is alone, with nobody to look at', () => {
+  it('ticks once per interval without a target for a member that is alone', () => {
     const { rota } = begin(1)
     const first = rota.next(0)
     expect(rota.next(first)).toBeCloseTo(first + T, 6)
     expect(rota.take()).toBe(-1)
   })
 
-  it('makes up for nothing after a stop, and waits for nothing when the clock is put back', () => {
+  it('skips probes missed during a pause, and keeps probing after the clock jumps back', () => {
     const { rota, clock } = begin(20)
     let at = rota.next(0)
     for (let turn = 0; turn < 5; turn++) at = rota.next(at)
@@ -119,7 +119,7 @@ describe('a rota', () => {
     expect(rota.next(at)).toBeLessThan(at + 2 * T)
   })
 
-  it('has another one in the place of a target that is gone when the turn is taken', () => {
+  it('substitutes another member for a target that is gone when its probe is due', () => {
     const { rota, table } = begin(20)
     const twin = begin(20).rota
     rota.next(rota.next(0))
@@ -132,7 +132,7 @@ describe('a rota', () => {
   })
 
   it.each([2, 3, 5, 8, 20, MAX_WHOLE_ROUND + 1])(
-    'lets none of %i wait for more than two rounds while one of them is silent, however long each answer is waited for',
+    'leaves none of %i members unprobed for over two rounds while one is unresponsive, however long each probe takes',
     (size) => {
       for (let windows = 1; windows <= 8; windows++) {
         const { rota } = begin(size)
@@ -154,7 +154,7 @@ describe('a rota', () => {
     },
   )
 
-  it('looks next at whoever has waited longest when a turn was left out, and is back in time afterwards', () => {
+  it('probes the least recently probed member after a skipped probe, then returns to schedule', () => {
     const { rota } = begin(9)
     const twin = begin(9).rota
     let at = rota.next(0)
@@ -180,7 +180,7 @@ describe('a rota', () => {
     }
   })
 
-  it('goes on for a member that has left, and stays', () => {
+  it('keeps probing all peers after the local member has left', () => {
     const table = tableOf(0, 9, seeded(1))
     table.setStatus(table.selfIndex, 'left', 0)
     expect(new Set(looks(table, 8 * T).map(({ target }) => target)).size).toBe(8)

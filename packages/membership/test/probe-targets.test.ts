@@ -39,12 +39,12 @@ function known(hosts: readonly number[], options: BenchOptions): Bench {
   return bench
 }
 
-describe('the first turn', () => {
-  it('is one interval after the start in Go, for everybody', () => {
+describe('the first periodic tick', () => {
+  it('of probing is one interval after the start for every member with the faithful policy', () => {
     for (const seed of [1, 2, 3]) expect(run(known([2, 3], { ...go, seed }), 1000)).toMatchObject([{ at: 1000 }])
   })
 
-  it('is at another time for each of ours, half an interval to one and a half after the start', () => {
+  it('of probing differs per member with the improved policy, 0.5 to 1.5 intervals after the start', () => {
     const firsts = [1, 2, 3, 4, 5, 6].map((seed) => run(known([2, 3], { ...alone, seed }), 1500)[0]!.at)
     expect(new Set(firsts).size).toBe(6)
     for (const at of firsts) {
@@ -54,12 +54,12 @@ describe('the first turn', () => {
     expect(Math.max(...firsts) - Math.min(...firsts)).toBeGreaterThan(300)
   })
 
-  it('keeps its phase: the turns of one member are one interval apart', () => {
+  it("sets the phase: a member's later probes are one interval apart", () => {
     const at = run(known([2, 3, 4], alone), 20_000).map((each) => each.at)
     for (const [before, time] of at.slice(1).entries()) expect(time - at[before]!).toBeCloseTo(1000, 6)
   })
 
-  it('of gossip is one interval after the start in Go, and anywhere within the first for ours', () => {
+  it('of gossip is one interval after the start when faithful, and anywhere in the first interval when improved', () => {
     const first = (options: BenchOptions): number => {
       const bench = known([2], { ...options, tuning: { ...tuning, probe: quiet.probe, gossip: lan.gossip } })
       const due = bench.machine.nextDeadline()!
@@ -73,7 +73,7 @@ describe('the first turn', () => {
     for (const at of phases) expect(at).toBeLessThan(200)
   })
 
-  it('of push/pull comes after a random time and a period in Go, and after a random time with us', () => {
+  it('of push/pull comes after a random delay plus one period when faithful, and after only the delay when improved', () => {
     const first = (policy: BenchOptions['policy'], seed: number): number => {
       const periodic = { ...tuning, probe: quiet.probe, pushPull: { intervalMs: 1000, nodes: 1 } }
       const bench = known([2], { tuning: periodic, seed, ...(policy ? { policy } : {}) })
@@ -92,8 +92,8 @@ describe('the first turn', () => {
   })
 })
 
-describe('the end of a pass', () => {
-  it('probing costs two members about half of their turns in memberlist, and none in the improved policy', () => {
+describe('the end of a pass over the member list', () => {
+  it('skips about half of the probes in a cluster of two with the faithful policy, and none with the improved one', () => {
     const count = (options: BenchOptions): number => run(known([2], options), 4_000_500).length
     // The order within a pass is random. If the local record comes last, the next tick is wasted. If it comes first, that happens half of
     // the time. This gives 1.75 ticks per probe. The bounds are six standard deviations.
@@ -103,7 +103,7 @@ describe('the end of a pass', () => {
     expect(count(ours)).toBeGreaterThanOrEqual(3999)
   })
 
-  it('and a table of the dead costs turns in Go, and none with us', () => {
+  it('skips probes when the table holds dead members with the faithful policy, and none with the improved one', () => {
     const withDead = (options: BenchOptions): number => {
       const bench = known([2], { ...options, tuning: { ...tuning, gossip: { ...tuning.gossip, toTheDeadMs: 1e9 } } })
       for (let host = 3; host < 13; host++) bench.known(host, host % 2 ? 'dead' : 'left', 1)
@@ -115,7 +115,7 @@ describe('the end of a pass', () => {
 })
 
 describe('probing never targets self, dead or left', () => {
-  it('in each order, at whatever time they go', () => {
+  it('with any probe order, whenever members die or leave', () => {
     for (const options of [go, alone, ours]) {
       const bench = known([2, 3, 4, 5, 6], {
         ...options,
@@ -130,7 +130,7 @@ describe('probing never targets self, dead or left', () => {
   })
 })
 
-describe('in a stable table of n records each is probed at least once in any 2n − 1 turns', () => {
+describe('in a stable table of n records, each is probed at least once in any 2n − 1 probes', () => {
   const sizes = [2, 3, 5, 8, 17, 40]
   const orders = { 'a rota': ours, 'an order of one’s own': alone }
   const cases = Object.entries(orders).flatMap(([title, options]) => sizes.map((n) => [n, title, options] as const))
@@ -147,7 +147,7 @@ describe('in a stable table of n records each is probed at least once in any 2n 
     }
   })
 
-  it('also with holes in the table, where records were', () => {
+  it('even when removed records have left gaps in the table', () => {
     const bench = known(
       Array.from({ length: 30 }, (_, at) => at + 2),
       ours,

@@ -79,7 +79,7 @@ const indirect = (effects: readonly Effect[]): IndirectPing[] =>
     .filter((message): message is IndirectPing => message.type === 'indirect-ping')
 
 describe('a probe', () => {
-  it('pings by name, and tells where to send the answer', () => {
+  it('pings the target by name and includes the reply address', () => {
     const { ping } = probe(two(), 2)
     expect(ping).toEqual({
       type: 'ping',
@@ -91,7 +91,7 @@ describe('a probe', () => {
     })
   })
 
-  it('that is answered in time improves the health score and records the round-trip time', () => {
+  it('that is acknowledged in time improves the health score and records the round-trip time', () => {
     const bench = at(2, two())
     const { ping, startedAt } = probe(bench, 2)
     bench.now = startedAt + 40
@@ -103,7 +103,7 @@ describe('a probe', () => {
     expect(contents(bench.take())).toEqual([])
   })
 
-  it('asks three other members after the timeout, with its own number', () => {
+  it('sends indirect pings with its sequence number to three other members after the timeout', () => {
     const bench = five()
     const { ping, startedAt } = probe(bench, 2)
     bench.take()
@@ -123,7 +123,7 @@ describe('a probe', () => {
       })
   })
 
-  it('that fails reports what was tried, and a suspect that answers how long it was suspected', () => {
+  it('that fails reports what was tried, and a refutation reports how long the suspicion lasted', () => {
     const bench = five()
     const { ping, startedAt } = probe(bench, 2)
     bench.runTo(startedAt + 600)
@@ -154,7 +154,7 @@ describe('a probe', () => {
     expect(relays.sort()).toEqual([endpoint(4), endpoint(5)])
   })
 
-  it('that is answered late, or through a relay, succeeds without a round-trip time', () => {
+  it('that is acknowledged late or through a relay succeeds without a round-trip time', () => {
     const bench = at(3, five())
     const { ping, startedAt } = probe(bench, 2)
     const before = bench.machine.healthScore
@@ -166,7 +166,7 @@ describe('a probe', () => {
     expect(bench.status('n2')).not.toBe('dead')
   })
 
-  it('without an answer makes the target suspect when it ends, not before', () => {
+  it('without an ack makes the target suspect when it ends, not before', () => {
     const bench = two()
     const { startedAt } = probe(bench, 2)
     bench.take()
@@ -225,7 +225,7 @@ describe('a probe', () => {
     expect(checksums(endpoint(2).split(':')[0]!, false)).toEqual([true])
   })
 
-  it('accuses the target at the incarnation that it had at the beginning, so that a refutation in between wins', () => {
+  it('accuses the target at its incarnation from the probe start, so that a refutation in between wins', () => {
     const bench = two()
     const { startedAt } = probe(bench, 2)
     bench.hear(endpoint(2), aliveOf(2, 2))
@@ -234,7 +234,7 @@ describe('a probe', () => {
     expect(reasons(bench.take())).toContain('stale-suspect')
   })
 
-  it('does not count when this process was busy', () => {
+  it('causes no suspicion when the local event loop was blocked', () => {
     const bench = two()
     const { startedAt } = probe(bench, 2)
     bench.give({ kind: 'lag', lagMs: 251 })
@@ -277,7 +277,7 @@ describe('a probe', () => {
     expect(contents(bench.take()).filter((parts) => parts[0] === 'ping').length).toBeLessThanOrEqual(1)
   })
 
-  it('comes at other times with other random numbers', () => {
+  it('starts at a different time for each random seed', () => {
     const first = (seed: number): number => probe(two({ seed, policy: { probeRota: false } }), 2).startedAt
     expect(new Set([1, 2, 3, 4, 5].map(first)).size).toBe(5)
   })
@@ -302,24 +302,24 @@ describe('a failed probe', () => {
   }
   const relays = [endpoint(3), endpoint(4), endpoint(5)]
 
-  it('costs no health when every relay sent a nack', () => {
+  it('leaves the health score unchanged when every relay sent a nack', () => {
     expect(cost(five(), relays)).toBe(0)
   })
 
-  it('costs one for each missing nack', () => {
+  it('raises the health score by one for each missing nack', () => {
     expect(cost(five(), relays.slice(0, 2))).toBe(1)
     expect(cost(five(), [])).toBe(3)
   })
 
-  it('costs nothing for nacks that come after its end, but within a relay’s full timeout', () => {
+  it('does not count nacks as missing that arrive after it ends but within a relay’s full timeout', () => {
     expect(cost(five(), relays, 1050)).toBe(0)
   })
 
-  it('costs one for each relay that sends no nack, however many others send', () => {
+  it('raises the health score by one per relay without a nack, however many nacks other relays send', () => {
     expect(cost(five(), [endpoint(3), endpoint(3), endpoint(3)])).toBe(2)
   })
 
-  it('costs one when no relay can send nacks', () => {
+  it('raises the health score by one when no relay supports nacks', () => {
     expect(cost(two(), [])).toBe(1)
     const old = two()
     member(old, 3, { versions: versionsOf({ protocolMax: 3 }) })
@@ -350,12 +350,12 @@ describe('a ping over a stream', () => {
     return { ping, startedAt, stream }
   }
 
-  it('has the same number, and the rest of the time', () => {
+  it("uses the probe's sequence number and its remaining time", () => {
     const { ping, stream } = fallback(two())
     expect(stream).toMatchObject({ to: endpoint(2), message: ping, expectReply: true, timeoutMs: 500 })
   })
 
-  it('is an answer, and keeps the target alive', () => {
+  it('keeps the target alive when it is acknowledged', () => {
     const bench = at(1, two())
     const { ping, startedAt, stream } = fallback(bench)
     bench.give({
@@ -368,7 +368,7 @@ describe('a ping over a stream', () => {
     expect(bench.machine.healthScore).toBe(0)
   })
 
-  it('does not count with another number, another message, or an error', () => {
+  it('fails on a different sequence number, another message type, or an error', () => {
     for (const reply of ['number', 'type', 'failure'] as const) {
       const bench = two()
       const { ping, startedAt, stream } = fallback(bench)
@@ -386,7 +386,7 @@ describe('a ping over a stream', () => {
     }
   })
 
-  it('is not sent to old members, or when it is switched off', () => {
+  it('is not sent to members with an old protocol version, or when streamFallback is off', () => {
     const old = new Bench({ tuning: probing })
     member(old, 2, { versions: versionsOf({ protocolMax: 2 }) })
     expect(fallback(old).stream).toBeUndefined()
@@ -433,14 +433,14 @@ describe('a relay', () => {
     return { bench, packet: packet!, ping: packet!.parts[0]!.message as Ping }
   }
 
-  it('pings the target with its own number and address', () => {
+  it('pings the target with its own sequence number and address', () => {
     const { packet, ping } = relaying()
     expect(packet.to).toBe(endpoint(2))
     expect(ping).toMatchObject({ type: 'ping', node: 'n2', sourceAddress: ip(1), sourceNode: 'me' })
     expect(ping.seqNo).not.toBe(77)
   })
 
-  it('passes the ack on with the first number and without payload, and then sends no nack', () => {
+  it('forwards the ack with the original sequence number and no payload, and then sends no nack', () => {
     const { bench, ping } = relaying()
     const [packet] = packets(bench.hear(endpoint(2), { type: 'ack', seqNo: ping.seqNo, payload: Uint8Array.of(1, 2) }))
     expect(packet?.to).toBe(endpoint(3))
@@ -449,7 +449,7 @@ describe('a relay', () => {
     expect(contents(bench.take()).flat()).not.toContain('nack')
   })
 
-  it('sends a nack after four fifths of its timeout, and still passes a later ack on', () => {
+  it('sends a nack after 80% of its timeout, and still forwards a later ack', () => {
     const { bench, ping } = relaying()
     bench.runTo(399)
     expect(contents(bench.take()).flat()).not.toContain('nack')
@@ -488,7 +488,7 @@ describe('a relay', () => {
     expect(reasons(new Bench().hear(endpoint(3), request({ target: null })))).toEqual(['address-length'])
   })
 
-  it('that is due first is handled first', () => {
+  it('handles the relayed ping with the earliest deadline first', () => {
     const bench = new Bench()
     bench.hear(endpoint(3), request({ seqNo: 1, nack: false }))
     bench.now = 10
@@ -502,7 +502,7 @@ describe('a relay', () => {
 })
 
 describe('a ping from another member', () => {
-  it('is answered with its number, at the address that it names', () => {
+  it('is acknowledged with its sequence number at its stated source address', () => {
     const bench = five()
     const [packet] = packets(
       bench.hear(endpoint(3), { ...pingFor('me'), sourceAddress: ip(3), sourcePort: 7000, sourceNode: 'n3' } as Ping),
@@ -511,7 +511,7 @@ describe('a ping from another member', () => {
     expect(packet?.parts[0]?.message).toMatchObject({ type: 'ack', seqNo: 7 })
   })
 
-  it('without an address is answered at the sender’s', () => {
+  it('without a source address is acknowledged at the sender’s address', () => {
     for (const changes of [{}, { sourceAddress: ip(3), sourcePort: 0 }]) {
       const [packet] = packets(new Bench().hear('10.9.9.9:1', { ...pingFor('me'), ...changes } as Ping))
       expect(packet?.to).toBe('10.9.9.9:1')
@@ -557,7 +557,7 @@ describe('a ping from another member', () => {
   })
 })
 
-describe('a ping of the application', () => {
+describe('an application ping', () => {
   it('gives the round-trip time, and changes nothing else', () => {
     const bench = two({ tuning: { ...probing, probe: { ...probing.probe, intervalMs: 0 } } })
     const [packet] = packets(bench.give({ kind: 'ping', request: 5, node: 'n2', address: endpoint(2) }))
@@ -569,7 +569,7 @@ describe('a ping of the application', () => {
     expect(bench.machine.member('n2')?.rttMs).toBeUndefined()
   })
 
-  it('without an answer ends after the timeout', () => {
+  it('without an ack ends after the timeout', () => {
     const bench = two({ tuning: { ...probing, probe: { ...probing.probe, intervalMs: 0 } } })
     bench.give({ kind: 'ping', request: 5, node: 'n2', address: endpoint(2) })
     bench.runTo(499)

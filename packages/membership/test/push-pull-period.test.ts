@@ -14,8 +14,8 @@ function nextRound(bench: Bench): { readonly at: number; readonly exchange: numb
   }
 }
 
-describe('the period of push/pull', () => {
-  it.each(['answered', 'failed'])('begins when the exchange before has %s', (end) => {
+describe('the push/pull interval', () => {
+  it.each(['answered', 'failed'])('starts when the previous push/pull ends (%s)', (end) => {
     const bench = new Bench({ tuning })
     bench.hear(endpoint(2), aliveOf(2, 1))
     const { at, exchange } = nextRound(bench)
@@ -25,7 +25,7 @@ describe('the period of push/pull', () => {
     expect(nextRound(bench).at).toBe(at + 9000 + 30_000)
   })
 
-  it('is not changed by exchanges that are asked for', () => {
+  it('is not affected by explicitly requested push/pulls', () => {
     const bench = new Bench({ tuning })
     bench.hear(endpoint(2), aliveOf(2, 1))
     const { at, exchange } = nextRound(bench)

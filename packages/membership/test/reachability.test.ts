@@ -35,7 +35,7 @@ function member() {
 }
 
 describe('a member', () => {
-  it('that is accused again and again without a ping is not reached, until one comes', () => {
+  it('that is repeatedly accused and receives no ping reports itself unreachable until a ping arrives', () => {
     const { pass, accuse, ping, said } = member()
     accuse()
     accuse()
@@ -51,7 +51,7 @@ describe('a member', () => {
     expect(said()).toEqual(['reached'])
   })
 
-  it('is reached as long as pings come, however often it is accused', () => {
+  it('counts as reachable while pings arrive, however often it is accused', () => {
     const { pass, accuse, ping, said } = member()
     for (let round = 0; round < 20; round++) {
       pass(silentMs)
@@ -65,7 +65,7 @@ describe('a member', () => {
     expect(said()).toEqual([])
   })
 
-  it('that is pinged on streams only gets no packets', () => {
+  it('that is pinged only on streams reports that its packets are blocked', () => {
     const { pass, pingOnStream, said } = member()
     for (let count = 0; count < 3; count++) {
       pingOnStream()
@@ -96,7 +96,7 @@ async function cluster(addresses: () => readonly string[], advertised: string) {
   return { world, seed, lost, warnings }
 }
 
-it('says once that others cannot reach its address, what to set, and which addresses it has', async () => {
+it('warns once that peers cannot reach its address, with a remedy and the addresses of the host', async () => {
   const { world, seed, lost, warnings } = await cluster(() => ['127.0.0.1', '10.0.0.5', 'fe80::1'], '10.9.9.9:7946')
   await world.pass(60_000)
   const message = expect.stringMatching(
@@ -107,13 +107,13 @@ it('says once that others cannot reach its address, what to set, and which addre
   expect(seed.problems()).toEqual([])
 })
 
-it('names only the other address of a machine with two networks', async () => {
+it('suggests only the other address of a host with two networks', async () => {
   const { world, lost } = await cluster(() => ['10.9.9.9', '10.0.0.5'], '10.9.9.9:7946')
   await world.pass(60_000)
   expect(lost.problems()).toMatchObject([{ message: expect.stringContaining('(this machine has 10.0.0.5)') }])
 })
 
-it('says that the machine has lost its address', async () => {
+it('warns when the host has lost the advertised address', async () => {
   let addresses = ['10.0.0.5']
   const { world, lost, warnings } = await cluster(() => addresses, '10.0.0.5:7946')
   await world.pass(60_000)
@@ -123,7 +123,7 @@ it('says that the machine has lost its address', async () => {
   expect(lost.problems()).toEqual([{ code: 'HEARSAY_ADDRESS_GONE', message }])
 })
 
-it('says that others do not accept it, though they answer', async () => {
+it('warns when peers respond but do not admit it', async () => {
   const world = new World()
   const network = world.network({ delayMs: 1 })
   const allowedCidrs = ['10.0.0.0/29']

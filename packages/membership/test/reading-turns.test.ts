@@ -12,7 +12,7 @@ import { nodeSystem } from '../src/io/system.ts'
 import { Memberlist } from '../src/memberlist.ts'
 import { Host } from './host.ts'
 
-describe('a turn', () => {
+describe('a decoding turn', () => {
   const start = () => {
     const host = new Host()
     const turns = new ReadingTurns(host)
@@ -27,7 +27,7 @@ describe('a turn', () => {
     return { host, turns, read, arrival }
   }
 
-  it('ends after ten milliseconds, and the smallest message is the first of the next one', () => {
+  it('ends after ten milliseconds, and the next one starts with the smallest message', () => {
     const { host, turns, read, arrival } = start()
     for (const sizeBytes of [7, 8, 3, 2, 1]) turns.take(arrival(sizeBytes, 6))
     expect(read).toEqual([7, 8])
@@ -37,7 +37,7 @@ describe('a turn', () => {
     expect(read).toEqual([7, 8, 1, 2, 3])
   })
 
-  it('leaves out what is not to be read any more', () => {
+  it('skips messages that were removed from the queue', () => {
     const { host, turns, read, arrival } = start()
     const gone = arrival(1, 1)
     for (const each of [arrival(9, 50), gone, arrival(2, 1)]) turns.take(each)
@@ -47,7 +47,7 @@ describe('a turn', () => {
   })
 })
 
-describe('packets that expand to much', () => {
+describe('packets with a large decompressed size', () => {
   const MIB = 1024 * 1024
   const start = () => {
     const host = new Host()
@@ -66,7 +66,7 @@ describe('packets that expand to much', () => {
     return { host, packets, heard, send }
   }
 
-  it('are refused when they are too much for one second, but not smaller ones', () => {
+  it('are rejected above the per-second byte budget, while smaller ones are still decoded', () => {
     const { host, send } = start()
     const large = Array.from({ length: 20 }, () => send(39 * MIB))
     const readCount = large.lastIndexOf('user') + 1
@@ -82,7 +82,7 @@ describe('packets that expand to much', () => {
     expect(send(40 * MIB + 1)).toBe('too-large')
   })
 
-  it('are refused when they bring too many messages for one second', () => {
+  it('are rejected when their messages exceed the per-second budget', () => {
     const { packets, heard } = start()
     const messages = Array.from({ length: 255 }, () => Part.of({ type: 'user', payload: new Uint8Array(0) }))
     const part = encodePacket(messages)
@@ -96,12 +96,12 @@ describe('packets that expand to much', () => {
     expect(heard.at(-1)!.drops).toMatchObject([{ reason: 'too-many-expanded-bytes' }])
   })
 
-  it('are read as fast as members of dskit send them: 15 of 10 MiB in a second', () => {
+  it('are decoded at the rate that dskit members send them: 15 of 10 MiB per second', () => {
     const { send } = start()
     expect(Array.from({ length: 15 }, () => send(10 * MIB))).toEqual(Array(15).fill('user'))
   })
 
-  it('wait in a bounded number', () => {
+  it('are queued only up to a limit', () => {
     const host = new Host()
     const turns = new ReadingTurns(host)
     const heard: ReadPacket[] = []
@@ -160,7 +160,7 @@ describe('a member that receives many large messages at once', () => {
   })
 })
 
-it('a member that closes while a connection request waits for its turn does not read it', async () => {
+it('a member that closes while a connection request is queued for decoding does not read it', async () => {
   const postponed: (() => void)[] = []
   const real = nodeSystem()
   let extraMs = 0

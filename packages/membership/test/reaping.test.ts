@@ -30,7 +30,7 @@ describe('the record of a dead or left member', () => {
     }
   })
 
-  it('is removed together with what is queued about it', () => {
+  it('is removed together with its queued broadcast', () => {
     const bench = new Bench({ tuning })
     bench.known(2, 'dead', 1)
     expect(bench.piggyback().some((message) => 'node' in message && message.node === 'n2')).toBe(true)
@@ -38,7 +38,7 @@ describe('the record of a dead or left member', () => {
     expect(bench.piggyback().some((message) => 'node' in message && message.node === 'n2')).toBe(false)
   })
 
-  it('is kept for the whole time again when the member was back in between', () => {
+  it('is kept for the full retention time again if the member rejoined in between', () => {
     const bench = new Bench({ tuning })
     bench.known(2, 'dead', 1)
     bench.runTo(3000)
@@ -49,7 +49,7 @@ describe('the record of a dead or left member', () => {
     expect(bench.status('n2')).toBeUndefined()
   })
 
-  it('is removed at most once in a second, or a quarter of the time, together with others', () => {
+  it('is reaped in batches, at most once per second or per quarter of the retention time', () => {
     const bench = new Bench({ tuning })
     const reapedAt: number[] = []
     for (let host = 2; host < 60; host++) {
@@ -66,7 +66,7 @@ describe('the record of a dead or left member', () => {
     for (const [at, time] of reapedAt.slice(1).entries()) expect(time - reapedAt[at]!).toBeGreaterThanOrEqual(1000)
   })
 
-  it('needs one entry, however often the member comes and goes', () => {
+  it('needs only one removal entry, however often the member fails and rejoins', () => {
     const noBytes = new Uint8Array(0)
     const record = { name: 'me', address: ip(1), port: 1, meta: noBytes, versions: null, incarnation: 1, evidence: 1 }
     const table = new PeerColumns({ ...record, status: 'alive', statusSinceMs: 0 })

@@ -71,7 +71,7 @@ const options: fc.Arbitrary<BenchOptions> = fc.constantFrom(
 )
 
 describe('a state that was received as bytes', () => {
-  it('has the same effect as its records', () => {
+  it('has the same effect as the equivalent decoded records', () => {
     const seen = new Set<string>()
     fc.assert(
       fc.property(history, states, options, fc.boolean(), fc.boolean(), (known, nodes, given, isJoin, isRequest) => {
@@ -99,7 +99,7 @@ describe('a state that was received as bytes', () => {
 })
 
 describe('a state that is sent as the reply', () => {
-  it('is what was known before the request was merged', () => {
+  it('reflects the table before the request was merged', () => {
     const bench = new Bench({ meta: Uint8Array.of(1) })
     bench.known(3, 'alive', 2)
     bench.known(4, 'dead', 5)

@@ -58,7 +58,7 @@ describe('members that failed', () => {
     expect(all.every(({ sentCount }) => sentCount === 0)).toBe(true)
   })
 
-  it('are contacted at intervals that vary by a fifth, differently for each member', () => {
+  it('are contacted at intervals with 20% jitter, which differs per member', () => {
     const times = contacts(bench(0, 1), 50).map(({ at }) => at)
     const gaps = times.slice(1).map((at, before) => at - times[before]!)
     for (const gap of gaps) {
@@ -80,7 +80,7 @@ describe('members that failed', () => {
     expect(contacts(bench(3, 40), 30)).toHaveLength(30)
   })
 
-  it('are forgotten after the configured time, and then there is no deadline', () => {
+  it('are forgotten after the configured time, leaving no deadline', () => {
     const made = bench(0, 1, { tuning: tuned({ forgetAfterMs: 5000 }) })
     const all = contacts(made, 100)
     expect(all.length).toBeGreaterThanOrEqual(4)
@@ -88,7 +88,7 @@ describe('members that failed', () => {
     expect(made.machine.nextDeadline()?.reason).not.toBe('rejoin')
   })
 
-  it('are contacted also after their records are removed, and no longer when they are back', () => {
+  it('are contacted even after their records are reaped, and no longer once they have rejoined', () => {
     const made = bench(0, 1, { tuning: tuned({}, 2000) })
     made.runTo(10_000)
     expect(made.machine.member('n50')).toBeUndefined()
@@ -110,7 +110,7 @@ describe('members that failed', () => {
     }
   })
 
-  it('are remembered in twice the largest number of members, the latest ones', () => {
+  it('are remembered up to twice the peak member count, keeping the latest', () => {
     const made = new Bench({ tuning: tuned({ forgetAfterMs: 10_000_000 }) })
     // At most two members are live at once: the local one and one other.
     for (let host = 50; host < 60; host++) {
@@ -129,7 +129,7 @@ describe('members that failed', () => {
     ['a cluster answers that has its name at another address', 'n50', 52, 0, false],
     ['a cluster answers that suspects it', 'n50', 50, 1, false],
     ['a cluster answers that has it as dead', 'n50', 50, 2, false],
-  ])('get the state only when they have answered: %s', (_, name, host, state, isJoined) => {
+  ])('are sent the local state only if they are the ones that respond: %s', (_, name, host, state, isJoined) => {
     const made = bench(0, 1)
     made.runTo(made.machine.nextDeadline()!.at)
     const [inquiry] = streams(made.take())
@@ -165,7 +165,7 @@ describe('a member that is declared dead during its probe', () => {
   })
 })
 
-describe('two halves of a cluster that have each other as dead', () => {
+describe('two halves of a cluster that have declared each other dead', () => {
   it('are one cluster again after the partition, but not with rejoining off', () => {
     for (const [rejoin, together] of [
       [{ intervalMs: 5000, forgetAfterMs: 10_000_000 }, 4],
@@ -185,7 +185,7 @@ describe('two halves of a cluster that have each other as dead', () => {
   })
 })
 
-describe('a member that left and comes back', () => {
+describe('a member that left and rejoins', () => {
   it('has the next incarnation, announces itself, and is accepted', () => {
     const cluster = new Cluster(3, { tuning: lan })
     cluster.join()
@@ -202,7 +202,7 @@ describe('a member that left and comes back', () => {
     expect(cluster.settled.filter(({ request }) => request === 3)).toMatchObject([{ outcome: { result: 'done' } }])
   })
 
-  it('must have left before', () => {
+  it('gets not-left if it had not left', () => {
     const made = new Bench({ tuning: tuned() })
     const effects = made.give({ kind: 'rejoin', request: 3 })
     expect(settled(effects)).toEqual([{ type: 'rejoin', result: 'not-left' }])
@@ -224,11 +224,11 @@ describe('a member that left and comes back', () => {
   })
 })
 
-describe('a member without others', () => {
+describe('an isolated member', () => {
   const joins = (bench: Bench): string[] =>
     streams(bench.take()).flatMap(({ to, message }) => (message.type === 'push-pull' && message.join ? [to] : []))
 
-  it('joins one that pings it, since it has restarted and the others have not noticed', () => {
+  it('joins a member that pings it, since it must have restarted unnoticed', () => {
     const bench = new Bench({ tuning: tuned() })
     bench.hear(endpoint(5), pingFor('me'))
     bench.hear(endpoint(6), pingFor('me'))
@@ -240,19 +240,19 @@ describe('a member without others', () => {
     expect(joins(bench)).toEqual([endpoint(6)])
   })
 
-  it('does not join one that means another member, or does not say whom', () => {
+  it('does not join the sender of a ping that names another member or none', () => {
     const bench = new Bench({ tuning: tuned() })
     bench.hear(endpoint(5), pingFor('other'), pingFor(''))
     expect(joins(bench)).toEqual([])
   })
 
-  it('joins one that pings it, too, if it heard of another member, but has no state from anybody', () => {
+  it('also joins a member that pings it when it knows a peer but has received no state', () => {
     const bench = new Bench({ tuning: tuned() })
     bench.hear(endpoint(5), aliveOf(2, 1), pingFor('me'))
     expect(joins(bench)).toEqual([endpoint(5)])
   })
 
-  it('joins nobody who pings it once it has the state of a member, or has left, or behaves as memberlist', () => {
+  it('does not join the sender of a ping after receiving a state, after leaving, or with the faithful policy', () => {
     const known = new Bench({ tuning: tuned() })
     known.known(2, 'alive', 1)
     known.give({ kind: 'stream-request', exchange: -1, from: endpoint(2), message: stateOf([]) })

@@ -104,7 +104,7 @@ describe('packetSizeBytes', () => {
     expect(largest).toBeGreaterThan(packetSizeBytes - 50)
   })
 
-  it('does not hold back an announcement that is larger', async () => {
+  it('does not block an alive message that exceeds it', async () => {
     const { world, members } = await cluster(3, () => true, { packetSizeBytes: 512 })
     await world.pass(10_000)
     void members[0]!.updateMeta(noise(512, 1))

@@ -31,7 +31,7 @@ describe('parsing a seed', () => {
     ['2600:1f14:e22:1501:f9a:2e0c:a167:67e8', '2600:1f14:e22:1501:f9a:2e0c:a167:67e8', P],
     ['members.internal:1', 'members.internal', 1],
     ['members.internal:65535', 'members.internal', 65_535],
-  ])('%s is %s, port %i', (text, host, port) => {
+  ])('%s has host %s and port %i', (text, host, port) => {
     expect(parseSeed(text, P)).toMatchObject({ kind: 'plain', host, port })
   })
 
@@ -40,7 +40,7 @@ describe('parsing a seed', () => {
     ['dnssrv+_gossip._tcp.internal', 'dnssrv', '_gossip._tcp.internal', undefined],
     ['dnssrv+_gossip._tcp.internal:80', 'dnssrv', '_gossip._tcp.internal', 80],
     ['dnssrvnoa+_gossip._tcp.internal', 'dnssrvnoa', '_gossip._tcp.internal', undefined],
-  ])('%s is a lookup of its own', (text, kind, host, port) => {
+  ])('%s is parsed as a DNS lookup seed', (text, kind, host, port) => {
     expect(parseSeed(text, P)).toMatchObject({ kind, host, port })
   })
 
@@ -54,7 +54,7 @@ describe('parsing a seed', () => {
     '',
     'http://localhost',
     'one two',
-  ])('refuses %j, and says which seed it was', (text) => {
+  ])('rejects %j and names the seed in the reason', (text) => {
     const seed = parseSeed(text, P)
     expect(seed).toHaveProperty('reason')
     expect((seed as { reason: string }).reason.startsWith(text)).toBe(true)
@@ -64,14 +64,14 @@ describe('parsing a seed', () => {
     expect(parseSeed('dns+members.internal', P)).toMatchObject({ reason: expect.stringContaining(':7946') })
   })
 
-  it('names the possible lookups when there is an unknown one', () => {
+  it('lists the valid lookup prefixes when given an unknown one', () => {
     expect(parseSeed('consul+members:80', P)).toMatchObject({
       reason: expect.stringMatching(/dns\+.*dnssrv\+.*dnssrvnoa\+/),
     })
   })
 })
 
-describe('looking a seed up', () => {
+describe('resolving a seed', () => {
   it.each([
     ['10.0.0.1', '10.0.0.1:7946'],
     ['10.0.0.1:80', '10.0.0.1:80'],
@@ -84,13 +84,13 @@ describe('looking a seed up', () => {
     expect(await resolveSeed(text, P, noResolver)).toEqual({ text, addresses: [address], reason: undefined })
   })
 
-  it('takes every address of a host, of both families, each once', async () => {
+  it('returns every IPv4 and IPv6 address of a host, without duplicates', async () => {
     const dns = resolver({ 'members.internal': ['10.0.0.1', '2001:db8::1', '10.0.0.1'] })
     for (const text of ['members.internal:80', 'dns+members.internal:80'])
       expect((await resolveSeed(text, P, dns)).addresses).toEqual(['10.0.0.1:80', '[2001:db8::1]:80'])
   })
 
-  it('takes ports from the SRV record, unless the seed has one', async () => {
+  it('uses the ports from the SRV record, unless the seed has one', async () => {
     const dns = resolver(
       { 'a.internal': ['10.0.0.1'], 'b.internal': ['10.0.0.2'] },
       {
@@ -108,7 +108,7 @@ describe('looking a seed up', () => {
     }
   })
 
-  it('explains a name that does not exist: the seed, the cause, what to do', async () => {
+  it('reports a nonexistent name with the seed, the cause and a remedy', async () => {
     const { addresses, reason } = await resolveSeed('nobody.internal:80', P, resolver({}))
     expect(addresses).toEqual([])
     expect(reason).toMatch(/^nobody\.internal:80: .*ENOTFOUND.*check the name/)
@@ -131,7 +131,7 @@ describe('looking a seed up', () => {
       expect((await resolveSeed(text, P, broken)).reason).toEqual(expect.stringContaining(text))
   })
 
-  it('ignores addresses of a resolver that are not valid', async () => {
+  it('ignores invalid addresses from the resolver', async () => {
     const dns = resolver({ 'odd.internal': ['999.1.1.1', 'fe80::1%eth0', '10.0.0.1'] })
     expect((await resolveSeed('odd.internal', P, dns)).addresses).toEqual(['10.0.0.1:7946'])
   })

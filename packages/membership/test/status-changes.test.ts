@@ -78,7 +78,7 @@ describe('an alive message', () => {
     expect(types(new Bench().hear(peer, aliveOf(2, 1, { node: longer })))).toEqual([])
   })
 
-  it('or an accusation with an accuser’s name of more than 255 bytes is ignored, and not passed on', () => {
+  it('or an accusation with an accuser’s name of more than 255 bytes is ignored and not rebroadcast', () => {
     const bench = new Bench()
     bench.hear(peer, aliveOf(2, 1))
     for (const type of ['suspect', 'dead'] as const)
@@ -100,7 +100,7 @@ describe('an alive message', () => {
     expect(bench.machine.member('n2')?.address).toBe(endpoint(2))
   })
 
-  it('from another address than that of a live member is a conflict, and changes nothing', () => {
+  it('for a live member from a different address is a conflict, and changes nothing', () => {
     for (const status of ['alive', 'suspect', 'dead'] as const) {
       const bench = new Bench()
       bench.known(2, status, 1)
@@ -140,7 +140,7 @@ describe('an alive message', () => {
     expect(bench.piggyback()).toContainEqual(aliveOf(2, 2, { address: mapped }))
   })
 
-  it('that is not newer is ignored, and a live member is not reminded of anything', () => {
+  it('that is not newer is ignored, and triggers no reminder to an alive member', () => {
     const bench = new Bench()
     bench.known(2, 'alive', 3)
     const effects = bench.hear(peer, aliveOf(2, 3))
@@ -188,7 +188,7 @@ describe('an accusation', () => {
     expect(at(4)).toEqual(['stale-suspect', 'stale-dead'])
   })
 
-  it('of a member that is gone is ignored: dead never becomes left', () => {
+  it('of a dead or left member is ignored: dead never becomes left', () => {
     for (const status of ['dead', 'left'] as const) {
       const bench = new Bench()
       bench.known(2, status, 5)
@@ -225,7 +225,7 @@ describe('an accusation', () => {
     }
   })
 
-  it('with one of the highest incarnations is ignored when it was received', () => {
+  it('with an incarnation near the maximum is ignored when it comes from a peer', () => {
     const bench = new Bench()
     bench.hear(peer, aliveOf(2, 2 ** 32 - 3))
     expect(reasons(bench.hear(peer, { type: 'suspect', incarnation: 2 ** 32 - 3, node: 'n2', from: 'x' }))).toEqual([
@@ -244,7 +244,7 @@ describe('a message about the local member', () => {
     ['left', (incarnation) => ({ type: 'dead', incarnation, node: 'me', from: 'me' })],
   ]
   for (const [name, claim] of cases) {
-    it(`is refuted above it, when it is ${name} and not from the past`, () => {
+    it(`is refuted with a higher incarnation when it says ${name} and is not stale`, () => {
       const bench = new Bench({ initialIncarnation: 5 })
       expect(reasons(bench.hear(peer, claim(4)))).toHaveLength(1)
       expect(bench.machine.self.incarnation).toBe(5)
@@ -305,10 +305,10 @@ describe('a message about the local member', () => {
   })
 })
 
-describe('a member that is alive, but suspect, dead or left here', () => {
+describe('a running member that is recorded as suspect, dead or left', () => {
   const stale = (bench: Bench) => bench.hear(peer, aliveOf(2, 5))
 
-  it('gets a reminder of what it has to refute, at its own address', () => {
+  it('is sent the accusation to refute at its own address', () => {
     for (const [status, message] of [
       ['suspect', { type: 'suspect', incarnation: 5, node: 'n2', from: 'me' }],
       ['dead', { type: 'dead', incarnation: 5, node: 'n2', from: 'me' }],
@@ -322,7 +322,7 @@ describe('a member that is alive, but suspect, dead or left here', () => {
     }
   })
 
-  it('gets it at most once in a third of gossip.toTheDeadMs', () => {
+  it('is sent the accusation at most once per third of gossip.toTheDeadMs', () => {
     const bench = new Bench()
     bench.known(2, 'dead', 5)
     const sent = [0, 9_999, 10_000, 10_001].map((at) => {
@@ -332,14 +332,14 @@ describe('a member that is alive, but suspect, dead or left here', () => {
     expect(sent).toEqual([1, 0, 1, 0])
   })
 
-  it('gets none with the switch off', () => {
+  it('is sent no accusation with echoAccusations off', () => {
     const bench = new Bench({ policy: { echoAccusations: false } })
     bench.known(2, 'dead', 5)
     expect(contents(stale(bench))).toEqual([])
   })
 })
 
-describe('events', () => {
+describe('membership events', () => {
   it('begin with the join of the local member', () => {
     const bench = new Bench()
     expect(bench.machine.self.isSelf).toBe(true)

@@ -40,7 +40,7 @@ function askedOf(options: BenchOptions = {}, meanwhile: (bench: Bench) => void =
 }
 
 describe('a suspect', () => {
-  it('is probed again after each half of the shortest timeout, until it is declared dead', () => {
+  it('is probed again after every half of the minimum timeout, until it is declared dead', () => {
     const asked = askedOf()
     expect(asked.map(({ at }) => at)).toEqual([1, 2, 3, 4, 5].map((halves) => halves * HALF_MS))
     expect(asked.slice(0, 1)).toEqual([
@@ -55,12 +55,12 @@ describe('a suspect', () => {
     ])
   })
 
-  it('is told the highest known incarnation, which it has to exceed', () => {
+  it('is sent the highest known incarnation, which its refutation must exceed', () => {
     const [asked] = askedOf({}, (bench) => bench.hear(peer, { type: 'suspect', incarnation: 9, node: 'n2', from: 'y' }))
     expect(asked?.messages[1]).toMatchObject({ type: 'suspect', incarnation: 9 })
   })
 
-  it('is not probed again after it refuted, but for its next suspicion', () => {
+  it('is not probed again after refuting, until it is suspected again', () => {
     expect(askedOf({}, (bench) => bench.hear(peer, aliveOf(2, 6)))).toEqual([])
     const again = askedOf({}, (bench) => {
       bench.runTo(1000)
@@ -80,7 +80,7 @@ describe('a suspect', () => {
     expect(asked.size).toBe(suspects)
   })
 
-  it('is not probed again with the switch off', () => {
+  it('is not probed again with hearings off', () => {
     expect(askedOf(off)).toEqual([])
   })
 
@@ -96,11 +96,11 @@ describe('a suspect', () => {
   })
 })
 
-describe('the answer to a ping', () => {
+describe('the ack for a ping', () => {
   const answer = (bench: Bench, ...messages: Parameters<Bench['hear']>[1][]) =>
     packets(bench.hear(peer, ...messages)).map(({ parts }) => parts.map(({ message }) => message))
 
-  it('refutes the accusation that came with it', () => {
+  it('refutes an accusation that arrived with the ping', () => {
     const bench = new Bench()
     expect(answer(bench, pingFor('me'), suspectMe)).toEqual([
       [
@@ -110,7 +110,7 @@ describe('the answer to a ping', () => {
     ])
   })
 
-  it('refutes it also when that was done long ago, and nothing is queued', () => {
+  it('repeats the refutation even if it was made long ago and is no longer queued', () => {
     const bench = new Bench()
     bench.hear(peer, suspectMe)
     while (bench.machine.queueDepths().control.items > 0) bench.piggyback()
@@ -119,7 +119,7 @@ describe('the answer to a ping', () => {
     expect(bench.machine.counts().refutations).toBe(1)
   })
 
-  it('says that this member has left', () => {
+  it('carries the leave message when this member has left', () => {
     const bench = new Bench()
     bench.give({ kind: 'leave', request: 1, timeoutMs: 1000 })
     for (const _ of [1, 2, 3, 4, 5, 6])
@@ -131,7 +131,7 @@ describe('the answer to a ping', () => {
       ])
   })
 
-  it('goes in two packets when one is too small', () => {
+  it('is split into two packets when one is too small', () => {
     let payload = new Uint8Array(0)
     const bench = new Bench({ hooks: { ackPayload: () => payload } })
     bench.hear(peer, suspectMe)
@@ -140,14 +140,14 @@ describe('the answer to a ping', () => {
     expect(answer(bench, pingFor('me'), suspectMe).map((messages) => messages.length)).toEqual([1, 1])
   })
 
-  it('is only an ack and broadcasts with the switch off', () => {
+  it('carries only the usual broadcasts with hearings off', () => {
     const bench = new Bench(off)
     while (bench.machine.queueDepths().control.items > 0) bench.piggyback()
     expect(answer(bench, pingFor('me'), suspectMe)).toEqual([[{ type: 'ack', seqNo: 7, payload: null }]])
   })
 })
 
-describe('a member that left, and is said to be alive', () => {
+describe('a member that has left and receives an alive message about itself', () => {
   const forged = (changes = {}) => ({ ...aliveOf(1, 9), node: 'me', ...changes })
   const departed = (options: BenchOptions = {}): Bench => {
     const bench = new Bench(options)
@@ -163,7 +163,7 @@ describe('a member that left, and is said to be alive', () => {
     expect(bench.piggyback()).toContainEqual({ type: 'dead', incarnation: 9, node: 'me', from: 'me' })
   })
 
-  it('ignores it for another address, or an older incarnation', () => {
+  it('ignores the message if it has another address or an older incarnation', () => {
     for (const message of [forged({ port: 1 }), forged({ incarnation: 1 })]) {
       const bench = departed()
       expect(reasons(bench.hear(peer, message))).toEqual(['alive-after-leave'])
@@ -171,7 +171,7 @@ describe('a member that left, and is said to be alive', () => {
     }
   })
 
-  it('ignores it with the switch off', () => {
+  it('ignores the message with hearings off', () => {
     expect(reasons(departed(off).hear(peer, forged()))).toEqual(['alive-after-leave'])
   })
 })

@@ -63,8 +63,8 @@ describe('the timeouts of a suspicion', () => {
   })
 })
 
-describe('a table of timeouts', () => {
-  it('has the timeouts for the requested size, whatever was asked before', () => {
+describe('the memoized suspicion timeouts', () => {
+  it('match the requested cluster size, regardless of earlier calls', () => {
     const timetable = suspicionTimetable(lan, noResearch)
     fc.assert(
       fc.property(fc.nat(6), fc.boolean(), (n, isDecisive) => {
@@ -90,7 +90,7 @@ describe('a suspicion', () => {
     expect(episode.confirmedBy).toEqual(['b', 'c'])
   })
 
-  it('ends between the minimum and the maximum, and never later than before', () => {
+  it('expires between the minimum and maximum timeouts, and confirmations never delay it', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 4 }),
@@ -135,7 +135,7 @@ describe('a suspicion', () => {
     expect(queued()).toMatchObject({ type: 'suspect', from: 'b' })
   })
 
-  it('ends with a dead member and its evidence, sooner with more confirmations', () => {
+  it('ends with a fail event and its evidence, sooner with more confirmations', () => {
     const bench = suspected()
     for (const from of ['b', 'c']) bench.hear(endpoint(3), { type: 'suspect', incarnation: 1, node: 'n2', from })
     bench.runTo(3_999)
@@ -198,7 +198,7 @@ describe('the local health score', () => {
     expect(scores).toEqual([0, 0, 0, 1, 0, 7, 6, 5, 4, 3, 2, 1, 0, 0])
   })
 
-  it('makes durations longer, and reports whether it changed', () => {
+  it('scales durations, and reports whether it changed', () => {
     const health = new LocalHealth(3)
     expect([1, 1, 1, -1].map((delta) => health.apply(delta))).toEqual([true, true, false, true])
     expect(health.scale(1000)).toBe(2000)

@@ -3,11 +3,11 @@
 import { describe, expect, it } from 'vitest'
 import { nodeSystem, secretKeys } from '../src/io/system.ts'
 
-describe('random numbers in production', () => {
+describe('the production random source', () => {
   const { random } = nodeSystem()
   const drawn = Array.from({ length: 20_000 }, random)
 
-  it('is spread evenly from 0 to below 1', () => {
+  it('is uniformly distributed in [0, 1)', () => {
     const counts = Array<number>(16).fill(0)
     for (const each of drawn) {
       expect(each).toBeGreaterThanOrEqual(0)
@@ -25,14 +25,14 @@ describe('random numbers in production', () => {
     }
   })
 
-  it('never repeats a number, nor one of another process', () => {
+  it('never repeats a number, within one instance or across instances', () => {
     const other = nodeSystem()
     expect(new Set([...drawn, ...drawn.map(() => other.random())]).size).toBe(2 * drawn.length)
   })
 })
 
-describe('secret keys', () => {
-  it('are never the same', () => {
+describe('secret hash keys', () => {
+  it('differ on every call', () => {
     expect(secretKeys(4)).toHaveLength(4)
     expect(secretKeys(4)).not.toEqual(secretKeys(4))
   })

@@ -44,7 +44,7 @@ describe('a member whose record was removed', () => {
     expect(types(reaped().hear(peer, aliveOf(2, 6)))).toEqual(['join n2'])
   })
 
-  it('is known by the highest incarnation of all messages, not only by that of its record', () => {
+  it('must exceed the highest incarnation seen in any message, not only that of its record', () => {
     const bench = new Bench({ tuning })
     bench.known(2, 'dead', 5)
     bench.hear(peer, { type: 'dead', incarnation: 9, node: 'n2', from: 'x' })
@@ -66,7 +66,7 @@ describe('a member whose record was removed', () => {
     expect(types(bench.hear(peer, aliveOf(2, 5)))).toEqual(['join n2'])
   })
 
-  it('is told at its own address what it has to refute, when it is back with a lower incarnation', () => {
+  it('is sent the accusation to refute at its own address when it returns with a lower incarnation', () => {
     for (const [status, from] of [
       ['dead', 'me'],
       ['left', 'n2'],
@@ -83,7 +83,7 @@ describe('a member whose record was removed', () => {
     }
   })
 
-  it('is told so at most once in a third of gossip.toTheDeadMs', () => {
+  it('is sent the accusation at most once per third of gossip.toTheDeadMs', () => {
     const bench = reaped()
     const from = bench.now
     const sent = [0, 9_999, 10_000].map((later) => {
@@ -93,14 +93,14 @@ describe('a member whose record was removed', () => {
     expect(sent).toEqual([1, 0, 1])
   })
 
-  it('is like a new member with the switch off', () => {
+  it('is treated as a new member with evidenceMemory off', () => {
     const bench = reaped('dead', { policy: { evidenceMemory: false } })
     const effects = bench.hear(peer, aliveOf(2, 1))
     expect(types(effects)).toEqual(['join n2'])
     expect(packets(effects)).toEqual([])
   })
 
-  it('has no tombstone any more after it came back', () => {
+  it('loses its tombstone when it rejoins', () => {
     const bench = reaped()
     bench.hear(peer, aliveOf(2, 6))
     bench.hear(peer, { type: 'dead', incarnation: 6, node: 'n2', from: 'x' })
@@ -116,7 +116,7 @@ describe('a tombstone', () => {
     untilMs,
   })
 
-  it('keeps out outdated messages until its time is over, and only for its name', () => {
+  it('blocks stale messages about its name until it expires', () => {
     const [life, rest] = [10 * toTheDeadMs, { incarnation: 5, at: toTheDeadMs + 1 }]
     const returns = (host: number, at: number): string[] => {
       const bench = reaped()
@@ -128,7 +128,7 @@ describe('a tombstone', () => {
     expect(returns(3, rest.at + 1)).toEqual(['join n3'])
   })
 
-  it('is replaced by the latest for the same name', () => {
+  it('is replaced by a newer one for the same name', () => {
     const stones = new OrderedMap<string, Tombstone>()
     remember(stones, 'a', stone(100, 7), 0)
     expect(stones.get('a')?.evidence).toBe(7)
@@ -136,7 +136,7 @@ describe('a tombstone', () => {
     expect(stones.get('a')?.evidence).toBe(8)
   })
 
-  it('is dropped after its time when another one is added', () => {
+  it('is dropped after it expires, when another one is added', () => {
     const stones = new OrderedMap<string, Tombstone>()
     for (let count = 0; count < 10; count++) remember(stones, `n${count}`, stone(100 + count), count)
     remember(stones, 'last', stone(1000), 105)
@@ -151,7 +151,7 @@ describe('a tombstone', () => {
     expect(stones.get('n3')).toBeDefined()
   })
 
-  it('gives a dead message in the name of the accuser, or of a member that left', () => {
+  it('yields a dead message from the accuser, or from the member itself if it left', () => {
     const dead = { type: 'dead', incarnation: 1, node: 'a' }
     expect(deadMessageOf('a', stone(1), 'me')).toEqual({ ...dead, from: 'me' })
     expect(deadMessageOf('a', { ...stone(1), hasLeft: true }, 'me')).toEqual({ ...dead, from: 'a' })

@@ -24,8 +24,8 @@ const step = fc.oneof(
   fc.record({ takeFirst: fc.constantFrom(...sizes, 0, -1, 40) }),
 )
 
-describe('a tier of the queue', () => {
-  it('gives what a sorted array gives', () => {
+describe('TransmitTier', () => {
+  it('matches a sorted array under random operations', () => {
     let longest = 0
     fc.assert(
       fc.property(fc.array(step, { minLength: 20, maxLength: 200, size: 'max' }), (steps) => {
@@ -61,7 +61,7 @@ describe('a tier of the queue', () => {
     expect(longest).toBeGreaterThan(40)
   })
 
-  it('keeps the order of items that come back in any order', () => {
+  it('keeps items sorted when they are reinserted in any order', () => {
     for (const order of [(id: number) => id, (id: number) => 300 - id, (id: number) => (id * 8) % 301]) {
       const tier = new TransmitTier<Item>()
       for (let id = 0; id < 301; id++) tier.insert(itemOf(order(id), 60))

@@ -63,8 +63,8 @@ const anyVersions = fc.option(
 )
 const statuses = ['alive', 'suspect', 'dead', 'left'] as const
 
-describe('the check of versions', () => {
-  it('finds the same members as comparing each with every other', () => {
+describe('the version check', () => {
+  it('finds the same incompatible members as a pairwise comparison', () => {
     let [agreed, partly] = [0, 0]
     fc.assert(
       fc.property(
@@ -116,7 +116,7 @@ describe('the check of versions', () => {
     )
   })
 
-  it('reads four times as much for four times as many members', () => {
+  it('does four times the work for four times as many members', () => {
     const work = (count: number): number => {
       let reads = 0
       const counted = (): Versions =>
@@ -137,7 +137,7 @@ describe('the check of versions', () => {
   })
 })
 
-describe('memberlist’s check of versions', () => {
+describe('memberlist’s version check', () => {
   type Triple = readonly [number, number, number]
   const fitting: Triple = [0, 9, 5]
   /** From memberlist's tests: [min, max, current] of the members on both sides. */
@@ -201,7 +201,7 @@ describe('memberlist’s check of versions', () => {
     )
   })
 
-  it('treats an entry without versions as one that speaks version 0', () => {
+  it('treats an entry without versions as using version 0', () => {
     expect(strictDisagreement([node('old', null)], [])).toBeUndefined()
     expect(strictDisagreement([node('old', null)], [{ isAlive: true, versions: of(1, 5, 2, 0, 9, 5) }])).toContain(
       'member old uses protocol 0',

@@ -10,7 +10,7 @@ const RECORDS = 6
 const kindOf = (kind: number): Versions =>
   versionsOf({ protocolCurrent: kind & 255, delegateCurrent: (kind >> 8) & 255, delegateMax: kind >> 16 })
 
-describe('the pool of versions', () => {
+describe('VersionPool', () => {
   it('returns what was added, after any changes', () => {
     const change = fc.record({ record: fc.nat(RECORDS - 1), kind: fc.option(fc.nat(8)) })
     fc.assert(
@@ -32,7 +32,7 @@ describe('the pool of versions', () => {
     )
   })
 
-  it('keeps a copy', () => {
+  it('stores a copy of the versions', () => {
     const pool = new VersionPool()
     const versions = { ...kindOf(1) }
     const number = pool.put(versions)
@@ -40,7 +40,7 @@ describe('the pool of versions', () => {
     expect(pool.get(number)).toEqual(kindOf(1))
   })
 
-  it('is full with too many different versions, and has room again when fewer are in use', () => {
+  it('is full with too many distinct versions, and has capacity again when fewer are in use', () => {
     const pool = new VersionPool()
     for (let kind = 0; kind < MAX_VERSION_KINDS; kind++) expect(pool.put(kindOf(kind))).toBe(kind + 1)
     expect(pool.put(kindOf(MAX_VERSION_KINDS))).toBe(0)

@@ -23,18 +23,18 @@ async function warningsOf(...aheadMs: readonly number[]) {
   return heard.map((codes) => [...codes])
 }
 
-it('a member that is a day ahead of the others hears of it, and they do not', async () => {
+it('only the member whose clock is a day ahead of the others logs a clock warning', async () => {
   expect(await warningsOf(0, 0, 0, DAY_MS)).toEqual([[], [], [], ['HEARSAY_CLOCK_AHEAD']])
 })
 
-it('a member that is a day behind the others hears of it, and they do not', async () => {
+it('only the member whose clock is a day behind the others logs a clock warning', async () => {
   expect(await warningsOf(0, 0, 0, -DAY_MS)).toEqual([[], [], [], ['HEARSAY_CLOCK_BEHIND']])
 })
 
-it('a member in the year 2201 hears of it, and is still a member', async () => {
+it('a member whose clock is in the year 2201 logs a clock warning and stays in the cluster', async () => {
   expect(await warningsOf(0, 0, 175 * 365 * DAY_MS)).toEqual([[], [], ['HEARSAY_CLOCK_AHEAD']])
 })
 
-it('members whose clocks are right within minutes hear nothing', async () => {
+it('members whose clocks agree within minutes log no clock warning', async () => {
   expect(await warningsOf(0, 300_000, -300_000)).toEqual([[], [], []])
 })

@@ -9,7 +9,7 @@ const peer = endpoint(99)
 const { member, bridge } = ZoneRole
 
 describe('metadata with a zone', () => {
-  it('are read exactly as dskit reads them', () => {
+  it('is decoded exactly as dskit decodes it', () => {
     expect(
       ['', '01 02', '02 02 01 61', '01 02 05 61', '01 07 01 61 ff'].map((hex) => decodeZoneMeta(bytes(hex))),
     ).toEqual([
@@ -21,7 +21,7 @@ describe('metadata with a zone', () => {
     ])
   })
 
-  it('are written as dskit writes them, with room for the application’s own', () => {
+  it('is encoded as dskit encodes it, followed by the application’s own metadata', () => {
     expect(encodeZoneMeta({ zone: 'zone-a', role: bridge })).toEqual(bytes('01 02 06 7a 6f 6e 65 2d 61'))
     const more = encodeZoneMeta({ zone: 'ä', role: member }, bytes('05 06'))
     expect(more).toEqual(bytes('01 01 02 c3 a4 05 06'))
@@ -125,7 +125,7 @@ describe('with zones a and b that have bridges', () => {
 })
 
 describe('when the only bridge of b becomes suspect', () => {
-  it('all members are targets, which is counted after the member has joined', () => {
+  it('all members become targets, and the fallback is counted once the member has joined', () => {
     const { bench, routing, candidates, preferred } = zoned(bridge, two)
     bench.hear(peer, { type: 'suspect', incarnation: 1, node: 'n5', from: 'x' })
     routing.hasJoined = false
@@ -146,7 +146,7 @@ describe('when the only bridge of b becomes suspect', () => {
     expect(candidates()).toEqual([2, 3, 6])
   })
 
-  it('a zone with only bridges needs no other, and the local member counts', () => {
+  it('a zone with only bridges needs no other bridge, and the local member counts towards its zone', () => {
     expect(zoned(member, [[2, 'b', bridge]]).candidates()).toEqual([2])
     expect(zoned(bridge, [[2, 'a', member]]).candidates()).toEqual([2])
     // Zone a has no bridge, so routing is unrestricted.
