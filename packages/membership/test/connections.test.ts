@@ -240,7 +240,7 @@ describe('a ping that requests a persistent connection', () => {
 
   it.each<readonly [string, Partial<Ping>]>([
     ['the name of a live member with another address', { sourceNode: 'a' }],
-    ['the name of the asked member', { sourceNode: 'b' }],
+    ['the name of the recipient', { sourceNode: 'b' }],
     ['no name', { sourceNode: '' }],
     ['a name that is too long', { sourceNode: 'x'.repeat(300) }],
   ])('gets an ordinary ack when it has %s, and is counted', async (_what, ping) => {

@@ -88,7 +88,7 @@ describe('the alive hook', () => {
         throw new Error('no idea')
       },
     ],
-    ['promises to answer later', (() => Promise.resolve(true)) as never],
+    ['returns a promise', (() => Promise.resolve(true)) as never],
   ])('counts as a veto and as a delegate error when it %s', async (_name, hook) => {
     const { world, a, b } = await pair({ alive: hook })
     await world.finish(b.join([a.address]))
@@ -150,8 +150,8 @@ describe('the merge hook', () => {
   })
 
   it.each<[string, (world: () => World) => NonNullable<Delegate['merge']>]>([
-    ['says no', () => () => false],
-    ['says no after a while', (world) => later(false, world)],
+    ['vetoes', () => () => false],
+    ['vetoes asynchronously', (world) => later(false, world)],
     [
       'throws',
       () => () => {

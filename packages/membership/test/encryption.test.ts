@@ -211,14 +211,14 @@ describe('a foreign peer', () => {
       says: /different encryption key/,
     },
     {
-      name: 'who does not encrypt',
+      name: 'that does not encrypt',
       ours: encrypted(old),
       theirs: {},
       reason: 'not-encrypted',
       says: /does not encrypt/,
     },
     {
-      name: 'who encrypts where nobody does',
+      name: 'that encrypts in a plaintext cluster',
       ours: {},
       theirs: encrypted(old),
       reason: 'encrypted',

@@ -49,14 +49,14 @@ async function started(store: IncarnationStore, wallMs?: number, world = new Wor
 
 describe('the first incarnation', () => {
   it.each<[string, number | undefined, number | undefined, number]>([
-    ['is the clock without a saved one', undefined, undefined, clock],
+    ['comes from the clock when none was saved', undefined, undefined, clock],
     ['is the clock when that is ahead of what was saved', clock - 100, undefined, clock],
     ['is one above what was saved when the clock went back', clock + 1000, undefined, clock + 1001],
-    ['is one above what was saved when the clock stands still', clock, undefined, clock + 1],
+    ['is one above what was saved when the clock has not advanced', clock, undefined, clock + 1],
     ['is one above what was saved when the clock is before 2020', 500, Date.UTC(1999, 0, 1), 501],
     ['is 1 when the clock is before 2020 and nothing was saved', undefined, Date.UTC(1970, 0, 1), 1],
-    ['is 1 when the clock says nothing', undefined, Number.NaN, 1],
-    ['ends at the highest there is', MAX_INCARNATION, undefined, MAX_INCARNATION],
+    ['is 1 when the clock returns NaN', undefined, Number.NaN, 1],
+    ['is capped at MAX_INCARNATION', MAX_INCARNATION, undefined, MAX_INCARNATION],
   ])('%s', async (_name, saved, wallMs, first) => {
     const store = new MemoryStore(saved)
     const { member } = await started(store, wallMs)

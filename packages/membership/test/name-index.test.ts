@@ -45,7 +45,7 @@ function indexOf(count: number, nameOf: (number: number) => string, keys = keysO
 
 describe('NameIndex', () => {
   it.each([
-    ['keys as they should be', keysOf(1)],
+    ['random keys', keysOf(1)],
     ['all names in one chain', noKeys],
   ])('matches a map under random operations: %s', (_, keys) => {
     fc.assert(

@@ -132,7 +132,7 @@ describe('probing never targets self, dead or left', () => {
 
 describe('in a stable table of n records, each is probed at least once in any 2n − 1 probes', () => {
   const sizes = [2, 3, 5, 8, 17, 40]
-  const orders = { 'a rota': ours, 'an order of one’s own': alone }
+  const orders = { 'the shared schedule': ours, 'an independent order': alone }
   const cases = Object.entries(orders).flatMap(([title, options]) => sizes.map((n) => [n, title, options] as const))
 
   it.each(cases)('%i records, %s', (n, _, options) => {

@@ -34,8 +34,8 @@ describe('a random choice of members', () => {
 
   // Small tables are scanned and large ones are sampled. If few members are eligible, sampling falls back to a scan.
   it.each([
-    ['read through', 5, [0, 1, 3, 4]],
-    ['drawn from', 20, [1, 5, 18, 19]],
+    ['scanned in full', 5, [0, 1, 3, 4]],
+    ['sampled', 20, [1, 5, 18, 19]],
     ['nearly empty', 400, [3, 5, 100, 399]],
   ])('gives every pair the same chance, in either order, in a table that is %s', (_, size, eligible) => {
     const random = seeded(3)
