@@ -77,7 +77,7 @@ export function seedAddresses(seed: string, signal: AbortSignal): ReturnType<typ
 
 /** Fetches the state of the member at one `ip:port`. */
 export const fetchStateAt = (address: string, options: FetchOptions, signal: AbortSignal): Promise<Answer> =>
-  withTimeout(nodeClock, options.timeoutMs ?? 5000, signal, (timeout) => askAddress(address, options, timeout))
+  withTimeout(nodeClock, options.timeoutMs ?? 5000, signal, (timeout) => fetchFromAddress(address, options, timeout))
 
 /** The result of a state request to one address. */
 type Answer =
@@ -97,7 +97,7 @@ type Answer =
 const failed = (reason: string, isSilent = false): Answer => ({ ok: false, reason, isSilent })
 
 /** The parameters of a state request to one address. */
-interface Question {
+interface StateRequest {
   readonly address: string
   readonly label: string
   readonly encryption: Encryption
@@ -107,14 +107,20 @@ interface Question {
 }
 
 /** Requests the state over each transport that the member may be using. */
-async function askAddress(address: string, options: FetchOptions, signal: AbortSignal): Promise<Answer> {
+async function fetchFromAddress(address: string, options: FetchOptions, signal: AbortSignal): Promise<Answer> {
   const { label = '', transport, tls, userState = new Uint8Array(0) } = options
   // Unencrypted responses are accepted too, because the cluster may be migrating to encryption.
-  const question = { address, label, encryption: { ...options.encryption, verifyIncoming: false }, userState, signal }
-  const transports = transport ? [transport] : tls ? ['tcp' as const] : await detectFramings(question)
+  const stateRequest = {
+    address,
+    label,
+    encryption: { ...options.encryption, verifyIncoming: false },
+    userState,
+    signal,
+  }
+  const transports = transport ? [transport] : tls ? ['tcp' as const] : await detectFramings(stateRequest)
   let result = failed('')
   for (const each of transports) {
-    const answer = await askOver(each, tls, question)
+    const answer = await fetchOver(each, tls, stateRequest)
     if (answer.ok) return answer
     // Prefer a specific failure reason to a connection that was closed without a reply.
     if (result.ok || result.reason === '' || !answer.isSilent) result = answer
@@ -122,10 +128,10 @@ async function askAddress(address: string, options: FetchOptions, signal: AbortS
   return result
 }
 
-async function askOver(
+async function fetchOver(
   source: Framing | TransportSource,
   tls: TlsOptions | undefined,
-  question: Question,
+  stateRequest: StateRequest,
 ): Promise<Answer> {
   // A transport must listen before it can dial. Binding to loopback keeps other hosts from reaching it.
   const hidden = { bindAddress: '127.0.0.1', bindPort: 0 }
@@ -134,12 +140,12 @@ async function askOver(
   const transport = typeof source === 'object' ? source.transport() : onSockets()
   try {
     await transport.listen({ onPacket: () => {}, onStream: (stream) => stream.destroy(), onDrop: () => {} })
-    const result = await requestState(transport, question)
-    const answer = answerOf(result, question, typeof source === 'string' ? source : 'other')
+    const result = await requestState(transport, stateRequest)
+    const answer = answerOf(result, stateRequest, typeof source === 'string' ? source : 'other')
     return answer.ok ? answer : { ...answer, isRefusal: true }
   } catch (error) {
-    if (question.signal.aborted) return failed('did not answer in time')
-    if (error instanceof TransportError) return failed(error.message.replace(`${question.address} `, ''))
+    if (stateRequest.signal.aborted) return failed('did not answer in time')
+    if (error instanceof TransportError) return failed(error.message.replace(`${stateRequest.address} `, ''))
     throw error
   } finally {
     await transport.close()
@@ -150,8 +156,8 @@ async function askOver(
 const DIAL_TIMEOUT_MS = 86_400_000
 
 /** Sends a push/pull with an empty member list, so that the peer replies with its state without recording a new member. */
-async function requestState(transport: Transport, question: Question): Promise<StreamResult> {
-  const { address, label, encryption, userState, signal } = question
+async function requestState(transport: Transport, stateRequest: StateRequest): Promise<StreamResult> {
+  const { address, label, encryption, userState, signal } = stateRequest
   const stream = await transport.dial(address, { timeoutMs: DIAL_TIMEOUT_MS, signal })
   const reader = new StreamReader({ role: 'initiator', label, labelMode: 'strict', encryption })
   const request: PushPull = { type: 'push-pull', join: false, nodes: [], userState }
@@ -176,7 +182,7 @@ async function requestState(transport: Transport, question: Question): Promise<S
   return unlessAborted(answer(), signal).finally(() => stream.destroy())
 }
 
-function answerOf(result: StreamResult, { encryption }: Question, transport: FetchedState['transport']): Answer {
+function answerOf(result: StreamResult, { encryption }: StateRequest, transport: FetchedState['transport']): Answer {
   if (result.kind === 'failed')
     return failed(refusals[result.drop.reason] ?? unknownAnswer, result.drop.reason === 'empty')
   if (result.kind !== 'message') return failed(unknownAnswer)
@@ -205,7 +211,7 @@ const PING_TIMEOUT_MS = 1000
  * Detects the transport with a UDP ping: a reply means UDP, and a closed port means TCP. On a timeout (a firewall may drop UDP, or the
  * label may differ), returns both, the more likely one first.
  */
-async function detectFramings({ address, label, encryption, signal }: Question): Promise<Framing[]> {
+async function detectFramings({ address, label, encryption, signal }: StateRequest): Promise<Framing[]> {
   // Any member acknowledges a ping without a target name, and replies to the sender if the ping has no source address.
   const ping = new Part({ type: 'ping', seqNo: 1, node: '', sourceAddress: null, sourcePort: 0, sourceNode: '' })
   const packet = sealPacket(encodePacket([ping], { compression: 'none', checksum: false }), { label, encryption })

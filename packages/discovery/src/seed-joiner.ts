@@ -62,7 +62,7 @@ const SEED_IPS_TIMEOUT_MS = 2000
 const MAX_SEEDS_FOR_IPS = 16
 
 /** Time after a join within which gossip usually reveals a name conflict between two members that started together. */
-const NAMESAKE_MS = 250
+const NAME_CONFLICT_WAIT_MS = 250
 
 /** Joins the configured seeds, retries as needed, and tracks the status of each. */
 export class SeedJoiner {
@@ -149,7 +149,7 @@ export class SeedJoiner {
     if (!this.#settings.requireJoin) return
     // `joinMinNodes` does not apply without seeds, because the first member of a port range has no peer to join.
     if (isInUse || (!this.#seeds.isEmpty && reachedCount < this.#settings.joinMinNodes)) return this.#failure()
-    if (!isAlone(this.#memberlist)) await pause(this.#system, NAMESAKE_MS, this.#stopped.signal)
+    if (!isAlone(this.#memberlist)) await pause(this.#system, NAME_CONFLICT_WAIT_MS, this.#stopped.signal)
     const problem = this.#memberlist.problems().find(({ code }) => code === nameInUse.code)
     return problem && { code: 'NAME_IN_USE', message: problem.message, seeds: this.status() }
   }
@@ -160,7 +160,7 @@ export class SeedJoiner {
     this.#seeds.watch(() => void detached(() => this.#round()), this.#stopped.signal)
     // mutant: joined-later
     if (this.#hasTargets && rejoinIntervalMs > 0) void this.#untilJoined().then(() => this.#whileAlone())
-    if (!this.#rejoinSeeds.isEmpty && rejoinEveryMs > 0) void this.#regularly()
+    if (!this.#rejoinSeeds.isEmpty && rejoinEveryMs > 0) void this.#rejoinPeriodically()
   }
 
   /** Stops the background rounds and aborts any round in progress. */
@@ -219,7 +219,7 @@ export class SeedJoiner {
     return this.status().some(({ outcome }) => outcome === 'pending')
   }
 
-  async #regularly(): Promise<void> {
+  async #rejoinPeriodically(): Promise<void> {
     const { rejoinEveryMs } = this.#settings
     let pauseMs = rejoinEveryMs * (1 - this.#system.random())
     for (; !(await this.#isStoppedAfter(pauseMs)); pauseMs = rejoinEveryMs) await this.#round(this.#rejoinSeeds)

@@ -82,7 +82,7 @@ export class SeedList {
    * previous seeds are used.
    */
   async ask(signal: AbortSignal): Promise<readonly string[]> {
-    await Promise.all(this.#sources.map((source) => this.#askOne(source, signal)))
+    await Promise.all(this.#sources.map((source) => this.#queryProvider(source, signal)))
     return this.#seeds()
   }
 
@@ -117,7 +117,7 @@ export class SeedList {
     return [...seeds, ...withoutSeeds]
   }
 
-  async #askOne(source: Source, signal: AbortSignal): Promise<void> {
+  async #queryProvider(source: Source, signal: AbortSignal): Promise<void> {
     const { provider } = source
     try {
       signal.throwIfAborted()

@@ -38,7 +38,7 @@ export class Calls {
     command: Omit<Extract<Input, { readonly kind: Kind }>, 'request'> & { readonly kind: Kind },
     signal: AbortSignal | undefined,
   ): Promise<OutcomeOf<Kind>> {
-    if ('timeoutMs' in command) demandDuration(command.timeoutMs)
+    if ('timeoutMs' in command) assertDuration(command.timeoutMs)
     if (signal !== undefined && !(signal instanceof AbortSignal)) throw invalid('signal must be an AbortSignal', signal)
     if (signal?.aborted) throw aborted()
     const request = this.#nextId++
@@ -92,7 +92,7 @@ const invalid = (wanted: string, value: unknown): MemberlistError =>
   new MemberlistError('INVALID_ARGUMENT', `${wanted}, not ${shown(value)}`)
 
 /** Throws unless `value` is a non-negative number of milliseconds. `Infinity` is allowed. */
-function demandDuration(value: unknown): void {
+function assertDuration(value: unknown): void {
   if (typeof value !== 'number' || !(value >= 0)) throw invalid('timeoutMs must be a number of milliseconds', value)
 }
 
@@ -119,7 +119,7 @@ export function memberName(value: unknown): string {
   throw invalid('expected a member or a member name', value)
 }
 
-export function demandDelegate<T>(value: T): T {
+export function assertDelegate<T>(value: T): T {
   if (typeof value !== 'object' || value === null) throw invalid('a delegate must be an object', value)
   // Every hook is optional, so a store would pass as a delegate that does nothing.
   if ('delegate' in value && typeof value.delegate === 'function' && 'snapshot' in value && !('onMessage' in value))

@@ -7,12 +7,12 @@ import { MemberlistError } from './errors.ts'
 import type { System } from './io/driver.ts'
 import type { Counters } from './metrics.ts'
 import type { MemberlistSettings } from './options.ts'
-import { nameInUse } from './own-problems.ts'
 import type { OtherCluster } from './protocol/cluster-merges.ts'
 import type { IncarnationClaim } from './protocol/inputs-effects.ts'
 import { hostOf, type Member, type MemberEvent } from './protocol/members.ts'
 import { MAX_NAME_BYTES, MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from './protocol/tuning.ts'
 import { RepeatedFailures } from './repeated-failures.ts'
+import { nameInUse } from './self-diagnostics.ts'
 
 /** A received user message. The payload is a copy that the listener may keep. */
 export interface Message extends MessageSource {
@@ -106,7 +106,7 @@ export class EventListeners {
     this.#counters.events.add(event.type)
     this.#log(event)
     for (const stream of this.#streams) stream.push(event)
-    this.#tell(this.#listeners.member, event)
+    this.#emit(this.#listeners.member, event)
     const { member, claimedBy } = event
     if (claimedBy !== undefined && this.delegates.has('conflict'))
       this.#notifications.push(() => this.delegates.conflict(member, claimedBy))
@@ -152,7 +152,7 @@ export class EventListeners {
   message(payload: Uint8Array, source: MessageSource): void {
     this.delegates.message(payload, source)
     if (this.#listeners.message.all.length > 0)
-      this.#tell(this.#listeners.message, { ...source, payload: payload.slice() }, payload.length)
+      this.#emit(this.#listeners.message, { ...source, payload: payload.slice() }, payload.length)
   }
 
   /** See {@link Memberlist.deliver}. */
@@ -179,7 +179,7 @@ export class EventListeners {
     return (type === 'message' ? message : member) as unknown as ListenerList<Events[Type]>
   }
 
-  #tell<T>(list: ListenerList<T>, event: T, sizeBytes = 0): void {
+  #emit<T>(list: ListenerList<T>, event: T, sizeBytes = 0): void {
     const listeners = list.all
     if (listeners.length === 0) return
     this.#notifications.push(() => this.#callAll(list, listeners, event), sizeBytes)

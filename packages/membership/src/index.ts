@@ -16,7 +16,6 @@ export { type NodeSystem, nodeSystem } from './io/system.ts'
 export { Memberlist, type WaitOptions } from './memberlist.ts'
 export type { MemberlistMetrics } from './metrics.ts'
 export { MemberlistConfigError, type MemberlistInit, type MemberlistOptions } from './options.ts'
-export type { MemberProblem } from './own-problems.ts'
 export type { Broadcast, BroadcastClass, BroadcastEnd, QueueDepth } from './protocol/broadcast-queue.ts'
 export {
   decodeZoneMeta,
@@ -54,4 +53,5 @@ export {
   wan,
 } from './protocol/tuning.ts'
 export { type JoinedSeed, type JoinResult, type Resolver, resolveSeed, seedProblem } from './seeds.ts'
+export type { MemberProblem } from './self-diagnostics.ts'
 export type { TuningOverrides } from './tuning-overrides.ts'

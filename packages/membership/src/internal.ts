@@ -16,7 +16,6 @@ export {
 } from './member-tags.ts'
 export { hasMetFarClock } from './memberlist.ts'
 export { checkMemberName, memberlistChecks } from './options.ts'
-export { nameInUse } from './own-problems.ts'
 export { startedAtMs } from './protocol/clock-incarnation.ts'
 export type { MachineOptions } from './protocol/context.ts'
 export type { Deadline, DeadlineReason } from './protocol/deadlines.ts'
@@ -57,5 +56,6 @@ export {
   MAX_WAITING_NOTICES,
 } from './protocol/tuning.ts'
 export { noAnswer } from './seeds.ts'
+export { nameInUse } from './self-diagnostics.ts'
 export { completeTuning, type TuningOverrides, tune, type WithTuningOverrides, withMoves } from './tuning-overrides.ts'
 export { checkZone, zonePlace } from './zone-options.ts'

@@ -3,7 +3,7 @@ import { droppable } from '@hearsay/runtime'
 import { memberChecks } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
-import { bytes, Calls, demandDelegate, memberName, payloadWithin, type SpreadResult, seedList } from './calls.ts'
+import { assertDelegate, bytes, Calls, memberName, payloadWithin, type SpreadResult, seedList } from './calls.ts'
 import { callGuarded, type Delegate, delegateHost, MergeDecisions } from './delegates.ts'
 import { closed, MemberlistError, notStarted } from './errors.ts'
 import { EventListeners, type Events, type Message } from './events.ts'
@@ -15,7 +15,6 @@ import { LinkHints, type LinkMonitor } from './io/link-hints.ts'
 import { Network } from './io/network.ts'
 import { Counters, type MemberlistMetrics } from './metrics.ts'
 import { checkOptions, type MemberlistInit, type MemberlistSettings } from './options.ts'
-import { AdvertisedAddress, type MemberProblem, OwnName } from './own-problems.ts'
 import { PortRangeJoiner } from './port-range.ts'
 import type { BroadcastEnd } from './protocol/broadcast-queue.ts'
 import { clockIncarnation } from './protocol/clock-incarnation.ts'
@@ -25,6 +24,7 @@ import { Machine } from './protocol/machine.ts'
 import { isLivePeer, type Member, type MemberEvent, NO_PEER } from './protocol/members.ts'
 import { MAX_PING_PAYLOAD_BYTES } from './protocol/tuning.ts'
 import { type JoinResult, joinSeeds, resolveSeed, SeedMemory, SharedLookups } from './seeds.ts'
+import { AdvertisedAddress, type MemberProblem, NameConflictTracker } from './self-diagnostics.ts'
 
 const DEFAULT_LEAVE_TIMEOUT_MS = 20_000
 const DEFAULT_META_TIMEOUT_MS = 10_000
@@ -67,7 +67,7 @@ export class Memberlist {
   #rangeJoiner: PortRangeJoiner | undefined
   #isOwnEndpoint: (endpoint: string) => boolean = () => false
   #advertised: AdvertisedAddress | undefined
-  readonly #ownName: OwnName
+  readonly #nameConflict: NameConflictTracker
   /** Whether this member listens on the transport. A transport passed to two members is closed only by the one that listens. */
   #ownsTransport = false
   #onDeclaredDead: ((by: string, incarnation: number) => void) | undefined
@@ -80,7 +80,7 @@ export class Memberlist {
     const { system, tuning, policy, incarnationStore } = settings
     const counters = this.#counters
     this.#settings = settings
-    this.#ownName = new OwnName(system)
+    this.#nameConflict = new NameConflictTracker(system)
     this.#network = new Network(settings, counters, (input) => {
       if (input.kind === 'stream-request') this.#advertised?.connectedFrom(input.from)
       this.#input(input)
@@ -111,7 +111,7 @@ export class Memberlist {
   /** Adds a delegate: `memberlist.use(kv.delegate())`. Throws `ALREADY_STARTED` after `start`. */
   use(delegate: Delegate): this {
     if (this.#starting) throw new MemberlistError('ALREADY_STARTED', 'use() must be called before start()')
-    this.#listeners.delegates.add(demandDelegate(delegate))
+    this.#listeners.delegates.add(assertDelegate(delegate))
     return this
   }
 
@@ -180,7 +180,7 @@ export class Memberlist {
 
   /** Returns the known problems that keep peers from seeing this member and need an operator's attention. */
   problems(): readonly MemberProblem[] {
-    return [this.#advertised?.problem, this.#ownName.problem].filter((problem) => problem !== undefined)
+    return [this.#advertised?.problem, this.#nameConflict.problem].filter((problem) => problem !== undefined)
   }
 
   /** The largest payload that {@link send} accepts with `reliable: false`. */
@@ -594,7 +594,7 @@ export class Memberlist {
       case 'reach':
         return this.#advertised?.changed(effect.reach)
       case 'name-in-use':
-        if (effect.name === this.name) this.#ownName.shared(effect)
+        if (effect.name === this.name) this.#nameConflict.shared(effect)
         return this.#listeners.nameInUse(effect)
       case 'user-message':
         return this.#listeners.message(effect.payload, effect.source)

@@ -23,8 +23,8 @@ export interface Resolver {
 /** Wraps a resolver so that concurrent lookups of the same name share one query. */
 export class SharedLookups implements Resolver {
   readonly #resolver: Resolver
-  readonly #underWay = new Map<string, Promise<unknown>>()
-  #isOver = false
+  readonly #inFlight = new Map<string, Promise<unknown>>()
+  #isCancelled = false
 
   constructor(resolver: Resolver) {
     this.#resolver = resolver
@@ -40,16 +40,16 @@ export class SharedLookups implements Resolver {
 
   /** Cancels the lookups in flight and rejects all later ones. */
   cancel(): void {
-    this.#isOver = true
+    this.#isCancelled = true
     this.#resolver.cancel?.()
   }
 
   #once<T>(key: string, ask: () => Promise<T>): Promise<T> {
-    const known = this.#underWay.get(key) as Promise<T> | undefined
+    const known = this.#inFlight.get(key) as Promise<T> | undefined
     if (known) return known
-    if (this.#isOver) return Promise.reject(closed())
-    const asked = (async () => ask())().finally(() => this.#underWay.delete(key))
-    this.#underWay.set(key, asked)
+    if (this.#isCancelled) return Promise.reject(closed())
+    const asked = (async () => ask())().finally(() => this.#inFlight.delete(key))
+    this.#inFlight.set(key, asked)
     return asked
   }
 }
@@ -259,7 +259,7 @@ export async function joinSeeds(
   }
   do await Promise.all([...found.values()].map(trySeed))
   while (contacts.nextBatch() && !signal?.aborted)
-  refuseNameInUse(contacts.outcomes)
+  failAllIfNameInUse(contacts.outcomes)
   const results = seeds.map((seed) => resultOf(found.get(seed)!, contacts.outcomes))
   const joinedCount = results.filter((result) => result.ok).length
   const isAnswered = contacts.outcomes.size > 0 || [...found.values()].some(({ reason }) => reason !== undefined)
@@ -270,7 +270,7 @@ export async function joinSeeds(
 }
 
 /** Marks every address as failed if one of them reports a name conflict, since the others just have not detected it yet. */
-function refuseNameInUse(outcomes: Map<string, SeedOutcome>): void {
+function failAllIfNameInUse(outcomes: Map<string, SeedOutcome>): void {
   const inUse = [...outcomes.values()].find((outcome) => !outcome.ok && outcome.nameHolder !== undefined)
   if (!inUse) return
   for (const [address, { ok }] of outcomes) if (ok) outcomes.set(address, { ...inUse, address })
@@ -373,7 +373,7 @@ interface RememberedSeed {
   missingSinceMs: number | undefined
   nextLookupAt: number
   /** Whether a lookup is in flight, so that an unresponsive resolver is not queried again. */
-  isUnderWay: boolean
+  isInFlight: boolean
 }
 
 /** The member operations that {@link SeedMemory} depends on. */
@@ -411,7 +411,7 @@ export class SeedMemory {
       const nextLookupAt = system.now() + this.#pauseMs(0)
       const known = this.#seeds.get(seed)
       this.#seeds.delete(seed)
-      this.#seeds.set(seed, known ?? { addresses: [], missingSinceMs: undefined, nextLookupAt, isUnderWay: false })
+      this.#seeds.set(seed, known ?? { addresses: [], missingSinceMs: undefined, nextLookupAt, isInFlight: false })
     }
     for (const oldest of this.#seeds.keys()) {
       if (this.#seeds.size <= MAX_REMEMBERED_SEEDS) break
@@ -458,7 +458,7 @@ export class SeedMemory {
     }
     if (now < seed.nextLookupAt) return
     seed.nextLookupAt = now + this.#pauseMs(isMissing ? now - seed.missingSinceMs! : SOON_FOR_MS)
-    if (!seed.isUnderWay) this.#lookUp(text, seed)
+    if (!seed.isInFlight) this.#lookUp(text, seed)
   }
 
   #pauseMs(missingForMs: number): number {
@@ -468,10 +468,10 @@ export class SeedMemory {
   }
 
   #lookUp(text: string, seed: RememberedSeed): void {
-    seed.isUnderWay = true
+    seed.isInFlight = true
     this.#counters.seedLookups++
     void this.#host.lookUp(text).then(({ addresses }) => {
-      seed.isUnderWay = false
+      seed.isInFlight = false
       if (addresses.length === 0) this.#counters.seedLookupFailures++
       // A failed lookup keeps the previous addresses, since the name server itself may be down.
       this.resolved(text, addresses)

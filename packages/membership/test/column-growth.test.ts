@@ -1,6 +1,6 @@
 // Columns grow with amortized copying and little unused capacity.
 import { describe, expect, it } from 'vitest'
-import { grown, roomFor } from '../src/protocol/member-index.ts'
+import { capacityFor, grown } from '../src/protocol/member-index.ts'
 
 describe('a growing column', () => {
   it('is copied only a few times in total, and leaves about an eighth of its capacity unused', () => {
@@ -8,7 +8,7 @@ describe('a growing column', () => {
     for (let count = 1; count <= 100_000; count++) {
       if (count <= capacity) continue
       copied += capacity
-      capacity = roomFor(count)
+      capacity = capacityFor(count)
       expect(capacity).toBeGreaterThanOrEqual(count)
       expect(capacity).toBeLessThanOrEqual(count * 1.125 + 17)
     }

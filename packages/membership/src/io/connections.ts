@@ -115,7 +115,7 @@ export class Connections {
     const reader = streamReader(network.settings, 'initiator')
     const seqNo = ++this.#seqNo
     return new Promise((resolve, reject) => {
-      let following: FollowingStream | undefined
+      let following: PersistentStream | undefined
       let isSettled = false
       const settle = (): boolean => {
         if (isSettled) return false
@@ -223,9 +223,9 @@ export class Connections {
     return member?.status === 'alive' || member?.status === 'suspect' ? member : undefined
   }
 
-  #follow(stream: TransportStream, rest: Uint8Array): FollowingStream {
+  #follow(stream: TransportStream, rest: Uint8Array): PersistentStream {
     stream.keepOpen?.()
-    const following = new FollowingStream(
+    const following = new PersistentStream(
       stream,
       () => this.#network.counters.drops.add('connection-not-read'),
       () => this.#open.delete(stream),
@@ -250,7 +250,7 @@ function helloOf(value: unknown): Uint8Array {
 }
 
 /** The part of a stream after the handshake. Inbound data is buffered until `receive` is called. */
-class FollowingStream implements TransportStream, StreamHandler {
+class PersistentStream implements TransportStream, StreamHandler {
   readonly #stream: TransportStream
   readonly #notRead: () => void
   readonly #onClosed: () => void
@@ -302,20 +302,20 @@ class FollowingStream implements TransportStream, StreamHandler {
         return this.destroy()
       }
     }
-    this.#give((handler) => this.#isDestroyed || handler.onData(chunk))
+    this.#deliver((handler) => this.#isDestroyed || handler.onData(chunk))
   }
 
   onEnd(): void {
-    this.#give((handler) => this.#isDestroyed || handler.onEnd())
+    this.#deliver((handler) => this.#isDestroyed || handler.onEnd())
   }
 
   onClose(error?: Error): void {
     this.#onClosed()
-    this.#give((handler) => handler.onClose(error))
+    this.#deliver((handler) => handler.onClose(error))
   }
 
   /** Passes an event to the handler, or queues it if the handler is not set or earlier events are still queued. */
-  #give(give: (handler: StreamHandler) => void): void {
+  #deliver(give: (handler: StreamHandler) => void): void {
     if (this.#handler && this.#waiting.length === 0) give(this.#handler)
     else this.#waiting.push(give)
   }

@@ -145,11 +145,11 @@ export class MembershipDriver extends Driver<Input, Effect> {
 
   protected override fire(lateMs: number): void {
     // Report the lag before firing deadlines, so that the machine knows that its inputs may be delayed.
-    if (lateMs >= ORDINARY_LAG_MS) this.#tellLag(lateMs)
+    if (lateMs >= ORDINARY_LAG_MS) this.#reportLag(lateMs)
     this.#fireDue()
   }
 
-  #tellLag(lagMs: number): void {
+  #reportLag(lagMs: number): void {
     this.#watcher.lag?.(lagMs)
     this.input({ kind: 'lag', lagMs })
   }
@@ -185,7 +185,7 @@ export class MembershipDriver extends Driver<Input, Effect> {
     if (spentMs < this.#probeTimeoutMs * DRAIN_SHARE && receivedBytes - drain.startedBytes < DRAIN_LIMIT_BYTES)
       return this.system.afterIo(() => this.#drainRound(drain))
     // Some input is still unread. Report a lag of at least one probe timeout, which makes the current probe inconclusive.
-    this.#tellLag(Math.max(this.#probeTimeoutMs, spentMs))
+    this.#reportLag(Math.max(this.#probeTimeoutMs, spentMs))
     const now = this.system.now()
     // Waiting here for the backlog would also delay gossip and probes, so only suspicions are postponed.
     if (this.handler.hasBacklog) this.input({ kind: 'backlog' })

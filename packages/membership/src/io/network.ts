@@ -93,7 +93,7 @@ export class Network implements TransportHandler {
     this.turns = new ReadingTurns(settings.system)
     this.#largePackets = new LargePackets(settings.system, this.turns, maxDecompressedBytes, (from, packet) => {
       this.received(0)
-      this.#take(from, packet)
+      this.#dispatch(from, packet)
     })
     this.streams = new Streams(this)
   }
@@ -130,12 +130,12 @@ export class Network implements TransportHandler {
     if (!opened.ok) return this.refused(opened.drop, from)
     const packet = decodePacket(opened.payload, this.#promptLimits)
     if (isLarge(packet)) this.#largePackets.add(from, opened.payload)
-    else this.#take(from, packet)
+    else this.#dispatch(from, packet)
   }
 
-  #take(from: Address, { messages, drops }: ReadPacket): void {
+  #dispatch(from: Address, { messages, drops }: ReadPacket): void {
     for (const drop of drops) this.refused(drop, from)
-    const taken = this.#withFewPings(from, messages)
+    const taken = this.#limitPings(from, messages)
     for (const message of taken) {
       this.counters.messagesIn.add(message.type)
       if (message.type !== 'ack') continue
@@ -149,7 +149,7 @@ export class Network implements TransportHandler {
    * Limits the pings per packet. Every ping is acknowledged, so a packet full of them would send thousands of acks to a possibly forged
    * address.
    */
-  #withFewPings(from: Address, messages: readonly PacketMessage[]): readonly PacketMessage[] {
+  #limitPings(from: Address, messages: readonly PacketMessage[]): readonly PacketMessage[] {
     let count = 0
     for (const message of messages) if (isPing(message)) count++
     if (count <= MAX_PINGS_PER_PACKET) return messages

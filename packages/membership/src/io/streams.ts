@@ -87,7 +87,7 @@ export class Streams {
     this.#counters.messagesOut.add(`stream-${effect.message.type}`)
     if (effect.message.type === 'push-pull') this.#counters.pushPullsInitiated++
     this.#settings.transport.dial(effect.to, { timeoutMs: effect.timeoutMs, signal: abort.signal }).then(
-      (stream) => this.#converse(effect, stream, abort.signal),
+      (stream) => this.#runExchange(effect, stream, abort.signal),
       (error: unknown) =>
         this.#fail(effect, false, messageOf(error), { isRefused: textProperty(error, 'code') === 'DIAL_REFUSED' }),
     )
@@ -229,7 +229,7 @@ export class Streams {
         incoming.stream.end()
         return false
       }
-      this.#giveUp(stalled)
+      this.#evict(stalled)
     }
     incoming.isPushPull = true
     this.#pushPulls++
@@ -250,7 +250,7 @@ export class Streams {
   }
 
   /** Evicts a stream to free capacity for others. */
-  #giveUp(incoming: Incoming): void {
+  #evict(incoming: Incoming): void {
     this.#release(incoming)
     incoming.stream.destroy()
   }
@@ -265,7 +265,7 @@ export class Streams {
     if (this.#heldBytes <= MAX_UNFINISHED_REQUEST_BYTES) return
     this.#counters.drops.add('too-many-unfinished-bytes')
     const [first, ...others] = this.#incoming.values()
-    this.#giveUp(others.reduce((most, next) => (next.heldBytes > most.heldBytes ? next : most), first!))
+    this.#evict(others.reduce((most, next) => (next.heldBytes > most.heldBytes ? next : most), first!))
   }
 
   #closed(exchange: ExchangeId, incoming: Incoming): void {
@@ -281,7 +281,7 @@ export class Streams {
     incoming.isPushPull = false
   }
 
-  #converse(effect: EffectOf<'open-stream'>, stream: TransportStream, signal: AbortSignal): void {
+  #runExchange(effect: EffectOf<'open-stream'>, stream: TransportStream, signal: AbortSignal): void {
     const { system, label } = this.#settings
     if (signal.aborted || this.#stopped) return stream.destroy()
     let settled = false

@@ -75,7 +75,7 @@ export function nameResolver({
   resolvConf = '/etc/resolv.conf',
   hosts = '/etc/hosts',
 }: NameSources = {}): Resolver {
-  const underWay = new Set<NameServers>()
+  const inFlight = new Set<NameServers>()
   let cancelCount = 0
   const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '')
 
@@ -89,7 +89,7 @@ export function nameResolver({
   ): Promise<T> {
     const from = new NameServers({ timeout: QUERY_TIMEOUT_MS, tries: QUERY_TRIES })
     if (servers) from.setServers(servers)
-    underWay.add(from)
+    inFlight.add(from)
     try {
       let failure: unknown
       for (const fullName of fullNames(await read(resolvConf), name)) {
@@ -105,7 +105,7 @@ export function nameResolver({
         failure.message += `; search domains were not tried: ${permissionRemedy(`--allow-fs-read=${resolvConf}`)}`
       throw failure
     } finally {
-      underWay.delete(from)
+      inFlight.delete(from)
     }
   }
 
@@ -140,7 +140,7 @@ export function nameResolver({
         port,
       })),
     cancel() {
-      for (const each of underWay) each.cancel()
+      for (const each of inFlight) each.cancel()
       cancelCount++
     },
   }

@@ -5,7 +5,7 @@ import { deadlineOrder, NEVER } from './deadlines.ts'
 import { indices, isLive } from './members.ts'
 
 /** Time for two merging clusters to discover each other's members. The merge is evaluated at the end of this window. */
-const MEETING_MS = 2000
+const MERGE_WINDOW_MS = 2000
 /** Minimum age of a member that counts towards a merge. A younger one may be unknown only because it has just joined. */
 const ESTABLISHED_MS = 2000
 /** Time that members of a starting cluster may need to find each other when new DNS names are slow to resolve. */
@@ -85,7 +85,7 @@ export class ClusterMerges {
 
   #begin(now: number): void {
     this.#sinceMs = now
-    this.#context.deadlines.set(deadlineOrder['clusters-meet'], now + MEETING_MS)
+    this.#context.deadlines.set(deadlineOrder['clusters-meet'], now + MERGE_WINDOW_MS)
   }
 
   #isOlder(incarnation: number, ageMs: number, now: number): boolean {

@@ -178,7 +178,7 @@ export class Commands {
   /** Settles pending announcements with `no-peers` if there are no other members to gossip to. */
   settleIfAlone(): void {
     if (this.#announcements.size === 0 || !this.#isAlone) return
-    const isExchanging = this.#pushPulls.isUnderWay
+    const isExchanging = this.#pushPulls.isInFlight
     for (const { request, wasAlone } of [...this.#announcements.values()])
       if (!isExchanging || !wasAlone) this.#announced(request, 'no-peers')
   }

@@ -100,32 +100,32 @@ export class Outbox {
 
   /** Size of the largest message that fits a packet to any member. */
   get maxPartBytes(): number {
-    return this.#room(true, this.#space.budgetBytes) - PART_BYTES
+    return this.#freeBytes(true, this.#space.budgetBytes) - PART_BYTES
   }
 
   /** Size of the largest broadcast that is gossiped together with others. */
   get maxGossipedPartBytes(): number {
-    return this.#room(true) - PART_BYTES
+    return this.#freeBytes(true) - PART_BYTES
   }
 
   /** Sends exactly these messages, in several packets if they do not fit one. */
   send(to: string, messages: readonly PacketMessage[], lane: 'probe' | 'gossip'): void {
     const parts = messages.map((message) => new Part(message))
-    const checksum = this.#takesChecksum(this.#table.findEndpoint(to))
+    const checksum = this.#supportsChecksum(this.#table.findEndpoint(to))
     const sizeBytes = parts.reduce((sum, part) => sum + part.sizeBytes + PART_BYTES, 0)
-    if (parts.length === 1 || sizeBytes <= this.#room(checksum)) this.#packet(to, checksum, parts, lane)
+    if (parts.length === 1 || sizeBytes <= this.#freeBytes(checksum)) this.#packet(to, checksum, parts, lane)
     else for (const part of parts) this.#packet(to, checksum, [part], lane)
   }
 
   /** Sends a message, with as many broadcasts as fit. A `companion` is always sent, if necessary in its own packet. */
   sendWithBroadcasts(to: string, message: PacketMessage, lane: 'probe' | 'gossip', companion?: PacketMessage): void {
-    const takesChecksum = this.#takesChecksum(this.#table.findEndpoint(to))
+    const supportsChecksum = this.#supportsChecksum(this.#table.findEndpoint(to))
     // memberlist looks up the recipient by using its IP address as the name, which rarely matches.
-    const checksum = this.#policy.checkedProbes ? takesChecksum : this.#takesChecksum(this.#table.find(ipOf(to)))
+    const checksum = this.#policy.checkedProbes ? supportsChecksum : this.#supportsChecksum(this.#table.find(ipOf(to)))
     const base = new Part(message)
     const parts = [base]
     if (!companion && this.#queue.isEmpty) return this.#packet(to, checksum, parts, lane)
-    let room = this.#room(takesChecksum || checksum) - base.sizeBytes - PART_BYTES
+    let room = this.#freeBytes(supportsChecksum || checksum) - base.sizeBytes - PART_BYTES
     if (companion) {
       const beside = new Part(companion)
       if (beside.sizeBytes + PART_BYTES > room) this.#packet(to, checksum, [beside], lane)
@@ -140,7 +140,7 @@ export class Outbox {
 
   /** Sends the queued broadcasts that fit: one packet, or several if `gossipBursts` is enabled and the queue is long. */
   gossip(to: string, peer: PeerIndex): void {
-    const checksum = this.#takesChecksum(peer)
+    const checksum = this.#supportsChecksum(peer)
     for (const parts of this.#takeRound(checksum)) this.#packet(to, checksum, parts, 'gossip')
   }
 
@@ -150,7 +150,7 @@ export class Outbox {
    */
   accuse(to: string, peer: PeerIndex): void {
     const table = this.#table
-    if ([...this.#takeRound(this.#takesChecksum(peer))].length === 0) return
+    if ([...this.#takeRound(this.#supportsChecksum(peer))].length === 0) return
     const from = table.name(table.selfIndex)
     this.send(to, [{ type: 'dead', incarnation: table.evidence(peer), node: table.name(peer), from }], 'gossip')
   }
@@ -159,7 +159,7 @@ export class Outbox {
   #takeRound(checksum: boolean): Iterable<readonly Part[]> {
     const burstBytes = this.#policy.gossipBursts ? MAX_BURST_BYTES : 0
     const { userShare } = this.#gossip
-    const room = this.#room(checksum)
+    const room = this.#freeBytes(checksum)
     return this.#queue.fillSeveral(burstBytes, room, PART_BYTES, MAX_COMPOUND_PARTS, userShare, this.limits)
   }
 
@@ -168,7 +168,7 @@ export class Outbox {
   }
 
   /** Returns the bytes available in a packet for parts and their length prefixes. */
-  #room(checksum: boolean, packetBytes = this.#space.fillBytes ?? this.#space.budgetBytes): number {
+  #freeBytes(checksum: boolean, packetBytes = this.#space.fillBytes ?? this.#space.budgetBytes): number {
     return packetBytes - this.#space.overheadBytes() - COMPOUND_BYTES - (checksum ? CHECKSUM_BYTES : 0)
   }
 
@@ -181,7 +181,7 @@ export class Outbox {
   }
 
   /** Returns whether a member supports checksums. Unknown members are assumed not to. */
-  #takesChecksum(peer: PeerIndex): boolean {
+  #supportsChecksum(peer: PeerIndex): boolean {
     return peer !== NO_PEER && (this.#table.versions(peer)?.protocolMax ?? 0) >= CHECKSUM_PROTOCOL
   }
 }

@@ -147,7 +147,7 @@ export class Rejoins {
     const { policy, self, table, tuning } = this.#context
     if ((this.#pushPulls.hasMerged && table.liveCount > 1) || ping.node !== self.name) return
     const sender = replyAddress(this.#context, ping, from)
-    if (sender === undefined || table.status(table.selfIndex) !== 'alive' || this.#pushPulls.isUnderWay) return
+    if (sender === undefined || table.status(table.selfIndex) !== 'alive' || this.#pushPulls.isInFlight) return
     if (!policy.catchUp || tuning.rejoin.intervalMs <= 0 || now < this.#mayJoinSenderAt) return
     this.#mayJoinSenderAt = now + JOIN_SENDER_EVERY_MS
     this.attempt(sender)

@@ -88,7 +88,7 @@ export class Machine {
   /** Handles one input and returns its effects, in order. `now` is in monotonic milliseconds and never decreases. */
   handle(input: Input, now: number): readonly Effect[] {
     if (this.#phase === 'stopped' || (this.#phase === 'created' && input.kind !== 'start')) return nothing
-    this.#take(input, now)
+    this.#dispatch(input, now)
     if (this.#phase === ('stopped' as string)) return nothing
     const { table, queue, out } = this.#context
     const { liveCount } = table
@@ -180,7 +180,7 @@ export class Machine {
     }
   }
 
-  #take(input: Input, now: number): void {
+  #dispatch(input: Input, now: number): void {
     switch (input.kind) {
       case 'start':
         return this.#start(now)

@@ -146,7 +146,7 @@ export class EndpointIndex {
 
   /** Adds a record. Its index must not be in use. */
   add(index: number): void {
-    if (index >= this.#next.length) this.#widen(roomFor(index))
+    if (index >= this.#next.length) this.#widen(capacityFor(index))
     if (++this.#count > this.#heads.length) this.#grow()
     this.#link(index)
   }
@@ -316,7 +316,7 @@ const GROWTH = 1.125
 const SPARE = 16
 
 /** The capacity of an array that has to hold `count` items. */
-export const roomFor = (count: number): number => Math.ceil(count * GROWTH) + SPARE
+export const capacityFor = (count: number): number => Math.ceil(count * GROWTH) + SPARE
 
 /** Copies an array into a larger one and returns the larger one. */
 export function grown<Column extends Uint8Array | Uint16Array | Uint32Array | Int32Array | Float32Array | Float64Array>(

@@ -3,13 +3,13 @@ import { type NodeState, type NodeStates, parseAddress, type Versions } from '@h
 import { secretKeys } from '../io/system.ts'
 import {
   AddressColumn,
+  capacityFor,
   EndpointIndex,
   grown,
   hashEndpoint,
   mixed,
   NAME_KEYS,
   NameIndex,
-  roomFor,
 } from './member-index.ts'
 import {
   Circle,
@@ -178,7 +178,7 @@ export class PeerColumns implements PeerTable {
 
   add(record: PeerRecord): PeerIndex {
     const index = this.#free.pop() ?? this.#used++
-    if (index >= this.#statuses.length) this.#resize(roomFor(index))
+    if (index >= this.#statuses.length) this.#resize(capacityFor(index))
     this.#names.add(index, record.name)
     this.#addresses.set(index, record.address)
     this.#ports[index] = record.port
@@ -323,7 +323,7 @@ export class MetaColumn {
 
   #reserve(sizeBytes: number): void {
     if (this.#end + sizeBytes <= this.#bytes.length) return
-    const target = new Uint8Array(roomFor(this.#end - this.#garbage + sizeBytes))
+    const target = new Uint8Array(capacityFor(this.#end - this.#garbage + sizeBytes))
     if (this.#garbage > 0) this.#compact(target)
     else target.set(this.#bytes.subarray(0, this.#end))
     this.#bytes = target

@@ -32,7 +32,7 @@ interface Seed {
   /** When the seed went missing, or `undefined` while a live member has this address. */
   missingSinceMs: number | undefined
   nextAt: number
-  isUnderWay: boolean
+  isInFlight: boolean
   /** Whether the address responded to the last attempt although no member advertises it, as with a load balancer. */
   hasAnswered: boolean
   /** The name of the last member that had this address. */
@@ -58,7 +58,7 @@ export class MissingSeeds {
 
   /** Replaces the seed addresses. Only the first {@link MAX_REJOIN_SEEDS} are used. */
   set(addresses: readonly string[], now: number): void {
-    const fresh = (): Seed => ({ missingSinceMs: undefined, nextAt: NEVER, isUnderWay: false, hasAnswered: false })
+    const fresh = (): Seed => ({ missingSinceMs: undefined, nextAt: NEVER, isInFlight: false, hasAnswered: false })
     const kept = addresses.slice(0, MAX_REJOIN_SEEDS).filter((address) => !this.#context.isOwnEndpoint(address))
     this.#seeds = new Map(kept.map((address) => [address, this.#seeds.get(address) ?? fresh()]))
     this.wake(now)
@@ -107,10 +107,10 @@ export class MissingSeeds {
       ? tuning.rejoin.intervalMs
       : this.#pauseMs(now - seed.missingSinceMs!, missingCount)
     seed.nextAt = now + pauseMs * (1 - JITTER * random())
-    if (seed.isUnderWay) return
-    seed.isUnderWay = true
+    if (seed.isInFlight) return
+    seed.isInFlight = true
     const onEnd = (hasAnswered: boolean): void => {
-      seed.isUnderWay = false
+      seed.isInFlight = false
       seed.hasAnswered = hasAnswered
     }
     // An isolated member has no cluster that could be merged by mistake, so it trusts its seeds.

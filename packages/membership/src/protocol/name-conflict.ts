@@ -70,7 +70,7 @@ export class AddressChanges {
     const change: AddressChange = { at, order: 0, position: -1, message: copy, endpoint, source, seqNo, evidence }
     this.#deadlines.add(change)
     this.#byName.set(message.node, change)
-    out.send(table.endpoint(peer), askWhetherGone(this.#context, message.node, evidence, seqNo), 'probe')
+    out.send(table.endpoint(peer), livenessCheck(this.#context, message.node, evidence, seqNo), 'probe')
     return copy
   }
 
@@ -106,7 +106,7 @@ export class AddressChanges {
 }
 
 /** Builds a ping plus the disputed leave message. A member that is still running refutes the leave in its ack. */
-const askWhetherGone = (context: Context, node: string, incarnation: number, seqNo: number): [Ping, Dead] => [
+const livenessCheck = (context: Context, node: string, incarnation: number, seqNo: number): [Ping, Dead] => [
   context.ping(node, seqNo),
   { type: 'dead', incarnation, node, from: node },
 ]
@@ -124,7 +124,7 @@ function sendLeaveMessages(context: Context, changes: AddressChanges, ...message
 }
 
 /** Reports that two live members have the same name. */
-export const warnOfTwoMembers = ({ table, out }: Context, peer: PeerIndex, claimedBy: string): void =>
+export const reportNameConflict = ({ table, out }: Context, peer: PeerIndex, claimedBy: string): void =>
   out.push({ kind: 'name-in-use', name: table.name(peer), address: table.endpoint(peer), claimedBy })
 
 /** Names claimed from a new address while the current holder's liveness is being checked. */
@@ -152,12 +152,12 @@ export class NameClaims {
     const claimedBy = this.#byName.get(table.name(peer))
     if (claimedBy === undefined) return
     this.#byName.delete(table.name(peer))
-    if (isAlive && claimedBy !== table.endpoint(peer)) warnOfTwoMembers(this.#context, peer, claimedBy)
+    if (isAlive && claimedBy !== table.endpoint(peer)) reportNameConflict(this.#context, peer, claimedBy)
   }
 }
 
 /** Number of pings sent to the previous address, since packets may be lost. */
-const QUESTIONS = 3
+const PING_ATTEMPTS = 3
 /** Number of times the leave message is sent. A member that misses it keeps the old address until it reaps the dead record. */
 const LEAVE_MESSAGES = 3
 /** Other restarted members that are notified directly. */
@@ -180,7 +180,7 @@ export class PreviousAddress {
   #isAccused = false
   #incarnation = 0
   #seqNo = -1
-  #questionsLeft = QUESTIONS
+  #pingsLeft = PING_ATTEMPTS
   #messagesLeft = LEAVE_MESSAGES
   /** Joins that wait for the result. */
   #listeners: HolderListener[] = []
@@ -204,7 +204,7 @@ export class PreviousAddress {
    * Handles a report that the local member is at another address. `isAccused` is true if it is listed there as suspect or dead. Returns
    * true if the report is known to be stale and peers have already been notified.
    */
-  heardOf(
+  onReported(
     { address, port, incarnation }: Pick<CompleteAlive, 'address' | 'port' | 'incarnation'>,
     isAccused: boolean,
     now: number,
@@ -212,7 +212,7 @@ export class PreviousAddress {
     if (this.#state === 'gone' && incarnation <= this.#incarnation) return true
     if (!this.#context.policy.provenTakeover) return false
     if (this.#state === 'gone' || this.#state === 'in-use') {
-      this.#askOther(formatAddress(address, port), now)
+      this.#pingOther(formatAddress(address, port), now)
       return false
     }
     // Ignore incarnations near the maximum, or a forged message could exhaust this member's incarnations.
@@ -225,7 +225,7 @@ export class PreviousAddress {
     this.#address = address.slice()
     this.#port = port
     this.#seqNo = this.#context.nextSeqNo()
-    this.#ask(now)
+    this.#ping(now)
     return false
   }
 
@@ -233,23 +233,23 @@ export class PreviousAddress {
    * Records another member that was announced from a new address. If it crashed together with the local member, it was unknown when the
    * leave messages were sent, and still lists the local member at its previous address.
    */
-  metRestarted(endpoint: string): void {
+  addRestarted(endpoint: string): void {
     if ((this.#state !== 'asked' && this.#state !== 'gone') || this.#localMember.hasLeft) return
     if (this.#restarted.has(endpoint) || this.#restarted.size >= MAX_RESTARTED_MEMBERS) return
     this.#restarted.add(endpoint)
-    if (this.#state === 'gone') this.#tell(endpoint)
+    if (this.#state === 'gone') this.#sendTakeover(endpoint)
   }
 
   /** Handles an ack. Returns true if it came from another address with this member's name, which is therefore in use. */
   acked(seqNo: number): boolean {
     if (seqNo === this.#other.seqNo) {
-      warnOfTwoMembers(this.#context, this.#context.table.selfIndex, this.#other.endpoint)
+      reportNameConflict(this.#context, this.#context.table.selfIndex, this.#other.endpoint)
       return true
     }
     if (seqNo !== this.#seqNo) return false
     const endpoint = formatAddress(this.#address, this.#port)
     if (this.#state !== 'in-use') {
-      warnOfTwoMembers(this.#context, this.#context.table.selfIndex, endpoint)
+      reportNameConflict(this.#context, this.#context.table.selfIndex, endpoint)
       // Peers do not forward alive messages that they reject, so the other member may not know of this one.
       if (!this.#localMember.hasLeft) this.#context.out.send(endpoint, [this.#localMember.statement()], 'probe')
     }
@@ -276,7 +276,7 @@ export class PreviousAddress {
   /** Handles the deadline: repeats the unanswered ping, or sends the next leave message. */
   expire(now: number): void {
     if (this.#localMember.hasLeft || this.#localMember.isExhausted) return this.#reset()
-    if (this.#questionsLeft > 0) return this.#ask(now)
+    if (this.#pingsLeft > 0) return this.#ping(now)
     if (this.#state === 'gone') return this.#sendLeaveMessages(now)
     if (this.#localMember.incarnation <= this.#incarnation + LEAVE_MESSAGES) {
       // First raise the incarnation above those of the leave messages, so that members that know the new address ignore them.
@@ -297,7 +297,7 @@ export class PreviousAddress {
   }
 
   /** Pings a further address that uses the local member's name. The result does not affect what this member announces. */
-  #askOther(endpoint: string, now: number): void {
+  #pingOther(endpoint: string, now: number): void {
     if (now < this.#other.askAgainAt) return
     const { out, self, tuning } = this.#context
     const seqNo = this.#context.nextSeqNo()
@@ -310,14 +310,14 @@ export class PreviousAddress {
     this.#incarnation++
     sendLeaveMessages(this.#context, this.#changes, ...this.#leaveMessages())
     this.#localMember.announceAbove(this.#incarnation)
-    for (const endpoint of this.#restarted) this.#tell(endpoint)
+    for (const endpoint of this.#restarted) this.#sendTakeover(endpoint)
     // Peers now accept the local member, so pending joins can continue.
     this.#settle(undefined)
     if (--this.#messagesLeft > 0) this.#wait(now)
     else this.stop()
   }
 
-  #tell(endpoint: string): void {
+  #sendTakeover(endpoint: string): void {
     this.#context.out.send(endpoint, [...this.#leaveMessages(), this.#localMember.statement()], 'probe')
   }
 
@@ -338,31 +338,31 @@ export class PreviousAddress {
     this.#state = 'unknown'
     this.#incarnation = 0
     this.#isAccused = false
-    this.#questionsLeft = QUESTIONS
+    this.#pingsLeft = PING_ATTEMPTS
     this.#messagesLeft = LEAVE_MESSAGES
     this.#restarted.clear()
     this.stop()
     this.#settle(undefined)
   }
 
-  #ask(now: number): void {
+  #ping(now: number): void {
     const { out, self } = this.#context
-    if (this.#questionsLeft-- < QUESTIONS) this.#askThroughOthers()
+    if (this.#pingsLeft-- < PING_ATTEMPTS) this.#pingIndirectly()
     const endpoint = formatAddress(this.#address, this.#port)
     const question = this.#wasInUse
       ? [this.#context.ping(self.name, this.#seqNo)]
-      : askWhetherGone(this.#context, self.name, this.#incarnation, this.#seqNo)
+      : livenessCheck(this.#context, self.name, this.#incarnation, this.#seqNo)
     out.send(endpoint, question, 'probe')
     this.#wait(now)
   }
 
   #wait(now: number): void {
     const { deadlines, tuning } = this.#context
-    deadlines.set(deadlineOrder['previous-address'], now + tuning.probe.timeoutMs / QUESTIONS)
+    deadlines.set(deadlineOrder['previous-address'], now + tuning.probe.timeoutMs / PING_ATTEMPTS)
   }
 
   /** Pings the previous address indirectly, since other members may reach it when the local member cannot. */
-  #askThroughOthers(): void {
+  #pingIndirectly(): void {
     const { out, table, tuning, random, self } = this.#context
     const ping = this.#context.ping(self.name, this.#seqNo)
     const isAlive = (peer: PeerIndex): boolean => isAlivePeer(table, peer)

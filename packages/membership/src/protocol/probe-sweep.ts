@@ -107,7 +107,7 @@ export class ProbeSweeps {
     } else {
       sweep.phase = 'indirect'
       this.#continueAt(now + intervalMs)
-      this.#askRelays(sweep, missing)
+      this.#sendIndirectPings(sweep, missing)
     }
   }
 
@@ -152,7 +152,7 @@ export class ProbeSweeps {
     out.push({ kind: 'open-stream', exchange, to: target.endpoint, message, expectReply: true, timeoutMs })
   }
 
-  #askRelays({ targets }: Sweep, missing: readonly Target[]): void {
+  #sendIndirectPings({ targets }: Sweep, missing: readonly Target[]): void {
     const { table, tuning, out, random } = this.#context
     const { indirectChecks } = tuning.probe
     const relays = targets

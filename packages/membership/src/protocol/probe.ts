@@ -112,7 +112,7 @@ export class FailureDetector {
     const target = this.#targetOf(probe)
     // Go relays piggyback gossip on their pings, and gossip must not go to the address of a member that is no longer live.
     if (target < 0 || (policy.guardedGossip && !isLive(table, target))) return
-    this.#askRelays(probe, target)
+    this.#sendIndirectPings(probe, target)
     if (!tuning.probe.streamFallback || (table.versions(target)?.protocolMax ?? 0) < 3) return
     probe.exchange = this.#context.nextExchange()
     out.push({
@@ -264,7 +264,7 @@ export class FailureDetector {
     )
   }
 
-  #askRelays(probe: Probe, target: PeerIndex): void {
+  #sendIndirectPings(probe: Probe, target: PeerIndex): void {
     const { table, tuning, out, random } = this.#context
     const isRelay = (peer: PeerIndex): boolean => isAlivePeer(table, peer) && peer !== target
     const relays = pickPeers(table, tuning.probe.indirectChecks, isRelay, random)

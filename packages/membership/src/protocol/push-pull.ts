@@ -105,7 +105,7 @@ export class PushPulls {
   }
 
   /** Whether a locally initiated push/pull is in flight. */
-  get isUnderWay(): boolean {
+  get isInFlight(): boolean {
     return this.#exchanges.size > 0
   }
 
@@ -172,7 +172,7 @@ export class PushPulls {
     if (!ours) return false
     const { to, join, onEnd } = ours
     if (message.type !== 'push-pull') {
-      this.#missState(exchange)
+      this.#refetchState(exchange)
       const answer = message.type === 'error' ? `: ${message.error}` : ` with ${message.type}`
       onEnd?.({ ok: false, reason: `${to} refused${answer}` })
     } else this.#admit({ remote: message, join, from: to, isAnswer: true, onEnd }, now)
@@ -182,13 +182,13 @@ export class PushPulls {
   /** Handles a stream failure. Returns true if the stream belongs to a locally initiated push/pull. */
   failed(exchange: number, reason: string, now: number): boolean {
     const ours = this.#take(exchange, now)
-    this.#missState(exchange)
+    this.#refetchState(exchange)
     ours?.onEnd?.({ ok: false, reason })
     return ours !== undefined
   }
 
   /** Fetches the application state from another member if a join relied on the push/pull that failed. */
-  #missState(exchange: number): void {
+  #refetchState(exchange: number): void {
     const source = this.#stateSource
     if (source?.exchange !== exchange) return
     this.#stateSource = undefined
@@ -393,7 +393,7 @@ const LONGEST_GAP_MS = 2000
 /** Random variation of the catch-up delay, so that members that learn of a change together do not start push/pulls together. */
 const JITTER = 0.25
 /** Catch-up ends after this many push/pulls that find no members. One is not enough, since that peer may lack the same members. */
-const FRUITLESS_EXCHANGES = 2
+const EMPTY_EXCHANGES = 2
 /** Catch-up also starts after this many new members, if they are at least {@link WAVE_SHARE} of all, since others may have been missed. */
 export const WAVE_MEMBERS = 8
 const WAVE_SHARE = 0.1
@@ -467,7 +467,7 @@ export class CatchUp {
   #begin(now: number): void {
     // If periodic push/pulls are disabled, catch-up is disabled too.
     if (this.#context.tuning.pushPull.intervalMs <= 0) return
-    this.#left = FRUITLESS_EXCHANGES
+    this.#left = EMPTY_EXCHANGES
     this.#arm(now)
   }
 

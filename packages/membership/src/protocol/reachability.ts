@@ -38,7 +38,7 @@ export class Reachability {
     this.#signs = 0
     this.#isConnectedTo = false
     this.#isListed = false
-    this.#tell('reached')
+    this.#report('reached')
   }
 
   /** Records a ping that arrived on a stream, which peers send when a packet goes unacknowledged. */
@@ -61,10 +61,10 @@ export class Reachability {
   #sign(now: number): void {
     if (this.#signs++ === 0) this.#firstSignAt = now
     if (this.#signs < UNREACHED_SIGNS || now - this.#firstSignAt < this.#silentMs) return
-    this.#tell(this.#isConnectedTo ? 'no-packets' : this.#isListed ? 'unreachable' : 'unknown')
+    this.#report(this.#isConnectedTo ? 'no-packets' : this.#isListed ? 'unreachable' : 'unknown')
   }
 
-  #tell(reach: Reach): void {
+  #report(reach: Reach): void {
     if (reach === this.#reach) return
     this.#reach = reach
     this.#out.push({ kind: 'reach', reach })

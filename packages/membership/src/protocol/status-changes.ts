@@ -29,7 +29,7 @@ import {
   type PeerIndex,
   type PeerTable,
 } from './members.ts'
-import { type AddressChanges, NameClaims, type PreviousAddress, warnOfTwoMembers } from './name-conflict.ts'
+import { type AddressChanges, NameClaims, type PreviousAddress, reportNameConflict } from './name-conflict.ts'
 import { deadMessageOf, type Reaper } from './reaping.ts'
 import { lacksConfirmers, Reminders, type Suspicion, suspicionTimetable } from './suspicion.ts'
 import { ACCUSATION_CEILING, MAX_INCARNATION, MAX_MEMBERS, MAX_META_BYTES, MAX_NAME_BYTES } from './tuning.ts'
@@ -80,7 +80,7 @@ export class StatusChanges {
 
   alive(message: Alive, source: Source, now: number, from?: string): void {
     const { table, out, policy } = this.#context
-    if (!isComplete(message)) return out.ignored(flawOf(message)!, from)
+    if (!isComplete(message)) return out.ignored(invalidReason(message)!, from)
     if (policy.incarnationCeiling && message.incarnation > MAX_INCARNATION) return this.#ignoreAtCeiling(message, from)
     const peer = table.find(message.node)
     const port = portOf(this.#context, message.port)
@@ -204,7 +204,7 @@ export class StatusChanges {
     if (queue.about(peer)?.message === message) queue.dropControl(peer)
     const claimedBy = change.endpoint
     out.event('conflict', peer, { source }, claimedBy)
-    warnOfTwoMembers(this.#context, peer, claimedBy)
+    reportNameConflict(this.#context, peer, claimedBy)
     return true
   }
 
@@ -216,7 +216,7 @@ export class StatusChanges {
     if (this.#parts.localMember.hasLeft || (address?.length !== 4 && address?.length !== 16)) return
     const boundPort = portOf(this.#context, port)
     if (table.isAt(table.selfIndex, address, boundPort) || isAllowed?.(address) === false) return
-    this.#parts.previousAddress.heardOf({ address, port: boundPort, incarnation }, true, now)
+    this.#parts.previousAddress.onReported({ address, port: boundPort, incarnation }, true, now)
   }
 
   #newMember(message: CompleteAlive, port: number, source: Source, now: number, from?: string): void {
@@ -262,17 +262,17 @@ export class StatusChanges {
   ): void {
     const { table, out, policy, queue } = this.#context
     const endpoint = formatAddress(message.address, port)
-    this.#parts.previousAddress.metRestarted(endpoint)
+    this.#parts.previousAddress.addRestarted(endpoint)
     if (!this.#mayMove(peer, now)) {
       out.event('conflict', peer, { source }, endpoint)
       out.ignored('address-conflict', from)
-      if (!policy.provenTakeover) warnOfTwoMembers(this.#context, peer, endpoint)
+      if (!policy.provenTakeover) reportNameConflict(this.#context, peer, endpoint)
       // An older message most likely comes from the member's previous process, so only a newer one is checked.
       else if (message.incarnation > table.incarnation(peer)) {
         this.#claims.add(message.node, endpoint)
         this.#parts.probeSoon(peer, now)
       }
-      if (message.incarnation >= table.incarnation(peer)) this.#tellOfNamesake(peer, message, now)
+      if (message.incarnation >= table.incarnation(peer)) this.#forwardNameClaim(peer, message, now)
       return
     }
     // memberlist accepts it, and then ignores what the member says until its incarnation is higher.
@@ -302,7 +302,7 @@ export class StatusChanges {
    * Forwards a conflicting claim to the name's current holder. Rejected claims are not gossiped, so the holder would not receive it
    * otherwise.
    */
-  #tellOfNamesake(peer: PeerIndex, message: CompleteAlive, now: number): void {
+  #forwardNameClaim(peer: PeerIndex, message: CompleteAlive, now: number): void {
     const { table, policy } = this.#context
     // Another cluster may have reused a dead member's address, and would treat the claim as a new member.
     if (policy.guardedGossip && !isLive(table, peer)) return
@@ -393,10 +393,10 @@ export class StatusChanges {
     }
     if (!isSameAddress) {
       if (this.#context.isAllowed?.(message.address) === false) return out.ignored('address-not-allowed', from)
-      if (!this.#parts.previousAddress.heardOf({ ...message, port }, false, now)) {
+      if (!this.#parts.previousAddress.onReported({ ...message, port }, false, now)) {
         const claimedBy = formatAddress(message.address, port)
         out.event('conflict', selfIndex, { source }, claimedBy)
-        if (!policy.provenTakeover) warnOfTwoMembers(this.#context, selfIndex, claimedBy)
+        if (!policy.provenTakeover) reportNameConflict(this.#context, selfIndex, claimedBy)
       }
       return out.ignored('address-conflict', from)
     }
@@ -514,7 +514,7 @@ function onAccusation(status: MemberStatus, claim: 'suspect' | 'dead'): Verdict 
 export type CompleteAlive = Alive & { readonly address: Uint8Array; readonly versions: Versions }
 
 /** Why an alive message cannot be accepted; `undefined` when it can. */
-function flawOf({ address, versions, meta, node }: Alive): string | undefined {
+function invalidReason({ address, versions, meta, node }: Alive): string | undefined {
   if (versions === null) return 'versions-missing'
   if (versions.protocolMin === 0 || versions.protocolMax === 0 || versions.protocolMin > versions.protocolMax)
     return 'invalid-versions'
@@ -524,7 +524,7 @@ function flawOf({ address, versions, meta, node }: Alive): string | undefined {
   return undefined
 }
 
-const isComplete = (message: Alive): message is CompleteAlive => flawOf(message) === undefined
+const isComplete = (message: Alive): message is CompleteAlive => invalidReason(message) === undefined
 
 /** Returns whether a name exceeds the byte limit. A code unit takes at most 4 bytes, so short names need not be measured. */
 const isTooLong = (name: string): boolean => name.length > MAX_NAME_BYTES / 4 && nameSize(name) > MAX_NAME_BYTES

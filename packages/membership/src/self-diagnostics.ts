@@ -23,7 +23,7 @@ export const nameInUse: Pick<MemberProblem, 'code'> = { code: 'HEARSAY_NAME_IN_U
 const NAME_PROBLEM_MS = 5 * 60_000
 
 /** Tracks whether another live member has the local member's name. */
-export class OwnName {
+export class NameConflictTracker {
   readonly #clock: Pick<NodeSystem, 'now'>
   #other: { readonly message: string; readonly untilMs: number } | undefined
 
@@ -62,7 +62,7 @@ export class AdvertisedAddress {
   readonly #warnings: ThrottledLogger
   readonly #remedies: typeof transportRemedies.node
   /** Whether the address was local to this host at startup. If not, it belongs to a router or a load balancer. */
-  readonly #wasOfHost: boolean
+  readonly #wasLocal: boolean
   /** Whether the host had an externally reachable address at startup. */
   readonly #hadNetwork: boolean
   #reach: Reach = 'reached'
@@ -82,8 +82,8 @@ export class AdvertisedAddress {
     this.#ip = parseAddress(advertised)!.ip
     this.#hostAddresses = system.hostAddresses
     this.#warnings = new ThrottledLogger(system, logger)
-    this.#wasOfHost = isOfHost(this.#ip, this.#hostAddresses?.() ?? [])
-    this.#hadNetwork = this.#outerAddresses.length > 0
+    this.#wasLocal = isOfHost(this.#ip, this.#hostAddresses?.() ?? [])
+    this.#hadNetwork = this.#externalAddresses.length > 0
   }
 
   /**
@@ -167,11 +167,11 @@ export class AdvertisedAddress {
   }
 
   get #isGone(): boolean {
-    return this.#wasOfHost && !isOfHost(this.#ip, this.#hostAddresses?.() ?? [])
+    return this.#wasLocal && !isOfHost(this.#ip, this.#hostAddresses?.() ?? [])
   }
 
   /** The addresses of this host, excluding loopback and IPv6 link-local ones. */
-  get #outerAddresses(): readonly string[] {
+  get #externalAddresses(): readonly string[] {
     return (this.#hostAddresses?.() ?? []).filter((address) => {
       const ip = parseIp(address)
       return ip && !isLoopback(ip) && !/^fe[89ab]/i.test(address)
@@ -180,7 +180,7 @@ export class AdvertisedAddress {
 
   /** A message fragment that lists the addresses this member could advertise instead. */
   get #others(): string {
-    const found = this.#outerAddresses.filter((address) => !isOfHost(this.#ip, [address]))
+    const found = this.#externalAddresses.filter((address) => !isOfHost(this.#ip, [address]))
     return found.length > 0 ? ` (this machine has ${found.slice(0, MAX_NAMED_ADDRESSES).join(', ')})` : ''
   }
 }
