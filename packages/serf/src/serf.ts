@@ -124,7 +124,7 @@ export class Serf {
         `the event is too large: ${message.length} bytes, and the limit is ${MAX_SENT_EVENT_BYTES}`,
       )
     this.#eventClock.tick()
-    this.#events.isNews({ name, payload: event.payload }, event.time, this.#eventClock.now)
+    this.#events.addIfNew({ name, payload: event.payload }, event.time, this.#eventClock.now)
     this.#broadcast(event, message)
   }
 
@@ -136,7 +136,7 @@ export class Serf {
     this.#isLeaving = true
     const { name: node } = this.#options
     const time = this.#clock.tick()
-    this.#intents.isNews(node, time, true)
+    this.#intents.addIfNew(node, time, true)
     if (!this.#host?.memberNames().length) return Promise.resolve()
     const intent = { type: 'leave', time, node, prune: false } as const
     return new Promise((resolve) => this.#broadcast(intent, encodeMessage(intent), resolve))
@@ -165,11 +165,11 @@ export class Serf {
     switch (message.type) {
       case 'join':
       case 'leave':
-        return this.#takeIntent(message.node, message.time, message.type === 'leave')
+        return this.#receiveIntent(message.node, message.time, message.type === 'leave')
       case 'event':
-        return this.#takeEvent(message, message.time)
+        return this.#receiveEvent(message, message.time)
       case 'query':
-        return this.#takeQuery(message)
+        return this.#receiveQuery(message)
       case 'relay':
         this.#options.send(message.to, message.message.slice())
         return false
@@ -178,19 +178,20 @@ export class Serf {
     }
   }
 
-  #takeIntent(node: string, time: number, isLeaving: boolean): boolean {
+  #receiveIntent(node: string, time: number, isLeaving: boolean): boolean {
     this.#clock.witness(time)
-    if (node !== this.#options.name || !isLeaving || this.#isLeaving) return this.#intents.isNews(node, time, isLeaving)
+    if (node !== this.#options.name || !isLeaving || this.#isLeaving)
+      return this.#intents.addIfNew(node, time, isLeaving)
     // This member has not left. The intent is from before a restart, or an operator made a mistake.
     if (time > this.#intents.timeOf(node)) this.#announce()
     return false
   }
 
-  #takeEvent({ name, payload }: UserEvent, time: number): boolean {
+  #receiveEvent({ name, payload }: UserEvent, time: number): boolean {
     this.#eventClock.witness(time)
     if (payload.length > MAX_RECEIVED_PAYLOAD_BYTES) return false
     const event: UserEvent = { name, payload: payload.slice() }
-    if (!this.#events.isNews(event, time, this.#eventClock.now)) return false
+    if (!this.#events.addIfNew(event, time, this.#eventClock.now)) return false
     guarded(
       () => this.#options.onEvent?.({ name, payload: payload.slice() }),
       (error) => warnOfCallback('onEvent', error),
@@ -198,10 +199,10 @@ export class Serf {
     return true
   }
 
-  #takeQuery(query: Query): boolean {
+  #receiveQuery(query: Query): boolean {
     const { time, id, source, name, payload, flags } = query
     this.#queryClock.witness(time)
-    if (payload.length > MAX_RECEIVED_PAYLOAD_BYTES || !this.#queries.isNews(id, time, this.#queryClock.now))
+    if (payload.length > MAX_RECEIVED_PAYLOAD_BYTES || !this.#queries.addIfNew(id, time, this.#queryClock.now))
       return false
     const { tags } = this.#options
     if (matchesQuery(query, { name: this.#options.name, tags: (typeof tags === 'function' ? tags() : tags) ?? {} })) {
@@ -269,11 +270,11 @@ export class Serf {
     this.#eventClock.witness(state.eventTime - 1)
     this.#queryClock.witness(state.queryTime - 1)
     const left = new Set(state.left)
-    for (const name of left) this.#takeIntent(name, (state.statusTimes.get(name) ?? 0) + 1, true)
-    for (const [name, time] of state.statusTimes) if (!left.has(name)) this.#takeIntent(name, time, false)
+    for (const name of left) this.#receiveIntent(name, (state.statusTimes.get(name) ?? 0) + 1, true)
+    for (const [name, time] of state.statusTimes) if (!left.has(name)) this.#receiveIntent(name, time, false)
     const isFirstJoin = isOurJoin && !this.#hasJoined
     if (isFirstJoin) this.#events.startAt(state.eventTime)
-    for (const { time, events } of state.events) for (const event of events) this.#takeEvent(event, time)
+    for (const { time, events } of state.events) for (const event of events) this.#receiveEvent(event, time)
     if (!isFirstJoin) return
     this.#hasJoined = true
     this.#announce()
@@ -283,7 +284,7 @@ export class Serf {
   #announce(): void {
     const { name: node } = this.#options
     const time = this.#clock.tick()
-    this.#intents.isNews(node, time, false)
+    this.#intents.addIfNew(node, time, false)
     const intent = { type: 'join', time, node } as const
     this.#broadcast(intent, encodeMessage(intent))
   }
@@ -339,7 +340,7 @@ class Intents {
   readonly #last = new OrderedMap<string, Intent>()
 
   /** Remembers an intent if it is newer than the last one. Returns whether it is. */
-  isNews(node: string, time: number, isLeaving: boolean): boolean {
+  addIfNew(node: string, time: number, isLeaving: boolean): boolean {
     if (time <= this.timeOf(node)) return false
     this.#last.set(node, { time, isLeaving })
     if (this.#last.size > MAX_INTENTS) this.#last.delete(this.#last.oldest![0])
@@ -373,7 +374,7 @@ class Recent<T> {
   }
 
   /** Records an item, and returns whether it is new. `now` is the Lamport clock after witnessing `time`. */
-  isNews(item: T, time: number, now: number): boolean {
+  addIfNew(item: T, time: number, now: number): boolean {
     if (time < this.#since || time + MAX_REMEMBERED_TIMES < now) return false
     const known = this.#byTime.get(time) ?? []
     if (known.length >= MAX_REMEMBERED_PER_TIME || known.some((each) => this.#isSame(each, item))) return false

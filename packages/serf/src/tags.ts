@@ -11,9 +11,12 @@ const tagMap = mapOf(text)
 
 /** Encodes tags, sorted by name. Throws `TAGS_INVALID` if a value is not a string or the result exceeds 512 bytes. */
 export function encodeTags(tags: Tags): Uint8Array {
-  const wrong = Object.entries(tags).find(([name, value]) => name === '' || typeof value !== 'string')
-  if (wrong)
-    throw new SerfError('TAGS_INVALID', `a tag needs a name and a string value, not ${JSON.stringify(wrong.join('='))}`)
+  const invalid = Object.entries(tags).find(([name, value]) => name === '' || typeof value !== 'string')
+  if (invalid)
+    throw new SerfError(
+      'TAGS_INVALID',
+      `a tag needs a name and a string value, not ${JSON.stringify(invalid.join('='))}`,
+    )
   const meta = encodeTyped(TAGS, tagMap, new Map(Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1))))
   if (meta.length > MAX_TAGS_BYTES)
     throw new SerfError(

@@ -165,7 +165,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     const local = Adapter.prototype.fetchSockets.call(this, options)
     if (options.flags?.local) return local
     const data = { opts: plainOptions(options) }
-    const { answers, error } = await this.#ask(MessageType.FETCH_SOCKETS, data, options.flags?.timeout)
+    const { answers, error } = await this.#requestAll(MessageType.FETCH_SOCKETS, data, options.flags?.timeout)
     if (error) throw error
     return [...(await local), ...answers.flatMap(({ sockets }) => sockets)]
   }
@@ -183,7 +183,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
       this.#server.outbox.send(this.#values(MessageType.SERVER_SIDE_EMIT, { packet }))
       return Promise.resolve()
     }
-    return this.#ask(MessageType.SERVER_SIDE_EMIT, { packet: packet.slice(0, -1) })
+    return this.#requestAll(MessageType.SERVER_SIDE_EMIT, { packet: packet.slice(0, -1) })
       .then(({ answers, error }) =>
         callback(
           error,
@@ -259,7 +259,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
   }
 
   /** Sends a request to all live servers, and collects their responses, including partial ones. */
-  #ask(
+  #requestAll(
     type: MessageType,
     data: object,
     timeoutMs?: number,

@@ -32,8 +32,8 @@ export class Answers {
   }
 
   answer(question: ClusterMessage, reply: Reply, encoding: Encoding): void {
-    if (question.type === MessageType.BROADCAST) this.#askClients(question.data, reply, encoding)
-    else if (question.type === MessageType.SERVER_SIDE_EMIT) this.#askListeners(question.data.packet, reply)
+    if (question.type === MessageType.BROADCAST) this.#broadcastWithAck(question.data, reply, encoding)
+    else if (question.type === MessageType.SERVER_SIDE_EMIT) this.#serverSideEmit(question.data.packet, reply)
     else if (question.type === MessageType.FETCH_SOCKETS)
       Adapter.prototype.fetchSockets
         .call(this.#adapter, optionsOf(question.data.opts))
@@ -50,7 +50,11 @@ export class Answers {
    * Broadcasts to local clients, and returns each acknowledgement as a partial response. The client count is sent last, so that the
    * requester never waits for missing acknowledgements if this server dies.
    */
-  #askClients(data: { readonly opts: PlainOptions; readonly packet: unknown }, reply: Reply, encoding: Encoding): void {
+  #broadcastWithAck(
+    data: { readonly opts: PlainOptions; readonly packet: unknown },
+    reply: Reply,
+    encoding: Encoding,
+  ): void {
     const sent = data.packet as { readonly data?: unknown; readonly tagged?: unknown }
     const packet: { type: PacketType; data: unknown; id?: number } = {
       type: PacketType.EVENT,
@@ -77,7 +81,7 @@ export class Answers {
     Adapter.prototype.broadcastWithAck.call(this.#adapter, packet, options, onCount, onAck)
   }
 
-  #askListeners(args: readonly unknown[], reply: Reply): void {
+  #serverSideEmit(args: readonly unknown[], reply: Reply): void {
     const end = this.#keepOpen(reply, DEFAULT_TIMEOUT_MS)
     this.#namespace._onServerSideEmit([...args, (packet: unknown) => end({ packet })])
   }

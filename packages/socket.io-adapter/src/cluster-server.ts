@@ -157,12 +157,12 @@ export class ClusterServer {
     for (const message of messages)
       try {
         if (message.kind === 'packet')
-          this.#takeEvent(
+          this.#receiveEvent(
             message.target,
             Payload.decode(message.target.nsp, header?.encoding ?? 'json', message.packet),
             reading,
           )
-        else this.#takeValues(message.values, reading)
+        else this.#receiveValues(message.values, reading)
       } catch (error) {
         errors.push(error)
       }
@@ -172,7 +172,7 @@ export class ClusterServer {
     throw errors[0]
   }
 
-  #takeEvent(target: Target, payload: Payload, reading: Reading): void {
+  #receiveEvent(target: Target, payload: Payload, reading: Reading): void {
     const { header, context } = reading
     let offset: string | undefined
     if (!target.options.flags?.volatile) {
@@ -188,7 +188,7 @@ export class ClusterServer {
   }
 
   /** Processes a values message, which consists of the sender's server number and the content. */
-  #takeValues([askerNumber, content]: readonly unknown[], reading: Reading): void {
+  #receiveValues([askerNumber, content]: readonly unknown[], reading: Reading): void {
     const { context, header } = reading
     const message = Object(content)
     const { nsp, type, data } = message

@@ -118,10 +118,11 @@ export function decode(body: Uint8Array): readonly Message[] {
     if (kind === PartKind.target) target = decodeTarget(bytes.toString('utf8', start, offset))
     else if (kind === PartKind.values || kind === PartKind.packet)
       messages.push({
-        target: kind === PartKind.packet ? demand(target) : undefined,
+        target: kind === PartKind.packet ? requirePrecedingPart(target) : undefined,
         parts: [bytes.toString('utf8', start, offset)],
       })
-    else if (kind <= PartKind.packetBytes) demand(messages.at(-1)).parts.push(bytes.subarray(start, offset))
+    else if (kind <= PartKind.packetBytes)
+      requirePrecedingPart(messages.at(-1)).parts.push(bytes.subarray(start, offset))
     else throw new RangeError('a message part has an unknown type')
   }
   return messages.map(({ target, parts }) =>
@@ -140,7 +141,7 @@ export function decodeValues(parts: EncodedPacket): readonly unknown[] {
   return data
 }
 
-function demand<T>(before: T | undefined): T {
+function requirePrecedingPart<T>(before: T | undefined): T {
   if (before === undefined) throw new RangeError('the preceding message part is missing')
   return before
 }

@@ -48,7 +48,7 @@ export class Directory {
       return this.#ownListing()
     })
     node.on?.('member', ({ type, member }) => this.#onMember(type, member.name))
-    if (canResume(node)) node.on?.('rejoin', () => void this.#greetAll(MAX_START_MS))
+    if (canResume(node)) node.on?.('rejoin', () => void this.#sendHelloToAll(MAX_START_MS))
     this.#update()
     void this.#follow()
   }
@@ -89,7 +89,7 @@ export class Directory {
     // Errors are ignored: members that the announcement did not reach also fail the hello, and are reported then.
     await this.#node.announce?.({ signal: limit.signal }).catch(() => {})
     disarm()
-    return this.#greetAll(Math.max(MAX_START_MS / 2, MAX_START_MS - (nodeClock.now() - startedAt)))
+    return this.#sendHelloToAll(Math.max(MAX_START_MS / 2, MAX_START_MS - (nodeClock.now() - startedAt)))
   }
 
   /** Stops sending to a member that was declared dead, once the node no longer retains anything for it. */
@@ -97,17 +97,17 @@ export class Directory {
     if (remove(this.#away, member)) this.#update()
   }
 
-  async #greetAll(timeoutMs: number): Promise<readonly string[]> {
+  async #sendHelloToAll(timeoutMs: number): Promise<readonly string[]> {
     const members = this.#node.members?.().filter(({ status }) => status === 'alive' || status === 'suspect')
     const names = members?.map(({ name }) => name) ?? [...this.#node.published(this.#key).keys()]
     const others = names.filter((name) => name !== this.#node.name)
-    const answered = await Promise.all(others.map((name) => this.#greet(name, timeoutMs)))
+    const answered = await Promise.all(others.map((name) => this.#sendHello(name, timeoutMs)))
     this.#update()
     return others.filter((_, index) => !answered[index])
   }
 
   /** Resolves with false if the member may have a server and did not answer. */
-  async #greet(member: string, timeoutMs: number): Promise<boolean> {
+  async #sendHello(member: string, timeoutMs: number): Promise<boolean> {
     try {
       this.#onHello(member, await this.#node.request(member, `${this.#key}/hello`, this.#ownListing(), { timeoutMs }))
       return true
@@ -134,7 +134,8 @@ export class Directory {
       remove(this.#hellos, member)
       this.#update()
       if (type === 'leave') this.forget(member)
-    } else if ((type === 'join' || type === 'alive') && this.#away.has(member)) void this.#greet(member, MAX_START_MS)
+    } else if ((type === 'join' || type === 'alive') && this.#away.has(member))
+      void this.#sendHello(member, MAX_START_MS)
   }
 
   #ownListing(): ReturnType<typeof publishedForm> {
@@ -173,7 +174,7 @@ export class Directory {
       for (const [member, listing] of vanished) {
         this.#keep(this.#away, member, listing, MAX_AWAY_MS)
         // A listing also disappears when its last server closes. Only a hello to the member can distinguish that from its death.
-        void this.#greet(member, MAX_START_MS)
+        void this.#sendHello(member, MAX_START_MS)
       }
     this.live = [...listings.values()].flatMap(({ servers }) => servers)
     this.all = [...this.live, ...[...this.#away.values()].flatMap(({ listing }) => listing.servers)]

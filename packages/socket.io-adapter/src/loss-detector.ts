@@ -13,7 +13,7 @@ import type { Reply, Responder } from './replies.ts'
 export const MAX_TRACKED_SENDERS = 4096
 
 /** Allowance for a header's transit time, so that a broadcast from just before this server started is not mistaken for a loss. */
-const TRAVEL_MS = 500
+const TRANSIT_MS = 500
 
 /** Time for the connections to come back after this member was declared dead, and again for retained messages to arrive. */
 const CATCH_UP_MS = 2500
@@ -23,7 +23,7 @@ interface Position {
   /** The sequence number of the sender's next broadcast. */
   readonly next: number
   /** When the sender's last broadcast arrived, if any. */
-  readonly heardAt: number | undefined
+  readonly receivedAt: number | undefined
 }
 
 /** A position as another server reports it. */
@@ -68,7 +68,7 @@ export class LossDetector {
     if (this.#startedAt === undefined) return
     const known = this.#positions.get(sender)
     const servingMs = nodeClock.now() - this.#startedAt
-    const isLost = known ? next > known.next : idleMs !== undefined && idleMs + TRAVEL_MS < servingMs
+    const isLost = known ? next > known.next : idleMs !== undefined && idleMs + TRANSIT_MS < servingMs
     if (!isLost) return
     this.advance(member, { sender, next }, next)
     this.#onLoss(member, idleMs ?? 0)
@@ -77,17 +77,17 @@ export class LossDetector {
   /** Records the sequence number that follows a batch. */
   advance(member: string, header: Pick<Header, 'sender' | 'next'>, next: number): void {
     const { sender } = header
-    const heardAt = next > header.next ? nodeClock.now() : this.#positions.get(sender)?.heardAt
+    const receivedAt = next > header.next ? nodeClock.now() : this.#positions.get(sender)?.receivedAt
     this.#positions.delete(sender)
-    this.#positions.set(sender, { member, next, heardAt })
+    this.#positions.set(sender, { member, next, receivedAt })
     if (this.#positions.size > MAX_TRACKED_SENDERS) this.#positions.delete(this.#positions.keys().next().value!)
   }
 
   /** Answers a server that compares its positions with those of this one. */
   report(reply: Reply): void {
     const now = nodeClock.now()
-    const positions = [...this.#positions].flatMap(([sender, { member, next, heardAt }]): Reported[] =>
-      heardAt === undefined ? [] : [{ sender, member, next, idleMs: now - heardAt }],
+    const positions = [...this.#positions].flatMap(([sender, { member, next, receivedAt }]): Reported[] =>
+      receivedAt === undefined ? [] : [{ sender, member, next, idleMs: now - receivedAt }],
     )
     reply.end({ positions })
   }

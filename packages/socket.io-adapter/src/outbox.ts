@@ -10,7 +10,7 @@ import type { Encoding, Payload } from './payload.ts'
 const BATCH_BYTES = 262_144
 
 /** Longest time that a batch waits for the acknowledgement of earlier ones. Waiting makes batches larger under load. */
-const GATHERING_MS = 1
+const BATCH_DELAY_MS = 1
 
 /** Delay before a server that missed a batch is sent a header, from which it detects the loss. */
 const LOSS_NOTICE_MS = 1000
@@ -207,7 +207,7 @@ export class Outbox {
     if (isFull) this.flush()
     // Volatile events are not delayed for batching, because a client receives only the first of those that arrive together.
     else if (isVolatile || (isFirst && this.#unacknowledged.size === 0)) nodeClock.afterIo(() => this.flush())
-    else if (isFirst) nodeClock.arm(GATHERING_MS, () => this.flush())
+    else if (isFirst) nodeClock.arm(BATCH_DELAY_MS, () => this.flush())
   }
 
   #startBatch(format: Format): BodyWriter {
@@ -241,11 +241,11 @@ export class Outbox {
         return this.#warnOfUnsent(text, error)
       }
       this.warnOfPeer(peer, 'did not receive a message', error)
-      this.#noticeLoss(peer)
+      this.#scheduleLossNotice(peer)
     }
   }
 
-  #noticeLoss(peer: Peer): void {
+  #scheduleLossNotice(peer: Peer): void {
     if (this.#behind.has(peer.id)) return
     this.#behind.add(peer.id)
     const send = (): void => {

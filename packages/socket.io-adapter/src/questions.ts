@@ -65,7 +65,7 @@ export class Questions {
     node.handle<Uint8Array>(replyHandler, (body, { from }) => this.receive(from, firstValue(body) as ReplyMessage))
     directory.watch(() => {
       const live = new Set(this.#live.map(({ id }) => id))
-      this.#giveUpOn(({ id }) => !live.has(id))
+      this.#stopWaitingFor(({ id }) => !live.has(id))
     })
   }
 
@@ -113,7 +113,7 @@ export class Questions {
       this.#armPing()
       for (const peer of peers)
         if (peer.format === 'legacy')
-          this.#askLegacy(outbox, peer, legacyBody!, timeoutMs).then(
+          this.#requestLegacy(outbox, peer, legacyBody!, timeoutMs).then(
             (answer) => settle(addressOf(peer), answer),
             (error: unknown) => settle(addressOf(peer), undefined, error),
           )
@@ -142,7 +142,7 @@ export class Questions {
     return this.#directory.isNodeClosed ? [] : this.#directory.live
   }
 
-  async #askLegacy(outbox: Outbox, peer: Peer, body: Uint8Array, timeoutMs: number): Promise<Answer | undefined> {
+  async #requestLegacy(outbox: Outbox, peer: Peer, body: Uint8Array, timeoutMs: number): Promise<Answer | undefined> {
     try {
       const handler = this.#directory.handlerOf(peer.number)
       return Object(firstValue(await this.#node.request<Uint8Array>(peer.member, handler, body, { timeoutMs }))).data
@@ -172,7 +172,7 @@ export class Questions {
     this.#pinged.add(peer.id)
     void this.#isRunning(peer).then((isRunning) => {
       this.#pinged.delete(peer.id)
-      if (!isRunning) this.#giveUpOn(({ id }) => id === peer.id)
+      if (!isRunning) this.#stopWaitingFor(({ id }) => id === peer.id)
     })
   }
 
@@ -185,7 +185,7 @@ export class Questions {
       )
   }
 
-  #giveUpOn(hasGone: (peer: Peer) => boolean): void {
+  #stopWaitingFor(hasGone: (peer: Peer) => boolean): void {
     for (const { waiting, settle } of [...this.#open.values()])
       for (const [address, { peer }] of waiting) if (hasGone(peer)) settle(address, undefined)
   }

@@ -28,9 +28,9 @@ import {
 import { BatchClock } from './batch-clock.ts'
 import { abortedBy, assertValidRequestName, sendError, tooLarge } from './call-errors.ts'
 import { Drain } from './drain.ts'
-import { GatheredMessages, type GroupKind } from './gathered-messages.ts'
 import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
 import { LocalTurns } from './local-turns.ts'
+import { type GroupKind, MessageBatcher } from './message-batcher.ts'
 import { MessageCall } from './message-call.ts'
 import type { Broadcast, ClocksPort, MessagingOptions, StalledConsumer, TopicsPort } from './options.ts'
 import { Receiver } from './receiver.ts'
@@ -75,7 +75,7 @@ export class Messaging {
   readonly #clock: BatchClock
   /** Carries membership packets, or is `undefined` if the transport sends them without connections. */
   readonly #packets: PacketCarrier | undefined
-  readonly #gathered = new GatheredMessages()
+  readonly #batcher = new MessageBatcher()
   /**
    * The frames of the current batch. They are delivered after the state machine returns, so that it can process the application's sends.
    */
@@ -84,12 +84,12 @@ export class Messaging {
   #isPerforming = false
   #topics: TopicsPort | undefined
   #clocks: ClocksPort | undefined
-  #isFlushAsked = false
+  #isFlushScheduled = false
   #behindSinceMs: number | undefined
   #hasAnswered = false
   #closed: MessagingError | undefined
   readonly #sharedErrors = new Map<string, MessagingError>()
-  readonly #whenTaken = new Set<() => void>()
+  readonly #ackWaiters = new Set<() => void>()
 
   constructor(host: MessagingHost, options: MessagingOptions = {}) {
     const system = options.system ?? nodeSystem
@@ -116,7 +116,7 @@ export class Messaging {
       clock: this.#clock,
       answer: (session, frame) => {
         this.#hasAnswered = true
-        this.#input({ kind: 'answer', session, frame: this.#kept(frame) })
+        this.#input({ kind: 'answer', session, frame: this.#copyIfQueued(frame) })
       },
       failed: (failure) => this.#guard(() => options.onHandlerFailed?.(failure)),
       overloaded: (calls) => this.#guard(() => options.onOverloaded?.(calls)),
@@ -141,7 +141,7 @@ export class Messaging {
     this.drain = new Drain({
       ...{ system, handlers, requests: this.#requests, receiver: this.#receiver, connections: this.#machine },
       topics: () => this.#topics,
-      endBatch: () => this.#gathered.send(),
+      endBatch: () => this.#batcher.send(),
       pauseSender: (member) => this.#input({ kind: 'flow', member, flow: Flow.paused }),
       isClosed: () => this.isClosed,
     })
@@ -186,7 +186,7 @@ export class Messaging {
    * must be sent separately.
    */
   join(member: string, body: Body): Promise<void> | undefined {
-    const promise = this.#gathered.add('send', member, undefined, body)
+    const promise = this.#batcher.add('send', member, undefined, body)
     if (promise) this.#counters.messagesSent++
     return promise as Promise<void> | undefined
   }
@@ -216,7 +216,7 @@ export class Messaging {
 
   /** Like {@link join}, for a notification. */
   joinNotification(member: string, name: string, body: Body, retains: boolean): Promise<void> | undefined {
-    const promise = this.#gathered.add(retains ? 'retained' : 'notify', member, name, body)
+    const promise = this.#batcher.add(retains ? 'retained' : 'notify', member, name, body)
     if (promise) this.#counters.requestsSent++
     return promise as Promise<void> | undefined
   }
@@ -239,8 +239,8 @@ export class Messaging {
     }
     if (promise && !this.#isPerforming) {
       const takesBytes = members.every((member) => this.#machine.isKnown(member))
-      this.#gathered.send()
-      if (this.#gathered.begin({ kind: 'broadcast', member: '', takesBytes, promise, send }, undefined, body))
+      this.#batcher.send()
+      if (this.#batcher.begin({ kind: 'broadcast', member: '', takesBytes, promise, send }, undefined, body))
         return this.#flushSoon()
     }
     const bytes = encodeFrame({ kind: 'message', format: body.format, body: body.bytes })
@@ -249,7 +249,7 @@ export class Messaging {
 
   /** Like {@link join}, for a broadcast. */
   joinBroadcast(body: Body): Promise<unknown> | undefined {
-    return this.#gathered.add('broadcast', '', undefined, body)
+    return this.#batcher.add('broadcast', '', undefined, body)
   }
 
   /** Routes topic frames and updates to `topics`. Returns the counters that topics share with messaging. */
@@ -474,21 +474,21 @@ export class Messaging {
     while (!signal.aborted && !this.#closed && !this.#isIdle)
       await new Promise<void>((resolve) => {
         const done = (): void => {
-          this.#whenTaken.delete(done)
+          this.#ackWaiters.delete(done)
           stopListening()
           disarm()
           resolve()
         }
         const disarm = this.#system.arm(IDLE_CHECK_MS, done)
         const stopListening = whenAborted(signal, done)
-        this.#whenTaken.add(done)
+        this.#ackWaiters.add(done)
       })
   }
 
   get #isIdle(): boolean {
     if (this.#topics && (!this.#topics.isFlushed || this.#topics.hasUnread)) return false
     const isAnswered = this.#requests.count === 0 && this.#handlers.isIdle
-    return isAnswered && this.#gathered.isEmpty && this.#receiver.isEmpty && this.#machine.unacknowledged().length === 0
+    return isAnswered && this.#batcher.isEmpty && this.#receiver.isEmpty && this.#machine.unacknowledged().length === 0
   }
 
   metrics(): MessagingMetrics {
@@ -500,7 +500,7 @@ export class Messaging {
   /** Closes all connections and rejects pending calls with CLOSED. */
   close(): void {
     if (this.#closed) return
-    this.#gathered.send()
+    this.#batcher.send()
     this.#closed = new MessagingError('CLOSED', 'this member was closed')
     this.#topics?.close(this.#closed)
     this.#clocks?.close()
@@ -534,22 +534,22 @@ export class Messaging {
 
   #input(input: ConnectionsInput<Call>): void {
     if (this.#closed) return
-    if (!this.#gathered.isEmpty) this.#gathered.send() // mutant: gathered-first
+    if (!this.#batcher.isEmpty) this.#batcher.send() // mutant: gathered-first
     this.#driver.input(input)
   }
 
   #sendRetained(member: string, frame: Frame, call: RetainedCall, isShared: boolean, isTopic: boolean): void {
     if (this.#closed) return
     // The pending batch may be a retained call too, and calls are watched in the order of sending.
-    this.#gathered.send()
+    this.#batcher.send()
     const watched = this.#retained.watch(member, call)
     this.#input({ kind: 'send', member, frame, call: watched, isRetained: true, isShared, isTopic })
   }
 
   /** Schedules a flush for the end of the current event loop turn. */
   #flushSoon(): void {
-    if (this.#isFlushAsked) return
-    this.#isFlushAsked = true
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
     this.#system.afterIo(this.#flush)
   }
 
@@ -559,8 +559,8 @@ export class Messaging {
       if (this.#system.now() - this.#behindSinceMs < MAX_ACK_DELAY_MS) return this.#system.afterIo(this.#flush)
     }
     this.#behindSinceMs = undefined
-    this.#gathered.send()
-    this.#isFlushAsked = false
+    this.#batcher.send()
+    this.#isFlushScheduled = false
     this.#input({ kind: 'flush' })
     if (this.#sharedErrors.size > 0) this.#sharedErrors.clear()
   }
@@ -582,7 +582,7 @@ export class Messaging {
       name === undefined
         ? { kind: 'message', format, body: bytes }
         : { kind: 'request', id: 0, name, format, body: bytes, headers }
-    if (member === this.#host.name) return this.#postHere(frame, call)
+    if (member === this.#host.name) return this.#postLocally(frame, call)
     if (signal) return this.#queue(member, frame, this.#abortable(call, signal))
     const { promise } = call
     if (promise && !headers && !this.#isPerforming) {
@@ -591,13 +591,13 @@ export class Messaging {
         call.count = frames.count
         this.#queue(member, frames, call)
       }
-      this.#gathered.send()
-      if (this.#gathered.begin({ kind, member, takesBytes, promise, send }, name, body)) return this.#flushSoon()
+      this.#batcher.send()
+      if (this.#batcher.begin({ kind, member, takesBytes, promise, send }, name, body)) return this.#flushSoon()
     }
     this.#queue(member, frame, call)
   }
 
-  #postHere(frame: Frame, call: Call): void {
+  #postLocally(frame: Frame, call: Call): void {
     if (!this.#receiver.acceptsLocal) return this.#fail(call, this.#sendError(this.#host.name, 'too-slow', ''))
     const address = frame.kind === 'message' ? this.#host.address : undefined
     const received: ReceivedFrame =
@@ -627,13 +627,13 @@ export class Messaging {
   }
 
   #queue(member: string, frame: Frame, call: Call): void {
-    const kept = this.#kept(frame)
+    const kept = this.#copyIfQueued(frame)
     if (isRetained(call)) this.#sendRetained(member, kept, call, false, false)
     else this.#input({ kind: 'send', member, frame: kept, call, isRetained: false, isShared: false, isTopic: false })
   }
 
   /** Copies the body if the input will be queued, because the caller may reuse its buffer. */
-  #kept<F extends Frame>(frame: F): F {
+  #copyIfQueued<F extends Frame>(frame: F): F {
     return this.#isPerforming ? withOwnBody(frame) : frame
   }
 
@@ -661,10 +661,10 @@ export class Messaging {
         return
       case 'taken':
         for (const call of effect.calls) call.resolve()
-        if (this.#whenTaken.size > 0) for (const resolve of this.#whenTaken) resolve()
+        if (this.#ackWaiters.size > 0) for (const resolve of this.#ackWaiters) resolve()
         return
       case 'not-taken':
-        return this.#notTaken(effect)
+        return this.#failCalls(effect)
       case 'packets':
         return this.#receivePackets(effect)
       case 'clock':
@@ -701,7 +701,7 @@ export class Messaging {
     }
   }
 
-  #notTaken({ calls, member, problem, detail }: Extract<ConnectionsEffect<Call>, { kind: 'not-taken' }>): void {
+  #failCalls({ calls, member, problem, detail }: Extract<ConnectionsEffect<Call>, { kind: 'not-taken' }>): void {
     let error: MessagingError | undefined
     for (const call of calls) {
       if (problem === 'retained' && isRetained(call)) {

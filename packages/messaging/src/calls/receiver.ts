@@ -35,7 +35,7 @@ export class Receiver<S extends Source> {
   readonly #inbox: Inbox<Source>
   readonly #self: Source
   /** Resolves when paused local senders may continue. */
-  #waitingHere: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined
+  #localPause: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined
   #reads = 0
   #isHeld = false
   #isClosed = false
@@ -109,7 +109,7 @@ export class Receiver<S extends Source> {
   receiveLocal(frame: ReceivedFrame, address: string | undefined): Promise<void> | undefined {
     this.#self.address = address ?? this.#self.address
     this.#inbox.add(this.#self, frame)
-    return this.#waitingHere?.promise
+    return this.#localPause?.promise
   }
 
   /** Drops or aborts the requests of a session whose caller no longer awaits the answers. */
@@ -121,7 +121,7 @@ export class Receiver<S extends Source> {
   /** Delivers the acknowledged messages to readers, and stops calling handlers. */
   close(): void {
     this.#isClosed = true
-    this.#waitingHere?.resolve()
+    this.#localPause?.resolve()
     for (const { source, frame } of this.#inbox.close())
       if (frame.kind === 'messages' && !this.#isHeld) this.#deliver(source, frame)
       else this.#host.counters.drop('closed')
@@ -151,8 +151,8 @@ export class Receiver<S extends Source> {
   #setFlow(member: string, flow: Flow): void {
     const { name, setFlow } = this.#host
     if (member !== name) return setFlow(member, flow)
-    this.#waitingHere?.resolve()
-    this.#waitingHere = flow === Flow.paused ? deferred() : undefined
+    this.#localPause?.resolve()
+    this.#localPause = flow === Flow.paused ? deferred() : undefined
   }
 }
 

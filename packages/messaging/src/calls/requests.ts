@@ -51,7 +51,7 @@ export interface RequestsHost {
 }
 
 /** A request in flight. There may be many thousands, so it allocates no closures. */
-class Asked implements Call {
+class PendingRequest implements Call {
   readonly #requests: Requests
   readonly id: number
   readonly member: string
@@ -83,7 +83,7 @@ class Asked implements Call {
 
 export class Requests {
   readonly #host: RequestsHost
-  readonly #asked = new IdTable<Asked>()
+  readonly #pending = new IdTable<PendingRequest>()
   readonly #counts = new Map<string, number>()
   readonly #slots = new RequestSlots()
   #unnamedCount = 0
@@ -95,19 +95,19 @@ export class Requests {
   }
 
   get count(): number {
-    return this.#asked.size
+    return this.#pending.size
   }
 
   /** The number of unanswered application requests. System requests are unnamed and not counted. */
   get namedCount(): number {
-    return this.#asked.size - this.#unnamedCount
+    return this.#pending.size - this.#unnamedCount
   }
 
   /** Returns a function that counts how many of the requests that are in flight now have yet to settle. */
   markInFlight(): () => { readonly local: number; readonly remote: number } {
-    let marked = Array.from(this.#asked, ([, asked]) => asked)
+    let marked = Array.from(this.#pending, ([, asked]) => asked)
     return () => {
-      marked = marked.filter((asked) => this.#asked.get(asked.id) === asked)
+      marked = marked.filter((asked) => this.#pending.get(asked.id) === asked)
       const local = marked.filter(({ member }) => member === this.#host.name).length
       return { local, remote: marked.length - local }
     }
@@ -124,16 +124,16 @@ export class Requests {
     const count = this.#counts.get(member) ?? 0
     if (count >= MAX_UNANSWERED_REQUESTS) return this.refuse(name, caller, this.#tooMany(member))
     this.#counts.set(member, count + 1)
-    const asked = new Asked(this, this.#nextId(), member, name, caller, host.system.now())
-    this.#asked.add(asked.id, asked)
+    const asked = new PendingRequest(this, this.#nextId(), member, name, caller, host.system.now())
+    this.#pending.add(asked.id, asked)
     if (name === '') this.#unnamedCount++
     if (timeoutMs === DEFAULT_TIMEOUT_MS) {
       asked.deadlineMs = asked.startMs + timeoutMs
       if (this.#disarm === undefined) this.#wakeIn(timeoutMs)
     } else if (timeoutMs < Number.POSITIVE_INFINITY)
       asked.disarm = host.system.arm(timeoutMs, () => this.#timeOut(asked, timeoutMs))
-    if (signal) asked.stopListening = whenAborted(signal, () => this.#giveUp(asked, abortedBy(signal)))
-    if (member === host.name) return this.#askHere(asked, body)
+    if (signal) asked.stopListening = whenAborted(signal, () => this.#abandon(asked, abortedBy(signal)))
+    if (member === host.name) return this.#requestLocally(asked, body)
     const { format, bytes, headers, ringKey } = body
     const frame = { kind: 'request', id: asked.id, name, format, body: bytes, headers, ringKey } as const
     if (this.#slots.isNeeded(member, count) && !host.hasSessions(member)) {
@@ -149,7 +149,7 @@ export class Requests {
 
   /** Settles a request with the answer or failure from another member. */
   received(frame: AnswerFrame | FailureFrame): void {
-    const asked = this.#asked.get(frame.id)
+    const asked = this.#pending.get(frame.id)
     if (!asked) return
     if (frame.kind === 'answer') this.settle(asked, { format: frame.format, bytes: frame.body })
     else this.settle(asked, failureError(asked.member, asked.name, frame))
@@ -157,7 +157,7 @@ export class Requests {
 
   /** Rejects requests whose answers can no longer arrive. */
   lost(ids: Iterable<number>, error: MessagingError): void {
-    for (const id of ids) this.#asked.get(id)?.reject(error)
+    for (const id of ids) this.#pending.get(id)?.reject(error)
   }
 
   /** Sends queued requests, up to the member's concurrency limit. */
@@ -165,23 +165,23 @@ export class Requests {
     if (!this.#slots.has(member)) return
     const count = this.#host.hasSessions(member) ? 0 : (this.#counts.get(member) ?? 0)
     for (const frame of this.#slots.take(member, count)) {
-      const asked = this.#asked.get(frame.id)
+      const asked = this.#pending.get(frame.id)
       if (asked) this.#host.send(member, frame, asked)
     }
   }
 
   close(error: MessagingError): void {
     this.lost(
-      Array.from(this.#asked, ([id]) => id),
+      Array.from(this.#pending, ([id]) => id),
       error,
     )
     this.#disarm?.()
   }
 
-  settle(asked: Asked, outcome: Body | MessagingError): void {
+  settle(asked: PendingRequest, outcome: Body | MessagingError): void {
     const { id, member } = asked
-    if (this.#asked.get(id) !== asked) return
-    this.#asked.delete(id)
+    if (this.#pending.get(id) !== asked) return
+    this.#pending.delete(id)
     if (asked.name === '') this.#unnamedCount--
     const count = this.#counts.get(member)! - 1
     if (count > 0) this.#counts.set(member, count)
@@ -197,7 +197,7 @@ export class Requests {
     asked.context?.abort()
   }
 
-  #askHere(asked: Asked, { format, bytes, headers, ringKey }: RequestBody): void {
+  #requestLocally(asked: PendingRequest, { format, bytes, headers, ringKey }: RequestBody): void {
     const { member, name } = asked
     const { handlers, localTurns } = this.#host
     asked.context = new Answering(member, headers, undefined, false, ringKey)
@@ -218,7 +218,7 @@ export class Requests {
   #expire(): void {
     const now = this.#host.system.now()
     let nextMs = Number.POSITIVE_INFINITY
-    const isPending = ([, asked]: [number, Asked]): boolean => {
+    const isPending = ([, asked]: [number, PendingRequest]): boolean => {
       if (asked.deadlineMs === undefined) return false
       if (asked.deadlineMs <= now) this.#timeOut(asked, DEFAULT_TIMEOUT_MS)
       else nextMs = Math.min(nextMs, asked.deadlineMs)
@@ -226,8 +226,8 @@ export class Requests {
     }
     // A request that an abort listener starts during this loop arms its own timer.
     this.#disarm = undefined
-    for (const entry of this.#asked.slotted()) isPending(entry)
-    for (const entry of this.#asked.others()) if (isPending(entry)) break
+    for (const entry of this.#pending.slotted()) isPending(entry)
+    for (const entry of this.#pending.others()) if (isPending(entry)) break
     if (nextMs < Number.POSITIVE_INFINITY) this.#wakeIn(nextMs - now)
   }
 
@@ -236,12 +236,12 @@ export class Requests {
     this.#disarm = this.#host.system.arm(delayMs, () => this.#expire())
   }
 
-  #timeOut(asked: Asked, timeoutMs: number): void {
+  #timeOut(asked: PendingRequest, timeoutMs: number): void {
     const message = `${asked.member} did not answer ${shown(asked.name)} within ${timeoutMs} ms`
-    this.#giveUp(asked, new MessagingError('TIMEOUT', message))
+    this.#abandon(asked, new MessagingError('TIMEOUT', message))
   }
 
-  #giveUp(asked: Asked, error: MessagingError): void {
+  #abandon(asked: PendingRequest, error: MessagingError): void {
     if (!asked.context) this.#host.cancel(asked.member, asked.id)
     this.settle(asked, error)
   }
@@ -253,7 +253,7 @@ export class Requests {
 
   #nextId(): number {
     do this.#lastId = this.#lastId === MAX_ID ? 1 : this.#lastId + 1
-    while (this.#asked.has(this.#lastId))
+    while (this.#pending.has(this.#lastId))
     return this.#lastId
   }
 }

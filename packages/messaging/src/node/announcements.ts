@@ -123,7 +123,7 @@ export class Announcements {
       }
       await forEach(names, async (name) => {
         asked.add(name)
-        const isReached = await this.#introduceTo(name, signal, owners).catch(() => false)
+        const isReached = await this.#announceTo(name, signal, owners).catch(() => false)
         result[isReached ? 'reached' : 'missed'].push(name)
       })
     }
@@ -145,7 +145,7 @@ export class Announcements {
     }
     let hasWitness = false
     await forEach(names, async (name) => {
-      if ((await this.#sayReturned(name, left)) && !isNew(name)) hasWitness = true
+      if ((await this.#notifyReturn(name, left)) && !isNew(name)) hasWitness = true
     })
     // A member that was running throughout reports which departed senders had messages for this one. Without one, assume that all did.
     if (!hasWitness) for (const [name, run] of left) senderGone(name, run)
@@ -158,7 +158,7 @@ export class Announcements {
   /** Called when a member's process has been replaced. `hasLost` is true if broadcasts for the previous process were discarded. */
   replaced(name: string, hasLost: boolean): void {
     const first = this.#firstSeen.get(name)
-    this.#tellSkipped(name, hasLost || !this.#notifiedLive.has(name) ? this.#broadcastAtMs : first?.beforeReturnMs)
+    this.#notifySkipped(name, hasLost || !this.#notifiedLive.has(name) ? this.#broadcastAtMs : first?.beforeReturnMs)
     if (first) first.beforeReturnMs = undefined
   }
 
@@ -167,22 +167,25 @@ export class Announcements {
    * answered or does not support announcements.
    */
   tell(name: string, notice: DepartureNotice, signal: AbortSignal): Promise<boolean> {
-    return this.#ask(name, { digest: digestOf(this.#liveNames()), ...notice }, signal).then(() => true, isUnsupported)
+    return this.#request(name, { digest: digestOf(this.#liveNames()), ...notice }, signal).then(
+      () => true,
+      isUnsupported,
+    )
   }
 
   /**
    * Notifies a member of this one's return. Resolves with true if the same process answered and supports departure notices. A process that
    * has left or was replaced is added to `left`.
    */
-  async #sayReturned(name: string, left?: Map<string, string>): Promise<boolean> {
+  async #notifyReturn(name: string, left?: Map<string, string>): Promise<boolean> {
     const { memberlist, messaging, system, senderGone } = this.#host
     const run = messaging.process(name)?.run
     const ask = (): Promise<Reply> => {
       const first = this.#firstSeen.get(name)
       const skippedAtMs = first && first.atMs >= this.#returnedAtMs - CATCH_UP_BEFORE_MS ? first.skippedAtMs : undefined
-      if (skippedAtMs === undefined) return this.#ask(name, {}, undefined)
+      if (skippedAtMs === undefined) return this.#request(name, {}, undefined)
       // For a process that started after the return, this is an ordinary join.
-      return this.#ask(name, { skippedAgoMs: system.now() - Math.min(skippedAtMs, this.#returnedAtMs) }, undefined)
+      return this.#request(name, { skippedAgoMs: system.now() - Math.min(skippedAtMs, this.#returnedAtMs) }, undefined)
     }
     const reply = await ask()
       .catch(async (error: MessagingError) => {
@@ -209,9 +212,9 @@ export class Announcements {
     if (this.wasMember(name)) return this.#rejoined(name)
     this.#firstSeen.set(name, { atMs: now, skippedAtMs: this.#broadcastAtMs })
     if (isSelf) return
-    if (now - this.#returnedAtMs <= CATCH_UP_AFTER_MS) void this.#sayReturned(name)
+    if (now - this.#returnedAtMs <= CATCH_UP_AFTER_MS) void this.#notifyReturn(name)
     if ((this.#broadcastAtMs ?? Number.NEGATIVE_INFINITY) > this.#returnedAtMs)
-      this.#tellSkipped(name, this.#broadcastAtMs)
+      this.#notifySkipped(name, this.#broadcastAtMs)
   }
 
   #rejoined(name: string): void {
@@ -221,17 +224,17 @@ export class Announcements {
     first.beforeReturnMs = this.#broadcastAtMs
     // The handshake shows whether it is another process.
     if (messaging.process(name)) messaging.open(name)
-    else this.#tellSkipped(name, this.#broadcastAtMs)
+    else this.#notifySkipped(name, this.#broadcastAtMs)
   }
 
   /**
    * Notifies a member that a broadcast skipped it. A joining member and suspect members do not learn of each other at first, so their
    * broadcasts skip each other for a while.
    */
-  #tellSkipped(name: string, atMs: number | undefined): void {
+  #notifySkipped(name: string, atMs: number | undefined): void {
     if (!this.#isRecent(atMs)) return
     const announcement = { digest: digestOf(this.#liveNames()), skippedAgoMs: this.#host.system.now() - atMs }
-    this.#ask(name, announcement, undefined).catch(() => {})
+    this.#request(name, announcement, undefined).catch(() => {})
   }
 
   /**
@@ -259,9 +262,9 @@ export class Announcements {
   }
 
   /** Announces this member to another, and adds that member to `owners` unless it has no presence entries. */
-  async #introduceTo(name: string, signal: AbortSignal | undefined, owners: PresenceOwners): Promise<boolean> {
+  async #announceTo(name: string, signal: AbortSignal | undefined, owners: PresenceOwners): Promise<boolean> {
     const { memberlist } = this.#host
-    const ask = (): Promise<Reply> => this.#ask(name, { digest: digestOf(this.#liveNames()) }, signal)
+    const ask = (): Promise<Reply> => this.#request(name, { digest: digestOf(this.#liveNames()) }, signal)
     const exchange = (): Promise<boolean> => memberlist.exchangeWith(name, { signal })
     const reply = await ask().catch((error: MessagingError) => {
       if (isUnsupported(error)) return undefined
@@ -271,16 +274,16 @@ export class Announcements {
     if (reply === undefined) return exchange()
     if (reply.hasPresence !== false) owners.set(name, reply.hasPresence)
     if (!reply.knowsYou) return (await exchange()) && (await ask()).knowsYou
-    const hasNews = (): boolean =>
+    const hasUnknownMembers = (): boolean =>
       Array.isArray(reply.members) && reply.members.some((other) => !memberlist.member(other))
-    if (hasNews()) {
-      this.#exchanges = this.#exchanges.then(() => hasNews() && exchange()).catch(() => {})
+    if (hasUnknownMembers()) {
+      this.#exchanges = this.#exchanges.then(() => hasUnknownMembers() && exchange()).catch(() => {})
       await this.#exchanges
     }
     return true
   }
 
-  async #ask(name: string, announcement: Announcement, signal: AbortSignal | undefined): Promise<Reply> {
+  async #request(name: string, announcement: Announcement, signal: AbortSignal | undefined): Promise<Reply> {
     const options = { signal, timeoutMs: ANNOUNCE_TIMEOUT_MS }
     const answer = await new Promise<Body>((answered, failed) =>
       this.#host.messaging.ask(name, undefined, encodeBody(announcement), options, { answered, failed }),

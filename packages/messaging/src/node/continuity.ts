@@ -111,7 +111,7 @@ export class Continuity {
   /** Processes a witness's notice, or the handover of a leaving member. */
   receive(from: string, { departures, owed, isComplete }: DepartureNotice): void {
     const { memberlist, messaging, system } = this.#host
-    for (const departure of decodeDepartures(departures, system.now())) void this.#judge(departure)
+    for (const departure of decodeDepartures(departures, system.now())) void this.#evaluateDeparture(departure)
     const run = messaging.process(from)?.run
     if (run === undefined) return
     if (isComplete === true) this.#ending(from, run).isComplete = true
@@ -199,7 +199,7 @@ export class Continuity {
     return isClosed ? { member, run, cause: 'closed', atMs: closedAtMs } : { member, run, cause: 'vanished', atMs: now }
   }
 
-  async #judge({ member, run, cause, atMs }: Departure): Promise<void> {
+  async #evaluateDeparture({ member, run, cause, atMs }: Departure): Promise<void> {
     const { memberlist, messaging, tell } = this.#host
     if (atMs < this.#startedAtMs || member === memberlist.name) return
     if (cause === 'missed') return this.#raise(member, run)

@@ -65,8 +65,8 @@ export class MessageReaders {
   readonly #host: ReadersHost
   readonly #backlogs = new Set<Backlog>()
   /** The number of messages that were accepted but not yet delivered to the readers. */
-  #comingCount = 0
-  #comingBytes = 0
+  #reservedCount = 0
+  #reservedBytes = 0
 
   constructor(host: ReadersHost) {
     this.#host = host
@@ -79,7 +79,7 @@ export class MessageReaders {
   /** Whether every reader has free capacity. */
   accepts(): boolean {
     for (const backlog of this.#backlogs) {
-      if (backlog.isAbandoned || !backlog.isFull(this.#comingCount, this.#comingBytes)) continue
+      if (backlog.isAbandoned || !backlog.isFull(this.#reservedCount, this.#reservedBytes)) continue
       backlog.blockingSinceMs ??= this.#host.now()
       const isStalled = this.#host.now() - backlog.blockingSinceMs >= CONSUMER_STALL_MS
       backlog.isAbandoned = isStalled && backlog.feed.consumerCount() > 1
@@ -90,11 +90,11 @@ export class MessageReaders {
 
   /** Reserves reader capacity for accepted messages. Returns a function to call once they have been delivered. */
   expect(count: number, sizeBytes: number): () => void {
-    this.#comingCount += count
-    this.#comingBytes += sizeBytes
+    this.#reservedCount += count
+    this.#reservedBytes += sizeBytes
     return () => {
-      this.#comingCount -= count
-      this.#comingBytes -= sizeBytes
+      this.#reservedCount -= count
+      this.#reservedBytes -= sizeBytes
       this.#host.resume()
     }
   }

@@ -177,7 +177,7 @@ export class MessagingFacade {
       const signal = options?.signal
       const joined = signal ? undefined : this.messaging.join(to, encoded)
       if (joined) return joined
-      const sending = new Sending(to, this.#sendFailed, this.#fallbackBytes([to], encoded), signal)
+      const sending = new PendingSend(to, this.#sendFailed, this.#fallbackBytes([to], encoded), signal)
       this.messaging.post(to, encoded, sending, signal)
       return sending.promise
     } catch (mistake) {
@@ -211,7 +211,7 @@ export class MessagingFacade {
       assertValidCall(to, options, requestChecks)
       assertValidRequestName(name)
       const encoded = encodePooledBody(body)
-      const asking = new Asking<Answer>(to, this.#failed, definition)
+      const asking = new PendingRequest<Answer>(to, this.#failed, definition)
       const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
       asking.span = outgoing?.span
       const { format, bytes } = encoded
@@ -233,7 +233,7 @@ export class MessagingFacade {
       const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
       const joined = signal || outgoing ? undefined : this.messaging.joinNotification(to, name, encoded, retains)
       if (joined) return joined
-      const sending = retains ? new Retaining(to, this.#failed) : new Sending(to, this.#failed)
+      const sending = retains ? new PendingRetainedSend(to, this.#failed) : new PendingSend(to, this.#failed)
       this.messaging.postNotification(to, name, outgoing?.body ?? encoded, outgoing?.call(sending) ?? sending, signal)
       return sending.promise
     } catch (mistake) {
@@ -315,9 +315,11 @@ export class MessagingFacade {
   /** Rejects a call. A remote failure never causes an unhandled rejection, but a caller's mistake does. */
   readonly #failed = <T>({ to, promise, settle }: Pending<T>, error: Error): void =>
     // Many failures need no I/O, and a loop that retries them must not block the event loop.
-    void this.messaging.yieldIfBusy().then(() => settle(droppableFailure(error, this.#isOfOthers(error, to), promise)))
+    void this.messaging
+      .yieldIfBusy()
+      .then(() => settle(droppableFailure(error, this.#isRemoteFailure(error, to), promise)))
 
-  readonly #sendFailed = (sending: Sending, error: MessagingError): void => {
+  readonly #sendFailed = (sending: PendingSend, error: MessagingError): void => {
     const { to, bytes, signal } = sending
     if (error.code === 'NOT_SUPPORTED')
       return void this.#sendOnStream(to, bytes, signal).then(
@@ -331,14 +333,14 @@ export class MessagingFacade {
     this.#failed(sending, failure)
   }
 
-  #isOfOthers(error: unknown, to: string): boolean {
+  #isRemoteFailure(error: unknown, to: string): boolean {
     const { code } = error as { readonly code?: string }
     return code === 'UNKNOWN_MEMBER' ? this.#announcements.wasMember(to) : !mistakes.has(code)
   }
 
   #sendPacket(to: string, body: unknown, options: SendOptions): Promise<void> {
     return droppableIf(
-      (error) => this.#isOfOthers(error, to),
+      (error) => this.#isRemoteFailure(error, to),
       () => {
         assertValidCall(to, options, sendChecks)
         const { format, bytes } = this.#encodeMessage(body)
@@ -400,17 +402,17 @@ class Pending<T> {
 }
 
 /** A message or a notification. */
-class Sending extends Pending<void> implements Call {
+class PendingSend extends Pending<void> implements Call {
   readonly isMessage = true
   count = 1
   /** A copy of the payload, in case the member supports only the memberlist protocol. */
   readonly bytes: Uint8Array | undefined
   readonly signal: AbortSignal | undefined
-  readonly #failed: (sending: Sending, error: MessagingError) => void
+  readonly #failed: (sending: PendingSend, error: MessagingError) => void
 
   constructor(
     to: string,
-    failed: (sending: Sending, error: MessagingError) => void,
+    failed: (sending: PendingSend, error: MessagingError) => void,
     bytes?: Uint8Array,
     signal?: AbortSignal,
   ) {
@@ -429,20 +431,20 @@ class Sending extends Pending<void> implements Call {
   }
 }
 
-class Retaining extends Sending {
+class PendingRetainedSend extends PendingSend {
   retained(): void {
     this.resolve()
   }
 }
 
-class Asking<Answer> extends Pending<Answer> implements Caller {
-  readonly #failed: (asking: Asking<Answer>, error: MessagingError) => void
+class PendingRequest<Answer> extends Pending<Answer> implements Caller {
+  readonly #failed: (asking: PendingRequest<Answer>, error: MessagingError) => void
   readonly #definition: RequestDefinition | undefined
   span: OpenSpan | undefined
 
   constructor(
     to: string,
-    failed: (asking: Asking<Answer>, error: MessagingError) => void,
+    failed: (asking: PendingRequest<Answer>, error: MessagingError) => void,
     definition: RequestDefinition | undefined,
   ) {
     super(to)

@@ -129,14 +129,14 @@ export class Witness {
     }
     if (signal.aborted) return
     if (this.#handover === 'due') await this.#confirmDelivery(signal)
-    await this.#tellWitnesses(lacking, signal)
+    await this.#notifyWitnesses(lacking, signal)
   }
 
   /** Writes the handover on the open connections without awaiting an answer, if there was no time for {@link handOver}. */
   async handOverInHaste(): Promise<void> {
     if (this.#handover !== 'due') return
     const written = new AbortController()
-    void this.#tellWitnesses(this.#host.owed(), written.signal)
+    void this.#notifyWitnesses(this.#host.owed(), written.signal)
     if (this.isHandoverUnconfirmed) await new Promise<void>((resolve) => this.#host.system.afterIo(resolve))
     written.abort()
   }
@@ -172,11 +172,11 @@ export class Witness {
     if (complete.length > 0) await new Promise<void>((resolve) => system.afterIo(resolve))
   }
 
-  async #tellWitnesses(lacking: readonly string[], signal: AbortSignal): Promise<void> {
+  async #notifyWitnesses(lacking: readonly string[], signal: AbortSignal): Promise<void> {
     const { liveMembers, isLive, isConnected, tell } = this.#host
     const isLoss = ({ cause }: Departure): boolean => cause !== 'left' && cause !== 'vanished'
-    const untold = Array.from(this.#pending).flatMap(([member, notices]) => (notices.some(isLoss) ? [member] : []))
-    const owed = new Set([...lacking, ...untold.filter(isLive)])
+    const unnotified = Array.from(this.#pending).flatMap(([member, notices]) => (notices.some(isLoss) ? [member] : []))
+    const owed = new Set([...lacking, ...unnotified.filter(isLive)])
     this.#handover = owed.size === 0 ? 'done' : 'sent'
     if (owed.size === 0) return
     // Members with undelivered messages are chosen last, because they are the least likely to answer.
@@ -186,8 +186,8 @@ export class Witness {
       .slice(0, HANDOVER_WITNESSES)
     const notice = { owed: Array.from(owed).slice(0, MAX_REMEMBERED_DEPARTURES) }
     const answers = witnesses.map((member) => tell(member, notice, signal)) // mutant: hand-over-debts
-    const confirm = (isTold: boolean): void => {
-      if (isTold) this.#handover = 'done'
+    const confirm = (isNotified: boolean): void => {
+      if (isNotified) this.#handover = 'done'
     }
     for (const answer of answers) void answer.then(confirm)
     const likely = answers.filter((_, index) => !owed.has(witnesses[index]!))
@@ -201,13 +201,13 @@ export class Witness {
     if (sent === undefined || signal.aborted || this.#sending.has(member) || !isLive(member)) return
     this.#sending.set(member, undefined)
     const departures = sent.map((departure) => encodeDeparture(departure, system.now()))
-    const isTold = await tell(member, { departures }, signal)
+    const isNotified = await tell(member, { departures }, signal)
     const next = (): void => {
       this.#sending.delete(member)
       void this.#send(member)
     }
     if (signal.aborted) return
-    if (!isTold) return void this.#sending.set(member, system.arm(RETRY_MS, next))
+    if (!isNotified) return void this.#sending.set(member, system.arm(RETRY_MS, next))
     const unsent = this.#pending.get(member)?.filter((departure) => !sent.includes(departure)) ?? []
     if (unsent.length > 0) this.#pending.set(member, unsent)
     else this.#pending.delete(member)

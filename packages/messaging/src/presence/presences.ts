@@ -50,7 +50,7 @@ export class Presences {
       system,
       live: this.#live,
       stopped: this.#stop.signal,
-      ask: (member, message) => this.#ask(member, message),
+      ask: (member, message) => this.#request(member, message),
       warn: (member, reason) =>
         log.warn(member, 'presence entries cannot be replicated between this member and another one', {
           member,
@@ -183,7 +183,7 @@ export class Presences {
     return this.#receivers.receive(from, message)
   }
 
-  async #ask(member: string, message: object): Promise<unknown> {
+  async #request(member: string, message: object): Promise<unknown> {
     const body = { format: PRESENCE_FORMAT, bytes: encodeBody(message).bytes }
     const options = { signal: this.#stop.signal }
     const answer = await new Promise<Body>((answered, failed) =>

@@ -40,9 +40,9 @@ export class Connection<Call> {
   /** Packet bytes written since the last packet that requested an acknowledgement. */
   #untrackedPacketBytes = 0
   /** The number of batches that the peer has acknowledged. */
-  #confirmed = 0
+  #acknowledgedCount = 0
   /** The number of batches received from the peer. */
-  #taken = 0
+  #receivedCount = 0
   #isAckSent = true
   #isCloseSent = true
   #isFlowSent = true
@@ -192,7 +192,7 @@ export class Connection<Call> {
 
   /** Records a received packet batch that requested an acknowledgement. It does not reset the idle timer. */
   tookPackets(): void {
-    this.#taken++
+    this.#receivedCount++
     this.#isAckSent = false
   }
 
@@ -200,9 +200,9 @@ export class Connection<Call> {
    * Applies a cumulative acknowledgement. Returns the calls that it completes, or `undefined` if it covers batches that were never sent.
    */
   confirmed(count: number, now: number): readonly Call[] | undefined {
-    let newly = (count - this.#confirmed) >>> 0
+    let newly = (count - this.#acknowledgedCount) >>> 0
     if (newly > this.#unconfirmed.length) return undefined
-    this.#confirmed = count
+    this.#acknowledgedCount = count
     if (newly > 0) {
       // The estimate rises slowly, so that a single pause of the peer is not mistaken for a slow network.
       const sampleMs = now - this.#unconfirmed.first!.writtenAtMs
@@ -259,7 +259,7 @@ export class Connection<Call> {
     this.#isFlowSent = true
     this.#isReplacement = false
     if (!this.#owesAck) return
-    writer.write({ kind: 'taken', count: this.#taken >>> 0 })
+    writer.write({ kind: 'taken', count: this.#receivedCount >>> 0 })
     this.#isAckSent = true
   }
 }

@@ -65,7 +65,7 @@ export class Connections<Call> {
   /** Connections that may have data to write. */
   #toFlush: Connection<Call>[] = []
   readonly #sequences = { last: 0 }
-  #isFlushAsked = false
+  #isFlushScheduled = false
   #checkAt: number | undefined
   #wasCheckSkipped = false
   #now = 0
@@ -242,7 +242,7 @@ export class Connections<Call> {
     const problem = refusalOf(peer, frame, traffic, this.#now)
     if (problem !== undefined) {
       if (isRetained && problem === 'too-slow') this.#retention.discarded(peer)
-      this.#notTaken(member, call, problem)
+      this.#failCall(member, call, problem)
       return this.#peers.settle(peer)
     }
     const { current, session } = peer
@@ -257,7 +257,7 @@ export class Connections<Call> {
     })
     peer.wasIncluded ||= isRetained && !isTopic
     if (isAway) this.#retention.limit(peer)
-    if (isDeferred) this.#notTaken(member, call, 'retained')
+    if (isDeferred) this.#failCall(member, call, 'retained')
     if (current) this.#added(current)
     else if (!isAway && peer.attempt === undefined) this.#connect(peer, isShared)
   }
@@ -295,7 +295,7 @@ export class Connections<Call> {
   #sendPacket({ member, packet, call }: InputOf<Call, 'packet'>): void {
     const connection = this.#peers.find(member)?.current
     // The connection closed while this input was queued.
-    if (connection?.packetAddress === undefined) return this.#notTaken(member, call, 'connection-lost')
+    if (connection?.packetAddress === undefined) return this.#failCall(member, call, 'connection-lost')
     const batches = [connection.packetBatch(packet, call, this.#now)]
     this.#effects.push({ kind: 'write', connection: connection.id, batches })
   }
@@ -336,8 +336,8 @@ export class Connections<Call> {
   #flushSoon(connection: Connection<Call>): void {
     if (!connection.isFlushDue) this.#toFlush.push(connection)
     connection.isFlushDue = true
-    if (this.#isFlushAsked) return
-    this.#isFlushAsked = true
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
     this.#effects.push({ kind: 'flush-soon' })
   }
 
@@ -345,7 +345,7 @@ export class Connections<Call> {
     const connections = this.#toFlush
     this.#toFlush = []
     for (const connection of connections) connection.isFlushDue = false
-    this.#isFlushAsked = false
+    this.#isFlushScheduled = false
     // mutant: flush-all
     for (const connection of connections) {
       if (!this.#byId.has(connection.id)) continue
@@ -354,7 +354,7 @@ export class Connections<Call> {
     }
   }
 
-  #notTaken(member: string, call: Call | undefined, problem: SendProblem): void {
+  #failCall(member: string, call: Call | undefined, problem: SendProblem): void {
     if (call !== undefined) this.#effects.push({ kind: 'not-taken', calls: [call], member, problem, detail: '' })
   }
 
@@ -464,7 +464,7 @@ export class Connections<Call> {
     const wasConnected = peer.open.size > 0
     peer.memberlistOnlyUntilMs = 0
     if (attempt === peer.attempt) peer.attempt = undefined
-    if (peer.run !== run) this.#meet(peer, run)
+    if (peer.run !== run) this.#onNewProcess(peer, run)
     peer.closedAtMs = undefined
     peer.hasStalled = false
     const { current } = peer
@@ -494,7 +494,7 @@ export class Connections<Call> {
   }
 
   /** Handles the first connection to a new process of a member, and discards what was queued for the previous process. */
-  #meet(peer: Peer<Call>, run: string): void {
+  #onNewProcess(peer: Peer<Call>, run: string): void {
     const hadRun = peer.run !== ''
     const previous = replacedProcess(peer)
     if (previous) this.#effects.push({ kind: 'process-replaced', member: peer.name, previous })
@@ -622,7 +622,7 @@ export class Connections<Call> {
     peer.open.delete(connection)
     peer.hasStalled ||= wasCurrent && reason === 'stalled'
     if (wasCurrent) this.#changeCurrent(peer)
-    for (const call of connection.lost()) this.#notTaken(member, call, problem)
+    for (const call of connection.lost()) this.#failCall(member, call, problem)
     if (!session.isResumable) this.#effects.push(...failSession(session, { problem, retains: false }))
     // After a restart, the caller continues to use the peer record and resets the session itself.
     if (reason === 'restarted') return

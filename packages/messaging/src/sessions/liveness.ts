@@ -35,8 +35,8 @@ export function judge<Call>(
  * @param replacements Connections in a row that were replaced without an acknowledgement.
  */
 export function isOverdue<Call>(connection: Connection<Call>, replacements: number, now: number): boolean {
-  const patienceMs = (REPLACE_AFTER_MS + 2 * (connection.roundTripMs ?? 0)) * 2 ** replacements
-  return !connection.session.isQuiet && overdueMs(connection, now) >= patienceMs
+  const timeoutMs = (REPLACE_AFTER_MS + 2 * (connection.roundTripMs ?? 0)) * 2 ** replacements
+  return !connection.session.isQuiet && overdueMs(connection, now) >= timeoutMs
 }
 
 /** How long the next acknowledgement has taken beyond what the size of its batch explains. */

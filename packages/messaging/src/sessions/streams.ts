@@ -166,8 +166,8 @@ export class Streams {
         if (!this.#open.has(id)) return
         this.#heldBytes += open.reader.heldBytes - open.heldBytes
         open.heldBytes = open.reader.heldBytes
-        if (problem) this.#breakOff(id, problem)
-        else if (this.#heldBytes > MAX_UNFINISHED_BYTES) this.#breakOffLargest()
+        if (problem) this.#abort(id, problem)
+        else if (this.#heldBytes > MAX_UNFINISHED_BYTES) this.#abortLargest()
       },
       onEnd: () => {
         this.#lost(id)
@@ -195,17 +195,17 @@ export class Streams {
     return open
   }
 
-  #breakOff(id: number, reason: string): void {
+  #abort(id: number, reason: string): void {
     this.#options.counters.drop(reason)
     const { stream } = this.#open.get(id)!
     this.#lost(id)
     stream.destroy()
   }
 
-  #breakOffLargest(): void {
+  #abortLargest(): void {
     const [first, ...others] = this.#open
     const [id] = others.reduce((most, next) => (next[1].heldBytes > most[1].heldBytes ? next : most), first!)
-    this.#breakOff(id, 'too-many-unfinished-bytes')
+    this.#abort(id, 'too-many-unfinished-bytes')
   }
 
   #finish(stream: TransportStream): void {

@@ -280,10 +280,10 @@ export class Routes {
 
   #resync(route: Route): void {
     this.#clear(route, 'unknown')
-    this.#askForSnapshot(route)
+    this.#requestSnapshot(route)
   }
 
-  #askForSnapshot(route: Route): void {
+  #requestSnapshot(route: Route): void {
     this.#awaitUpdate(route)
     this.#host.ask(route.member, Uint8Array.of(UpdateFlag.wantsSnapshot), TOPIC_SYNC_MS, (reply) => {
       if (typeof reply === 'number' || route.table !== 'unknown' || this.#routes.get(route.member) !== route) return

@@ -147,14 +147,14 @@ export class BatchReader {
       const batch = this.#held.subarray(0, this.#length)
       this.#held = noBytes
       this.#length = 0
-      const problem = this.#take(batch, take)
+      const problem = this.#deliver(batch, take)
       if (problem) return problem
     }
     while (bytes.length - at >= BATCH_HEADER_BYTES) {
       const sizeBytes = BATCH_HEADER_BYTES + uint32(bytes, at + 1)
       if (sizeBytes > BATCH_HEADER_BYTES + MAX_BATCH_BYTES) return 'batch-too-large'
       if (at + sizeBytes > bytes.length) break
-      const problem = this.#take(bytes.subarray(at, at + sizeBytes), take)
+      const problem = this.#deliver(bytes.subarray(at, at + sizeBytes), take)
       if (problem) return problem
       at += sizeBytes
     }
@@ -162,7 +162,7 @@ export class BatchReader {
     return undefined
   }
 
-  #take(batch: Uint8Array, take: (frames: Uint8Array) => void): BatchProblem | undefined {
+  #deliver(batch: Uint8Array, take: (frames: Uint8Array) => void): BatchProblem | undefined {
     const frames = this.#open(batch[0]!, batch.subarray(BATCH_HEADER_BYTES))
     if (typeof frames === 'string') return frames
     take(frames)

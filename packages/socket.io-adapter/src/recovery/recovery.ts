@@ -156,7 +156,7 @@ export class Recovery {
   async restore(nsp: string, pid: string, offset: string): Promise<Session | undefined> {
     const [, sender, digits] = /^([\w-]{1,32})\.(\d{1,15})$/.exec(offset) ?? []
     if (sender === undefined) return undefined
-    await this.#ask('sync', SYNC_TIMEOUT_MS)
+    await this.#request('sync', SYNC_TIMEOUT_MS)
     const stored = this.#sessions.get(pid)
     if (!stored?.content) return undefined
     const session = fromTagged(decodeValues(stored.content)[0]) as SessionContent
@@ -202,7 +202,7 @@ export class Recovery {
     for (const peer of peers) {
       const items: CopiedItem[] = []
       let last: Answer | undefined
-      const error = await this.#ask('copy', Math.min(MAX_START_MS / 2, deadline - nodeClock.now()), {
+      const error = await this.#request('copy', Math.min(MAX_START_MS / 2, deadline - nodeClock.now()), {
         to: ({ id }) => id === peer.id,
         onPart: (part) => {
           for (const item of part.items as CopiedItem[]) items.push(item)
@@ -212,7 +212,7 @@ export class Recovery {
         },
       })
       if (error) this.#warn('copy', `recent events could not be copied from ${peer.member}`, error)
-      if (last?.dropped) return this.#takeCopy(items, last.dropped as [string, number][])
+      if (last?.dropped) return this.#installCopy(items, last.dropped as [string, number][])
       if (nodeClock.now() >= deadline) return
     }
   }
@@ -295,7 +295,7 @@ export class Recovery {
   }
 
   /** Installs a copied log. Events that arrived while the copy was in flight are appended after the copied ones. */
-  #takeCopy(items: readonly CopiedItem[], dropped: readonly [string, number][]): void {
+  #installCopy(items: readonly CopiedItem[], dropped: readonly [string, number][]): void {
     const log = new EventLog(this.#maxEvents, this.#maxBytes)
     for (const [sender, sequence] of dropped) log.markDropped(sender, sequence)
     for (const item of items)
@@ -305,7 +305,7 @@ export class Recovery {
     this.#log = log
   }
 
-  #ask(
+  #request(
     kind: 'sync' | 'copy',
     timeoutMs: number,
     rest?: Pick<Question, 'to' | 'onPart' | 'onEnd'>,

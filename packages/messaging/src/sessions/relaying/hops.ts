@@ -49,7 +49,7 @@ export class Hop {
     this.#stream.receive({
       onData: (chunk) => {
         if (this.#isDestroyed) return
-        const problem = reader.read(chunk, this.#take)
+        const problem = reader.read(chunk, this.#onBatch)
         if (problem) this.reject(problem)
         else if (reader.heldBytes > MAX_UNFINISHED_HOP_BYTES) this.reject('batch-too-large')
       },
@@ -81,7 +81,7 @@ export class Hop {
     this.destroy()
   }
 
-  readonly #take = (bytes: Uint8Array): void => {
+  readonly #onBatch = (bytes: Uint8Array): void => {
     if (this.#isDestroyed) return
     const frame = readRelayFrame(bytes)
     if (frame) this.handler?.onFrame(frame)

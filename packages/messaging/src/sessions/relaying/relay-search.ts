@@ -51,11 +51,11 @@ export class RelaySearch {
   }
 
   #widen(count: number): void {
-    for (let asked = 0; asked < count; asked++) if (!this.#askNext()) return
+    for (let asked = 0; asked < count; asked++) if (!this.#tryNext()) return
     this.#disarmWiden = this.#options.system.arm(WIDEN_MS, () => this.#widen(2 * count)) // mutant: widen-search
   }
 
-  #askNext(): boolean {
+  #tryNext(): boolean {
     const { hops, candidates, target, newHello } = this.#options
     const relay = this.#remaining > 0 ? candidates.shift() : undefined
     if (relay === undefined) return false
@@ -82,7 +82,7 @@ export class RelaySearch {
   #failed(relay: string): void {
     if (!this.#inFlight.delete(relay)) return
     if (this.#options.hops.hasDeclined(relay)) this.#remaining++
-    if (!this.#askNext() && this.#inFlight.size === 0) this.#finish(undefined)
+    if (!this.#tryNext() && this.#inFlight.size === 0) this.#finish(undefined)
   }
 
   #finish(found: Found | undefined): void {

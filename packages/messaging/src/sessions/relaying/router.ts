@@ -64,7 +64,7 @@ interface Target {
   /** The time since which dials to the member have been slow rather than blocked. */
   slowSinceMs?: number | undefined
   /** The number of candidates that earlier searches have tried. They come last in the next search. */
-  askedCount: number
+  triedCount: number
 }
 
 export class Router {
@@ -120,7 +120,7 @@ export class Router {
   connect(member: string, id: number | undefined): Promise<boolean> {
     return new Promise((resolve, reject) => {
       const attempt: Attempt = { id, resolve }
-      const target = this.#targets.get(member) ?? { searchAtMs: -Infinity, failedSearches: 0, askedCount: 0 }
+      const target = this.#targets.get(member) ?? { searchAtMs: -Infinity, failedSearches: 0, triedCount: 0 }
       this.#targets.set(member, target)
       this.#release(target)
       target.attempt = attempt
@@ -239,12 +239,12 @@ export class Router {
 
   #search(member: string, target: Target): void {
     const { system } = this.#options
-    const candidates = this.#candidates(member, target.askedCount)
+    const candidates = this.#candidates(member, target.triedCount)
     const count = candidates.length
     const backOff = (): void => {
       const delayMs = SEARCH_BACKOFF_MS[Math.min(target.failedSearches++, SEARCH_BACKOFF_MS.length - 1)]!
       target.searchAtMs = system.now() + delayMs
-      target.askedCount += count - candidates.length
+      target.triedCount += count - candidates.length
     }
     if (count === 0) return backOff()
     const done = (found: Found | undefined): void => {

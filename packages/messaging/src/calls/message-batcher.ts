@@ -21,7 +21,7 @@ export interface Group {
   send(frame: MessagesFrame): void
 }
 
-export class GatheredMessages {
+export class MessageBatcher {
   /** The buffer is reused for every batch, because a batch is copied when it is queued. */
   #bytes: Uint8Array | undefined
   #length = 0
