@@ -30,10 +30,10 @@ describe('without a profile', () => {
 
   const theirs = 'ingester: {}\nmemberlist: {join_members: [a]}\n'
   it.each([
-    ['ours', 'memberlist: {join_members: [a]}\nring: {key: r}\n', [], {}, 'lan'],
-    ['theirs with another profile', theirs, ['-profile=lan'], {}, 'lan'],
-    ['theirs with a profile in a variable', theirs, [], { HEARSAY_PROFILE: 'mimir' }, 'mimir'],
-    ['theirs with a profile in it', `profile: wan\n${theirs}`, [], {}, 'wan'],
+    ['a hearsayd file', 'memberlist: {join_members: [a]}\nring: {key: r}\n', [], {}, 'lan'],
+    ['a server file with a profile flag', theirs, ['-profile=lan'], {}, 'lan'],
+    ['a server file with a profile variable', theirs, [], { HEARSAY_PROFILE: 'mimir' }, 'mimir'],
+    ['a server file that sets a profile', `profile: wan\n${theirs}`, [], {}, 'wan'],
   ])('no profile hint is given for %s', (_, content, flags, environment, profile) => {
     expect(read(file(content), flags, environment)).toEqual({ profile, lacksProfile: false })
   })

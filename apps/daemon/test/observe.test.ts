@@ -85,13 +85,13 @@ it('observe reads a Mimir file with TLS without an explicit profile', async () =
 })
 
 it.each<[string, () => string[], number, RegExp]>([
-  ['nobody to ask', () => [], 2, /^hearsay: specify a member to query/],
+  ['a missing seed', () => [], 2, /^hearsay: specify a member to query/],
   ['another label', () => [node.address], 1, /different cluster label/],
   ['no key', () => [node.address, '--label', 'prod'], 1, /encrypts, but no key was given/],
-  ['a key that is none', () => [node.address, '--key', 'abcd'], 2, /^hearsay: --key: the key /],
-  ['a file that is not there', () => ['--key-file', '/nowhere'], 2, /^hearsay: --key-file: /],
-  ['no duration', () => [node.address, '--timeout', '10'], 2, /^hearsay: --timeout: "10" is not a duration/],
-  ['nobody who listens', () => ['127.0.0.1:1'], 1, /refused the connection: nothing is listening there/],
+  ['an invalid key', () => [node.address, '--key', 'abcd'], 2, /^hearsay: --key: the key /],
+  ['a missing key file', () => ['--key-file', '/nowhere'], 2, /^hearsay: --key-file: /],
+  ['an invalid timeout', () => [node.address, '--timeout', '10'], 2, /^hearsay: --timeout: "10" is not a duration/],
+  ['a refused connection', () => ['127.0.0.1:1'], 1, /refused the connection: nothing is listening there/],
 ])('observe reports %s in one sentence, with an exit status', async (_, argv, status, sentence) => {
   const answer = await observe(...argv())
   expect(answer).toMatchObject({ status, out: '' })

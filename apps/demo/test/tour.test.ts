@@ -17,12 +17,12 @@ describe('the ring check of the tour', () => {
   })
 
   it.each<[string, readonly Instance[], string]>([
-    ['a living one is missing', [instance('a')], 'b is missing'],
-    ['a living one is unhealthy', [instance('a'), instance('b', { healthy: false })], 'b runs'],
-    ['one is not active', [instance('a'), instance('b', { state: 'LEAVING' })], 'b is LEAVING'],
-    ['one has no tokens', [instance('a'), instance('b', { tokens: 0 })], 'b has no tokens'],
-    ['the killed one is healthy', [instance('a'), instance('b'), instance('c')], 'c was killed'],
-    ['a stranger is there', [instance('a'), instance('b'), instance('z')], 'z never registered'],
+    ['a running instance is missing', [instance('a')], 'b is missing'],
+    ['a running instance is unhealthy', [instance('a'), instance('b', { healthy: false })], 'b runs'],
+    ['an instance is not active', [instance('a'), instance('b', { state: 'LEAVING' })], 'b is LEAVING'],
+    ['an instance has no tokens', [instance('a'), instance('b', { tokens: 0 })], 'b has no tokens'],
+    ['the killed instance is healthy', [instance('a'), instance('b'), instance('c')], 'c was killed'],
+    ['an unknown instance is present', [instance('a'), instance('b'), instance('z')], 'z never registered'],
   ])('fails when %s', (_name, instances, mistake) => {
     expect(mistakes(report(instances), expectation).join()).toContain(mistake)
     expect(agrees([right, report(instances)], expectation)).toBe(false)

@@ -142,11 +142,11 @@ describe('an encryption key', () => {
 
 describe('changing keys', () => {
   it.each([
-    ['from elsewhere', { from: '10.0.0.9' }, 'loopback-only'],
+    ['from a remote address', { from: '10.0.0.9' }, 'loopback-only'],
     ['through a proxy', { headers: { 'x-forwarded-for': '127.0.0.1' } }, 'loopback-only'],
-    ['from a page of a stranger', { headers: { origin: 'https://example.com' } }, 'origin-refused'],
+    ['from another origin', { headers: { origin: 'https://example.com' } }, 'origin-refused'],
     ['from a page without an origin', { headers: { origin: 'null' } }, 'origin-refused'],
-    ['by a name that is not ours', { headers: { host: 'rebound.example' } }, 'host-refused'],
+    ['through an unknown host name', { headers: { host: 'rebound.example' } }, 'host-refused'],
   ])('%s is refused', async (_, how, type) => {
     const { post, names } = withKeys([old])
     expect(await problemType(await post({ add: base64(next) }, how))).toBe(type)
