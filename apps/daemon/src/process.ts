@@ -18,14 +18,14 @@ export const timestamp = (): string => new Date(nodeClock.wallNow()).toISOString
 /** Options of {@link processIo}. */
 export interface ProcessIoOptions {
   /** Whether the program exits when its stdout pipe is closed, as in `hearsay kv watch KEY | head -1`. Default false. */
-  readonly endsWithItsReader?: boolean | undefined
+  readonly exitsOnStdoutError?: boolean | undefined
 }
 
 /** Standard streams, signals and exit of this process. */
-export function processIo({ endsWithItsReader = false }: ProcessIoOptions = {}): CommandIo {
+export function processIo({ exitsOnStdoutError = false }: ProcessIoOptions = {}): CommandIo {
   // Without a listener, a stream error would crash the process with a stack trace.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
-  if (endsWithItsReader) process.stdout.on('error', end)
+  if (exitsOnStdoutError) process.stdout.on('error', end)
   return {
     stdout: (text) => void process.stdout.write(text),
     stderr: (text) => void process.stderr.write(text),
@@ -118,11 +118,11 @@ export type Notify = (...states: readonly string[]) => void
  */
 export function serviceManager(socket: string | undefined, complain: (sentence: string) => void): Notify | undefined {
   if (!socket) return undefined
-  let hasComplained = false
+  let hasReported = false
   const failed = (why: string) => {
-    if (!hasComplained)
+    if (!hasReported)
       complain(`cannot report the service state to systemd, which may stop the service: systemd-notify ${why}`)
-    hasComplained = true
+    hasReported = true
   }
   return (...states) => {
     try {

@@ -61,7 +61,7 @@ export const hearsay = async (member: DaemonProcess, ...argv: string[]) =>
   (await promisify(execFile)(process.execPath, [program('hearsay.js'), ...argv, '--http', member.ready.http])).stdout
 
 /** Checks that no output of the members shows a key. */
-export function saidNoKey(...members: readonly DaemonProcess[]): void {
+export function expectNoKeyInOutput(...members: readonly DaemonProcess[]): void {
   for (const member of members)
     for (const key of [one, two]) {
       const { out, err } = member.output()

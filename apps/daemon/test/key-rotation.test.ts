@@ -1,7 +1,18 @@
 // Tests key rotation in a cluster of processes, without losing members or messages. A new member with only one key verifies its use.
 import { expect, it } from 'vitest'
 import { start, useBundle } from './daemon-process.ts'
-import { base64, drops, gossips, hearsay, keyFlag, lets, nameOf, one, saidNoKey, two } from './encrypted-cluster.ts'
+import {
+  base64,
+  drops,
+  expectNoKeyInOutput,
+  gossips,
+  hearsay,
+  keyFlag,
+  lets,
+  nameOf,
+  one,
+  two,
+} from './encrypted-cluster.ts'
 
 useBundle()
 
@@ -35,5 +46,5 @@ it('hearsay keys rotates the key of a cluster when each step is applied to all m
   expect(await hearsay(second, 'keys')).toBe(`FINGERPRINT       PRIMARY\n${nameOf(two)}  yes\n`)
   expect(await lets(first, 'late', keyFlag(one))).toBe(false)
   expect(await lets(first, 'newcomer', keyFlag(two))).toBe(true)
-  saidNoKey(first, second)
+  expectNoKeyInOutput(first, second)
 })

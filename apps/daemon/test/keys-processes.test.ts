@@ -5,7 +5,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { type DaemonProcess, eventually, program, start, useBundle } from './daemon-process.ts'
-import { alive, base64, drops, gossips, keyFlag, lets, nameOf, one, saidNoKey, two } from './encrypted-cluster.ts'
+import {
+  alive,
+  base64,
+  drops,
+  expectNoKeyInOutput,
+  gossips,
+  keyFlag,
+  lets,
+  nameOf,
+  one,
+  two,
+} from './encrypted-cluster.ts'
 
 useBundle()
 
@@ -49,7 +60,7 @@ describe('an encryption key', () => {
     await gossips(first, second)
     expect(await lets(second, 'late', '-memberlist.transport=tcp', keyFlag(one))).toBe(false)
     expect(await lets(second, 'newcomer', '-memberlist.transport=tcp', keyFlag(two))).toBe(true)
-    saidNoKey(first, second)
+    expectNoKeyInOutput(first, second)
   })
 })
 

@@ -6,7 +6,7 @@ import { type MemberOptions, type Notice, now } from './messages.ts'
 /** Duration of a stall, long enough for the other members to detect it. */
 const STALL_MS = 6000
 /** Number of processes that start concurrently. Twenty at once would slow each other down. */
-const STARTING_AT_ONCE = 4
+const START_CONCURRENCY = 4
 
 /** Member settings. They are faster than memberlist's LAN preset, so that the user does not have to wait. */
 const options: Pick<MemberOptions, 'tuning' | 'ring'> = {
@@ -74,7 +74,7 @@ export class Cluster {
     const startSome = async (): Promise<void> => {
       while (started++ < count && !this.#isClosed) await this.add(true)
     }
-    await Promise.all(Array.from({ length: STARTING_AT_ONCE }, startSome))
+    await Promise.all(Array.from({ length: START_CONCURRENCY }, startSome))
     this.isComplete = true
   }
 
@@ -114,12 +114,12 @@ export class Cluster {
     member.condition = 'running'
     member.address = up.report.address
     for (const each of up.report.members) member.statuses.set(each.name, each.status)
-    process.tell({ do: 'register', tokens: 64 })
+    process.send({ do: 'register', tokens: 64 })
     if (member.side > 0) this.#cutNetwork()
     // The seed may have been killed while this member was starting.
     const others = this.#running().filter((other) => other !== member)
     if (up.report.members.length === 1 && others.length > 0)
-      process.tell({ do: 'join', addresses: others.map(({ address }) => address) })
+      process.send({ do: 'join', addresses: others.map(({ address }) => address) })
     this.log.add(`${name} is up${seed ? ` and joins through ${seed.name}` : ' and starts a new cluster'}`)
     this.log.expect(`all members know ${name}`, () => this.#haveAllStatus(name, 'alive'))
     this.#changed()
@@ -146,7 +146,7 @@ export class Cluster {
     const member = this.#find(name)
     if (member?.condition !== 'running') return this.#notRunning(name)
     this.log.add(`${name} stalls for ${STALL_MS / 1000} s: it neither receives nor sends`)
-    member.process.tell({ do: 'stall', forMs: STALL_MS })
+    member.process.send({ do: 'stall', forMs: STALL_MS })
     member.condition = 'stalled'
     setTimeout(() => {
       if (member.condition !== 'stalled') return
@@ -192,7 +192,7 @@ export class Cluster {
     this.log.expect(`${side === 0 ? 'all members have' : 'its side has'} ${value}`, () =>
       this.#running().every((other) => other.side !== side || other.value === value),
     )
-    member.process.tell({ do: 'set-value', value })
+    member.process.send({ do: 'set-value', value })
   }
 
   /** Terminates all member processes. */
@@ -203,7 +203,7 @@ export class Cluster {
 
   async #servePage(port: number): Promise<void> {
     this.#pageServer = this.#running()[0]
-    const answer = await this.#pageServer?.process.ask({ do: 'serve-page', port }).catch(() => undefined)
+    const answer = await this.#pageServer?.process.request({ do: 'serve-page', port }).catch(() => undefined)
     if (answer) this.page = answer.report.page
     this.#onChange()
   }
@@ -234,7 +234,7 @@ export class Cluster {
   #cutNetwork(): void {
     for (const { address, side, process } of this.#members) {
       const others = this.#members.filter((other) => other.address !== '' && other.side !== side)
-      if (address !== '') process.tell({ do: 'cut', addresses: others.map((other) => other.address) })
+      if (address !== '') process.send({ do: 'cut', addresses: others.map((other) => other.address) })
     }
   }
 

@@ -25,15 +25,15 @@ export class MemberProcess {
   }
 
   /** Sends a command without waiting for the response. Returns the request ID. */
-  tell(command: Command): number {
+  send(command: Command): number {
     const request: Request = { id: this.#nextId++, command }
     if (this.#process.connected) this.#process.send(request)
     return request.id
   }
 
   /** Sends a command and resolves with the response once the member has executed it. */
-  ask(command: Command): Promise<NoticeOf<'answer'>> {
-    const id = this.tell(command)
+  request(command: Command): Promise<NoticeOf<'answer'>> {
+    const id = this.send(command)
     return this.next('answer', (notice) => notice.id === id)
   }
 

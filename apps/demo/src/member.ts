@@ -39,7 +39,7 @@ async function run({ name, join, tuning, ring: heartbeats }: MemberOptions): Pro
   send({ type: 'up', at: now(), report: reportOf(node) })
   process.on('message', ({ id, command }: Request) => {
     const at = now()
-    obey(node, transport, command).then(() => send({ type: 'answer', id, at, report: reportOf(node) }), sendError)
+    execute(node, transport, command).then(() => send({ type: 'answer', id, at, report: reportOf(node) }), sendError)
   })
   void sendValues(node)
   for await (const _ of ring.changes()) send({ type: 'ring', at: now(), report: reportOf(node) })
@@ -54,7 +54,7 @@ async function sendValues(node: HearsayNode): Promise<void> {
   for await (const _ of node.kv.watch(VALUE)) sendValue()
 }
 
-async function obey(node: HearsayNode, transport: CuttableTransport, command: Command): Promise<void> {
+async function execute(node: HearsayNode, transport: CuttableTransport, command: Command): Promise<void> {
   switch (command.do) {
     case 'report':
       return

@@ -66,14 +66,14 @@ class TourCluster {
   }
 
   reports(): Promise<MemberReport[]> {
-    return Promise.all(this.members.map(async (member) => (await member.ask({ do: 'report' })).report))
+    return Promise.all(this.members.map(async (member) => (await member.request({ do: 'report' })).report))
   }
 
   /** Sends a command to one member, and measures the time until each other member's ring satisfies `isWanted`. */
   async spread(name: string, command: Command, isWanted: (report: MemberReport) => boolean): Promise<Delays> {
     const others = this.members.filter((member) => member.name !== name)
     const arrivals = others.map((member) => member.next('ring', ({ report }) => isWanted(report), 30_000))
-    const { at } = await this.member(name).ask(command)
+    const { at } = await this.member(name).request(command)
     return delays(at, await Promise.all(arrivals))
   }
 }
@@ -94,7 +94,7 @@ async function start(cluster: TourCluster): Promise<string | undefined> {
     members.filter(({ status }) => status === 'alive').length === names.length
   await until(async () => (await cluster.reports()).every(isComplete))
   printer.event({ chapter: 'start', what: 'all members know each other', afterMs: now() - startedAt })
-  return (await cluster.member('ada').ask({ do: 'serve-page', port: 0 })).report.page
+  return (await cluster.member('ada').request({ do: 'serve-page', port: 0 })).report.page
 }
 
 async function registration(cluster: TourCluster): Promise<void> {
@@ -103,7 +103,7 @@ async function registration(cluster: TourCluster): Promise<void> {
     `Each member registers itself in a hash ring with ${TOKENS} tokens. Push/pull is disabled, so only deltas are sent.`,
   )
   const startedAt = now()
-  for (const name of names) await cluster.member(name).ask({ do: 'register', tokens: TOKENS })
+  for (const name of names) await cluster.member(name).request({ do: 'register', tokens: TOKENS })
   await until(async () => agrees(await cluster.reports(), { living: names, killed: [] }))
   const [first] = await cluster.reports()
   cluster.printer.event({
@@ -144,7 +144,7 @@ async function connectionsAlone(printer: Printer): Promise<void> {
   const cluster = new TourCluster(printer, withoutGossip)
   try {
     for (const name of names) await cluster.add(name)
-    await cluster.member('ada').ask({ do: 'register', tokens: TOKENS })
+    await cluster.member('ada').request({ do: 'register', tokens: TOKENS })
     const measured = await cluster.spread('bob', { do: 'register', tokens: TOKENS }, ({ instances }) =>
       instances.some(({ id }) => id === 'bob'),
     )
@@ -203,7 +203,7 @@ async function leaveAndReturn(cluster: TourCluster): Promise<void> {
   const leaves = members.map((member) =>
     member.next('member', ({ event, name }) => event === 'leave' && name === 'eve'),
   )
-  const { at } = await eve.ask({ do: 'leave' })
+  const { at } = await eve.request({ do: 'leave' })
   const { lastAfterMs } = delays(at, await Promise.all(leaves))
   printer.event({ chapter: 'return', what: 'all members list eve as left rather than dead', lastAfterMs })
   await eve.end()
@@ -216,7 +216,7 @@ async function leaveAndReturn(cluster: TourCluster): Promise<void> {
     instances: instances.length,
     afterMs: now() - returnedAt,
   })
-  await cluster.member('eve').ask({ do: 'register', tokens: TOKENS })
+  await cluster.member('eve').request({ do: 'register', tokens: TOKENS })
 }
 
 async function agreement(cluster: TourCluster): Promise<boolean> {

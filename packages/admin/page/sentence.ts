@@ -17,7 +17,7 @@ export interface Entry {
 }
 
 /** Consecutive events of the same type are grouped if they are less than this far apart. */
-const TOGETHER_MS = 5000
+const GROUP_WINDOW_MS = 5000
 /** Minimum number of events in a group that is shown as a single entry. */
 const CROWD = 4
 
@@ -37,7 +37,8 @@ export function timeline(events: readonly TimelineJson[]): readonly Entry[] {
   const groups: TimelineJson[][] = []
   for (const event of events) {
     const last = groups.at(-1)
-    const isSame = last?.[0]?.type === event.type && Date.parse(event.at) - Date.parse(last.at(-1)!.at) < TOGETHER_MS
+    const isSame =
+      last?.[0]?.type === event.type && Date.parse(event.at) - Date.parse(last.at(-1)!.at) < GROUP_WINDOW_MS
     if (last && isSame) last.push(event)
     else groups.push([event])
   }

@@ -33,7 +33,7 @@ export async function serveHttp(host: string, port: number, admin: Pick<Admin, '
     connectionsCheckingInterval: 5000,
   }
   // The listener rejects a request without a Host header itself, so that the response is a JSON problem.
-  const server = createServer({ ...timeouts, requireHostHeader: false }, oneByOne(requestListener(admin)))
+  const server = createServer({ ...timeouts, requireHostHeader: false }, serializeRequests(requestListener(admin)))
   server.on('clientError', refuse)
   limitConnections(server)
   await once(server.listen(host === '' ? { port } : { host, port }), 'listening')
@@ -52,7 +52,7 @@ export async function serveHttp(host: string, port: number, admin: Pick<Admin, '
 }
 
 /** Handles a connection's pipelined requests sequentially, so that responses do not accumulate for a client that does not read. */
-function oneByOne(listener: NodeListener): RequestListener {
+function serializeRequests(listener: NodeListener): RequestListener {
   /** The queued requests of each connection that has a request in progress. */
   const waiting = new WeakMap<Socket, (() => void)[]>()
   return (request, response) => {

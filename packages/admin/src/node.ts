@@ -35,7 +35,7 @@ export function requestListener(admin: Pick<Admin, 'fetch'>, { prefix = '' }: Li
   )
   return async (request, response) => {
     const path = (request.url ?? '').slice(prefix.length) || '/'
-    const place = placeWithoutSlash(request, path)
+    const place = segmentWithoutSlash(request, path)
     if (place !== undefined) return void response.writeHead(308, { location: `./${place}/` }).end()
     // Load balancers send HTTP/1.0 health checks without a Host header, so there is no host name to validate.
     if (request.httpVersion === '1.0') request.headers.host ??= 'localhost'
@@ -46,7 +46,7 @@ export function requestListener(admin: Pick<Admin, 'fetch'>, { prefix = '' }: Li
 }
 
 /** Returns the last path segment if the page was requested without a trailing slash, which its relative links need. */
-function placeWithoutSlash(request: IncomingMessage, path: string): string | undefined {
+function segmentWithoutSlash(request: IncomingMessage, path: string): string | undefined {
   const { originalUrl = request.url } = request as IncomingMessage & { readonly originalUrl?: string }
   const [outer = ''] = (originalUrl ?? '').split('?')
   return path.split('?')[0] === '/' && !outer.endsWith('/') ? outer.split('/').at(-1) : undefined

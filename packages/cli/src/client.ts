@@ -5,7 +5,7 @@ import { printable } from './output.ts'
 /** Maximum size of one event in a stream from the daemon. */
 const MAX_EVENT_BYTES = 8 * 1024 * 1024
 /** Timeout for a request to the daemon. Event streams have no timeout. */
-const ANSWER_TIMEOUT_MS = 10_000
+const RESPONSE_TIMEOUT_MS = 10_000
 
 interface RequestOptions {
   readonly method?: 'GET' | 'PUT' | 'POST' | 'DELETE'
@@ -35,7 +35,7 @@ export class Client {
         ...options.headers,
       },
       redirect: 'error',
-      signal: options.signal ?? AbortSignal.timeout(ANSWER_TIMEOUT_MS),
+      signal: options.signal ?? AbortSignal.timeout(RESPONSE_TIMEOUT_MS),
     }).catch((error: unknown) => {
       throw this.#unreachable(error)
     })

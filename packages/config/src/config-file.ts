@@ -363,7 +363,7 @@ function readSettings(
       const { key, line, value } = entry
       const path = block.path === '' ? key : `${block.path}.${key}`
       const known = block.keys.get(key)
-      if (known === undefined && block.path === '' && complainOfMisplaced(block, entry)) continue
+      if (known === undefined && block.path === '' && reportMisplaced(block, entry)) continue
       if (known === undefined) readUnknown(block, key, path, line)
       else if ('flag' in known) readSetting(known.name, known.flag, entry, path)
       else if (value.kind === 'block') readBlock(known, value.entries())
@@ -375,7 +375,7 @@ function readSettings(
    * Reports a top-level entry that is or contains a `memberlist` setting, and returns whether it did. If the entry were ignored, the node
    * would start alone.
    */
-  function complainOfMisplaced(root: Block, entry: Entry): boolean {
+  function reportMisplaced(root: Block, entry: Entry): boolean {
     const memberlist = root.keys.get('memberlist')
     if (memberlist === undefined || 'flag' in memberlist) return false
     const consequence = 'this file lists no members to join'

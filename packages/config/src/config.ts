@@ -279,7 +279,7 @@ export function readArguments(
     const kind = Object.hasOwn(table, name) ? table[name]?.kind : undefined
     if (!kind) {
       const flag = `-${name}`
-      const meant = meantFlag(table, name)
+      const meant = suggestedFlag(table, name)
       const message = ofOthers(name, meant !== undefined)
       const hint = meant ? `did you mean -${meant}?` : '-help lists all of them'
       if (message !== undefined) elsewhere.push({ setting: flag, problem: { flag, message } })
@@ -300,7 +300,7 @@ const unexpected = (argument: string, before = ''): string =>
     : 'unexpected argument: only flags are accepted'
 
 /** Returns the known flag that an unknown name most likely refers to. */
-function meantFlag(table: FlagTable, name: string): string | undefined {
+function suggestedFlag(table: FlagTable, name: string): string | undefined {
   const names = Object.keys(table)
   const letters = (text = '') => text.replaceAll(/[-_]/g, '')
   // The key in a file often has another name: join_members for -memberlist.join.

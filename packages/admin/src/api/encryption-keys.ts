@@ -35,7 +35,7 @@ export function encryptionKeysJson({ keyring, encryption }: AdminNode): KeysJson
  */
 export async function changeKeys(node: AdminNode, request: Request, maxBodyBytes: number): Promise<KeyAction> {
   const body = await readJson(request, maxBodyBytes).catch(withoutExcerpt)
-  const { action, text } = asked(body)
+  const { action, text } = parseAction(body)
   const key = keyOf(node, action, text)
   if (key) change(node, action, key)
   else if (action === 'use')
@@ -43,7 +43,7 @@ export async function changeKeys(node: AdminNode, request: Request, maxBodyBytes
   return action
 }
 
-function asked(body: unknown): { readonly action: KeyAction; readonly text: string } {
+function parseAction(body: unknown): { readonly action: KeyAction; readonly text: string } {
   const entries = typeof body === 'object' && body !== null && !Array.isArray(body) ? Object.entries(body) : []
   const [name, text] = entries[0] ?? []
   const action = actions.find((each) => each === name)

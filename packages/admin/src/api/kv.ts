@@ -4,7 +4,14 @@ import type { AnyValueType, ForeignPair, KvChange, KvEntry, KvEntryInfo } from '
 import { MAX_CLOCK_DIFFERENCE_MS } from '@hearsay/runtime'
 import type { AdminNode } from '../admin-node.ts'
 import type { ServerEvent } from '../http/event-stream.ts'
-import { asProblem, etagOf, knowsEtag, namesEtag, ProblemError, type ProblemKind } from '../http/requests.ts'
+import {
+  asProblem,
+  etagOf,
+  matchesIfMatch,
+  matchesIfNoneMatch,
+  ProblemError,
+  type ProblemKind,
+} from '../http/requests.ts'
 
 /** The result of a write. */
 export interface WriteJson {
@@ -23,7 +30,7 @@ export function getValue(node: AdminNode, key: string, request: Request): Respon
   const etag = etagOf(node.bootId, entry.version)
   const headers = { etag, 'hearsay-codec': entry.codecId }
   const known = request.headers.get('if-none-match')
-  if (known !== null && knowsEtag(known, etag)) return new Response(null, { status: 304, headers })
+  if (known !== null && matchesIfNoneMatch(known, etag)) return new Response(null, { status: 304, headers })
   return Response.json(entry.type.toJson(node.kv.get(key)), { headers })
 }
 
@@ -56,10 +63,10 @@ export async function putValue(
   const type = typeFor(node, key, entry, new URL(request.url).searchParams.get('codec') ?? stored?.codecId)
   const version = entry?.version ?? 0
   const etag = version > 0 ? etagOf(node.bootId, version) : undefined
-  if (ifNoneMatch !== null && knowsEtag(ifNoneMatch, etag)) throw lost(node, key)
-  if (ifMatch !== null && !namesEtag(ifMatch, etag)) throw lost(node, key)
+  if (ifNoneMatch !== null && matchesIfNoneMatch(ifNoneMatch, etag)) throw preconditionFailed(node, key)
+  if (ifMatch !== null && !matchesIfMatch(ifMatch, etag)) throw preconditionFailed(node, key)
   const state = stateOf(type, body)
-  if (ringCodecs.has(type.codecId)) demandPastTimes(body, nowMs)
+  if (ringCodecs.has(type.codecId)) assertNoFutureTimestamps(body, nowMs)
   const result =
     ifMatch === null
       ? await kv.mergeIn(key, type, state).catch(translate(node, key))
@@ -86,7 +93,8 @@ function holds({ kv }: AdminNode, key: string, version: number, body: unknown): 
 /** Marks a key as deleted. */
 export async function deleteValue(node: AdminNode, key: string, ifMatch: string | null): Promise<Response> {
   const entry = existing(node, key)
-  if (ifMatch !== null && !namesEtag(ifMatch, etagOf(node.bootId, entry.version))) throw lost(node, key)
+  if (ifMatch !== null && !matchesIfMatch(ifMatch, etagOf(node.bootId, entry.version)))
+    throw preconditionFailed(node, key)
   const { version, changed } = await node.kv.delete(key).catch(translate(node, key))
   const answer: WriteJson = { key, codec: entry.codecId, version, changed }
   return Response.json(answer, { headers: { etag: etagOf(node.bootId, version) } })
@@ -191,16 +199,16 @@ function stateOf(type: AnyValueType, body: unknown): unknown {
 /** The ring codecs. Their timestamps are in Unix seconds. */
 const ringCodecs: ReadonlySet<string> = new Set(['ringDesc', 'partitionRingDesc'])
 /** Timestamps above this are assumed to be in milliseconds. In seconds they would be after the year 5000. */
-const LEAST_MILLISECONDS = 1e11
+const MILLISECONDS_THRESHOLD = 1e11
 
 /** Throws if a parsed ring has a timestamp far in the future, which usually means that it was given in milliseconds. */
-function demandPastTimes(ring: unknown, nowMs: number): void {
+function assertNoFutureTimestamps(ring: unknown, nowMs: number): void {
   for (const [part, entries] of Object.entries(Object(ring)))
     for (const [name, entry] of Object.entries(Object(entries)))
       for (const [field, time] of Object.entries(Object(entry))) {
         if (!/timestamp$/i.test(field) || !(Number(time) * 1000 > nowMs + MAX_CLOCK_DIFFERENCE_MS)) continue
         const path = `$.${part}[${JSON.stringify(name)}].${field}`
-        const hint = Number(time) > LEAST_MILLISECONDS ? '; it must be in seconds, not in milliseconds' : ''
+        const hint = Number(time) > MILLISECONDS_THRESHOLD ? '; it must be in seconds, not in milliseconds' : ''
         throw new ProblemError('value-invalid', `${path}: is more than an hour ahead of the clock${hint}`, { path })
       }
 }
@@ -215,7 +223,7 @@ async function replace(node: AdminNode, key: string, type: AnyValueType, state: 
   }
 }
 
-const lost = (node: AdminNode, key: string): ProblemError => {
+const preconditionFailed = (node: AdminNode, key: string): ProblemError => {
   const entry = node.kv.entry(key)
   const now = entry && !entry.deleted ? `it is now ${etagOf(node.bootId, entry.version)}` : 'it does not exist'
   return new ProblemError('precondition-failed', `the precondition on ${JSON.stringify(key)} failed: ${now}`)
@@ -236,7 +244,7 @@ const translate =
   (node: AdminNode, key: string) =>
   (error: unknown): never => {
     const code = codeOf(error)
-    if (code === 'PRECONDITION_FAILED' || code === 'CAS_EXHAUSTED') throw lost(node, key)
+    if (code === 'PRECONDITION_FAILED' || code === 'CAS_EXHAUSTED') throw preconditionFailed(node, key)
     if (code === 'STOPPED') throw new ProblemError('not-started', 'the node was closed')
     throw asProblem(error, problemOf)
   }

@@ -89,7 +89,7 @@ export async function readText(request: Request, maxBytes: number): Promise<stri
 export const etagOf = (bootId: string, version: number): string => `"${bootId}-${version}"`
 
 /** Whether an If-Match header matches an ETag. `*` matches any existing value. */
-export function namesEtag(header: string, etag: string | undefined): boolean {
+export function matchesIfMatch(header: string, etag: string | undefined): boolean {
   if (etag === undefined) return false
   if (header.trim() === '*') return true
   const tags: readonly string[] = header.match(/(?:W\/)?"[^"]*"/g) ?? []
@@ -97,8 +97,8 @@ export function namesEtag(header: string, etag: string | undefined): boolean {
 }
 
 /** Whether an If-None-Match header matches an ETag. Weak tags match too, as compressing proxies weaken them (RFC 9110, 13.1.2). */
-export const knowsEtag = (header: string, etag: string | undefined): boolean =>
-  namesEtag(header.replaceAll('W/"', '"'), etag)
+export const matchesIfNoneMatch = (header: string, etag: string | undefined): boolean =>
+  matchesIfMatch(header.replaceAll('W/"', '"'), etag)
 
 /** The kinds of problems (RFC 9457), with status and title. The type is `urn:hearsay:problem:` and the name, and never changes. */
 const kinds = {

@@ -29,12 +29,12 @@ export interface RingPictureJson {
   readonly effectiveArcs?: RingPictureJson['arcs']
 }
 
-/** Returns the ring diagrams, sorted by key. If there are too many rings, those in `sickKeys` and ingester rings take priority. */
+/** Returns the ring diagrams, sorted by key. If there are too many rings, those in `faultyKeys` and ingester rings take priority. */
 export function ringPictures(
   rings: readonly RingFacts[],
-  sickKeys: readonly (string | undefined)[],
+  faultyKeys: readonly (string | undefined)[],
 ): readonly RingPictureJson[] {
-  const rank = ({ key }: RingFacts): number => (sickKeys.includes(key) ? 0 : isIngesterRing(key) ? 1 : 2)
+  const rank = ({ key }: RingFacts): number => (faultyKeys.includes(key) ? 0 : isIngesterRing(key) ? 1 : 2)
   return [...rings]
     .sort((a, b) => rank(a) - rank(b) || compare(a.key, b.key))
     .slice(0, MAX_SHOWN_RINGS)

@@ -69,7 +69,7 @@ class Crawler implements Crawl {
   readonly unreadableRings = new Map<string, string>()
   options: FetchOptions
   readonly #connection: Connection
-  readonly #asked = new Set<string>()
+  readonly #queried = new Set<string>()
   /** The members that are listed at each address, except those that have left. Names lack their random suffix, which a restart changes. */
   readonly #listed = new Map<string, Set<string>>()
 
@@ -87,14 +87,14 @@ class Crawler implements Crawl {
     for (const { text, reason } of seeds)
       if (reason !== undefined)
         this.silences.push({ address: text, reason: `has no address (${reason})`, isSeed: true, isRefusal: false })
-    await this.#askAll(
+    await this.#queryAll(
       seeds.flatMap(({ addresses }) => addresses),
       'seed',
     )
-    for (let count = 0; count < this.#asked.size; ) {
-      count = this.#asked.size
-      await this.#askAll([...this.#listed.keys()], 'member')
-      if (count === this.#asked.size) await this.#askAll(this.#hostsWithoutMember(), 'instance')
+    for (let count = 0; count < this.#queried.size; ) {
+      count = this.#queried.size
+      await this.#queryAll([...this.#listed.keys()], 'member')
+      if (count === this.#queried.size) await this.#queryAll(this.#hostsWithoutMember(), 'instance')
     }
     // Drop views from seeds that advertise another address. Each was queried again at its advertised address.
     if (this.views.some(({ isIdentified }) => isIdentified))
@@ -103,15 +103,15 @@ class Crawler implements Crawl {
     this.silences.sort((left, right) => (left.address < right.address ? -1 : 1))
   }
 
-  #askAll(addresses: readonly string[], lead: Lead): Promise<void> {
-    const fresh = [...new Set(addresses)].filter((address) => !this.#asked.has(address))
-    const chosen = fresh.slice(0, MAX_ASKED_ADDRESSES - this.#asked.size)
+  #queryAll(addresses: readonly string[], lead: Lead): Promise<void> {
+    const fresh = [...new Set(addresses)].filter((address) => !this.#queried.has(address))
+    const chosen = fresh.slice(0, MAX_ASKED_ADDRESSES - this.#queried.size)
     if (lead === 'member') this.unaskedCount = fresh.length - chosen.length
-    for (const address of chosen) this.#asked.add(address)
-    return forEachConcurrently(chosen, (address) => this.#ask(address, lead))
+    for (const address of chosen) this.#queried.add(address)
+    return forEachConcurrently(chosen, (address) => this.#query(address, lead))
   }
 
-  async #ask(address: string, lead: Lead): Promise<void> {
+  async #query(address: string, lead: Lead): Promise<void> {
     const first = await fetchStateAt(address, this.options, never)
     const mayLackLabel = !first.ok && first.isRefusal === true && Boolean(this.options.label)
     const second = mayLackLabel ? await fetchStateAt(address, { ...this.options, label: '' }, never) : first

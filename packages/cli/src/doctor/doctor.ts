@@ -12,7 +12,7 @@ export interface DoctorFlags extends ConnectionFlags {
 }
 
 /** Delay before the second survey, so that gossip can propagate a join or a leave. */
-const SECOND_LOOK_DELAY_MS = 1000
+const SECOND_SURVEY_DELAY_MS = 1000
 /** Maximum number of commands suggested for one finding. */
 const MAX_COMMANDS = 50
 
@@ -53,7 +53,7 @@ async function examine(
   const suspected = checkSurvey(first.survey)
   const mayPass = (finding: Finding): boolean => isFault(finding) && transient.has(finding.code)
   if (!suspected.some(mayPass)) return { survey: first.survey, findings: suspected }
-  await sleep(SECOND_LOOK_DELAY_MS)
+  await sleep(SECOND_SURVEY_DELAY_MS)
   // The seeds may have restarted meanwhile.
   const seeds = [...connection.seeds, ...first.survey.views.slice(0, 3).map(({ address }) => address)]
   const { survey } = await takeSurvey({ ...connection, seeds }, expectedRings)
