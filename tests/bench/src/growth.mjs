@@ -63,8 +63,8 @@ function page(sections, { node, go, cpu, libraries, pairs }) {
   const parts = [
     '# What a ring costs as it grows',
     '',
-    'Rings of hearsay beside those of dskit, from 10 to 10,000 instances with 128 or 512 tokens each, in three zones. The figures are',
-    "processor times, medians of pairs in one run. The ratio is our time divided by Go's. The command is `npm run bench -- --growth`, and",
+    'This page compares the rings of hearsay and dskit, from 10 to 10,000 instances with 128 or 512 tokens each, in three zones. The figures are',
+    "processor times, medians of pairs in one run. The ratio is hearsay’s time divided by Go's. The command is `npm run bench -- --growth`, and",
     '[bench](../../tests/bench/README.md) has the method.',
     '',
     `Node ${node}, ${go}, ${libraries.find((each) => each.includes('dskit'))}; ${cpu}; ${pairs} pairs.`,

@@ -12,8 +12,8 @@ export function writePage({ rows, environment, packages }) {
   const parts = [
     '# Speed',
     '',
-    'The codec, membership and rings of hearsay beside those of Go, on the same inputs in one run. The ratio is our time (or memory)',
-    "divided by Go's, the median of the pairs. Ratios count only within one run, and absolute times are for orientation. The command is",
+    'This page compares the codec, membership and rings of hearsay with Go, on the same inputs in one run. The ratio is hearsay’s time (or memory)',
+    "divided by Go's, the median of the pairs. Compare ratios only within one run; absolute times depend on the machine. The command is",
     '`npm run bench -- --write`, and [bench](../../tests/bench/README.md) has the method. [Ring growth](ring-growth.md) has the cost of larger rings, and [sharded state](sharding-speed.md) that of `shardedState`.',
     '',
     `Node ${node}, ${go}, ${libraries.join(', ')}; ${cpu}; ${pairs} pairs.`,

@@ -7,11 +7,11 @@ import { clock, type LogEntry } from './holder-log.ts'
 
 /** By name: what was done, and how it is described. */
 export const faultNames = {
-  'given back': 'the holder gives it back',
+  'given back': 'the holder releases the lease',
   killed: 'SIGKILL of the holder',
   stopped: 'SIGSTOP of the holder',
   'signal after a stop': 'SIGCONT: until its `signal` aborts',
-  silent: 'nothing gets through between the holder and the store',
+  silent: 'traffic between the holder and the store is dropped',
   closed: 'the holder cannot connect to the store any more',
   restart: 'the store restarts: until a process works again',
 } as const

@@ -21,23 +21,23 @@ export function writePage(results: ReadonlyMap<string, Measurement>, durationMs:
   )
   const crowd = [
     row(['requests a second while 100 processes wait', ...all.map((each) => each.requestsPerSecond.toFixed(1))]),
-    row(['then the holder gives it back, at best', ...all.map((each) => textOf(each.crowdHandOverMs))]),
+    row(['fastest handover with 100 waiting', ...all.map((each) => textOf(each.crowdHandOverMs))]),
   ]
   writeFileSync(
     page,
     `# Leases on real servers
 
-How long a lease has no holder after a fault, and what it costs the store while many wait. Three processes compete for a lease of
-${durationMs / 1000} s, and each writes to a resource that refuses older fences. In no run did two processes have the lease at the same time, and every late
+This page measures how long a lease has no holder after a fault, and the load that waiting processes put on the store. Three processes compete for a lease of
+${durationMs / 1000} s, and each writes to a resource that rejects stale fencing tokens. In no run did two processes have the lease at the same time, and every late
 write was refused. The command is \`HEARSAY_LEASES=full npm run leases -- faults\`.
 
-Shortest and longest time of ${all[0]!.rounds.length} rounds. Node ${process.versions.node}, ${cpus().length} × ${cpus()[0]!.model.trim()}, with a load of ${load.toFixed(1)} before.
+Times are the minimum and maximum of ${all[0]!.rounds.length} rounds. Node ${process.versions.node}, ${cpus().length} × ${cpus()[0]!.model.trim()}, with a load of ${load.toFixed(1)} before.
 
 ${[row(['what happens', ...stores]), row(Array(stores.length + 1).fill('-')), ...faults, ...crowd].join('\n')}
 
-The requests are counted by the store. One process renews the lease three times in ${durationMs / 1000} s, and the others hear of changes.
+Requests are counted by the store. The holder renews the lease three times in ${durationMs / 1000} s, and the waiting processes receive change notifications.
 
-A lease that is given back needs one request of the former holder and one of the next, in etcd two. After a long wait the next one has to
+A handover takes one request from the former holder and one from the next (two in etcd). After a long wait, the next holder must
 connect first: an unused connection is closed after 10 s by \`pg\`, and after 80 s in Kubernetes.
 `,
   )

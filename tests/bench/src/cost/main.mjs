@@ -62,7 +62,7 @@ function writePage(rows, environment) {
   const parts = [
     '# Cost of the store and the ring',
     '',
-    'What a write, a key, a join and a heartbeat cost, each beside a peer or a baseline in one run. The ratio is hearsay divided by the peer.',
+    'This page compares the cost of a write, a key, a join and a heartbeat with a peer or a baseline in one run. The ratio is hearsay divided by the peer.',
     'Compare ratios only within one run; absolute figures depend on the machine. The command is `npm run bench -- --cost --write`. The',
     '[method](../../tests/bench/README.md#cost) also lists the differences between the two sides.',
     '',

@@ -67,9 +67,9 @@ export function writePage(rows, environment) {
   const parts = [
     '# Propagation',
     '',
-    'How long a change to a ring takes to reach the **last** member of a cluster, and what that costs, beside dskit. All figures are from real',
+    'This page measures how long a ring change takes to reach the **last** member of a cluster, and its cost, compared with dskit. All figures are from real',
     'sockets on loopback, without faults, in one run of `npm run bench -- --propagation --write`. Ratios to dskit are in parentheses.',
-    'The [method](../../tests/bench/README.md#propagation) also says what is not the same on both sides.',
+    'The [method](../../tests/bench/README.md#propagation) also lists the differences between the two sides.',
     '',
     about(environment),
     '',

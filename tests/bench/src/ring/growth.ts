@@ -24,10 +24,10 @@ const valueItem = (operation: string) => (instances: number, tokens: number) =>
 /** In the order in which a node meets them. */
 export const growths: readonly Growth[] = [
   { id: 'decode', title: 'A ring decoded', itemOf: valueItem('ring-decode') },
-  { id: 'merge', title: 'A ring merged with one in which everybody is newer', itemOf: valueItem('ring-merge') },
+  { id: 'merge', title: 'Merging a ring in which every entry is newer', itemOf: valueItem('ring-merge') },
   {
     id: 'change',
-    title: 'One instance has other tokens: until a key is looked up',
+    title: 'First lookup after one instance changes its tokens',
     itemOf: (instances, tokens) => changeOfOne({ instances, zones, tokens }),
   },
   {

@@ -18,14 +18,11 @@ export function report(cells: readonly Cell[], bytes: readonly ByteCheck[]): Evi
     id: 'e0',
     title: 'Simulator: rate, determinism, scale',
     about:
-      'A formed cluster in memberlist’s preset for a local network, ours by default, on a network of 0.25 ms (99 %: 1 ms): idle, and with one crash each second. Every seed runs twice, each time in a process of its own; traces must be equal. An event is a delivery or a timer that went off. Rates and sizes are those of the machine that made this page, as the median of all runs of a cell; everything else is the same everywhere. Published: a simulator on the JVM that was tried up to 100,000 nodes, without rates.',
+      'This experiment measures the speed and determinism of the simulator. A converged cluster runs with the LAN preset and the default policy, on a network with 0.25 ms latency (p99: 1 ms), both idle and with one crash per second. Every seed runs twice, in separate processes, and the traces must be equal. An event is a delivery or a timer firing. Rates and memory are medians over a configuration’s runs, and depend on the machine; all other figures are deterministic. The published comparison is a JVM simulator that was tested with up to 100,000 nodes, and reports no rates.',
     command: 'npm run simulate -- e0',
     parameters: [
       ['seed', '`seedOf("e0", n, repetition)`'],
-      [
-        'machine',
-        `${availableParallelism()} cores, which ${figure(loadavg()[1]!)} programs wanted when this was written`,
-      ],
+      ['machine', `${availableParallelism()} cores, load average ${figure(loadavg()[1]!)} during the run`],
     ],
     tables: [
       {
@@ -39,7 +36,7 @@ export function report(cells: readonly Cell[], bytes: readonly ByteCheck[]): Evi
           'inputs of machines',
           'packets',
           'events a member and second',
-          'living held to be anything else',
+          'live members misclassified',
         ],
         rows: cells.map((cell) => {
           const [first] = cell.pairs[0]!
@@ -79,14 +76,14 @@ export function report(cells: readonly Cell[], bytes: readonly ByteCheck[]): Evi
           grouped(median(cell, ({ laterRate }) => laterRate)),
           median(cell, ({ peakBytes }) => peakBytes) / MIB,
         ]),
-        note: 'Each run is a process of its own. Its engine spends a good part of the first 10 s compiling what runs; after 30 s that is over.',
+        note: 'Each run is a separate process. JIT compilation takes much of the first 10 s, and is complete after 30 s.',
       },
     ],
     plots: [{ name: 'rate', caption: 'Events a processor second against size', svg: ratePlot(cells) }],
     checks: [
       { what: 'pairs of runs whose traces differ', found: unequal, low: 0, high: 0 },
       {
-        what: 'living members held to be anything else, all runs',
+        what: 'live members misclassified, all runs',
         found: cells.flatMap(({ pairs }) => pairs.flat()).reduce((sum, { wrongBeliefs }) => sum + wrongBeliefs, 0),
         low: 0,
         high: 0,
@@ -102,7 +99,7 @@ export function report(cells: readonly Cell[], bytes: readonly ByteCheck[]): Evi
       ...(tenThousand ? [longRun(tenThousand)] : []),
     ],
     notes: [
-      `An idle member takes ${figure(perSecond(cells[0]!))} events a second here: its own tick and its answer, another’s ping, and a timer that finds nothing to do. The gossip tick runs only while something waits to be told.`,
+      `An idle member processes ${figure(perSecond(cells[0]!))} events per second: its probe timer, the ack, an incoming ping, and one timer with no work. The gossip timer runs only while broadcasts are queued.`,
     ],
     traces: cells.map((cell) => [
       `n = ${cell.size}, ${loadOf(cell)}`,

@@ -30,7 +30,7 @@ export function report(
     id: 'e1',
     title: 'Lifeguard latency',
     about:
-      'The Threshold experiment of the Lifeguard paper (2017, table V): 128 members, 15 s of quiet, then C random members block before each send and after each receive for D; all that is blocked goes on at once; the run ends when everybody sees everybody healthy, or after 120 s. First detection: from the start of the anomaly until another member declares an anomalous one failed; full dissemination: until all healthy members have. Only the two longest D can be noticed, and C weighs: there are C samples in a run.',
+      'This is the Threshold experiment of the Lifeguard paper (2017, table V), with 128 members. After 15 s, C random members block before each send and after each receive for a duration D, and then resume together. The run ends when all members see each other as healthy, or after 120 s. First detection is the time from the start of the anomaly until another member declares an anomalous member dead. Full dissemination is the time until all healthy members have done so. Only the two longest values of D are detectable, and each run contributes C samples.',
     command: commandOf('e1', options),
     parameters: [
       ['members', '128'],
@@ -103,14 +103,14 @@ function latencyTable(found: Found, what: 'first' | 'full'): Table {
       ]
     }),
     ...(what === 'first' && {
-      note: `SWIM to Lifeguard: the faithful machine with research switches, as the paper describes them; faithful: memberlist v0.7.0; improved: ours. Limit: every member is probed once in every interval (12.14 / 14.40 / 15.72 s); random targets by the model: ${models.random.map(seconds).join(' / ')} s.`,
+      note: `The rows from SWIM to Lifeguard use the faithful profile with the paper’s variants; faithful is memberlist v0.7.0, and improved is hearsay’s default. The limit assumes that every member is probed once per interval (12.14 / 14.40 / 15.72 s); the model for random targets predicts ${models.random.map(seconds).join(' / ')} s.`,
     }),
   }
 }
 
 function otherTable(found: Found): Table {
   return {
-    heading: 'Beside it',
+    heading: 'Other measurements',
     columns: [
       { heading: 'configuration', align: 'left' },
       'full − first, median (s)',
@@ -128,7 +128,7 @@ function otherTable(found: Found): Table {
         String(runs.reduce((sum, run) => sum + run.falsePositives, 0)),
       ]
     }),
-    note: 'False positives: failures of healthy members, declared anywhere. Published: full − first is 0.46 s for SWIM (difference of the medians).',
+    note: 'False positives are declarations, by any member, that a healthy member has failed. For SWIM, the published medians of full dissemination and first detection differ by 0.46 s.',
   }
 }
 
@@ -140,7 +140,7 @@ function countTable(swept: readonly Result[]): Table {
       const samples = new Found(swept.filter(({ cell }) => cell.count === count)).samples('improved', 'first')
       return [String(count), String(samples.length), ...[0.5, 0.99].map((share) => seconds(percentile(samples, share)))]
     }),
-    note: 'In every interval one member looks at each. A turn that falls to a blocked member is lost, and the next one comes an interval later.',
+    note: 'Each member is probed by one other member per interval. If that prober is blocked, the next probe comes one interval later.',
   }
 }
 
@@ -208,5 +208,5 @@ const sorted = (values: readonly number[]): number[] => [...new Set(values)].sor
 const seconds = (value: number): string => (Number.isNaN(value) ? '–' : value.toFixed(2))
 
 const notes = [
-  '**How the anomaly is modelled.** What a blocked member sends leaves at the end of the anomaly, and what reaches it arrives then, packets and streams alike. Its timers run until its probe loop sends something: there the loop of a Go process is stuck in the send, with its deadlines running, so from then on the member is stalled as a whole. At the end it finds its probe overdue and suspicions that ran out meanwhile, as a Go process does; then it reads what waits. The faithful profiles fire what is due before they read, ours reads first and takes a probe that it slept through for inconclusive.',
+  '**Anomaly model.** Packets and streams to and from a blocked member are delayed until the anomaly ends. Its timers run until its probe loop sends something. A Go process would block in that send while its deadlines keep running, so the member is paused completely from then on. On resuming, it has an overdue probe, expired suspicions and queued input. The faithful profiles fire overdue timers before they read the input. hearsay reads first, and treats a probe that spanned the pause as inconclusive.',
 ]

@@ -22,7 +22,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
     id: 'e13',
     title: 'Partition and heal',
     about:
-      'A settled cluster is split into groups that do not reach each other, for a while; then the network is whole again. Until all see all alive. Plain memberlist (`faithful`), with Serf’s reconnect, with dskit’s rejoin, and ours.',
+      'A converged cluster is partitioned into groups, and the network is later restored. The experiment measures the time until all members see each other as alive. It compares plain memberlist (`faithful`), memberlist with Serf’s reconnect, memberlist with dskit’s rejoin, and hearsay.',
     command: commandOf('e13', options),
     parameters: [
       ['members', String(size)],
@@ -88,7 +88,7 @@ function healTable(swept: readonly Result[]): Table {
         limitOf(cell),
       ]
     }),
-    note: 'Nobody published such figures. Limit: the first contact across, then one spread of the refutations to everybody, 0.4 s; who contacts nobody across has none. Bytes of packets before compression, from the end of the partition until healed or the limit.',
+    note: 'There are no published figures for this experiment. The limit is the time to the first contact between groups, plus 0.4 s to disseminate the refutations. A variant that never contacts the other group has no limit. Packet bytes are uncompressed, and counted from the end of the partition until convergence or the end of the run.',
   }
 }
 
@@ -148,6 +148,6 @@ function healPlot(swept: readonly Result[]): string {
 }
 
 const notes = [
-  '**The tail.** Once the first exchange went across, 99 % of the pairs are healed within a second or two, in every variant that heals at all. What is left are single pairs that missed a refutation: a member spreads 4·⌈log10(n + 1)⌉ copies for the n that it knows, which is 8 while it knows only its own side, and 8 copies leave one delivery in three thousand out: three of ten thousand pairs. Nothing mends those but the periodic push/pull, 90 s apart here; with the same seed it falls at the same time in all variants, and so do their worst cases.',
-  '**Plain memberlist.** The dead are dropped from the probe list and told of their death for 30 s only: after that, nobody has a reason to talk to the other side, and the parts stay apart for good. That is the published complaint; the check is that the faithful profile does not heal.',
+  '**Tail latency.** After the first exchange between groups, 99 % of member pairs converge within a second or two, in every variant that recovers. The remaining pairs missed a refutation. A member sends 4·⌈log10(n + 1)⌉ copies for the n members that it knows, which is 8 while it knows only its own group. With 8 copies, one delivery in three thousand is missed, or three of ten thousand pairs. Only the periodic push/pull, every 90 s here, repairs these pairs. For a given seed it occurs at the same time in all variants, so their worst cases coincide.',
+  '**Plain memberlist.** Dead members are no longer probed, and receive gossip for only 30 s. After that, no member contacts the other group, and the split is permanent. This is a known limitation, and the experiment checks that the faithful profile reproduces it.',
 ]

@@ -30,7 +30,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
     id: 'e14',
     title: 'One writer among stores',
     about:
-      'Every member has a key-value store. One of them publishes a beacon every 15 s, as dskit’s tracker of delays does; when do the stores of all others have it? Times are means over beacons: until half of the members have it, 99 %, all.',
+      'Every member runs a key-value store. One member publishes a beacon every 15 s, like dskit’s propagation delay tracker. The experiment measures the time until 50 %, 99 % and all of the members have a beacon, averaged over beacons.',
     command: commandOf('e14', options),
     parameters: [
       ['tuning', 'Mimir: gossip to 3 every 0.2 s, probe interval 5 s, push/pull every 30 s before scaling, factor 4'],
@@ -46,7 +46,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
     ],
     tables: [
       {
-        heading: 'Until they have it (s), and what it costs',
+        heading: 'Propagation time (s) and traffic',
         columns: ['n', { heading: 'profile', align: 'left' }, 'p50', 'p99', 'last', 'worst', 'missed', 'bytes/s'],
         rows: swept.map(({ cell, results }) => [
           String(cell.size),
@@ -56,7 +56,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
           String(missed(results)),
           mean(results.map(({ bytesPerSecond }) => bytesPerSecond)),
         ]),
-        note: `Bytes: sent by each member in a second, compressed, push/pulls and dskit’s framing included, TCP’s own headers not. Missed: not there when the next beacon was due, ${PERIOD_MS / 1000} s later; the times are those of all others.`,
+        note: `Bytes are sent per member and second, after compression, including push/pulls and dskit’s framing but not TCP headers. A delivery is missed if it has not arrived when the next beacon is due, ${PERIOD_MS / 1000} s later; missed deliveries are excluded from the times.`,
       },
     ],
     plots: [
@@ -84,8 +84,8 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
       })),
     ),
     notes: [
-      '**What differs between the profiles.** Only membership: both have the same store, which passes a change on when it was news. Ours gossips news at once, where memberlist waits for the next tick at every hop.',
-      '**Bands.** The times computed for gossip alone, between their sizes by the logarithm of n, with the few copies that ride on probes counted.',
+      '**Difference between the profiles.** Both profiles use the same store, which forwards a change if it was new. hearsay gossips a change immediately, whereas memberlist waits for the next gossip tick at every hop.',
+      '**Bands.** The bands are the computed times for gossip alone, interpolated by the logarithm of n, and corrected for copies piggybacked on probes.',
     ],
     traces: traceDigests(swept, name),
     bytes,

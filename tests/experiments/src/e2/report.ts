@@ -29,7 +29,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
     id: 'e2',
     title: 'Lifeguard false positives and load',
     about:
-      'The Interval experiment of the Lifeguard paper (2017, tables IV and VI, figures 2 and 3): as in E1, but anomalies of D come again and again, I apart, until the first that ends after 120 s. FP: failures of healthy members that are declared anywhere; FP−: those declared at healthy members. Each “% of SWIM” is of the same runs.',
+      'This is the Interval experiment of the Lifeguard paper (2017, tables IV and VI, figures 2 and 3). It is like E1, but anomalies of duration D repeat at intervals of I, until one ends after 120 s. FP counts declarations, by any member, that a healthy member has failed. FP− counts only declarations at healthy members. Each “% of SWIM” compares runs with the same seeds.',
     command: commandOf('e2', options),
     parameters: [
       ['members', '128'],
@@ -154,7 +154,7 @@ function falseTable(found: Found): Table {
       grouped(found.sum(profile, 'truePositives')),
       0,
     ]),
-    note: 'Published: the decoded figures 2 and 3 for the same C, scaled to as many runs. True positives: failures of anomalous members, declared anywhere. Limit: none is needed; nobody healthy stops answering.',
+    note: 'Published values are read from figures 2 and 3 for the same C, and scaled to the same number of runs. True positives are declarations that an anomalous member has failed. The limit is zero, because healthy members never stop responding.',
   }
 }
 
@@ -184,7 +184,7 @@ function loadTable(found: Found): Table {
         perSecond(profile, 'bytes'),
       ]
     }),
-    note: 'From the first anomaly on; packets only, bytes before compression. Published for SWIM: 6.2 messages and 2.28 kB a second for each agent.',
+    note: 'Load is measured from the first anomaly, for packets only and before compression. The paper reports 6.2 messages and 2.28 kB per second and agent for SWIM.',
   }
 }
 
@@ -299,7 +299,7 @@ function countPlot(found: Found, what: 'falsePositives' | 'atHealthy'): string {
 const rounded = (value: number | undefined): string | undefined => (value === undefined ? undefined : grouped(value))
 
 const notes: readonly string[] = [
-  '**False positives.** How many the configurations spare depends on how fast an anomalous member reads what waited for it, which is not published: [E2b](e2b.md) measures by how much. With what a packet costs Go’s members, the configurations stand in the published order. If it read everything at once, local health in probes would spare nothing, and where suspicions are long hardly any false positive would be left.',
-  '**Load.** Long suspicions cost packets only where members are given up: with D = 16 s a third more, with D = 2 s none. That is more than was published, and it is what memberlist does: [E2c](e2c.md) makes the same experiment with the members of the library itself, which send as many packets as ours and give up as many healthy members. So it is the bands that differ, not the machine nor the model of the anomaly: the paper does not tell all that it measured with.',
-  '**At healthy members.** A wrong verdict that gets about is an event at each of a hundred members, so these counts come in avalanches, here as in the published figures; their interval is that of runs, not of events.',
+  '**False positives.** The reduction in false positives depends on how fast an anomalous member drains its receive queue, which the paper does not report; [E2b](e2b.md) measures this sensitivity. With Go’s per-packet cost, the configurations rank in the published order. If the queue drained instantly, LHA-Probe would prevent no false positives, and long suspicion timeouts would prevent almost all.',
+  '**Load.** Long suspicion timeouts add packets only when members are declared dead: a third more with D = 16 s, and none with D = 2 s. This exceeds the published load, but matches memberlist. [E2c](e2c.md) repeats the experiment with the library itself, which sends as many packets and has as many false positives as the faithful profile. The missed bands therefore point to conditions that the paper does not report, rather than to the implementation or the anomaly model.',
+  '**False positives at healthy members.** One false declaration that spreads causes an event at each of about a hundred members. These counts are therefore bursty, as in the paper, and their confidence interval is computed over runs rather than events.',
 ]

@@ -29,7 +29,7 @@ export function report(
     id: 'e21',
     title: 'Kernel check',
     about:
-      'The epidemics of Demers et al. (1987), tables 1 to 3, with the choice of members that the machine uses (`pickPeers` over a peer table of 1000), and push with its broadcast queue, which forgets an update after k transmissions. A biased choice or a queue that counts wrongly shows here before anything else is measured. Both profiles use the same two; there is one column for them.',
+      'This experiment reproduces tables 1 to 3 of Demers et al. (1987) with the production peer selection (`pickPeers` over a table of 1000 peers). It also runs push gossip with the production broadcast queue, which drops an update after k transmissions. It would reveal biased selection or an incorrect transmission count. Both profiles share this code, so they share one column.',
     command: commandOf('e21', options),
     parameters: [
       ['sites', String(SITES)],
@@ -70,7 +70,7 @@ export function report(
           row.lastRound,
           average(cell, 'lastRound'),
         ]),
-        note: 's: share of sites that never hear of it; m: updates sent for each site; t: rounds. The limit of s is the law of push, e^−m, at the m that was found; that of m is one update for each site that hears of it.',
+        note: 'The residue s is the fraction of sites that never receive the update, m is the number of updates sent per site, and t is in rounds. The limit of s is e^−m, the theoretical value for push, at the measured m. The limit of m is one update per informed site.',
       },
       {
         heading: 'The queue',
@@ -83,7 +83,7 @@ export function report(
           average(cell, 'averageRound'),
           average(cell, 'lastRound'),
         ]),
-        note: 'Model: s = e^(−k(1−s)). At k = 1 the update is a chain that ends at the first site that knows it.',
+        note: 'Model: s = e^(−k(1−s)). At k = 1, the update follows a single chain, which ends at the first site that already has it.',
       },
     ],
     plots: [{ name: 'residue', caption: 'Residue against updates sent', svg: residuePlot(pairs, queued) }],
@@ -177,6 +177,6 @@ function residuePlot(pairs: readonly { row: PublishedRow; cell: Cell }[], queued
 }
 
 const notes = [
-  `**What the tables mean.** They come out with a counter that starts over at each useful contact (k contacts *in a row* in vain), and with contacts of one round that all look at the state before it. Without the restart s at k = 2 is 0.048 (published 0.037), and when a round’s contacts see each other it is 0.046.`,
-  `**t_ave of push.** The published means (11.0 … 12.8 for counters, 17 … 13.8 for coins) cannot be the mean round of the first arrival: the informed at most double in a round, and even when nobody ever loses interest the mean is ${figure(endlessPushAverageRound(SITES), 4)} rounds by the growth alone, with the published t_last. With pull, where what a site has already is not sent twice in a round, the published 9.97 … 10.08 are those first arrivals, and we find them. At k = 1 with coins, where all arrivals but one are first ones, they agree, too. Counting every arrival gives 10.8 … 13.7 and 17.9 … 16.9, close to the published ones in most rows but not in all: repeated arrivals enter the published mean in a way that is not told. So the band on t_ave is held against the published figure for pull, and against the growth for push with counters; for coins it is only shown.`,
+  `**Interpretation of the tables.** The published values are reproduced if the counter resets after each useful contact (k *consecutive* unnecessary contacts), and if all contacts of a round use the state from before the round. Without the reset, s at k = 2 is 0.048 (published: 0.037). If contacts within a round affect each other, it is 0.046.`,
+  `**t_ave of push.** The published means (11.0 … 12.8 for counters, 17 … 13.8 for coins) cannot be the mean round of the first arrival: the number of informed sites at most doubles per round, and even if no site ever stops sending, the mean is ${figure(endlessPushAverageRound(SITES), 4)} rounds from growth alone, with the published t_last. With pull, which does not send a site an update twice in a round, the published 9.97 … 10.08 match the measured first arrivals. The values also agree for coins at k = 1, where all arrivals but one are first arrivals. Counting every arrival gives 10.8 … 13.7 and 17.9 … 16.9, close to the published ones in most rows but not in all: the paper does not say how repeated arrivals enter its mean. The band for t_ave therefore uses the published figure for pull, and the growth model for push with counters. For coins, t_ave is reported without a band.`,
 ]

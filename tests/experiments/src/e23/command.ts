@@ -1,4 +1,4 @@
-/** E23 A name that moves: rolling restarts, and pods that crash. */
+/** E23 Restart at another address: rolling restarts, and pods that crash. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'

@@ -20,15 +20,15 @@ const TARGET_SECONDS = 5
 export function report(swept: readonly Result[], options: ExperimentOptions, bytes: readonly ByteCheck[]): Evidence {
   return {
     id: 'e23',
-    title: 'A name that moves',
+    title: 'Restart at another address',
     about:
-      'A member of a settled cluster goes and is back under its name at another address, as pods are: after a good-bye, or without one. Until all others have it where it is; and how many took it for a thief of its name meanwhile.',
+      'A member of a converged cluster leaves gracefully or crashes, and restarts under the same name at another address, as a pod does. The experiment measures the time until all other members have the new address, and counts the runs in which a member reports a name conflict.',
     command: commandOf('e23', options),
     parameters: [
       ['repetitions', String(swept[0]!.results.length)],
-      ['tuning', 'memberlist’s for a LAN; a name whose owner is dead is not free before it is forgotten'],
+      ['tuning', 'memberlist’s for a LAN; a dead member’s name cannot be reused until its record is removed'],
       ['limit of a run', '300 s after its return, which counts as the time of a run that takes longer'],
-      ['seed of a run', '`seedOf("e23", n, way, time away, repetition)`, the same for all companies'],
+      ['seed of a run', '`seedOf("e23", n, way, time away, repetition)`, the same for all policy combinations'],
     ],
     tables: [moveTable(swept)],
     plots: [{ name: 'moves', caption: 'Known to everybody, after a crash', svg: movePlot(swept) }],
@@ -48,7 +48,7 @@ const deceivedRuns = ({ results }: Result): number => results.filter(({ deceived
 
 function moveTable(swept: readonly Result[]): Table {
   return {
-    heading: 'Faithful, ours in its company, ours',
+    heading: 'Results by policy',
     columns: [
       'members',
       { heading: 'others', align: 'left' },
@@ -77,7 +77,7 @@ function moveTable(swept: readonly Result[]): Table {
         `${deceivedRuns(each)} of ${each.results.length}`,
       ]
     }),
-    note: 'Nobody published such figures. Those who complain of it in memberlist’s, Consul’s and Cortex’s trackers speak of a minute.',
+    note: 'There are no published figures for this experiment. Reports in the issue trackers of memberlist, Consul and Cortex mention about a minute.',
   }
 }
 
@@ -117,6 +117,6 @@ function movePlot(swept: readonly Result[]): string {
 }
 
 const notes = [
-  '**A crash.** memberlist lets a name move only once its owner has left, or is dead and forgotten: it has to be found dead first, and is remembered for 30 s. Ours asks at its old address; when nobody answers there, it says good-bye for its former self, which any member takes, and is free to be where it is.',
-  '**A good-bye.** Gossip misses somebody now and then, above all where a cluster is nearly large enough for more copies: with sixty members there are as many as with ten, and with a hundred half as many again. Whoever was missed takes the return for a theft, and keeps the old address until it has found it dead and forgotten it. Ours tells everybody directly, beside the gossip.',
+  '**After a crash.** memberlist accepts a new address for a name only after its owner has left, or has been declared dead and its record removed 30 s later. A restarted hearsay member pings its old address. If no ack arrives, it sends a leave message for the old address, after which every member accepts the new one.',
+  '**After a graceful leave.** Gossip occasionally misses a member, especially just below a cluster size at which the retransmit limit rises: the limit is the same for sixty members as for ten, and 50 % higher for a hundred. A member that missed the leave treats the restart as a name conflict, and keeps the old address until that record is declared dead and removed. hearsay also sends the leave message directly to every member.',
 ]

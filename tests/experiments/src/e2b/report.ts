@@ -21,9 +21,9 @@ export function report(swept: readonly Result[], options: ExperimentOptions): Ev
   const found = new Found(swept)
   return {
     id: 'e2b',
-    title: 'What E2 owes to how fast a member reads',
+    title: 'Sensitivity of E2 to the packet read rate',
     about:
-      'In the Interval experiment of the Lifeguard paper, a member that was away for D runs for I, then is away again. What waited for it, refutations among it, it reads one packet after the other; where I is 1 ms, it does not get through. How long a packet took the paper’s agents is not published. Here everything else is the same, and the packet takes 0 to 0.05 ms.',
+      'In the Interval experiment of the Lifeguard paper, a member is blocked for D, runs for I, and is blocked again. While it runs, it processes its queued packets, including refutations, one at a time. With I = 1 ms, it cannot drain the queue. The paper does not report the processing time per packet, so this experiment varies it from 0 to 0.05 ms.',
     command: commandOf('e2b', options),
     parameters: [
       ['members, C', `128, ${found.count}`],
@@ -101,7 +101,7 @@ function sumTable(found: Found): Table {
       ...found.readingsMs.map((readingMs) => row(`${readingMs} ms`, (profile) => found.sum(profile, readingMs))),
       row(`published, all ${CELLS} cells`, (profile) => found.published(profile)),
     ],
-    note: 'Of the cells above, one run each. The published row is for the same C, but for every D and I: its sums are of another size, and what it says is how the configurations stand to one another.',
+    note: 'The totals cover the configurations above, with one run each. The published row has the same C but covers every D and I, so only its ratios are comparable.',
   }
 }
 
@@ -165,8 +165,8 @@ function notes(found: Found): readonly string[] {
   const published = (profile: ProfileName): string => figure((100 * found.published(profile)) / found.published('SWIM'))
   const left = (['LHA-Suspicion', 'Lifeguard'] as const).map((profile) => grouped(found.sum(profile, READING_MS)))
   return [
-    '**Why it matters.** A suspicion takes 10.5 s at least. Where anomalies are shorter, a false one comes to its end only if its refutation lies unread; and only there does local health in probes, which stretches the window of a probe to nine seconds, spare accusations. A member that reads everything at once always finds the refutation. Then nothing is left to spare, and what was published for LHA-Probe cannot appear.',
-    `**How far it goes.** With ${READING_MS} ms, what memberlist takes for a full packet in [speed.md](../speed.md), ${1 / READING_MS} packets are read in a pause of 1 ms. LHA-Probe has ${percent('LHA-Probe')} % of SWIM’s false positives here; published are ${published('LHA-Probe')} %.`,
-    `**What stays open.** No one value gives all published figures. With ${READING_MS} ms, long suspicions leave ${left.join(' and ')} false positives in these cells alone (LHA-Suspicion, Lifeguard). Published for all ${CELLS} cells are ${grouped(found.published('LHA-Suspicion'))} and ${grouped(found.published('Lifeguard'))} with this C; 51 and 25 by what all C have for each anomalous member. A pause of 1 ms that lasted somewhat longer in truth would bring them down; how exact pauses were is not published either.`,
+    '**Why the read rate matters.** A suspicion lasts at least 10.5 s. With shorter anomalies, a false suspicion times out only if its refutation is still unread. Only then does LHA-Probe, which extends a probe to nine seconds, prevent false positives. A member that drains its queue instantly always sees the refutation, so the published benefit of LHA-Probe cannot appear.',
+    `**Size of the effect.** With ${READING_MS} ms, memberlist’s time for a full packet in [speed.md](../speed.md), ${1 / READING_MS} packets are read in a pause of 1 ms. LHA-Probe has ${percent('LHA-Probe')} % of SWIM’s false positives here; published are ${published('LHA-Probe')} %.`,
+    `**Open question.** No single processing time reproduces all published figures. With ${READING_MS} ms, long suspicions leave ${left.join(' and ')} false positives in these cells alone (LHA-Suspicion, Lifeguard). Published for all ${CELLS} cells are ${grouped(found.published('LHA-Suspicion'))} and ${grouped(found.published('Lifeguard'))} with this C, or 51 and 25 when scaled from the mean per anomalous member over all C. Intervals slightly longer than the nominal 1 ms would lower the simulated counts, and the paper does not report its timer accuracy.`,
   ]
 }

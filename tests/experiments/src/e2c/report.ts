@@ -21,7 +21,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions): Ev
     id: 'e2c',
     title: 'E2 with the members of memberlist itself',
     about:
-      'The Interval experiment of the Lifeguard paper once more, made by 128 members of memberlist v0.7.0 in one process on virtual time: the library’s own code, with a transport that blocks right before each send and right after each receive, as the paper has it. Beside them our machine in its faithful profile, in the simulator’s model of the same. Where the two agree and the paper does not, neither the machine nor the model is what differs from the paper.',
+      'This experiment repeats the Interval experiment of the Lifeguard paper with 128 members of memberlist v0.7.0, in one process on virtual time. The library runs with a transport that blocks before each send and after each receive, as the paper describes. It is compared with hearsay’s faithful profile in the simulator. If the two agree with each other but not with the paper, the discrepancy is caused neither by hearsay nor by the anomaly model.',
     command: commandOf('e2c', options),
     parameters: [
       ['members, C', `128, ${swept[0]!.cell.count}`],
@@ -100,7 +100,7 @@ function loadTable(found: Found): Table {
       found.rate('packets', 'memberlist', profile),
       found.rate('packets', 'hearsay', profile),
     ]),
-    note: 'Packets a second are those of each member. `faithful` is memberlist as it is; published for it are the figures of Lifeguard.',
+    note: 'Packet rates are per member. `faithful` is unmodified memberlist, and its published figures are those of Lifeguard.',
   }
 }
 
@@ -140,9 +140,9 @@ function durationTable(found: Found): Table {
 function notes(found: Found): readonly string[] {
   const percent = (load: Load): string => `${figure(found.percent(load, 'memberlist', 'LHA-Suspicion'))} %`
   return [
-    `**What it says.** With long suspicions memberlist’s own members send ${percent('packets')} of SWIM’s packets and ${percent('bytes')} of its bytes. Ours differ from them by no more than runs differ among themselves. The bands of [E2](e2.md) that do not hold around the published figures do so for the library as for us: what the paper measured with differs in something that it does not tell.`,
-    '**What else was tried,** with sources of memberlist that are not pinned here, and so not by this command. Those of April 2017, when the paper was written: in 16 cells 119 % of the packets and 119 % of the bytes, here 119 % and 122 %. Members that do not gossip to those they suspect, as it was until December 2016: as many packets, but most false positives are then at healthy members, and published are 0.4 %. Compressed packets and 90 bytes of metadata: 132 % in a cell that has 128 % without.',
-    '**How it is made.** Nothing of the library is changed. Plain SWIM has no confirmations: the harness takes them out of the suspicions that are open. It has no buddy system: a ping to a suspect goes out again without the suspicion.',
+    `**Result.** With long suspicions memberlist’s own members send ${percent('packets')} of SWIM’s packets and ${percent('bytes')} of its bytes. hearsay differs from memberlist by no more than the variation between runs. The library misses the same bands of [E2](e2.md) as hearsay, so the paper’s setup must differ in a way that it does not report.`,
+    '**Other variants.** These were measured with unpinned memberlist sources, so this command does not reproduce them. The sources of April 2017, when the paper was written, send 119 % of the packets and 119 % of the bytes in 16 configurations, against 119 % and 122 % here. Without gossip to suspects, as before December 2016, the packet count is unchanged, but most false positives occur at healthy members, against a published 0.4 %. Compression and 90 bytes of metadata raise one configuration from 128 % to 132 %.',
+    '**Method.** The library is unmodified. To emulate plain SWIM, the harness removes confirmations from open suspicions. It also disables the buddy system, by resending each ping to a suspect without the suspect message.',
   ]
 }
 

@@ -23,7 +23,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
     id: 'e5',
     title: 'Detection against size',
     about:
-      'A random member of a settled cluster crashes at a random instant. Until the first ping that nobody answers (the wait), until the first suspicion, until the first member gives it up; all in probe intervals T = 1 s. The published figure is SWIM’s (2002, figure 3a): 1.582 periods by analysis, means per bin between 1.1 and 3.3 for 8 to 40 members, without a trend. There all members probe at the same instants, so the faithful profile runs once with such phases, too, and periods are counted.',
+      'A random member of a converged cluster crashes at a random time. The experiment measures the time to the first unanswered ping (the wait), to the first suspicion, and to the first declaration of death, in probe intervals of T = 1 s. The SWIM paper (2002, figure 3a) derives 1.582 periods, and measures means of 1.1 to 3.3 for 8 to 40 members, without a trend. Its members probe synchronously, so the faithful profile is also run with synchronous probes, counting whole periods.',
     command: commandOf('e5', options),
     parameters: [
       ['tuning', 'LAN: probe interval 1 s, timeout 0.5 s, suspicion multiplier 4'],
@@ -116,7 +116,7 @@ function waitTable(found: Found): Table {
       0.5,
       1,
     ]),
-    note: `Models are those of rings: n − 1 others, each comes by once in a pass, in random order. They tend to 1.582 periods and to a mean wait of 1 T, exponential, with a p99 of ${figure(EXPONENTIAL_P99)} T. Limit: one visit of every member in every T.`,
+    note: `The models assume round-robin probing: each of the n − 1 other members probes the target once per pass, in random order. They converge to 1.582 periods and to a mean wait of 1 T, exponential, with a p99 of ${figure(EXPONENTIAL_P99)} T. The limit assumes one probe of every member per T.`,
   }
 }
 
@@ -149,7 +149,7 @@ function stageTable(found: Found): Table {
       ...means(size, 'improved'),
       0.5 + 1 + 4 * Math.max(1, Math.log10(size)),
     ]),
-    note: 'Means of the first event anywhere, over the crashes that were waited for to the end. The model of suspicion is the wait plus one interval, which is waited out. Limit: half an interval, one interval, and the least suspicion timeout α·max(1, log10 n)·T.',
+    note: 'Values are mean times to the first event at any member, over the crashes that were simulated to completion. The model for suspicion is the wait plus one probe interval. The limit is the sum of half an interval, one interval, and the minimum suspicion timeout α·max(1, log10 n)·T.',
   }
 }
 
@@ -244,6 +244,6 @@ function distributionPlot(found: Found): string {
 }
 
 const notes = [
-  '**Small clusters.** The model is the limit for many members. In a cluster of 8 each of seven others comes by once in seven intervals, which is sooner than seven that draw anew: the model here follows rings of any size, and the band is ± 5 % of it. The trend is looked for in wait ÷ model.',
-  '**Ours.** Members with the policy `improved` take turns, by the wall clock and an order that all work out from who is alive: everybody is looked at once in every interval, at a moment of its own. Whose turn it is may have crashed, too: then the next one comes an interval later.',
+  '**Small clusters.** The published model applies to large clusters. In a cluster of 8, each of the seven other members probes the target once in seven intervals, which detects a crash sooner than independent random choices. The model here covers round-robin probing at any size, and the band is ± 5 % around it. The test for a trend uses wait ÷ model.',
+  '**hearsay.** Members with the `improved` policy derive a common probe schedule from the wall clock and the list of live members. Each member is probed once per interval, at its own offset. If the scheduled prober has also crashed, the next probe comes one interval later.',
 ]

@@ -23,7 +23,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
     id: 'e7',
     title: 'Dissemination',
     about:
-      'One member of a settled cluster changes its metadata; when do all others have it? Lost are packets, from the update on, each with the given probability. Times are means over seeds: until half of the members have it, 99 %, all.',
+      'One member of a converged cluster changes its metadata. From then on, each packet is dropped with the given probability. The experiment measures the time until 50 %, 99 % and all of the members have the update, averaged over seeds.',
     command: commandOf('e7', options),
     parameters: [
       ['tuning', 'LAN: gossip to 3 every 0.2 s, probe interval 1 s, retransmit multiplier 4'],
@@ -118,7 +118,7 @@ function mainTable(found: Found): Table {
         limitSeconds(size),
       ]),
     ),
-    note: 'Serf formula: 99.99 % by the simulator on serf.io. Model: (2 ln n + 1.2) / ((f/T_g + 2/T)(1 − p)). Limit: (T_g/f) ln n, which no schedule of three copies a tick beats; what is forwarded at once costs only hops.',
+    note: 'The Serf formula is the time to 99.99 % according to the simulator on serf.io. Model: (2 ln n + 1.2) / ((f/T_g + 2/T)(1 − p)). The limit, (T_g/f) ln n, is a lower bound for any schedule of three copies per tick. Immediate forwarding is bounded only by the latency of each hop.',
   }
 }
 
@@ -138,7 +138,7 @@ function gossipTable(found: Found): Table {
       row.last30,
       found.mean(row.size, 0.3, 'faithful', 'last', true),
     ]),
-    note: 'The faithful profile with the failure detector off.',
+    note: 'These runs use the faithful profile with the failure detector disabled.',
   }
 }
 
@@ -165,7 +165,7 @@ function costTable(found: Found): Table {
         String((size - 1) * found.repetitions(size)),
       ]),
     ),
-    note: 'Missed: not there 15 s after the update. The transmit limit is 4·⌈log10(n + 1)⌉ copies.',
+    note: 'A delivery is missed if it has not arrived 15 s after the update. The transmit limit is 4·⌈log10(n + 1)⌉ copies.',
   }
 }
 
@@ -267,6 +267,6 @@ function curvePlot(found: Found): string {
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0)
 
 const notes = [
-  '**Why `faithful` is faster than the computed table.** That table comes from a simulation of gossip ticks alone. With the failure detector off the faithful machine gives it (second table). In memberlist every ping and every ack carries what waits in the queue, too: two more packets a second beside fifteen, so the same copies are sent in 15/17 of the time. The band of faithful is the table times 15/17, ± 10 %; the model needs a term 2/T beside f/T_g.',
-  '**Ours.** News leaves within 5 ms at every hop instead of at the next tick, with the same number of copies.',
+  '**Why `faithful` is faster than the computed table.** That table comes from a simulation of gossip ticks alone. With the failure detector disabled, the faithful profile matches it (second table). memberlist also piggybacks queued broadcasts on every ping and ack, which adds two packets per second to fifteen, so the same copies are sent in 15/17 of the time. The band of faithful is the table times 15/17, ± 10 %; the model needs a term 2/T beside f/T_g.',
+  '**hearsay.** An update is forwarded within 5 ms at every hop instead of at the next tick, with the same number of copies.',
 ]

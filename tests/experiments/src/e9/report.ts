@@ -21,7 +21,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
     id: 'e9',
     title: 'Mass join',
     about:
-      'One seed; ten seconds later N − 1 processes, which all join it; until every one of them sees N members (Rapid 2018, figure 5). The start of the joiners is spread evenly over half a second (all at once, as processes start) or over five.',
+      'One seed starts, and ten seconds later N − 1 processes join it. The experiment measures the time until every process sees N members (Rapid 2018, figure 5). The joins are spread evenly over half a second, to model a simultaneous start, or over five seconds.',
     command: commandOf('e9', options),
     parameters: [
       ['tuning', 'LAN (memberlist’s DefaultLANConfig); packets of 1400 bytes, names of 10 bytes, no metadata'],
@@ -95,13 +95,13 @@ function timeTable(swept: readonly Result[]): Table {
         limitSeconds(cell.size),
       ]
     }),
-    note: 'Means over seeds; pairs are looked at four times a second. Limit: ⌈log2 N⌉ rounds of pairwise exchange at four a second.',
+    note: 'Values are means over seeds, and member pairs are sampled four times per second. The limit is ⌈log2 N⌉ rounds of pairwise exchange, at four rounds per second.',
   }
 }
 
 function costTable(swept: readonly Result[]): Table {
   return {
-    heading: 'What it takes',
+    heading: 'Cost',
     columns: [
       'N',
       'within',
@@ -124,7 +124,7 @@ function costTable(swept: readonly Result[]): Table {
       grouped(mean(results.map(({ streams }) => streams))),
       grouped(Math.max(...results.map(({ peakQueue }) => peakQueue))),
     ]),
-    note: 'Sizes and queues are looked at once a second. Bytes of packets before compression.',
+    note: 'Cluster sizes and queues are sampled once per second. Packet bytes are counted before compression.',
   }
 }
 
@@ -183,5 +183,5 @@ function pairPlot(swept: readonly Result[]): string {
 }
 
 const notes = [
-  '**What takes the time.** A burst of N alives drains through the gossip channel: N·λ/C_u seconds, with λ copies of each and C_u updates a second (model). Half of the pairs are there within a second, by the push/pull of the join; the rest trickles.',
+  '**Bottleneck.** In the model, a burst of N alive messages takes N·λ/C_u seconds to drain through gossip, with λ copies of each and a capacity of C_u updates per second. The push/pull of the join makes half of the member pairs known within a second, and gossip delivers the rest gradually.',
 ]
