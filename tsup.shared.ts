@@ -1,6 +1,15 @@
 import type { Options } from 'tsup'
 import { writeDeclarations } from './tsup.declarations.ts'
 
+/**
+ * esbuild emits a class that refers to itself as `var Name = class _Name`, so an uncaught error would print `_NodeError`. This restores the
+ * name, padded so that source maps stay valid. The option `keepNames` would instead add a call to the creation of every closure.
+ */
+function restoreClassNames(code: string): string {
+  const names = Array.from(code.matchAll(/^var (\w+) = class _\1\b/gm), ([, name]) => name)
+  return names.length === 0 ? code : code.replace(new RegExp(`(?<![\\w$#])_(${names.join('|')})\\b`, 'g'), ' $1')
+}
+
 /** A published library: ESM with one file per entry point, and declarations. Dependencies are not bundled. */
 export const library = (entry: string[] = ['src/index.ts']): Options => ({
   entry,
@@ -8,6 +17,7 @@ export const library = (entry: string[] = ['src/index.ts']): Options => ({
   target: 'node20',
   sourcemap: true,
   clean: true,
+  plugins: [{ name: 'class-names', renderChunk: (code) => ({ code: restoreClassNames(code) }) }],
   onSuccess: async () => writeDeclarations(entry),
 })
 
