@@ -112,6 +112,14 @@ const vueFromHere = {
   },
 }
 
+/** Long names and types wrap, so that a table's last column, which has the explanation, stays in view. Phones scroll instead. */
+const tableStyle = `
+@media (min-width: 768px) {
+  .vp-doc table:has(th:nth-child(4)) :is(th, td) { padding: 6px 8px; font-size: 13px; }
+  .vp-doc td code { overflow-wrap: anywhere; }
+  .vp-doc td:has(code) { min-width: 9em; }
+}`
+
 export default {
   title: 'hearsay',
   description: 'Cluster membership, a replicated key-value store, hash rings and messaging for Node.js',
@@ -119,6 +127,7 @@ export default {
   srcExclude: ['*.md', 'docs/website/**', '{.changeset,tests,scripts}/**', '**/CHANGELOG.md'],
   rewrites: (file) => `${(route(file) ?? file).replace(/^\//, '').replace(/\.md$/, '')}.md`,
   outDir: './dist',
+  head: [['style', {}, tableStyle]],
   cleanUrls: true,
   lastUpdated: false,
   markdown: { config: repositoryLinks },
