@@ -1,6 +1,6 @@
 /** One lease of this process: runs a contender against the store, and notifies the owner when the lease ends. */
 import { Driver, droppable, type ThrottledLogger } from '@hearsay/runtime'
-import { detached, isInstance, messageOf, stringOf, untraced } from '@hearsay/runtime/internal'
+import { deferred, detached, isInstance, messageOf, stringOf, untraced } from '@hearsay/runtime/internal'
 import { Contender, type ContenderEffect, type ContenderInput } from './contender.ts'
 import { LeaseError } from './errors.ts'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
@@ -267,18 +267,4 @@ export class Hold implements HeldLease, AsyncDisposable {
     this.#obstacle = obstacle
     if (this.#isTimeUp && !this.#isOverdue) this.giveUp(obstacle)
   }
-}
-
-interface Deferred {
-  readonly promise: Promise<void>
-  readonly resolve: () => void
-  readonly reject: (reason: Error) => void
-}
-
-function deferred(): Deferred {
-  let settle: Omit<Deferred, 'promise'> | undefined
-  const promise = new Promise<void>((resolve, reject) => {
-    settle = { resolve, reject }
-  })
-  return { promise, ...settle! }
 }

@@ -23,6 +23,9 @@ export function textProperty(error: unknown, name: 'code' | 'name' | 'message' |
   return typeof value === 'string' ? value : undefined
 }
 
+/** The `code` of a thrown value, if it is a string. */
+export const codeOf = (error: unknown): string | undefined => textProperty(error, 'code')
+
 /** The `cause` of an error. */
 export const causeOf = (error: Error): unknown => attempt(() => error.cause, undefined)
 

@@ -1,5 +1,7 @@
 /** The part of a hearsay node that this package uses. */
+
 import type { HearsayNode } from '@hearsay/node'
+import { codeOf } from '@hearsay/runtime/internal'
 
 /**
  * The subset of a hearsay node that an adapter or emitter uses. Without `announce`, `members` and `on`, broadcasts may be missed right
@@ -17,8 +19,6 @@ export const canResume = (node: ClusterNode): boolean => typeof node.announce ==
 /** Sends a notification that survives a pause of its receiver, if the node supports that. */
 export const notifyRetained = (node: ClusterNode, member: string, name: string, body: unknown): Promise<void> =>
   canResume(node) ? node.notify(member, name, body, { retain: true }) : node.notify(member, name, body)
-
-export const codeOf = (error: unknown): unknown => Object(error).code
 
 const GONE_CODES: ReadonlySet<unknown> = new Set(['MEMBER_GONE', 'UNKNOWN_MEMBER', 'NO_HANDLER'])
 

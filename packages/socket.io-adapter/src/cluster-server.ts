@@ -1,9 +1,8 @@
 /** A local Socket.IO server as a cluster participant: it joins the other servers, and dispatches their messages to its namespaces. */
 import type { RequestContext } from '@hearsay/node'
 import { loggerOf, nodeClock, ThrottledLogger } from '@hearsay/runtime'
-import { guarded, stackOf } from '@hearsay/runtime/internal'
+import { codeOf, guarded, stackOf } from '@hearsay/runtime/internal'
 import { type BroadcastOptions, type ClusterMessage, MessageType } from 'socket.io-adapter'
-import { codeOf } from './cluster-node.ts'
 import { decode, type Message, type Target } from './codec.ts'
 import type { Link } from './link.ts'
 import { LossDetector } from './loss-detector.ts'

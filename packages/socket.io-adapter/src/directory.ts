@@ -2,8 +2,10 @@
  * The Socket.IO servers of a cluster that share a key. A member publishes its servers in the store. Because replication takes time, it
  * also notifies other members directly with a `hello`, which overrides the store until the store has caught up.
  */
+
 import { nodeClock } from '@hearsay/runtime'
-import { type ClusterNode, canResume, codeOf, notifyRetained } from './cluster-node.ts'
+import { codeOf } from '@hearsay/runtime/internal'
+import { type ClusterNode, canResume, notifyRetained } from './cluster-node.ts'
 import { type Listing, type LocalServer, type Peer, parseListing, publishedForm } from './listing.ts'
 
 /** Time for which a `hello` overrides the store. Longer than the interval of the store's repair. */

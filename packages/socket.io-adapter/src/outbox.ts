@@ -1,6 +1,8 @@
 /** Sends the messages of one server or emitter to all other servers: in order, in batches, and encoded once for each format. */
+
 import { nodeClock, type ThrottledLogger } from '@hearsay/runtime'
-import { codeOf, isGone, notifyRetained } from './cluster-node.ts'
+import { codeOf } from '@hearsay/runtime/internal'
+import { isGone, notifyRetained } from './cluster-node.ts'
 import { BodyWriter, copyOf, type EncodedPacket, encode, encodeValues, sizeOf, type Target } from './codec.ts'
 import { type Link, randomId } from './link.ts'
 import type { Format, Peer } from './listing.ts'

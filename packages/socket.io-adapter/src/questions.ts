@@ -2,8 +2,10 @@
  * Scatter-gather requests ("questions") to all live servers. A question is sent in order with the broadcasts, and its responses are
  * notifications, so that an unanswered question occupies none of the node's request slots.
  */
+
 import { nodeClock } from '@hearsay/runtime'
-import { type ClusterNode, codeOf, isGone } from './cluster-node.ts'
+import { codeOf } from '@hearsay/runtime/internal'
+import { type ClusterNode, isGone } from './cluster-node.ts'
 import { BodyWriter, decode, type EncodedPacket, encode } from './codec.ts'
 import type { Directory } from './directory.ts'
 import type { Format, Peer } from './listing.ts'

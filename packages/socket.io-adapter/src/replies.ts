@@ -1,9 +1,9 @@
 /** Sends responses to other servers, in the current protocol or the legacy one. */
 import type { RequestContext } from '@hearsay/node'
 import { whenAborted } from '@hearsay/runtime'
-import { messageOf } from '@hearsay/runtime/internal'
+import { codeOf, messageOf } from '@hearsay/runtime/internal'
 import { MessageType } from 'socket.io-adapter'
-import { codeOf, isGone } from './cluster-node.ts'
+import { isGone } from './cluster-node.ts'
 import { encode } from './codec.ts'
 import type { Link } from './link.ts'
 import type { Outbox } from './outbox.ts'

@@ -2,6 +2,7 @@
 
 import type { AnyValueType, ForeignPair, KvChange, KvEntry, KvEntryInfo } from '@hearsay/kv'
 import { MAX_CLOCK_DIFFERENCE_MS } from '@hearsay/runtime'
+import { codeOf } from '@hearsay/runtime/internal'
 import type { AdminNode } from '../admin-node.ts'
 import type { ServerEvent } from '../http/event-stream.ts'
 import {
@@ -228,8 +229,6 @@ const preconditionFailed = (node: AdminNode, key: string): ProblemError => {
   const now = entry && !entry.deleted ? `it is now ${etagOf(node.bootId, entry.version)}` : 'it does not exist'
   return new ProblemError('precondition-failed', `the precondition on ${JSON.stringify(key)} failed: ${now}`)
 }
-
-const codeOf = (error: unknown): unknown => (error as { readonly code?: unknown }).code
 
 /** Maps the store's error codes to HTTP problem kinds. */
 const problemOf: Readonly<Record<string, ProblemKind>> = {

@@ -23,7 +23,7 @@ import {
   type PostgresJsFactory,
   type PostgresPool,
 } from './postgres/drivers.ts'
-import { codeOf, INSUFFICIENT_PRIVILEGE, LOCK_NOT_AVAILABLE } from './postgres/errors.ts'
+import { INSUFFICIENT_PRIVILEGE, LOCK_NOT_AVAILABLE, sqlStateOf } from './postgres/errors.ts'
 import { readRecord, swapRecord } from './postgres/records.ts'
 import { DEFAULT_TABLE } from './postgres/sql-text.ts'
 import { channelOf, decode, decodeNamed, evict, read, release, renew, take } from './postgres/statements.ts'
@@ -157,7 +157,7 @@ class PostgresLeases implements LeaseStore {
     try {
       return await this.#change(request, statement, { signal, access: 'write', lockTimeoutMs })
     } catch (cause) {
-      if (codeOf(cause) !== LOCK_NOT_AVAILABLE) throw cause
+      if (sqlStateOf(cause) !== LOCK_NOT_AVAILABLE) throw cause
       // Starts the clock on a released lease, so that a transaction that outlives it is terminated after one duration.
       await this.read(request)
       const remedy = mayEvict
@@ -173,7 +173,7 @@ class PostgresLeases implements LeaseStore {
       await this.#table.execute(({ name }) => evict(name, lease, endedVersion), { signal, access: 'read' })
       return true
     } catch (error) {
-      if (codeOf((error as Error | undefined)?.cause) === INSUFFICIENT_PRIVILEGE) return false
+      if (sqlStateOf((error as Error | undefined)?.cause) === INSUFFICIENT_PRIVILEGE) return false
       throw error
     }
   }

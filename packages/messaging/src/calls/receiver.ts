@@ -1,5 +1,5 @@
 /** Delivers incoming frames to the application, and applies backpressure when it cannot keep up. */
-import { deferred } from '../deferred.ts'
+import { deferred } from '@hearsay/runtime/internal'
 import type { MessagingSystem } from '../system.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { Flow, type ReceivedFrame } from '../wire/frames.ts'

@@ -3,8 +3,9 @@
  * Each new topic gets a version. A subscription is established when every responsive member has confirmed that version, and a member that
  * confirms it only later causes a gap.
  */
+
 import { Fifo } from '@hearsay/runtime'
-import { type Deferred, deferred } from '../deferred.ts'
+import { type Deferred, deferred } from '@hearsay/runtime/internal'
 import type { MessagingError } from '../errors.ts'
 import { MAX_DORMANT_PEERS } from '../sessions/peers.ts'
 import { RETENTION_MS } from '../sessions/retention.ts'

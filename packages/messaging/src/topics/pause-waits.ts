@@ -6,8 +6,8 @@
  *   names what its listeners wait for, and a wait that closes a cycle is released. This needs the listener's asynchronous context;
  *   `PauseLimit` covers the calls that have lost it.
  */
+import { type Deferred, deferred } from '@hearsay/runtime/internal'
 import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
-import { type Deferred, deferred } from '../deferred.ts'
 import { TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
 import type { Blockers } from './pause-limits.ts'
 import { decodeWaits, UpdateFlag, type Wait } from './wire.ts'

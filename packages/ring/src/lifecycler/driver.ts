@@ -1,7 +1,7 @@
 /** Runs lifecyclers by applying their edits to a store and scheduling their deadlines on a timer. */
 import type { UnixMs, ValueType } from '@hearsay/kv/contract'
 import { type DeadlineInput, Driver } from '@hearsay/runtime'
-import { causeOf, detached, isInstance, textProperty } from '@hearsay/runtime/internal'
+import { causeOf, codeOf, detached, isInstance } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import type { RingStore } from '../ring-options.ts'
 import type { Disarm, RingSystem } from '../system.ts'
@@ -128,8 +128,6 @@ export const joinAdvice = (cause: unknown): string =>
 const isDeadline = (input: { readonly kind: string }): input is DeadlineInput => input.kind === 'deadline'
 
 const isEdit = <Ring>(effect: { readonly kind: string }): effect is EditEffect<Ring> => effect.kind === 'edit'
-
-const codeOf = (error: unknown): unknown => textProperty(error, 'code')
 
 const storeClosed = (key: string, cause: unknown): RingError =>
   new RingError('CLOSED', `the store that holds ring ${key} was closed`, { cause })

@@ -8,7 +8,7 @@ import {
   ThrottledLogger,
   whenAborted,
 } from '@hearsay/runtime'
-import { detached, isPartOfNode, stringOf, watchClockJumps } from '@hearsay/runtime/internal'
+import { type Deferred, deferred, detached, isPartOfNode, stringOf, watchClockJumps } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
@@ -66,8 +66,8 @@ export class Registration {
   readonly shutdown: ShutdownStep[] = []
   readonly #options: RingOptions
   readonly #join: JoinOptions
-  readonly #joining = deferred()
-  readonly #leaving = deferred()
+  readonly #joining = handledDeferred()
+  readonly #leaving = handledDeferred()
   readonly #requests = new PendingRequests()
   /** Aborted when the time for shutdown hooks runs out. */
   readonly #outOfTime = new AbortController()
@@ -357,7 +357,7 @@ class PendingRequests {
   add(request: EntryRequest): Promise<void> {
     if (request.kind !== 'claim-tokens')
       for (const older of this.#pending) if (older.request.kind === request.kind) older.request = request
-    const done = deferred()
+    const done = handledDeferred()
     this.#pending.push({ request, done })
     return done.promise
   }
@@ -389,32 +389,9 @@ class PendingRequests {
   }
 }
 
-/** A promise that is settled from outside, once. */
-export interface Deferred {
-  readonly promise: Promise<void>
-  readonly isSettled: boolean
-  resolve(): void
-  reject(error: Error): void
-}
-
-/** Creates a {@link Deferred} whose rejection need not be handled. */
-export function deferred(): Deferred {
-  let resolve!: () => void
-  let reject!: (error: Error) => void
-  const promise = new Promise<void>((...settle) => {
-    ;[resolve, reject] = settle
-  })
-  const made = {
-    promise: droppable(promise),
-    isSettled: false,
-    resolve() {
-      made.isSettled = true
-      resolve()
-    },
-    reject(error: Error) {
-      made.isSettled = true
-      reject(error)
-    },
-  }
-  return made
+/** A {@link Deferred} whose rejection need not be handled. */
+export function handledDeferred(): Deferred {
+  const result = deferred()
+  droppable(result.promise)
+  return result
 }

@@ -4,7 +4,7 @@ import type { Driver, ProblemLogger } from '@hearsay/runtime'
 import { cancellable, stringOf, type WithPlainClock } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { driveLifecycler, joinAdvice } from '../lifecycler/driver.ts'
-import { deferred } from '../lifecycler/registration.ts'
+import { handledDeferred } from '../lifecycler/registration.ts'
 import { NumericKeys } from '../lookup/numeric-keys.ts'
 import { changeStream } from '../ring-changes.ts'
 import { assertStore, type RingLogger, type RingStore, ringLoggerOf } from '../ring-options.ts'
@@ -136,8 +136,8 @@ export class PartitionOwner {
   readonly joined: Promise<void>
   readonly #options: PartitionOwnerOptions
   readonly #logger: Pick<ProblemLogger, 'warn'>
-  readonly #joining = deferred()
-  readonly #leaving = deferred()
+  readonly #joining = handledDeferred()
+  readonly #leaving = handledDeferred()
   readonly #driver: Driver<PartitionLifecyclerInput, PartitionLifecyclerEffect>
   #isLeaving = false
   #reconciles = 0

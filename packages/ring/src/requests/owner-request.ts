@@ -1,6 +1,6 @@
 /** Sends a request to a key's owner, and retries it if the key has moved. */
 import { droppableIf, whenAborted } from '@hearsay/runtime'
-import { assertOptions, type Checks, checkedLater, must, textProperty } from '@hearsay/runtime/internal'
+import { assertOptions, type Checks, checkedLater, codeOf, must } from '@hearsay/runtime/internal'
 import { invalidOptions, RingError } from '../errors.ts'
 import type { InstanceView } from '../lookup/ring-view.ts'
 import type { RingSystem } from '../system.ts'
@@ -59,7 +59,6 @@ const checks: Checks<OwnerRequestOptions> = {
   repeatable: checkedLater,
   headers: checkedLater,
 }
-const codeOf = (error: unknown): string | undefined => textProperty(error, 'code')
 
 type Ask = (owner: InstanceView, time: RequestTime) => Promise<unknown>
 

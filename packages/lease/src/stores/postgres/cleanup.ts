@@ -3,7 +3,7 @@ import { nodeClock, type ProblemLogger } from '@hearsay/runtime'
 import { messageOf, TimeLimit } from '@hearsay/runtime/internal'
 import { Silence } from '../silence.ts'
 import type { ExecuteOptions } from './database.ts'
-import { codeOf, DUPLICATE_OBJECT, INSUFFICIENT_PRIVILEGE, LOCK_NOT_AVAILABLE, PoolEndedError } from './errors.ts'
+import { DUPLICATE_OBJECT, INSUFFICIENT_PRIVILEGE, LOCK_NOT_AVAILABLE, PoolEndedError, sqlStateOf } from './errors.ts'
 import { deleteRows, hasFloor, installFloor } from './fence-floor.ts'
 import { text } from './sql-text.ts'
 import { decodeNamed, NAMED_RECORD } from './statements.ts'
@@ -114,7 +114,7 @@ export class Cleanup {
     try {
       await this.#table.execute(install, write)
     } catch (error) {
-      const code = codeOf(causeOf(error))
+      const code = sqlStateOf(causeOf(error))
       if (code === INSUFFICIENT_PRIVILEGE) this.#isInstallDenied = true
       else if (code !== DUPLICATE_OBJECT) throw error
     }
@@ -122,7 +122,7 @@ export class Cleanup {
 
   #failed(error: unknown): void {
     // The next sweep tries again, or the process is shutting down.
-    if (codeOf(error) === LOCK_NOT_AVAILABLE || causeOf(error) instanceof PoolEndedError) return
+    if (sqlStateOf(error) === LOCK_NOT_AVAILABLE || causeOf(error) instanceof PoolEndedError) return
     this.#warn('failure', 'see `error`; the store tries again after later releases', messageOf(causeOf(error)))
   }
 

@@ -19,14 +19,14 @@ const INVALID_CREDENTIALS = /^(28000|28P01|3D000)$/
 const INVALID_TABLE = /^(22|23|42)/
 
 /** Returns the SQLSTATE of a server error. Requiring a digit distinguishes it from a system error such as `EPIPE`. */
-export function codeOf(error: unknown): string | undefined {
+export function sqlStateOf(error: unknown): string | undefined {
   const { code } = Object(error) as { readonly code?: unknown }
   return typeof code === 'string' && /^(?=.*\d)[0-9A-Z]{5}$/.test(code) ? code : undefined
 }
 
 /** Whether the connection can be reused after an error. Unlisted errors may mean that it is dead, or leads to a demoted primary. */
 export function isConnectionUsableAfter(error: unknown): boolean {
-  const code = codeOf(error) ?? ''
+  const code = sqlStateOf(error) ?? ''
   return code === LOCK_NOT_AVAILABLE || INVALID_TABLE.test(code)
 }
 
@@ -45,7 +45,7 @@ export function explained(error: unknown, table: string): unknown {
 }
 
 function remedyFor(error: unknown): string | undefined {
-  const code = codeOf(error) ?? ''
+  const code = sqlStateOf(error) ?? ''
   const clientMessage = code === '' ? messageOf(error) : ''
   if (code === INSUFFICIENT_PRIVILEGE) return 'grant SELECT, INSERT and UPDATE on it to the role of this service'
   if (code === INVALID_SCHEMA) return 'create its schema first, or pass another `table`'

@@ -5,7 +5,7 @@ import { invalidOptions, LeaseError } from '../../errors.ts'
 import type { HeldLease } from '../../hold.ts'
 import { Database } from './database.ts'
 import { type Driver, isPostgresJs, type PostgresClient, type PostgresJs } from './drivers.ts'
-import { codeOf, IDLE_IN_TRANSACTION, SERIALIZATION_FAILURE } from './errors.ts'
+import { IDLE_IN_TRANSACTION, SERIALIZATION_FAILURE, sqlStateOf } from './errors.ts'
 import { mayHaveDeleted } from './fence-floor.ts'
 import { KEEP_CONFIGURED_READ_ONLY, setRole } from './session.ts'
 import { DEFAULT_TABLE, integer } from './sql-text.ts'
@@ -90,7 +90,7 @@ export async function fencedTransaction(
       ...(database.session ? [setRole(database.session.role)] : []),
     ].join('; '),
     onConnectionError: (error: unknown): void => {
-      wasIdle ||= codeOf(error) === IDLE_IN_TRANSACTION
+      wasIdle ||= sqlStateOf(error) === IDLE_IN_TRANSACTION
     },
   }
   const run = async (transaction: Transaction): Promise<unknown> => {
@@ -106,8 +106,8 @@ export async function fencedTransaction(
         ? postgresJsTransaction(pool, settings, run)
         : pgTransaction(pool, settings, run))
     } catch (cause) {
-      if (!isLocked && codeOf(cause) === SERIALIZATION_FAILURE && attempt < MAX_LOCK_ATTEMPTS) continue
-      if (wasIdle || codeOf(cause) === IDLE_IN_TRANSACTION) {
+      if (!isLocked && sqlStateOf(cause) === SERIALIZATION_FAILURE && attempt < MAX_LOCK_ATTEMPTS) continue
+      if (wasIdle || sqlStateOf(cause) === IDLE_IN_TRANSACTION) {
         throw new Error(`the server ended the transaction, because it was idle for ${idleMs} ms: ${IDLE_REMEDY}`, {
           cause,
         })

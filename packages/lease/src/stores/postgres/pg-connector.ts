@@ -3,7 +3,7 @@ import { unlessAborted } from '@hearsay/runtime'
 import { hasMethods } from '@hearsay/runtime/internal'
 import { type Connection, type Connector, ignore, valuesOf } from './connection.ts'
 import type { PostgresClient, PostgresPool } from './drivers.ts'
-import { codeOf, TOO_MANY_CONNECTIONS } from './errors.ts'
+import { sqlStateOf, TOO_MANY_CONNECTIONS } from './errors.ts'
 
 type QueryResult = Awaited<ReturnType<PostgresClient['query']>>
 
@@ -43,7 +43,7 @@ export function pgConnector(pool: PostgresPool, onSource: (isBorrowing: boolean)
         return await open(pool, signal)
       } catch (error) {
         // The pool may hold every connection that the server allows.
-        if (codeOf(error) !== TOO_MANY_CONNECTIONS) throw error
+        if (sqlStateOf(error) !== TOO_MANY_CONNECTIONS) throw error
       }
     onSource(true)
     return borrow(pool)

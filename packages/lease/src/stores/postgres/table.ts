@@ -2,11 +2,11 @@
 import { LeaseError } from '../../errors.ts'
 import type { Database, ExecuteOptions } from './database.ts'
 import {
-  codeOf,
   DUPLICATE_OBJECT,
   DUPLICATE_TABLE,
   explained,
   INSUFFICIENT_PRIVILEGE,
+  sqlStateOf,
   UNDEFINED_TABLE,
   UNIQUE_VIOLATION,
 } from './errors.ts'
@@ -72,7 +72,7 @@ export class Table {
         const location = (await this.locate(options.signal)) ?? (await this.#create(options.signal))
         return await this.#database.execute(statements(location), options)
       } catch (error) {
-        if (codeOf(error) !== UNDEFINED_TABLE || attempt === MAX_ATTEMPTS) throw explained(error, this.givenName)
+        if (sqlStateOf(error) !== UNDEFINED_TABLE || attempt === MAX_ATTEMPTS) throw explained(error, this.givenName)
         this.#location = undefined
       }
   }
@@ -115,7 +115,7 @@ export class Table {
       const statements = `${this.#setSearchPath()} ${postgresLeasesSql(this.givenName)}`
       await this.#database.execute(statements, { signal, access: 'write' })
     } catch (error) {
-      const code = codeOf(error)
+      const code = sqlStateOf(error)
       if (code === INSUFFICIENT_PRIVILEGE) {
         const remedy = 'let the owner of the database run the SQL that `postgresLeasesSql()` returns'
         const message = `PostgreSQL does not let this role create the table ${this.givenName}: ${remedy}`
