@@ -117,7 +117,8 @@ const tableStyle = `
 @media (min-width: 768px) {
   .vp-doc table:has(th:nth-child(4)) :is(th, td) { padding: 6px 8px; font-size: 13px; }
   .vp-doc td code { overflow-wrap: anywhere; }
-  .vp-doc td:has(code) { min-width: 9em; }
+  .vp-doc td:has(code) { min-width: 13em; }
+  .vp-doc table:has(th:nth-child(4)) td:has(code) { min-width: 10.5em; }
 }`
 
 export default {
