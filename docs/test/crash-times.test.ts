@@ -12,7 +12,7 @@ const tunings = [local, lan, wan, { ...lan, probe: { ...lan.probe, ...probe } }]
 /** Crashes for each number of members. */
 const crashes = { 10: 5, 100: 1 }
 
-it.each(Object.entries(crashes))('%s members', (size, count) => {
+it.each(Object.entries(crashes))('in a cluster of %s members, a crash is detected within the documented times', (size, count) => {
   const row = new RegExp(`^\\| (?:up to )?${size} +\\|(.*)\\|$`, 'm').exec(page)![1]!.split('|')
   expect(row).toHaveLength(tunings.length)
   for (const [column, tuning] of tunings.entries()) {

@@ -9,7 +9,7 @@ import { expect, it } from 'vitest'
 const root = join(import.meta.dirname, '..', '..')
 const read = (file: string) => readFileSync(join(root, file), 'utf8')
 
-it('the program for several processes names a valid range, and leaves before it exits', async () => {
+it('the multi-process program of deployment.md uses a valid port range, and leaves before it exits', async () => {
   const [, program = ''] = /```js\nimport { createNode } from '@hearsay\/node'\n([^`]*bindPortRange[^`]*)```/.exec(
     read('docs/deployment.md'),
   )!
@@ -27,7 +27,7 @@ it('the program for several processes names a valid range, and leaves before it 
   expect(statusesAtExit).toEqual(['left'])
 })
 
-it('the program for Kubernetes joins the service of the manifest, and leaves', async () => {
+it('the Kubernetes program of deployment.md joins the service of the manifest, and leaves', async () => {
   const [, program = ''] = /```js\nimport { createNode } from '@hearsay\/node'\n([\s\S]*?)```/.exec(
     read('docs/deployment.md'),
   )!

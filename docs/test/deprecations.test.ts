@@ -20,7 +20,7 @@ function taggedExportLists(text: string): string[] {
     .filter((list) => list.includes('@deprecated'))
 }
 
-it('finds a tag before an export list and in it, and not on a declaration', () => {
+it('taggedExportLists finds a deprecation tag before or inside an export list, but not on a declaration', () => {
   expect(taggedExportLists("/** @deprecated */\nexport * from './a.ts'")).toHaveLength(1)
   expect(taggedExportLists("export { /** @deprecated */ a as b } from './a.ts'")).toHaveLength(1)
   expect(taggedExportLists("/** @deprecated */\nexport const b = 1\nexport * from './a.ts'")).toEqual([])
@@ -35,7 +35,7 @@ it('no export list has a @deprecated tag', () => {
   expect(tagged.map((file) => relative(root, file))).toEqual([])
 })
 
-it('the built declarations have the tags, and only for the former names', async () => {
+it('the built declarations keep deprecation tags, only on deprecated names', async () => {
   const outDir = mkdtempSync(join(tmpdir(), 'hearsay-declarations-'))
   onTestFinished(() => rmSync(outDir, { recursive: true, force: true }))
   // The types of other packages come from their sources, so that none of them has to be built.

@@ -26,8 +26,8 @@ const testFiles = (row: readonly string[]): string[] =>
     .filter((name) => name.endsWith('.test.ts'))
     .map((name) => (name.includes('/') ? name : `packages/membership/test/${name}`))
 
-describe('the page of differences', () => {
-  it('has each number once, in order, and says something in each column', () => {
+describe('docs/reference/differences.md', () => {
+  it('numbers its rows consecutively, and has no empty cell', () => {
     expect(differences.length).toBeGreaterThan(50)
     expect(differences.map(([number]) => Number(number))).toEqual(differences.map((_, at) => at + 1))
     for (const row of differences) {
@@ -36,7 +36,7 @@ describe('the page of differences', () => {
     }
   })
 
-  it('has every switch there is, and where one decides, names it with its default', () => {
+  it('lists every switch, and gives its default in each difference that it controls', () => {
     expect(switches.map(([name]) => quoted(name!)[0]).sort()).toEqual(Object.keys(improved).sort())
     for (const [name, , numbers] of switches) {
       const key = quoted(name!)[0] as keyof typeof improved
@@ -52,14 +52,14 @@ describe('the page of differences', () => {
         expect(switches.find(([name]) => name === `\`${key}\``)![2]!.match(/\d+/g), div).toContain(div)
   })
 
-  it('has the numbers that decide', () => {
+  it('states the actual defaults for the gossip user share and for rejoining', () => {
     expect(differences[28]![4]).toContain(`${lan.gossip.userShare}`)
     expect(differences[35]![4]).toContain(
       `${lan.rejoin.intervalMs / 1000} s for ${lan.rejoin.forgetAfterMs / 3_600_000} h`,
     )
   })
 
-  it('names bounds that exist', () => {
+  it('names only limits that the sources export', () => {
     const sources = ['membership', 'wire', 'transport']
       .flatMap((name) =>
         readdirSync(join(root, 'packages', name, 'src'), { recursive: true, encoding: 'utf8' }).map((file) =>
@@ -74,7 +74,7 @@ describe('the page of differences', () => {
     for (const bound of bounds) expect(sources, bound).toContain(`export const ${bound} =`)
   })
 
-  it('names test files that exist, and a title in one of them for each difference', () => {
+  it('cites existing test files and an existing test title for each difference', () => {
     for (const row of differences) {
       const files = testFiles(row)
       expect(files.length, row[0]).toBeGreaterThan(0)
@@ -91,14 +91,14 @@ describe('the page of differences', () => {
     }
   })
 
-  it('says of each that a Go peer can see what shows that it stays calm, or that nothing does', () => {
+  it('states the interop coverage of each difference that is visible to a Go peer', () => {
     const visible = differences.filter(([, , , seen]) => seen!.startsWith('a Go peer'))
     expect(visible).not.toEqual([])
     for (const [div, , , , , shown] of visible)
       expect(shown, div).toMatch(/Go: (every suite|not shown|not automated|`tests\/interop\/test\/)/)
   })
 
-  it('is linked from the pages about compatibility and about the protocol', () => {
+  it('is linked from compatibility.md and protocol.md', () => {
     for (const file of ['docs/compatibility.md', 'docs/protocol.md'])
       expect(readFileSync(join(root, file), 'utf8'), file).toContain('differences.md')
   })

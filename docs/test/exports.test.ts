@@ -40,7 +40,7 @@ it('no entry point exports a value as a type only', async () => {
   expect(hidden).toEqual([])
 }, 60_000)
 
-it('`npm pack` prepares every published package for a folder of its own', () => {
+it('every published package has the scripts that make `npm pack` produce a standalone tarball', () => {
   const scripts = ['packages', 'apps'].flatMap((parent) =>
     readdirSync(join(root, parent)).flatMap((folder) => {
       const file = join(root, parent, folder, 'package.json')

@@ -11,7 +11,7 @@ import { bundling } from './bundling.ts'
 const folder = mkdtempSync(join(tmpdir(), 'hearsay-started-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-it('the commands of the page do what it says', async () => {
+it('the commands of getting-started.md behave as documented', async () => {
   const script = pathToFileURL(join(import.meta.dirname, '../../tests/packages/getting-started.mjs'))
   const { followGettingStarted } = await import(script.href)
   await followGettingStarted(folder, (outfile: string, contents: string) =>

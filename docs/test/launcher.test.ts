@@ -10,7 +10,7 @@ import { afterAll, expect, it } from 'vitest'
 const home = realpathSync(mkdtempSync(join(tmpdir(), 'hearsay-launcher-')))
 afterAll(() => rmSync(home, { recursive: true, force: true }))
 
-it.each(['.', 'below', '..'])('typed in %s, a command begins there', (place) => {
+it.each(['.', 'below', '..'])('an npm script invoked from "%s" resolves paths against that directory', (place) => {
   const caller = pathToFileURL(join(import.meta.dirname, '../../scripts/caller.mjs'))
   writeFileSync(join(home, 'say.mjs'), `import { callersFolder } from '${caller}'\nconsole.log(callersFolder('say'))`)
   writeFileSync(join(home, 'package.json'), JSON.stringify({ scripts: { say: 'node say.mjs' } }))

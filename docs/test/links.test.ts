@@ -43,8 +43,8 @@ function problemOf(path: string, anchor: string | undefined): string | undefined
   return anchorsOf(page).has(anchor) ? undefined : `${page} has no heading #${anchor}`
 }
 
-describe('links', () => {
-  it.each(pages)('of %s', (file) => {
+describe('documentation links', () => {
+  it.each(pages)('resolve in %s', (file) => {
     const problems = linksOf(read(file)).flatMap((link) => {
       // The pages of the site begin with a slash.
       if (/^([a-z]+:|\/)/.test(link)) return []
@@ -56,20 +56,20 @@ describe('links', () => {
 })
 
 // Tests also name pages that they write.
-it('sources name pages that exist', () => {
+it('in source files point to existing pages', () => {
   const sources = files.filter((file) => !/^(tests\/|pnpm-lock\.yaml$)|\.md$/.test(file))
   const named = new Set(sources.flatMap((file) => read(file).match(/docs\/[a-zA-Z0-9/_-]+\.(md|yaml|jsonl?)/g) ?? []))
   expect(named.size).toBeGreaterThan(10)
   expect([...named].filter((file) => !existsSync(join(root, file)))).toEqual([])
 })
 
-describe('the README of a package in the registry', () => {
+describe('package READMEs as published to the registry', () => {
   const directories = ['packages', 'apps'].flatMap((parent) =>
     readdirSync(join(root, parent)).map((name) => `${parent}/${name}`),
   )
   const base = 'https://example.org/hearsay/blob/main'
 
-  it.each(directories.filter((name) => existsSync(join(root, name, 'README.md'))))('%s', (directory) => {
+  it.each(directories.filter((name) => existsSync(join(root, name, 'README.md'))))('have valid links in %s', (directory) => {
     const links = linksOf(withAbsoluteLinks(read(`${directory}/README.md`), directory, base))
     expect(links.filter((link) => !/^(https?:|#)/.test(link))).toEqual([])
     for (const link of links.filter((each) => each.startsWith(base))) {

@@ -27,9 +27,9 @@ beforeAll(async () => {
 afterAll(() => Promise.all(closing.map((close) => close())))
 
 describe.each(Object.entries(queries))('%s', (_file, expressions) => {
-  it('asks something', () => expect(expressions.length).toBeGreaterThan(5))
+  it('contains more than five queries', () => expect(expressions.length).toBeGreaterThan(5))
 
-  it.each(expressions)('%s', (expression) => {
+  it.each(expressions)('queries only exported metrics and labels in %s', (expression) => {
     const selectors = [...expression.matchAll(/\b((?:memberlist|hearsay|ring)_\w+)(?:\{([^}]*)\})?/g)]
     expect(selectors.length).toBeGreaterThan(0)
     for (const [, name = '', matchers = ''] of selectors) {
@@ -40,7 +40,7 @@ describe.each(Object.entries(queries))('%s', (_file, expressions) => {
   })
 })
 
-describe('the table of reasons', () => {
+describe('the documented table of metric reasons', () => {
   const packages = join(folder, '..', '..', 'packages')
   const source = (file: string) => readFileSync(join(packages, file), 'utf8')
   const matches = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), (match) => match[1]!)

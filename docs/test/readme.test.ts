@@ -55,7 +55,7 @@ beforeAll(async () => {
 }, 60_000)
 
 describe.concurrent.each(readmes)('%s', (file) => {
-  it.each(programsOf(file))('program $number runs', async ({ name }) => {
+  it.each(programsOf(file))('code sample $number exits with status 0', async ({ name }) => {
     // Most of them wait for timers: together they take half the time.
     const running = promisify(execFile)(process.execPath, [join(scratch, `${name}.mjs`)], { timeout: 250_000 })
     await running
@@ -75,8 +75,8 @@ const figures = ['README.md', 'docs/performance.md'].flatMap((file) =>
   ).filter(({ numbers }) => numbers.length > 0),
 )
 
-describe('figures are those of the page that they are from', () => {
-  it('there are some', () => expect(figures.length).toBeGreaterThan(15))
+describe('quoted figures match their source page', () => {
+  it('finds more than 15 rows with figures', () => expect(figures.length).toBeGreaterThan(15))
 
   it.each(figures)('$title', ({ page, numbers }) => {
     const rows = readFileSync(page, 'utf8')

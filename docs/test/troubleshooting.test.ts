@@ -15,7 +15,7 @@ const sources = ['packages', 'apps'].flatMap((parent) =>
   }),
 )
 
-it('messages that the page quotes are those of the sources', () => {
+it('every message quoted on the troubleshooting page exists in the sources', () => {
   const cells = Array.from(page.matchAll(/^\| ([^|]+?) +\|/gm), ([, cell]) => cell!)
   const messages = cells.flatMap((cell) => Array.from(cell.matchAll(/`([a-z][a-z’']* [^`]*)`/g), ([, text]) => text!))
   expect(messages.length).toBeGreaterThan(3)

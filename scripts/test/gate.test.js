@@ -130,7 +130,7 @@ describe.concurrent('the gate', () => {
     expect(lines.at(-1)).toMatch(/^0 passed, [1-9] failed$/)
   })
 
-  it('retries nothing in a suite that only computes', async () => {
+  it('does not retry suites in the computing lane', async () => {
     expect(await gate({ 'a.test.js': slowServer }, { lane: 'computing' })).toMatchObject({ hasPassed: false, runs: 1 })
   })
 })

@@ -7,7 +7,7 @@ import { importReleased, RELEASES } from './sources.ts'
 const patience = { timeout: 60_000 }
 
 it.each(RELEASES)(
-  'a member of %s gets no clock frames, and is not named',
+  'a member of %s receives no clock frames, and is not reported for clock skew',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
     const transport = memoryNetwork()

@@ -13,7 +13,7 @@ import {
 import { decodeRing, encodeRing, InstanceDesc, movedRanges, RingDesc } from '../../packages/ring/src/index.ts'
 import { Forecast } from '../../packages/simulator/src/index.ts'
 
-it('movedRanges takes every key from the owner when copies of the instances are dead', async () => {
+it('movedRanges moves every key off its owner when structural copies of the instances are marked dead', async () => {
   const node = await createNode({ name: 'a', transport: memoryNetwork().transport() })
   onTestFinished(() => node.close())
   const ring = node.ring('ring')
@@ -94,7 +94,7 @@ it('a copy of a counter or a register can be the result of an update, unless it 
   expect([store.get('count', counter)?.value, store.get('one', register)?.value]).toEqual([2, 3])
 })
 
-it('a copy of a forecast judges its own plan', () => {
+it('a structural copy of a forecast evaluates its own plan', () => {
   const forecast = new Forecast([{ kind: 'loss', atMs: 0, forMs: 1000, share: 0.5, from: [0], to: [1] }], 2000)
   const { cuts, during, has, isConnected, isFair } = forecast
   const copy: Forecast = { ...forecast, plan: [], cuts, during, has, isConnected, isFair }

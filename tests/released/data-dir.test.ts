@@ -34,7 +34,7 @@ async function run({ createNode, register }: Version, dataDir: string, name: str
 }
 
 describe.each(RELEASES)('a dataDir of %s', (release) => {
-  it('opens whole after an upgrade, a rollback and another upgrade', async () => {
+  it('opens without data loss after an upgrade, a rollback and another upgrade', async () => {
     const released = await importReleased<Version>(release, 'node')
     const dataDir = await directory()
     await run(released, dataDir, 'old')

@@ -33,7 +33,7 @@ async function deleteAndForget(world: World, store: KvStore): Promise<void> {
 }
 
 describe.each(RELEASES)('a store of %s', (release) => {
-  it('accepts a full state and a snapshot that have a log', async () => {
+  it('accepts a full state and a snapshot that contain a deletion log', async () => {
     const { world, released, options, tell, old, current } = await stores(release)
     await tell(old, current)
     await deleteAndForget(world, current)
@@ -45,7 +45,7 @@ describe.each(RELEASES)('a store of %s', (release) => {
     expect([joined.keys(), restored.keys(), rejected]).toEqual([['kept'], ['kept'], []])
   })
 
-  it('brings nothing back, and is told to delete it', async () => {
+  it('does not resurrect a deleted key, and receives the deletion', async () => {
     const { world, options, tell, old, current } = await stores(release)
     await tell(old, current)
     await deleteAndForget(world, current)
@@ -60,7 +60,7 @@ describe.each(RELEASES)('a store of %s', (release) => {
     expect([successor.keys(), liveKeys(old)]).toEqual([['kept'], ['kept']])
   })
 
-  it('writes snapshots that open whole, and that lose only what was deleted since', async () => {
+  it('writes snapshots that restore completely, and then lose only keys that were deleted since', async () => {
     const { world, options, tell, old, current } = await stores(release)
     await tell(old, current)
     const saved = old.snapshot()
@@ -73,7 +73,7 @@ describe.each(RELEASES)('a store of %s', (release) => {
   })
 })
 
-it('a store of 46ded5b gets corrections over its connection, and no message that it does not know', async () => {
+it('a store of 46ded5b receives corrections over its connection, and no unknown message type', async () => {
   const { world, options, tell, old, current } = await stores('46ded5b')
   await tell(old, current)
   await deleteAndForget(world, current)
@@ -103,7 +103,7 @@ describe.each([
   ['addca39', 'today'],
   ['today', 'addca39'],
 ] as const)('a log that was written by %s and is read by %s', (writer, reader) => {
-  it.each(['snapshot', 'full state'])('removes deleted keys from a stale store, after it came in a %s', async (way) => {
+  it.each(['snapshot', 'full state'])('removes deleted keys from a stale store after it arrives in a %s', async (way) => {
     const { world, released, options, tell, old: stale } = await stores('addca39')
     const versions = { today: { KvStore, register }, addca39: released }
     const deleter = new versions[writer].KvStore(options('deleter'))

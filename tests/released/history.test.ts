@@ -28,27 +28,27 @@ function requireHistoryIn(folder: string, env = process.env) {
 
 const failure = (text: string) => ({ status: 1, stderr: expect.stringMatching(new RegExp(`^.*${text}.*\n$`)) })
 
-it('a source archive is told to use a clone, also inside another repository', () => {
+it('the history check advises a clone in a source archive, even inside another repository', () => {
   const folder = emptyFolder()
   expect(requireHistoryIn(folder)).toEqual(failure('not a clone.*git clone'))
   gitIn(folder, 'init')
   expect(requireHistoryIn(join(folder, 'archive'))).toEqual(failure('not a clone.*git clone'))
 })
 
-it('a repository with another history is told which commits it lacks', () => {
+it('the history check names the missing commits in a repository with a different history', () => {
   const folder = emptyFolder()
   gitIn(folder, 'init')
   expect(requireHistoryIn(folder)).toEqual(failure('lacks 607bccd, 46ded5b.*git clone'))
   expect(requireHistoryIn(folder, { PATH: '' })).toEqual(failure('install git'))
 })
 
-it('a shallow clone is told to fetch the rest', () => {
+it('the history check advises fetching the full history in a shallow clone', () => {
   const folder = emptyFolder()
   gitIn(folder, 'clone', '--depth=1', '--no-checkout', pathToFileURL(root).href, '.')
   expect(requireHistoryIn(folder)).toEqual(failure('git fetch --unshallow'))
 })
 
-it('the listing of source files without git is the same as that of git', () => {
+it('sourceFiles lists the same files as git', () => {
   const list = (...flags: string[]): string[] =>
     String(git('ls-files', '-z', ...flags))
       .split('\0')

@@ -8,7 +8,7 @@ const patience = { timeout: 60_000 }
 const keys = (node: HearsayNode) => () => Array.from(node.presence('room').list().keys()).sort()
 
 it.each(['607bccd', '46ded5b'] as const)(
-  'a rollback to %s and an upgrade from it',
+  'presence survives the rollback of a member to %s and its upgrade',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
     const network = memoryNetwork()
@@ -43,7 +43,7 @@ it.each(['607bccd', '46ded5b'] as const)(
   200_000,
 )
 
-it("a member of addca39 and one of today list each other's entries until a member leaves", async () => {
+it("a member of addca39 and a current member list each other's entries until a member leaves", async () => {
   const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>('addca39', 'node')
   const network = memoryNetwork()
   const current = await createNode({ name: 'a', transport: network.transport('10.0.0.1:7946') })

@@ -126,7 +126,7 @@ afterAll(() => void sink.close())
 const sendingToSink = (code: string): string =>
   code.replace(", 7946, '127.0.0.1')", `, ${sink.address().port}, '127.0.0.1')`)
 
-describe.each(RELEASES)('%s', (release) => {
+describe.each(RELEASES)('the documentation of release %s', (release) => {
   const folder = join(folderOf(release), 'samples')
   const samples = SAMPLES.get(release)!
   const programs = samples.filter(({ file }) => file.endsWith('.ts'))

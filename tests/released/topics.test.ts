@@ -5,7 +5,7 @@ import { createNode, memoryNetwork } from '../../apps/node/src/index.ts'
 import { importReleased } from './sources.ts'
 
 it.each(['607bccd', '46ded5b'] as const)(
-  'a rollback to %s and an upgrade from it',
+  'topics keep working through the rollback of a member to %s and its upgrade',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
     const network = memoryNetwork()
@@ -44,7 +44,7 @@ it.each(['607bccd', '46ded5b'] as const)(
   200_000,
 )
 
-it("a member of addca39 and one of today receive each other's publications in order", async () => {
+it("a member of addca39 and a current member receive each other's publications in order", async () => {
   const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>('addca39', 'node')
   const network = memoryNetwork()
   const current = await createNode({ name: 'a', transport: network.transport('10.0.0.1:7946') })

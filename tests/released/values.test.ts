@@ -68,7 +68,7 @@ describe.each(RELEASES)('with a store of %s', (release) => {
     expect(all.map(({ value }) => value)).toEqual([0, 0, 0])
   })
 
-  it('its clear has the same result everywhere for a concurrent add', async () => {
+  it('a clear on the released store and a concurrent add converge on all members', async () => {
     const [old, adder] = [new Member(released), new Member(today)]
     await adder.count((c) => c.add(5))
     await exchange(old, adder)
@@ -79,7 +79,7 @@ describe.each(RELEASES)('with a store of %s', (release) => {
     expect([old.value, adder.value]).toEqual(isEarly ? [0, 0] : [100, 100])
   })
 
-  it('an element that it holds in two orders is one here, and deleting it removes both there', async () => {
+  it('a set element stored in two property orders is one element in the current store, whose delete removes both', async () => {
     const [old, member] = [new Member(released), new Member(today)]
     await old.editSet((set) => set.add({ c: 3, b: 2, a: 1 }).add({ b: 2, a: 1, c: 3 }))
     await exchange(old, member)
@@ -89,7 +89,7 @@ describe.each(RELEASES)('with a store of %s', (release) => {
     expect([old.set.size, member.set.size]).toEqual([0, 0])
   })
 
-  it('it finds and deletes an element in the order in which it was added here', async () => {
+  it('the released store deletes a set element given in the property order in which the current store added it', async () => {
     const [old, member] = [new Member(released), new Member(today)]
     await member.editSet((set) => set.add({ port: 1, host: 'h' }))
     await exchange(old, member)
@@ -98,7 +98,7 @@ describe.each(RELEASES)('with a store of %s', (release) => {
     expect([old.set.size, member.set.size]).toEqual([0, 0])
   })
 
-  it('its snapshot of a map with a number as a name opens whole', async () => {
+  it('a released snapshot of a map with a numeric entry name restores completely', async () => {
     const [old, member] = [new Member(released), new Member(today)]
     await old.store.update('map', released.lastWriterMap, (map) =>
       map.set('a', 1).set((isEarly ? 42 : '42') as never, 2),

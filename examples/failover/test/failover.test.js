@@ -39,7 +39,7 @@ describe('when the leader crashes', () => {
     expect(bert.history.map(({ leader }) => leader)).toEqual(['bert', 'anna', 'bert'])
   })
 
-  it('no ticket is given out twice, and every request is answered', async () => {
+  it('no ticket is issued twice, and every request is answered', async () => {
     const { world, offices } = await threeOffices(2)
     const [anna, bert, cora] = offices
     const first = await world.finish(Promise.all([anna, bert, cora, cora].map((office) => office.ticket())))
@@ -52,7 +52,7 @@ describe('when the leader crashes', () => {
     expect(cora.leader).toBe('bert')
   })
 
-  it('a short failure of the network between two members changes nothing', async () => {
+  it('a brief network failure between two members does not change the leader', async () => {
     const { world, network, offices } = await threeOffices(3)
     const [anna, bert, cora] = offices
     network.cut(anna.address, bert.address, 'both')
@@ -63,7 +63,7 @@ describe('when the leader crashes', () => {
     expect(await world.finish(cora.ticket())).toBe(1)
   })
 
-  it('the same seed has the same result', async () => {
+  it('the simulation gives the same result for the same seed', async () => {
     const run = async (seed) => {
       const { world, offices } = await threeOffices(seed)
       // Random numbers come from the world as well, and depend on the seed only.

@@ -43,7 +43,7 @@ async function start(name, ...options) {
 /** A process that is killed has what it saved last: the service saves several times a second. */
 const saved = () => new Promise((resolve) => setTimeout(resolve, 500))
 
-it('three processes share flags, after a kill and a leave as well', async () => {
+it('three processes share flags, including after one is killed and after one leaves', async () => {
   const a = await start('a', '--data-dir', data)
   const [b, c] = await Promise.all([start('b', '--join', a.gossip), start('c', '--join', a.gossip)])
   await expect.poll(async () => (await c.ask('/members')).length, { timeout: 10_000 }).toBe(3)
@@ -79,7 +79,7 @@ it('three processes share flags, after a kill and a leave as well', async () => 
   expect(await (await start('a', '--data-dir', data)).flags()).toEqual(left)
 })
 
-it('a wrong request is answered with the reason', async () => {
+it('the flag service rejects an invalid request with the reason', async () => {
   const lone = await start('lone')
   expect(await lone.ask('/flags?wait=2', 'PUT')).toEqual({ error: 'wait: a share of the members, from 0 to 1' })
   expect(await lone.ask('/flags', 'PUT')).toEqual({ error: 'PUT and DELETE go to /flags/NAME' })
@@ -87,7 +87,7 @@ it('a wrong request is answered with the reason', async () => {
   expect(await lone.flags()).toEqual({ x: true })
 })
 
-it('the three services of compose.yaml join each other in any order of starting', async () => {
+it('the three services of compose.yaml form a cluster regardless of start order', async () => {
   const compose = readFileSync(join(home, 'compose.yaml'), 'utf8')
   const services = [...compose.matchAll(/^ {2}(\w+):\n.*\n {4}command: node \/app\/flag-service\.js (.+)$/gm)]
   expect(services.map(([, name]) => name)).toEqual(['shop', 'billing', 'mail'])

@@ -55,7 +55,7 @@ const quietMs = () => quietTimes(log()).reduce((sum, [from, to]) => sum + to - f
 /** The longest time in which a process did not run, on a busy machine. Everything is later by as much. */
 const longestGap = (entries) => Math.max(...entries.slice(1).map(({ at }, index) => at - entries[index].at), 0)
 
-it('runs each job on its owner, after a kill and a leave as well, and never twice at the same time', async () => {
+it('runs each job on its owner and never concurrently, including after a kill and a leave', async () => {
   const a = await start('a')
   const [b, c] = await Promise.all([start('b', '--join', a.gossip), start('c', '--join', a.gossip)])
 

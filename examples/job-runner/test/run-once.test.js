@@ -6,7 +6,7 @@ import { JobRunner } from '../src/job-runner.js'
 const nodes = []
 afterEach(() => Promise.all(nodes.map((node) => node.close())))
 
-it('six requests from three processes are one run', async () => {
+it('six concurrent requests from three processes run the job once', async () => {
   const network = memoryNetwork()
   const runs = []
   let finish

@@ -30,7 +30,7 @@ const say = async (page, text) => {
 }
 const picture = (page, name) => page.screenshot({ path: join(import.meta.dirname, 'pictures', `${name}.png`) })
 
-it('connects two windows on two servers, also after one server was killed', async () => {
+it('the chat connects two browser windows on two servers, including after one server is killed', async () => {
   const [one, two] = chat.servers
   const ada = await open(one, 'Ada', views.light)
   const bob = await open(two, 'Bob', views.dark)

@@ -28,7 +28,7 @@ function enter(name, { url }) {
   return person
 }
 
-it('is one chat on two servers, and goes on with one', async () => {
+it('two servers share one chat, which continues after one server is killed', async () => {
   const [one, two] = chat.servers
   const [ada, bob] = [enter('Ada', one), enter('Bob', two)]
   const both = { people: ['Ada on one', 'Bob on two'], servers: ['one', 'two'] }

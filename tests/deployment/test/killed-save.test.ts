@@ -14,7 +14,7 @@ const MOMENTS = [/\.log\.new$/, /\.log$/, /\.snapshot\.new$/, /\.snapshot$/]
 /** Renamed snapshots before the moment is awaited, so that each process saves something. */
 const SAVES = 3
 
-it('leaves a snapshot and a log that belong together', async () => {
+it('a process killed during a save leaves a consistent snapshot and deletion log', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   const [program, dataDir] = [join(folder, 'member.mjs'), join(folder, 'data')]

@@ -15,9 +15,9 @@ const allSee = async (size: number, ...members: Messenger[]) => {
   for (const member of members) await soon(async () => expect((await member.state()).alive).toBe(size))
 }
 
-describe.concurrent('processes that wait', () => {
+describe.concurrent('messaging between real processes', () => {
   it.for([undefined, '46ded5b', 'addca39'] as const)(
-    'one (release %s) is blocked for 12 s and misses no broadcast',
+    'a member (release %s) whose event loop is blocked for 12 s misses no broadcast',
     async (release) => {
       using a = await startMessenger('a')
       using b = await startMessenger('b', { join: a, ...(release && { release }) })
@@ -94,7 +94,7 @@ describe.concurrent('processes that wait', () => {
     return { a, b, links, warnings, [Symbol.asyncDispose]: dispose }
   }
 
-  it('at 50 Mbit/s, small requests pass a body of 20 MiB', async () => {
+  it('at 50 Mbit/s, small requests overtake a 20 MiB body', async () => {
     await using pair = await linked()
     for (const link of pair.links) link.bytesPerMs = 6250
     let isDone = false
@@ -106,7 +106,7 @@ describe.concurrent('processes that wait', () => {
     expect(passed).toBeGreaterThan(30)
   })
 
-  it('a dropped flow is replaced, and no request fails', async () => {
+  it('a silently dropped TCP flow is replaced, and no request fails', async () => {
     await using pair = await linked()
     for (const link of pair.links) link.dropFlows()
     const asked = upTo(10).map((size) => pair.a.request('b', 'size', new Uint8Array(size), { timeoutMs: 6000 }))
@@ -115,7 +115,7 @@ describe.concurrent('processes that wait', () => {
   })
 })
 
-it('a loop of requests to the local owner keeps its member alive', async () => {
+it('a loop of requests to the local owner does not get the member declared dead', async () => {
   using a = await startMessenger('a')
   using b = await startMessenger('b', { join: a })
   await allSee(2, a, b)
@@ -145,7 +145,7 @@ describe('unawaited calls under a heap limit of 256 MB', () => {
 })
 
 it.each(['46ded5b', 'addca39'] as const)(
-  'release %s and this one exchange large bodies and many requests, and it waits for a slow reader',
+  'release %s exchanges large bodies and many requests with the current version, and waits for a slow reader',
   async (release) => {
     using today = await startMessenger('today')
     using old = await startMessenger('old', { join: today, release })

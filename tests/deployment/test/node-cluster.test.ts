@@ -6,7 +6,7 @@ import { freeRange } from '../src/ports.ts'
 import { buildWorker, expectCluster, reportsIn, type WorkerSettings } from '../src/workers.ts'
 
 it.each(['udp', 'tcp'] as const)(
-  'workers take a port each and become one cluster, with the transport %s',
+  'node:cluster workers bind one port each and form one cluster with the %s transport',
   async (transport) => {
     const { directory, program } = await buildWorker()
     const settings: WorkerSettings = { directory, bindPortRange: await freeRange(4), transport, forks: 4 }

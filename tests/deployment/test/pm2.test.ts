@@ -31,7 +31,7 @@ function privatePm2(settings: WorkerSettings): (...args: string[]) => Promise<un
   return pm2
 }
 
-it('keeps one cluster through start, reload and scale, without a warning or a failed member', async () => {
+it('PM2 workers remain one cluster through start, reload and scale, without a warning or a failed member', async () => {
   const { directory, program } = await buildWorker()
   const pm2 = privatePm2({ directory, bindPortRange: await freeRange(8), transport: 'udp' })
 

@@ -22,8 +22,8 @@ async function host(size: number, usual: NodeOptions = {}) {
 
 const aliveCount = (node: HearsayNode): number => node.members().filter(({ status }) => status === 'alive').length
 
-describe.each(['udp', 'tcp'] as const)('with the transport %s', (transport) => {
-  it('a node that replaces another one has its store as soon as it has started', async () => {
+describe.each(['udp', 'tcp'] as const)('bindPortRange with the %s transport', (transport) => {
+  it('a replacement node has the replicated store as soon as it has started', async () => {
     const { first, warnings, start } = await host(16, { transport, requireJoin: true })
     let old = await start()
     await old.kv.update('flag', register, (flag) => flag.set(true))
@@ -37,7 +37,7 @@ describe.each(['udp', 'tcp'] as const)('with the transport %s', (transport) => {
     expect(warnings).toEqual([])
   })
 
-  it('a seed on an unused port of the range is no failure', async () => {
+  it('a seed on an unused port of the range is not reported as a failure', async () => {
     const { last, warnings, start } = await host(4, { transport, requireJoin: true })
     for (const join of [[`127.0.0.1:${last}`], ['127.0.0.1']]) {
       const node = await start({ join })
@@ -46,7 +46,7 @@ describe.each(['udp', 'tcp'] as const)('with the transport %s', (transport) => {
     expect(warnings).toEqual([])
   })
 
-  it('a full range is an error that names it', async () => {
+  it('an exhausted range causes an error that names the range', async () => {
     const { first, last, start } = await host(2, { transport })
     await Promise.all([start(), start()])
     await expect(start()).rejects.toMatchObject({
@@ -80,7 +80,7 @@ it.each<[string, (first: number) => object]>([
   ['at most 256 ports, not 257', (first) => ({ bindPortRange: { first, last: first + 256 } })],
   ['bindPort,', (first) => ({ bindPort: first })],
   ['advertisePort,', (first) => ({ advertisePort: first })],
-])('refuses wrong options with "%s"', async (message, optionsFor) => {
+])('rejects invalid options with "%s"', async (message, optionsFor) => {
   const { first, start } = await host(2)
   await expect(start(optionsFor(first))).rejects.toMatchObject({
     code: 'CONFIG_INVALID',

@@ -59,7 +59,7 @@ const readOnAll = async (key: string): Promise<string[]> => [
   ...new Set(await Promise.all(cluster.replicas.map((replica) => read(replica, key)))),
 ]
 
-it('loads once for concurrent misses on all replicas, and once more after an invalidation', async () => {
+it('the cache loads once for concurrent misses on all replicas, and once more after an invalidation', async () => {
   const [a, b, c] = await cluster.three()
   const { key, row } = await insert(a)
   const release = delayLoads(row)
@@ -77,7 +77,7 @@ it('loads once for concurrent misses on all replicas, and once more after an inv
   expect(row.loads).toBe(2)
 })
 
-it('discards a load that an invalidation overtakes', async () => {
+it('the cache discards a load if the key is invalidated while it is in flight', async () => {
   const [a, b, c] = await cluster.three()
   const { key, row } = await insert(a)
   const release = delayLoads(row)
@@ -89,7 +89,7 @@ it('discards a load that an invalidation overtakes', async () => {
   expect(await readOnAll(key)).toEqual(['new'])
 })
 
-it('does not cache a failed load', async () => {
+it('the cache does not store a failed load', async () => {
   const [a, b] = await cluster.three()
   const { key, row } = await insert(a)
   row.isFailing = true
@@ -99,7 +99,7 @@ it('does not cache a failed load', async () => {
   expect(row.loads).toBe(2)
 })
 
-it('serves every write through a rolling restart', async () => {
+it('the cache reflects every write during a rolling restart', async () => {
   const keys: string[] = []
   for (const replica of await cluster.three()) keys.push((await insert(replica)).key)
   for (const key of keys) expect(await readOnAll(key)).toEqual(['old'])
@@ -111,7 +111,7 @@ it('serves every write through a rolling restart', async () => {
   })
 })
 
-it('loads again on the next owner if the owner is killed during a load', async () => {
+it('the cache reloads on the next owner if the owner is killed during a load', async () => {
   const [a, b, c] = await cluster.three()
   const { key, row } = await insert(a)
   const release = delayLoads(row)
@@ -125,7 +125,7 @@ it('loads again on the next owner if the owner is killed during a load', async (
   expect(await readOnAll(key)).toEqual(['new'])
 })
 
-it('reads past a paused owner, which then applies the invalidations that it missed', async () => {
+it('the cache bypasses a paused owner, which applies the missed invalidations when it resumes', async () => {
   const [a, b] = await cluster.three()
   const { key } = await insert(a)
   expect(await readOnAll(key)).toEqual(['old'])
@@ -139,7 +139,7 @@ it('reads past a paused owner, which then applies the invalidations that it miss
   await soon(async () => expect(await readOnAll(key)).toEqual(['new']))
 })
 
-it('is cleared by a gap if the invalidations for a paused owner die with their sender', async () => {
+it('the cache of a paused owner is cleared by a gap if the sender of its invalidations dies', async () => {
   const [a, b] = await cluster.three()
   const { key } = await insert(a)
   expect(await readOnAll(key)).toEqual(['old'])

@@ -30,7 +30,7 @@ async function block(owner: Replica, prefix: string): Promise<string> {
   return user
 }
 
-it('admits exactly the limit while the owner answers in time', async () => {
+it('the limiter admits exactly the limit while the owner responds in time', async () => {
   const failures = async (): Promise<number[]> =>
     (await Promise.all(cluster.replicas.map(statusOf))).map(({ failures }) => failures)
   let attempt = 0
@@ -45,7 +45,7 @@ it('admits exactly the limit while the owner answers in time', async () => {
   expect(admitted).toBe(LIMIT)
 })
 
-it('reports the end of the window, and supports decrement and resetKey', async () => {
+it('the limiter reports the end of the window, and supports decrement and resetKey', async () => {
   const [a] = await cluster.three()
   const user = await block(a, 'reset')
   await call(a, `/limited/${user}/refund`, { method: 'POST' })
@@ -56,7 +56,7 @@ it('reports the end of the window, and supports decrement and resetKey', async (
   expect(await burst(user, [a])).toBe(LIMIT)
 })
 
-it('remembers hits after every process that counted them was replaced', async () => {
+it('the limiter keeps its counts after every process that counted them is replaced', async () => {
   const replicas = await cluster.three()
   const blocked: string[] = []
   for (const replica of replicas) blocked.push(await block(replica, `blocked-${replica.name}`))

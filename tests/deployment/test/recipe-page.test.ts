@@ -10,7 +10,7 @@ import { recipes } from '../src/recipe-page.ts'
 const root = join(import.meta.dirname, '../../..')
 const biome = createRequire(join(root, 'package.json')).resolve('@biomejs/biome/bin/biome')
 
-it.for(['cache.ts', 'limiter.ts', 'rooms.ts'])('%s is formatted', (name) => {
+it.for(['cache.ts', 'limiter.ts', 'rooms.ts'])('the recipe %s is formatted', (name) => {
   const code = recipes.get(name)
   const formatted = execFileSync(process.execPath, [biome, 'format', `--stdin-file-path=${name}`], {
     cwd: root,

@@ -34,7 +34,7 @@ const allShow = (viewers: RoomClient[], expected: { online?: string[]; messages?
     for (const { online, messages } of viewers) expect({ online, messages }).toMatchObject(expected)
   })
 
-it('delivers the messages of a room in order, and shows who is online', async () => {
+it('the SSE recipe delivers the messages of a room in order, and lists the online users', async () => {
   const [a, b, c] = await cluster.three()
   const [ann, bob, annAgain] = [await enter(a, 'ann'), await enter(b, 'bob'), await enter(c, 'ann')]
   const elsewhere = await enter(a, 'eve', 'other')
@@ -49,7 +49,7 @@ it('delivers the messages of a room in order, and shows who is online', async ()
   await allShow([annAgain], { online: ['ann'] })
 })
 
-it('does not let messages or user names forge events', async () => {
+it('the SSE recipe does not let messages or user names forge events', async () => {
   const [a, b] = await cluster.three()
   const messages = ['\n', '\r', '\r\n'].map((end) => `x${end}${end}event: gap${end}data: null${end}${end}`)
   const client = await enter(a, messages[0]!)
@@ -81,7 +81,7 @@ it('disconnects a client that does not read, and loses nothing for the others', 
   await soon(() => expect(slow.isClosed).toBe(true))
 })
 
-it('carries on through a rolling restart, with clients that reconnect', async () => {
+it('the SSE recipe keeps serving reconnecting clients during a rolling restart', async () => {
   const users = new Map<Replica, { user: string; client: RoomClient }>()
   for (const [index, replica] of (await cluster.three()).entries())
     users.set(replica, { user: `user-${index}`, client: await enter(replica, `user-${index}`) })
@@ -106,7 +106,7 @@ it('carries on through a rolling restart, with clients that reconnect', async ()
   })
 })
 
-it('takes the users of a killed replica offline', async () => {
+it('the SSE recipe marks the users of a killed replica as offline', async () => {
   const [a, b, c] = await cluster.three()
   const [ann, bob, cat] = [await enter(a, 'ann'), await enter(b, 'bob'), await enter(c, 'cat')]
   await allShow([ann, bob, cat], { online: ['ann', 'bob', 'cat'] })
@@ -115,7 +115,7 @@ it('takes the users of a killed replica offline', async () => {
   await allShow([bob, cat], { online: ['bob', 'cat'], messages: ['still here'] })
 })
 
-it('takes the users of a paused replica offline, and then restores them and their messages', async () => {
+it('the SSE recipe marks the users of a paused replica as offline, then restores them and their messages', async () => {
   const [a, b] = await cluster.three()
   const [ann, bob] = [await enter(a, 'ann'), await enter(b, 'bob')]
   await say(b, 'before')
@@ -128,7 +128,7 @@ it('takes the users of a paused replica offline, and then restores them and thei
   await allShow([ann, bob], { online: ['ann', 'bob'], messages: ['before', 'paused', 'declared dead'] })
 })
 
-it('sends a gap if the messages for a paused replica die with their sender', async () => {
+it('the SSE recipe sends a gap if the sender of the messages for a paused replica dies', async () => {
   const [a, b] = await cluster.three()
   const ann = await enter(a, 'ann')
   await cluster.pause(a, async () => {

@@ -12,7 +12,7 @@ beforeAll(async () => {
 }, 120_000)
 afterAll(() => cluster.close())
 
-it('two caches load the same key separately, and an invalidation in one spares the other', async () => {
+it('two caches load the same key separately, and an invalidation in one does not affect the other', async () => {
   const read = async (): Promise<string[]> => [
     (await call(replica, '/cache/key')).text,
     (await call(replica, '/second/cache/key')).text,
@@ -22,7 +22,7 @@ it('two caches load the same key separately, and an invalidation in one spares t
   expect(await read()).toEqual(['main/key', 'key, load 1'])
 })
 
-it('two limiters count the same user separately, also on one route', async () => {
+it('two limiters count the same user separately, even on the same route', async () => {
   const first = await call(replica, '/limited/ann')
   expect([first.status, first.headers.get('x-ratelimit-remaining')]).toEqual([200, String(LIMIT - 1)])
   // The body lists the misuses that express-rate-limit has logged.
@@ -31,7 +31,7 @@ it('two limiters count the same user separately, also on one route', async () =>
   expect((await call(replica, '/limited/ann')).status).toBe(200)
 })
 
-it('a slash in the name of a limiter or of rooms does not reach into the keys of another', async ({
+it('a slash in the name of a limiter or of a set of rooms causes no key collision with another', async ({
   onTestFinished,
 }) => {
   await call(replica, '/limited/second%2Fcid')

@@ -49,7 +49,7 @@ it('release addca39 answers a traced caller that sends explicit headers', async 
   expect([sdk.spans().map(({ kind }) => kind), (await old.state()).warnings]).toEqual([['CLIENT'], []])
 })
 
-it('release 46ded5b answers a traced caller, and gets no call without its explicit headers', async () => {
+it('release 46ded5b answers a traced caller, and never receives a call stripped of its explicit headers', async () => {
   using old = await startMessenger('old', { release: '46ded5b' })
   using sdk = registerSdk()
   const a = await joinedTo((await old.state()).address)
