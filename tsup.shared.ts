@@ -21,11 +21,11 @@ export const library = (entry: string[] = ['src/index.ts']): Options => ({
   onSuccess: async () => writeDeclarations(entry),
 })
 
-/** CommonJS inside an ES module still asks for a require of Node's own modules. */
+/** Defines `require`, with which bundled CommonJS code loads Node.js modules from inside an ES module. */
 export const REQUIRE_BANNER =
   "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);"
 
-/** A program run from a checkout: everything bundled, ours from sources, so that it starts without a build of the libraries. */
+/** Options for a program that runs from a checkout. It is bundled from the sources, so it starts without a build of the libraries. */
 export const program = (entry: Record<string, string>): Options => ({
   entry,
   outDir: 'bundle',

@@ -22,12 +22,12 @@ export const shared = {
   ssr: { resolve: { conditions, externalConditions: conditions } },
 }
 
-/** How most suites run. */
+/** Default options for most suites. */
 export const usual = {
-  // Everything takes its time on a busy machine: only what hangs is to be ended.
+  // Tests are slow on a busy machine, so the timeout is only meant to end hangs.
   testTimeout: 300_000,
   // Below the push/pull interval of 30 s, so that repair cannot hide a lost change.
   expect: { poll: { timeout: 20_000 } },
-  // To read all sources anew for each file takes longer than its tests, which put back whatever they change for all.
+  // Reloading the sources for each file would take longer than its tests. Tests must restore any global state that they change.
   isolate: false,
 }

@@ -1,14 +1,14 @@
-// Ports for programs that have to know theirs before they start.
+// Finds free ports for programs that need a port number before they start.
 
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 
-/** Systems give higher ports to connections, and to whoever asks for any. */
+/** The range to pick from. It lies below the ephemeral ports, which the system assigns to outgoing connections and to port 0. */
 const [LOWEST, HIGHEST] = [10_000, 32_000]
-/** A port stays free until its program starts, so a program that needs several could get the same one twice. */
+/** Ports already returned. A port stays free until its program starts, so it could otherwise be returned twice. */
 const handedOut = new Set()
 
-/** A port that is free on each of these addresses, and that no other program gets by chance before it is used. */
+/** Returns a port that is free on all `hosts`. It is not an ephemeral port, so the system does not assign it to another program. */
 export async function freePort(hosts = ['127.0.0.1']) {
   for (;;) {
     const port = LOWEST + Math.floor(Math.random() * (HIGHEST - LOWEST))

@@ -1,4 +1,4 @@
-// Is a build older than its sources? Decided by paths, sizes and times: a few hundred `stat`s, a few milliseconds.
+// Detects stale builds from the paths, sizes and modification times of their sources. The few hundred `stat` calls take milliseconds.
 
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
@@ -26,7 +26,7 @@ export function isFresh(stamp, digest) {
   }
 }
 
-/** Remembers what a build was made from. */
+/** Records the digest of the sources from which a build was made. */
 export function markFresh(stamp, digest) {
   mkdirSync(dirname(join(root, stamp)), { recursive: true })
   writeFileSync(join(root, stamp), digest)

@@ -245,7 +245,7 @@ const nightly = [
     name: 'packages',
     run: `node tests/packages/main.mjs --node ${SUPPORTED_NODES.filter((version) => version !== DEFAULT_NODE)}`,
     smoke: 'node tests/packages/main.mjs',
-    // It also runs clusters, whose members would miss their probes at a low priority.
+    // This suite also runs clusters, whose members would miss their probes at a low priority.
     isRealTime: true,
     lane: 'building',
     shown: 40,
@@ -271,7 +271,7 @@ const nightly = [
 const smoke = nightly
   .filter((suite) => suite.smoke !== null)
   .map((suite) => ({ ...suite, run: suite.smoke ?? suite.run }))
-/** Steps follow each other. The lanes of a step run side by side, and the suites of a lane one after the other. */
+/** Groups suites into steps, which run in sequence. The lanes of a step run in parallel, and the suites of a lane in sequence. */
 const steps = (suites) =>
   [sideBySide, ['alone']].map((lanes) => lanes.map((name) => suites.filter(({ lane }) => lane === name)))
 const layers = {

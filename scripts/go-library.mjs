@@ -1,11 +1,11 @@
-// A pinned Go library as a folder that test files of ours can be put into, since what we compare with is not exported.
-// Nothing of the library's source is kept.
+// Makes a temporary copy of a pinned Go library, to which our test files are added because the code under comparison is not exported. None
+// of the library's source is kept.
 
 import { spawnSync } from 'node:child_process'
 import { cpSync } from 'node:fs'
 import { basename, join } from 'node:path'
 
-/** A writable copy of the module below `scratch`, without its tests, after its checksum was found to be the pinned one. */
+/** Verifies the module's pinned checksum, and creates a writable copy without its tests below `scratch`. */
 export function libraryCopy({ module, version, sum }, scratch) {
   const answer = JSON.parse(go(['mod', 'download', '-json', `${module}@${version}`], scratch))
   if (answer.Sum !== sum) throw new Error(`${module}@${version} has the checksum ${answer.Sum}, not the pinned ${sum}`)
@@ -15,7 +15,7 @@ export function libraryCopy({ module, version, sum }, scratch) {
   return copy
 }
 
-/** Runs the Go command to its end; its output. Throws when it fails or is not there. */
+/** Runs the `go` command and returns its output. Throws if it fails or is not installed. */
 export function go(args, cwd, env = {}) {
   const { status, error, stdout, stderr } = spawnSync('go', args, {
     cwd,

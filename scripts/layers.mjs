@@ -5,7 +5,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { root } from './lock.mjs'
 
-/** Which packages of ours a package may import; `type` ones only for their types. All may import runtime. */
+/** The workspace packages that each package may import. Those under `type` are for type imports only. Every package may import runtime. */
 const layers = {
   'packages/runtime': {},
   'packages/encoding': {},
@@ -195,14 +195,14 @@ function* imports(text) {
 function* sources(folder) {
   for (const name of readdirSync(folder).sort()) {
     const path = join(folder, name)
-    // What runs in a browser has its own rules.
+    // Generated browser code is exempt from these rules.
     if (name === 'generated') continue
     if (statSync(path).isDirectory()) yield* sources(path)
     else if (path.endsWith('.ts')) yield path
   }
 }
 
-/** The code with comments blanked out, lines kept. */
+/** Blanks out the comments and preserves line numbers. */
 function withoutComments(text) {
   return text.replace(/\/\*[\s\S]*?\*\//g, (comment) => comment.replace(/[^\n]/g, '')).replace(/(^|\s)\/\/.*$/gm, '')
 }

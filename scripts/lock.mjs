@@ -5,17 +5,17 @@ import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 
-/** The checkout. */
+/** The root directory of the checkout. */
 export const root = dirname(dirname(fileURLToPath(import.meta.url)))
 
 const lock = join(root, '.hearsay', 'lock')
 
-/** A line of progress, on stderr. */
+/** Prints a progress message to stderr. */
 export function say(message) {
   process.stderr.write(`hearsay: ${message}\n`)
 }
 
-/** Runs `work` while no other command of this checkout does. A lock whose owner is gone is taken over. */
+/** Runs `work` under the checkout's exclusive lock. A lock whose owner has exited is taken over. */
 export async function withLock(work) {
   mkdirSync(dirname(lock), { recursive: true })
   for (let waited = 0; !tryLock(); waited++) {
@@ -43,7 +43,7 @@ function tryLock() {
 function ownerIsAlive() {
   try {
     const pid = Number(readFileSync(lock, 'utf8'))
-    // A lock without a number is being written this very moment.
+    // A lock file without a process id is still being written.
     if (!pid) return true
     process.kill(pid, 0)
     return true

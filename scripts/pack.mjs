@@ -1,11 +1,11 @@
-// Packs what is in this checkout. Each package holds what it needs of ours, so that it installs before a release, too.
+// Packs the packages of this checkout. Each bundles its workspace dependencies, so that it can be installed without a release.
 //
 //   npm run pack                         all packages, as tarballs in the folder `packed`
 //   npm run pack -- --branch packed      branches that are installed from a git URL: `packed` is @hearsay/node with both commands,
 //                                        and `packed-lease` and so on are the others; with --repository DIR in another repository
-//   node scripts/pack.mjs --here         the same in place of this checkout: scripts/prepare.mjs
+//   node scripts/pack.mjs --here         replaces this checkout with the package, for scripts/prepare.mjs
 //
-// `npm pack` in the folder of a package calls this before and after its work, with --before and --after.
+// `npm pack` in the folder of a package runs this script with --before and with --after.
 
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -29,7 +29,7 @@ const { values } = parseArgs({
   },
 })
 const here = process.cwd()
-/** The manifest of this package, while `npm pack` reads another one in its place. */
+/** Backup of the package's manifest, kept while `npm pack` reads a generated one. */
 const manifestOfSource = join(root, '.hearsay', `${basename(here)}.package.json`)
 // pnpm calls the same scripts, and writes a manifest for the registry by itself.
 const isNpm = process.env.npm_config_user_agent?.startsWith('npm/') ?? false
@@ -72,7 +72,7 @@ async function packHere() {
   withBuiltPackages(names, (packages) => {
     const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
     const manifest = writeStandalone(packages, '@hearsay/node', root, '@hearsay/daemon')
-    // npm has read the dependencies of the repository before.
+    // npm has already read the dependencies from the root manifest, so they must match.
     if (JSON.stringify(dependencies) !== JSON.stringify(manifest.dependencies))
       throw new Error(`package.json of the repository must have ${JSON.stringify(manifest.dependencies)}`)
   })
@@ -97,7 +97,7 @@ function writeBranches(branch, repository) {
 }
 
 function replace() {
-  // There is one if the last call was interrupted.
+  // A backup exists if the previous run was interrupted.
   if (existsSync(manifestOfSource)) restore()
   const { name } = JSON.parse(readFileSync('package.json', 'utf8'))
   withPackages([name], (packages) => {
@@ -112,7 +112,7 @@ function restore() {
   for (const file of [CODE, 'LICENSE']) rmSync(file, { recursive: true, force: true })
 }
 
-/** Installs and builds what is missing, and hands over these packages with those that they need. */
+/** Installs and builds as needed, then calls `use` with the named packages and their workspace dependencies. */
 function withPackages(names, use) {
   console.error('building the packages, which takes up to a minute …')
   run(process.execPath, [join(root, 'scripts/run.mjs'), 'install'], root)

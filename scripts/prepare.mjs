@@ -1,5 +1,6 @@
-// Package managers call this in their clone when somebody installs the repository from its git URL, and pack what it leaves: `@hearsay/node` with both
-// commands. They also call it after an installation in a checkout, where there is nothing to prepare. pnpm calls the script `publish` only in its clone.
+// When the repository is installed from its git URL, package managers run this script in their clone and pack the result: `@hearsay/node`
+// with both commands. They also run it after an install in a checkout, where there is nothing to prepare. pnpm runs the `publish` script
+// only in its clone.
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// What the published packages export, as TypeScript's compiler sees it.
+// Reads the exports of the published packages with the TypeScript compiler.
 
 import { join, relative, resolve } from 'node:path'
 import ts from 'typescript'
@@ -6,8 +6,8 @@ import { root } from './lock.mjs'
 import { published } from './packages/published.mjs'
 
 /**
- * The entry points of a checkout, such as `@hearsay/kv/contract`, with the symbols that each exports; and what the compiler knows about
- * them. `probe` is the text of a program that imports them, and `probeErrors()` type-checks it.
+ * Returns the entry points of a checkout, such as `@hearsay/kv/contract`, with their exported symbols and the type checker. `probe` is the
+ * source of a program that imports them, and `probeErrors()` type-checks it.
  */
 export function publicApi({ checkout = root, probe = '' } = {}) {
   const entries = new Map()
@@ -35,11 +35,11 @@ export function publicApi({ checkout = root, probe = '' } = {}) {
   }
 }
 
-/** What an export stands for. */
+/** Resolves an export alias to the declared symbol. */
 export const declared = (checker, exported) =>
   exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported
 
-/** Whether the source of this project declares it, rather than a library. */
+/** Whether the symbol is declared in this project rather than in a library. */
 export function isOwn(symbol) {
   const [declaration] = symbol?.declarations ?? []
   const from = declaration && relative(root, declaration.getSourceFile().fileName)

@@ -1,5 +1,5 @@
-// Publishes every package whose version is not in the registry yet. Run by .github/workflows/release.yml; by hand, `--dry-run` does all but
-// that, from a clean checkout, and lists what each package would contain.
+// Publishes every package whose version is not in the registry yet. Run by .github/workflows/release.yml. From a clean checkout,
+// `--dry-run` does everything except publishing, and lists the contents of each package.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ if (changed !== '') {
   process.exit(1)
 }
 run('turbo', ['run', 'build'], root)
-// The registry compares this with where the provenance says that the package is from.
+// The registry checks the manifest's repository against the package's provenance.
 if (repository) for (const { folder } of published(root)) nameRepository(folder)
 process.stdout.write(
   isRehearsal

@@ -117,7 +117,7 @@ function describe(checker, exported) {
   return description
 }
 
-/** Exported by `export type { … }` or `export { type … }`. */
+/** Whether the symbol is exported by `export type { … }` or `export { type … }`. */
 function isTypeOnly(symbol) {
   const [declaration] = symbol.declarations ?? []
   return Boolean(
@@ -127,7 +127,7 @@ function isTypeOnly(symbol) {
   )
 }
 
-/** Names of an object type that this project declares, and whether each has to be given. */
+/** Returns the members of an object type that this project declares, and whether each is required. */
 function membersOf(checker, type) {
   if (!(type.flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection))) return undefined
   const own = checker
@@ -152,7 +152,7 @@ function compare(released, now) {
   return problems
 }
 
-/** A symbol of ours that only tells types apart. No program can use it as a member. */
+/** Whether the member is a brand symbol, which only distinguishes types. Programs cannot access it. */
 function isBrand(member) {
   return member.startsWith('@') && !(member.slice(1) in Symbol)
 }
@@ -166,7 +166,7 @@ function differences(name, was, is) {
   for (const kind of ['members', 'statics']) {
     for (const member of Object.keys(was[kind] ?? {}))
       if (!is[kind]?.[member] && !isBrand(member)) problems.push(`${name}.${member}: is gone`)
-    // What a program writes itself must not have to say more than before.
+    // Types that applications construct must not gain required members.
     if (/Options|Config|Delegate|Init$/.test(name))
       for (const [member, need] of Object.entries(is[kind] ?? {}))
         if (need === 'needed' && was[kind] && was[kind][member] !== 'needed')

@@ -1,6 +1,6 @@
-// The commands of a checkout. Plain JavaScript without dependencies, since it runs before anything is installed.
-// It installs and builds what is missing or stale, says so on stderr, and then becomes the command:
-// stdin, stdout, signals and the exit code are the command's own.
+// Runs the commands of a checkout. This is plain JavaScript without dependencies, because it runs before anything is installed. It
+// installs and builds whatever is missing or stale, reports that on stderr, and then runs the command, passing through stdin, stdout,
+// signals and the exit code.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
@@ -87,9 +87,9 @@ async function install() {
     // Development tools are needed to build, whatever the caller's environment says.
     delete env.NODE_ENV
     const options = ['--frozen-lockfile', '--prod=false', '--reporter=append-only', '--loglevel=error']
-    // Here npx takes the copy of pnpm in node_modules. pnpm deletes that with all that another version of it has installed.
+    // In the checkout, npx would use the pnpm in node_modules, which deletes itself when it purges an install by another pnpm version.
     const cwd = existsSync(join(root, stamp)) ? tmpdir() : root
-    // Below errors it warns of programs that are built later.
+    // At a more verbose log level, pnpm warns about executables that are only built later.
     run('npx', ['--yes', packageManager, '--dir', root, 'install', ...options], env, cwd)
   })
 }
@@ -122,7 +122,7 @@ async function bundle(app) {
   })
 }
 
-/** Runs a step to its end, its output on stderr: stdout belongs to the command. */
+/** Runs a preparation step. Its output goes to stderr, because stdout is reserved for the command. */
 function run(file, argv, env, cwd = root) {
   const windows = process.platform === 'win32'
   const { status, error } = spawnSync(file, argv, {
@@ -135,11 +135,11 @@ function run(file, argv, env, cwd = root) {
   if (status !== 0) fail(`${file} ${argv.join(' ')} ended with status ${status}; its output is above.`, status ?? 1)
 }
 
-/** Starts the command in our place: hands signals on and ends as it ends. */
+/** Runs the command as a child process, forwards signals to it, and exits with its status. */
 function become(entry, argv, cwd, flags = []) {
   const child = spawn(process.execPath, ['--enable-source-maps', ...flags, entry, ...argv], { cwd, stdio: 'inherit' })
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
-  // A shell between npm and us may die of a signal that it does not hand on: then we are adopted, and end as told.
+  // A shell between npm and this process may die of a signal without forwarding it. A changed parent is therefore treated as a signal.
   const parent = process.ppid
   setInterval(() => {
     if (process.ppid !== parent) child.kill('SIGTERM')

@@ -70,7 +70,7 @@ const symbolNameOf = (member) => /^__@(\w+)@\d+$/.exec(member.name)?.[1]
 
 const keyOf = (member) => (symbolNameOf(member) ? `Symbol.${symbolNameOf(member)}` : `'${member.name}'`)
 
-/** Whether a program can name the member. It cannot name a symbol of ours that only tells types apart. */
+/** Whether a program can name the member. Brand symbols, which only distinguish types, cannot be named. */
 function isPublic(member) {
   if (symbolNameOf(member)) return symbolNameOf(member) in Symbol
   const modifiers = member.valueDeclaration ? ts.getCombinedModifierFlags(member.valueDeclaration) : 0

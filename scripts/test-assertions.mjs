@@ -62,17 +62,17 @@ function problemOfExpect(expression) {
   return undefined
 }
 
-/** `it(…)`, `describe(…)`, or the outer call of `it.each(…)(…)`. */
+/** Whether the node is `it(…)`, `describe(…)`, or the outer call of `it.each(…)(…)`. */
 const isDeclaration = (node) =>
   ts.isCallExpression(node) &&
   ['it', 'test', 'describe'].includes(firstNameOf(node)) &&
   !(ts.isCallExpression(node.parent) && node.parent.expression === node)
 
-/** `soon` in `const soon = () => …`. */
+/** Whether the node declares a function variable, such as `const soon = () => …`. */
 const isFunctionVariable = (node) =>
   ts.isVariableDeclaration(node) && node.initializer && ts.isFunctionLike(node.initializer)
 
-/** `a` in `a.b(c).d()`. */
+/** Returns the leftmost identifier of an expression: `a` in `a.b(c).d()`. */
 function firstNameOf(node) {
   if (ts.isIdentifier(node)) return node.text
   return ts.isCallExpression(node) || ts.isPropertyAccessExpression(node) ? firstNameOf(node.expression) : undefined

@@ -1,4 +1,4 @@
-/** How a program of a page is bundled from our sources, so that Node can run it without a build of the packages. */
+/** esbuild options that bundle a documented program from the sources, so that Node.js can run it without building the packages. */
 import type { BuildOptions } from 'esbuild'
 
 export const bundling = {
@@ -7,7 +7,7 @@ export const bundling = {
   format: 'esm',
   target: 'node20',
   conditions: ['@hearsay/source'],
-  // What our dependencies still `require` must find a require in an ES module.
+  // CommonJS dependencies need a `require`, which an ES module lacks.
   banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
   logLevel: 'silent',
 } satisfies BuildOptions

@@ -1,4 +1,4 @@
-// docs/reference/differences.md lists each difference and each switch once, with defaults and limits that exist, and tests that show them.
+// Goal: docs/reference/differences.md lists each difference and each switch once, and the defaults, limits and tests that it cites exist.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { faithful, improved, lan } from '@hearsay/membership'
@@ -46,7 +46,7 @@ describe('docs/reference/differences.md', () => {
         expect(row[4], `${number}`).toContain(`\`${key}\`, on`)
       }
     }
-    // And no row names a switch that the first table does not give its number.
+    // Conversely, a difference that names a switch must be listed under that switch in the first table.
     for (const [div, , , , decided] of differences)
       for (const key of Object.keys(improved).filter((each) => decided!.includes(`\`${each}\``)))
         expect(switches.find(([name]) => name === `\`${key}\``)![2]!.match(/\d+/g), div).toContain(div)

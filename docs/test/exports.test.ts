@@ -1,6 +1,5 @@
-// Goal: every class and function that an entry point exports can be imported at run time. One that is exported as a type only
-// compiles, and is missing when the program runs.
-// Method: each name that an entry point exports as a type is looked for among the values of the module that it comes from.
+// Goal: every class and function that an entry point exports can be imported at run time. A type-only export compiles, but is missing at
+// run time. Method: each type-only export is looked up among the values of the module that declares it.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'

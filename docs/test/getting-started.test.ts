@@ -1,5 +1,5 @@
-// Goal: the first hour with hearsay goes as docs/getting-started.md says. Method: its files and commands, in the order of the page, as
-// processes. The files are bundled from our sources; `tests/packages/main.mjs` does the same with the installed packages.
+// Goal: docs/getting-started.md works as written. Method: its commands run as processes, in page order. Its files are bundled from the
+// sources; `tests/packages/main.mjs` repeats the test with the installed packages.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

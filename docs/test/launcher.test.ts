@@ -1,5 +1,5 @@
-// Goal: files that are named on a command line are found from wherever in a checkout, or outside, it was typed. Method: npm itself, with a
-// package of its own whose script says what the launcher would make of its environment.
+// Goal: file arguments are resolved against the directory in which the command was typed, inside or outside a checkout. Method: real npm
+// runs a temporary package whose script prints the directory that the launcher would use.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

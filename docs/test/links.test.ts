@@ -1,5 +1,5 @@
-// Goal: no link of a page leads nowhere, also where the registry shows the README of a package. Method: links and headings are found by a parser of
-// Markdown, and headings get the anchors that GitHub gives them.
+// Goal: no page has a broken link, including package READMEs as the registry shows them. Method: a Markdown parser extracts links and
+// headings, and anchors are derived as on GitHub.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -34,7 +34,7 @@ function anchorsOf(file: string): Set<string> {
   )
 }
 
-/** What is wrong with a link to a file of the repository. */
+/** Describes why a link to a repository file is broken, or returns `undefined` if it is valid. */
 function problemOf(path: string, anchor: string | undefined): string | undefined {
   const file = relative(root, path)
   if (!existsSync(path)) return `there is no ${file}`
@@ -46,7 +46,7 @@ function problemOf(path: string, anchor: string | undefined): string | undefined
 describe('documentation links', () => {
   it.each(pages)('resolve in %s', (file) => {
     const problems = linksOf(read(file)).flatMap((link) => {
-      // The pages of the site begin with a slash.
+      // Skips external URLs and website paths, which begin with a slash.
       if (/^([a-z]+:|\/)/.test(link)) return []
       const [path = '', anchor] = decodeURI(link).split('#')
       return problemOf(path === '' ? join(root, file) : join(root, file, '..', path), anchor) ?? []
@@ -55,7 +55,7 @@ describe('documentation links', () => {
   })
 })
 
-// Tests also name pages that they write.
+// Tests are excluded, because they also name pages that they create themselves.
 it('in source files point to existing pages', () => {
   const sources = files.filter((file) => !/^(tests\/|pnpm-lock\.yaml$)|\.md$/.test(file))
   const named = new Set(sources.flatMap((file) => read(file).match(/docs\/[a-zA-Z0-9/_-]+\.(md|yaml|jsonl?)/g) ?? []))
@@ -69,12 +69,15 @@ describe('package READMEs as published to the registry', () => {
   )
   const base = 'https://example.org/hearsay/blob/main'
 
-  it.each(directories.filter((name) => existsSync(join(root, name, 'README.md'))))('have valid links in %s', (directory) => {
-    const links = linksOf(withAbsoluteLinks(read(`${directory}/README.md`), directory, base))
-    expect(links.filter((link) => !/^(https?:|#)/.test(link))).toEqual([])
-    for (const link of links.filter((each) => each.startsWith(base))) {
-      const [path = '', anchor] = link.slice(base.length + 1).split('#')
-      expect(problemOf(join(root, path), anchor)).toBeUndefined()
-    }
-  })
+  it.each(directories.filter((name) => existsSync(join(root, name, 'README.md'))))(
+    'have valid links in %s',
+    (directory) => {
+      const links = linksOf(withAbsoluteLinks(read(`${directory}/README.md`), directory, base))
+      expect(links.filter((link) => !/^(https?:|#)/.test(link))).toEqual([])
+      for (const link of links.filter((each) => each.startsWith(base))) {
+        const [path = '', anchor] = link.slice(base.length + 1).split('#')
+        expect(problemOf(join(root, path), anchor)).toBeUndefined()
+      }
+    },
+  )
 })

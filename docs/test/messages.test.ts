@@ -1,4 +1,4 @@
-// Goal: whoever looks up why a call failed finds its code. Method: the codes in the sources are those in the table of the page.
+// Goal: every messaging error code is documented. Method: the codes in the sources are compared with the table of failed calls.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'

@@ -1,5 +1,5 @@
-// Goal: the dashboard and the alerts ask for what there is. Method: each metric that they name, with the labels that they want, is looked for
-// in what a member really tells.
+// Goal: the dashboard and the alerts query only metrics that exist. Method: each metric and label that they use is looked up in the
+// metrics output of a real member.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createAdmin } from '@hearsay/admin'
@@ -44,7 +44,7 @@ describe('the documented table of metric reasons', () => {
   const packages = join(folder, '..', '..', 'packages')
   const source = (file: string) => readFileSync(join(packages, file), 'utf8')
   const matches = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), (match) => match[1]!)
-  /** The words of a union type. */
+  /** Returns the string literals of a union type. */
   const wordsOf = (file: string, type: string) =>
     matches(source(file).split(`type ${type} =`)[1]!.split('\n\n')[0]!, /'([a-z-]+)'/g)
   const counted = readdirSync(join(packages, 'membership/src'), { recursive: true, encoding: 'utf8' })

@@ -18,10 +18,13 @@ const cases = rows.flatMap((row) => {
 })
 const evaluate = (source: string): PlainValue => runInThisContext(`(${source})`)
 
-it.each(cases.filter(([, read]) => read !== 'rejected'))('the plain data value %s is decoded as %s', (written, read) => {
-  expect(decodeValue(encodeValue(evaluate(written)))).toStrictEqual(evaluate(read))
-  expect(decodeBody(encodeBody([evaluate(written)]))).toStrictEqual([evaluate(read)])
-})
+it.each(cases.filter(([, read]) => read !== 'rejected'))(
+  'the plain data value %s is decoded as %s',
+  (written, read) => {
+    expect(decodeValue(encodeValue(evaluate(written)))).toStrictEqual(evaluate(read))
+    expect(decodeBody(encodeBody([evaluate(written)]))).toStrictEqual([evaluate(read)])
+  },
+)
 
 it.each(cases.filter(([, read]) => read === 'rejected'))('the value %s is rejected as plain data', (written) => {
   expect(() => encodeValue(evaluate(written))).toThrow(expect.objectContaining({ code: 'VALUE_INVALID' }))

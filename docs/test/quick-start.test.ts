@@ -24,7 +24,7 @@ interface Reply {
 
 it('the README’s replicas share members, a counter and a ring when the second starts first, and leave on SIGTERM', async () => {
   let page = readFileSync(join(root, 'README.md'), 'utf8')
-  // Other programs may use the ports of the page.
+  // The documented ports may be in use, so they are replaced with free ones.
   const ports = new Map<string, number>()
   for (const port of ['3000', '3001', '7946', '7947']) ports.set(port, await freePort())
   page = page.replace(/\b(300[01]|794[67])\b/g, (port) => String(ports.get(port)))

@@ -1,5 +1,5 @@
-// Every ```ts block of a README or a page is a program that runs as it stands: it is bundled from our sources and run by Node, and has to
-// end by itself with status 0. The figures that the README and the page about performance give have to be on the pages that they name.
+// Every ```ts block of a README or a page must run unmodified: it is bundled from the sources, run by Node.js, and must exit by itself
+// with status 0. Figures quoted in the README and in docs/performance.md must appear on the pages that they cite.
 
 import { execFile } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
@@ -29,7 +29,7 @@ const programsOf = (file: string): readonly { code: string; number: number; name
     name: `${file.replaceAll('/', '-')}-${index + 1}`,
   }))
 
-// Together, since each has the same sources of ours in it. An error names the program.
+// All programs are bundled in one build, because they share the same sources. A build error names the program.
 beforeAll(async () => {
   const programs = new Map(readmes.flatMap(programsOf).map(({ name, code }) => [name, code]))
   const fromPages: Plugin = {
@@ -56,14 +56,14 @@ beforeAll(async () => {
 
 describe.concurrent.each(readmes)('%s', (file) => {
   it.each(programsOf(file))('code sample $number exits with status 0', async ({ name }) => {
-    // Most of them wait for timers: together they take half the time.
+    // Most programs wait for timers, so running them concurrently halves the time.
     const running = promisify(execFile)(process.execPath, [join(scratch, `${name}.mjs`)], { timeout: 250_000 })
     await running
     expect(running.child.exitCode).toBe(0)
   })
 })
 
-/** Rows with figures and a link to the page that they are from. */
+/** Table rows that contain figures and a link to their source page. */
 const figures = ['README.md', 'docs/performance.md'].flatMap((file) =>
   Array.from(
     readFileSync(join(root, file), 'utf8').matchAll(/^\|([^|]+)\|(.*)\|[^|]*\]\(([^)]*reference\/[^)]*\.md)\) +\|$/gm),

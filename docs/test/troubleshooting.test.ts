@@ -1,4 +1,4 @@
-// Goal: whoever looks up a message or the code of a failed call finds what to do. Method: the sources have what the pages quote.
+// Goal: users can look up a log message or an error code. Method: the text that the pages quote must occur in the sources.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'

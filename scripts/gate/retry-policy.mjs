@@ -3,7 +3,7 @@
 // A failed assertion may be the only trace of a rare bug, such as two holders of a lease. A wait for convergence that runs out
 // (waitFor, vi.waitFor, expect.poll) is such an assertion. So is any other error from a hook: some hooks run whole scenarios.
 
-/** Messages of plain errors that say nothing about the product. Anchored, since other errors quote logs. */
+/** Messages of plain errors that do not indicate a product bug. The patterns are anchored, because other errors quote logs. */
 const RETRYABLE_ERRORS = [
   /^(Test|Hook) timed out in \d+ms\./,
   /^(listen|bind) EADDRINUSE\b/,

@@ -133,7 +133,7 @@ function countsOf(output, status) {
   const total = { passed: 0, failed: 0 }
   for (const [, line] of output.matchAll(/^\s*Tests\s+(.*)$/gm)) {
     total.passed += Number(/(\d+) passed/.exec(line)?.[1] ?? 0)
-    // A skipped test shows nothing, so it counts as one that failed.
+    // A skipped test verifies nothing, so it counts as failed.
     total.failed += Number(/(\d+) failed/.exec(line)?.[1] ?? 0) + Number(/(\d+) skipped/.exec(line)?.[1] ?? 0)
   }
   for (const [, passed, failed] of output.matchAll(/^(\d+) passed, (\d+) failed$/gm)) {

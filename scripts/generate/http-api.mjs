@@ -1,5 +1,5 @@
-// Makes docs/reference/http-api.md from the OpenAPI description of the admin API. `npm run generate` writes it; with `--check` it fails
-// when it is not what the source says.
+// Generates docs/reference/http-api.md from the OpenAPI description of the admin API. `npm run generate` writes the page; with `--check`
+// it fails if the page is out of date.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ const methods = ['get', 'put', 'post', 'delete']
 const operations = Object.entries(openapi.paths).flatMap(([path, item]) =>
   methods.flatMap((method) => (item[method] ? [{ path, method, ...item[method] }] : [])),
 )
-// Refusals that follow from access, from bodies and from paths.
+// Errors that are common to the endpoints, such as failed access checks and malformed bodies or paths.
 const common = [
   ...['host-refused', 'origin-refused', 'token-required', 'loopback-only', 'not-started', 'internal'],
   ...['json-malformed', 'body-too-large', 'path-malformed'],
@@ -55,7 +55,7 @@ function parameter({ name, in: place, description, schema }) {
   return meaning === '' ? `\`${label}\`` : `\`${label}\` ${meaning}`
 }
 
-/** Names of its own refusals. */
+/** Returns the names of the errors that are specific to an endpoint. */
 function problems(responses) {
   return Object.entries(responses)
     .filter(([, { content }]) => content?.['application/problem+json'])

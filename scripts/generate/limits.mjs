@@ -1,5 +1,5 @@
-// Makes docs/reference/limits.md from the constants in the source: every named bound, what it bounds, and where it is.
-// `npm run generate` writes the table; with `--check` it fails when the table is not what the source says.
+// Generates docs/reference/limits.md from the constants in the source: every named limit, its meaning and its location. `npm run generate`
+// writes the page; with `--check` it fails if the page is out of date.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -56,7 +56,7 @@ function boundsOf(folder) {
     )
 }
 
-/** Products, sums and powers of plain numbers: what the pattern lets through. */
+/** Evaluates sums, products and powers of number literals, the only expressions that the pattern accepts. */
 function evaluate(sum) {
   return Number(Function(`return ${sum}`)())
 }

@@ -1,5 +1,5 @@
-// Makes the live page's script and style, which lie in packages/admin/page, into one text each, so that the handler can be
-// imported from sources and from its build alike. With `--check` it fails when they are not what their sources say.
+// Embeds the live page's script and style sheet from packages/admin/page as strings, so that the handler works both from source and from
+// the build. With `--check` it fails if the strings are out of date.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// Modules of the source for the scripts: built on the way, since Node 20 runs no TypeScript.
+// Imports TypeScript sources into scripts. They are compiled first, because Node.js 20 cannot run TypeScript.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { root } from '../lock.mjs'
 
-/** What these files, relative to a folder of the checkout, export together. */
+/** Returns the combined exports of `files`, whose paths are relative to a folder of the checkout. */
 export async function importSource(folder, ...files) {
   const { build } = createRequire(join(root, 'docs', 'package.json'))('esbuild')
   const scratch = mkdtempSync(join(tmpdir(), 'hearsay-source-'))

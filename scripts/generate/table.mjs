@@ -1,6 +1,6 @@
-// Tables of Markdown.
+// Formats Markdown tables.
 
-/** Rows as lines of a table, the first of them its heading, all columns aligned. */
+/** Formats rows as the lines of a table with aligned columns. The first row is the header. */
 export function aligned(rows) {
   const widths = rows[0].map((_, column) => Math.max(...rows.map((row) => row[column].length)))
   const line = (row) => `| ${row.map((cell, column) => cell.padEnd(widths[column])).join(' | ')} |`

@@ -1,4 +1,4 @@
-// Puts a folder into a git repository as a branch of its own, beside the working tree and its index.
+// Commits a folder to a separate git branch, without touching the working tree or the index.
 
 import { join } from 'node:path'
 import { run } from './run.mjs'
@@ -21,7 +21,7 @@ export function commitFolder(folder, repository, branch, source) {
   const git = (...args) => run('git', args, folder, env).trim()
   git('add', '--all', '--force', '.')
   const tree = git('write-tree')
-  // That of this repository comes first.
+  // The local branch takes precedence over the remote one.
   const places = [`refs/heads/${branch}`, `refs/remotes/origin/${branch}`]
   const [last] = git('for-each-ref', '--format=%(objectname) %(tree)', ...places).split('\n')
   const [parent, treeOfParent] = last.split(' ')

@@ -1,13 +1,13 @@
-// Builds packages in the temporary clone of a package manager, where somebody waits and nothing is cached. npm and Yarn have installed only
-// the root package there, which has every third-party package that the build of `@hearsay/daemon` needs. Installing the workspace would add
-// the dependencies of all tests.
+// Builds packages in a package manager's temporary clone, where the user is waiting and nothing is cached. npm and Yarn have installed
+// only the root package there, which has every third-party package that the build of `@hearsay/daemon` needs. Installing the workspace
+// would add the dependencies of all tests.
 
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { root } from '../lock.mjs'
 import { published, withDependencies } from './published.mjs'
 
-/** Builds these packages and those of ours that they need. One process does it: starting pnpm and tsup for each would double the time. */
+/** Builds the named packages and their workspace dependencies in one process. Starting pnpm and tsup for each would double the time. */
 export async function buildInClone(names) {
   const packages = new Map(published(root).map((each) => [each.name, each]))
   link(packages)
@@ -21,7 +21,7 @@ export async function buildInClone(names) {
   process.chdir(root)
 }
 
-/** Links each package to those of ours that it depends on, unless pnpm has. */
+/** Links each package to its workspace dependencies, unless pnpm has already done so. */
 function link(packages) {
   for (const { folder, dependencies, devDependencies } of packages.values())
     for (const name of Object.keys({ ...dependencies, ...devDependencies })) {

@@ -16,10 +16,10 @@ export function published(root) {
 
 const oursAmong = ({ dependencies = {} }) => Object.keys(dependencies).filter((name) => name.startsWith('@hearsay/'))
 
-/** These packages, and those of ours that they depend on. */
+/** Returns the named packages and their transitive workspace dependencies. */
 export function withDependencies(names, manifestOf) {
   const needed = new Set(names)
-  // A set is read to its end, with what is added meanwhile.
+  // Iterating over a Set also visits the elements that are added during the loop.
   for (const each of needed) for (const other of oursAmong(manifestOf(each))) needed.add(other)
   return needed
 }

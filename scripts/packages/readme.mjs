@@ -1,9 +1,9 @@
-// The README of a package as the registry shows it: apart from the repository, where links to the manual would lead nowhere.
+// Adapts a package's README for the registry, where relative links to the manual would be broken.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { posix } from 'node:path'
 
-/** Where the files of the commit that is released can be read. Unknown outside of GitHub's workflows. */
+/** The repository and commit being released. Both are set only in GitHub workflows. */
 const { GITHUB_REPOSITORY: repository, GITHUB_SHA: commit } = process.env
 const files = repository && `https://github.com/${repository}/blob/${commit ?? 'HEAD'}`
 
@@ -19,7 +19,7 @@ export function withAbsoluteLinks(markdown, directory, base) {
     .join('')
 }
 
-/** Makes the links of a README absolute, where that is known. `directory`: the package's, in the repository. */
+/** Makes the links of a README absolute if the repository is known. `directory` is the package's path in the repository. */
 export function linkToRepository(readme, directory) {
   if (files) writeFileSync(readme, withAbsoluteLinks(readFileSync(readme, 'utf8'), directory, files))
 }

@@ -10,7 +10,7 @@ const env = {
   TURBO_TELEMETRY_DISABLED: '1',
 }
 
-/** Runs a command to its end; returns what it printed. Throws with all of that when it fails. */
+/** Runs a command and returns its output. Throws an error with the full output if it fails. */
 export function run(file, args, cwd, more = {}) {
   const { status, stdout, stderr, error } = spawnSync(file, args, {
     cwd,

@@ -1,4 +1,4 @@
-// Packages that install without a registry for ours: each holds the code of the packages of ours that it needs.
+// Creates standalone packages. Each bundles the code of its workspace dependencies, so that they need not be in a registry.
 
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix, relative, sep } from 'node:path'
@@ -6,23 +6,23 @@ import { root } from '../lock.mjs'
 import { published, withDependencies } from './published.mjs'
 import { run } from './run.mjs'
 
-/** The folder for this code, with a folder for each package. */
+/** The folder for bundled code, with one subfolder per package. */
 export const CODE = 'bundled'
 
-/** The name of a module of ours, after `from` or `import`. */
+/** Matches a `@hearsay/...` module specifier after `from` or `import`. */
 const imported = /(\b(?:from|import)\s*\(?\s*["'])(@hearsay\/[\w.-]+)(\/[\w./-]+)?(?=["'])/g
 
 const shortName = (name) => name.slice('@hearsay/'.length)
 const insideDist = (path) => posix.relative('dist', path)
 
 /**
- * Packs packages that were built, and those that they need, and unpacks them below `work`: in their manifests pnpm has then put versions in the
- * place of `workspace:` and `catalog:`. Returns `{ name: { folder, manifest } }`.
+ * Packs built packages and their dependencies, and unpacks them below `work`. This makes pnpm replace `workspace:` and `catalog:` in their
+ * manifests with versions. Returns `{ name: { folder, manifest } }`.
  */
 export function unpackedPackages(names, work) {
   const sources = new Map(published(root).map((each) => [each.name, each]))
   const needed = withDependencies(names, (name) => sources.get(name))
-  // By folder: the repository itself is called `@hearsay/node`, too, for those who install it from its git URL.
+  // Filters by folder, because the root package is also named `@hearsay/node`, for installs from the git URL.
   const filters = [...needed].map(
     (name) => `--filter=./${relative(root, sources.get(name).folder).replaceAll(sep, '/')}`,
   )
@@ -66,7 +66,7 @@ export function writeStandalone(packages, name, into, commands = name) {
   return complete
 }
 
-/** Copies what a package has in `dist`. Modules of ours are imported by path. */
+/** Copies a package's `dist`, and rewrites `@hearsay/...` imports to relative paths. */
 function copyCode(packages, name, into) {
   const own = shortName(name)
   cpSync(join(packages[name].folder, 'dist'), join(into, own), { recursive: true })
@@ -79,7 +79,7 @@ function copyCode(packages, name, into) {
       return before + posix.relative(from, posix.join(shortName(module), insideDist(target))).replace(/^(?!\.)/, './')
     }
     const code = readFileSync(path, 'utf8').replace(imported, toPath)
-    // A mark of private members makes classes of two copies different types: a node could not be given to another package.
+    // `#private` makes two copies of a class incompatible types, so a node could not be passed to another package.
     writeFileSync(path, file.endsWith('.ts') ? code.replace(/^\s*#private;\n/gm, '') : code)
   }
 }

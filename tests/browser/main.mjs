@@ -1,6 +1,6 @@
-// Our pages in a real browser: the live page of a node, and the chat among the examples. Their tests are in folders called `browser`, and leave
-// pictures in `pictures`. Arguments go to vitest.
-// Installs Debian's Chromium where there is none and apt-get may be used; HEARSAY_CHROMIUM names another one.
+// Tests a node's live page and the chat example in a real browser. The tests are in folders named `browser`, and save screenshots in
+// `pictures`. Arguments are passed to Vitest. Installs Debian's Chromium if none is found and apt-get may be used; HEARSAY_CHROMIUM
+// selects another executable.
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// Each package alone: as package managers install it that give it its declared dependencies and nothing else.
+// Checks each package in isolation, as installed by a strict package manager that exposes only its declared dependencies.
 
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -10,8 +10,8 @@ import { check } from './check.mjs'
 const manifest = (folder) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
 
 /**
- * Gives each package that is installed in the folder `user` a folder of its own in `store`, in which only its declared dependencies are beside
- * it. Returns where a package is.
+ * Copies each package installed in `user` to its own folder in `store`, where it can resolve only its declared dependencies. Returns a
+ * function that gives the path of a package.
  */
 function separate(store, user) {
   const place = (name) => join(store, name.replace('/', '+'), 'node_modules', name)
@@ -31,20 +31,20 @@ function separate(store, user) {
   }
 }
 
-/** Installs a package that is elsewhere. */
+/** Installs a package in `folder` as a symbolic link to `target`. */
 function link(target, folder, name) {
   const path = join(folder, 'node_modules', name)
   mkdirSync(dirname(path), { recursive: true })
   if (!existsSync(path)) symlinkSync(target, path, 'junction')
 }
 
-/** The entries of a package that can be imported. */
+/** Returns the importable entry points of a package. */
 const entriesOf = ({ name, publishConfig }) =>
   Object.entries(publishConfig.exports).flatMap(([path, entry]) => (entry.types ? [name + path.slice(1)] : []))
 
 /**
- * Each package has to be whole for TypeScript at its strictest, and to export every value that its types promise. Returns a function that
- * installs one in a folder.
+ * Checks that each package passes a strict type check on its own, and exports every value that its declarations name. Returns a function
+ * that installs a package in a folder.
  */
 export async function checkAlone(folder, user, packages) {
   const place = separate(join(folder, 'store'), user)
@@ -70,7 +70,7 @@ for (const [index, entry] of ${JSON.stringify(entries)}.entries()) {
   return installInto
 }
 
-/** The names of the values in each module that a program imports. Throws what TypeScript finds wrong, in declarations as well. */
+/** Returns the names of the values in each module that a program imports. Throws on type errors, including those in declarations. */
 function valuesOf(file) {
   const program = ts.createProgram([file], {
     module: ts.ModuleKind.NodeNext,
@@ -80,7 +80,7 @@ function valuesOf(file) {
     noEmit: true,
     skipLibCheck: false,
     verbatimModuleSyntax: true,
-    // Declarations of Node as this checkout has them.
+    // Uses the Node.js type declarations of this checkout.
     typeRoots: [join(root, 'node_modules', '@types')],
     types: ['node'],
   })

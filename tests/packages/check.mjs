@@ -3,7 +3,7 @@
 let passed = 0
 let failed = 0
 
-/** Does something that must not throw, and says how it went. */
+/** Runs one check, which fails if it throws, and prints the result. */
 export async function check(name, work) {
   const started = Date.now()
   try {
@@ -17,7 +17,7 @@ export async function check(name, work) {
   }
 }
 
-/** The last line, and the end. */
+/** Prints the totals and exits. */
 export function finish() {
   console.log(`${passed} passed, ${failed} failed`)
   process.exit(failed === 0 ? 0 : 1)

@@ -13,11 +13,11 @@ import { installAsReadmeSays } from './readme-alone.mjs'
 import { typecheckProgram } from './stranger.mjs'
 
 const PAGE = join(root, 'docs', 'composing.md')
-/** From the declaration of a death to the ring's change event. Heartbeats alone would take 45 s or more. */
+/** Maximum time from a death being declared to the ring's change event. Heartbeats alone would take 45 s or more. */
 const MAX_MOVE_MS = 1000
 /** Below the 45 s after which a heartbeat can time out, and below the 30 s between push/pulls that would repair lost gossip. */
 const TIMEOUT_MS = 25_000
-/** Evenly spaced on the ring. */
+/** Keys that are evenly spaced on the ring. */
 const KEYS = Array.from({ length: 256 }, (_, index) => index * 2 ** 24)
 
 /** Reports a member's view to the test. It only reads `memberlist` and `ring`, and does not keep the process alive. */

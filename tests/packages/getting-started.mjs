@@ -1,4 +1,4 @@
-// What a newcomer does with docs/getting-started.md: saves its files and types its commands, in the order of the page.
+// Follows docs/getting-started.md as a newcomer does: saves its files and runs its commands, in page order.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -9,10 +9,10 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { freePort } from '../../scripts/free-port.mjs'
 import { root } from '../../scripts/lock.mjs'
 
-/** Does what the page says in `folder`, where the packages are installed. `write(path, code)` saves a file. */
+/** Follows the page in `folder`, where the packages are installed. `write(path, code)` saves a file. */
 export async function followGettingStarted(folder, write, node = process.execPath) {
   let page = readFileSync(join(root, 'docs', 'getting-started.md'), 'utf8')
-  // Other programs may use the ports of the page.
+  // The documented ports may be in use, so they are replaced with free ones.
   for (const port of new Set(page.match(/\b700\d\b/g))) page = page.replaceAll(port, String(await freePort()))
   for (const [, name, code] of page.matchAll(/^```js\n\/\/ (\S+)\n([\s\S]*?)^```$/gm))
     await write(join(folder, name), code)

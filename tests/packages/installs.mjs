@@ -1,6 +1,6 @@
-// The ways to install and run of docs/install.md: each package manager from a git repository that is made here and from packed packages, and
-// each runtime and test runner that the page names. They come from the registry. The npm commands are read from the manual, and run with
-// each supported version of npm; registry.mjs runs those that need a registry. Ends with "N passed, N failed".
+// Tests the installation methods of docs/install.md: each package manager, from a temporary git repository and from tarballs, and each
+// runtime and test runner that the page names. These tools are downloaded from the registry. The npm commands are read from the manual and
+// run with each supported npm version; registry.mjs runs those that need a registry. Ends with "N passed, N failed".
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -21,10 +21,10 @@ import { checkTracing } from './tracing.mjs'
 
 /** CPU time allowed for an install from the sources. Other load on the machine changes it much less than the wall time. */
 const BUILD_BUDGET_S = 60
-/** The same for `npm run pack` with nothing built. */
+/** CPU time allowed for `npm run pack` when nothing is built yet. */
 const PACK_BUDGET_S = 90
 
-/** Two members on loopback that find, ask and tell each other. */
+/** A program in which two members on loopback join, exchange a request and replicate a value. */
 const cluster = `import { createNode, orSet } from '@hearsay/node'
 
 const options = { bindAddress: '127.0.0.1', bindPort: 0 }
@@ -39,7 +39,7 @@ await one.leave()
 console.log(answer)
 `
 
-/** CommonJS in TypeScript, with an option that may be missing, and a node that is given to another package. */
+/** A CommonJS program in TypeScript that passes a possibly undefined option, and passes a node to another package. */
 const typed = `import { createAdmin } from '@hearsay/admin'
 import { createNode, memoryNetwork } from '@hearsay/node'
 void createNode({ name: process.env.NAME, transport: memoryNetwork() }).then((node) => {
@@ -73,7 +73,7 @@ try {
   })
   const sources = `git+${pathToFileURL(repository).href}`
   const url = `${sources}#packed`
-  // What pnpm asks for when it refuses to build.
+  // The flag that pnpm requires before it builds a git dependency.
   const approved = `--allow-build=@hearsay/node@${sources}#${run('git', ['rev-parse', 'HEAD'], repository).trim()}`
   const managers = {
     'pnpm, from the sources,': ['pnpm', 'add', approved, sources],
@@ -101,7 +101,7 @@ try {
     })
 
   await check('Yarn 4 installs from a git URL', () =>
-    // It refuses file URLs.
+    // Yarn 4 rejects file URLs, so the repository is served over the git protocol.
     whileServed(work, (server) => {
       const folder = project('yarn4')
       writeFileSync(join(folder, 'yarn.lock'), '')
@@ -244,7 +244,7 @@ function assertLockedVersion(folder) {
   assert.equal(packages['node_modules/@hearsay/node'].version, version)
 }
 
-/** An empty project of a user. */
+/** Creates an empty user project. */
 function project(name) {
   const folder = join(work, name)
   mkdirSync(folder)
@@ -266,7 +266,7 @@ async function whileServed(folder, use) {
   ])
   const ended = once(server, 'close')
   try {
-    // With --verbose it says when it listens.
+    // With --verbose, git daemon writes to stderr once it is listening.
     await Promise.race([once(server.stderr, 'data'), ended])
     await use(`git://127.0.0.1:${port}`)
   } finally {

@@ -1,10 +1,10 @@
-// What a user of the published packages gets: each is built, packed and linted, all are installed from their tarballs into an empty
-// folder, and used there: by import, by require, by TypeScript, and as their READMEs say. Each is also checked alone, with its declared
-// dependencies only, and all are published to a local registry and installed from it. Ends with "N passed, N failed".
+// Tests the published packages as users receive them. Each is built, packed and linted. All are installed from their tarballs into an
+// empty folder and used through import, require, TypeScript and their README samples. Each is also checked with only its declared
+// dependencies, and all are published to a local registry and installed from it. Ends with "N passed, N failed".
 // The runtime-dependent code runs on every supported line of Node.js, on Deno and on Bun. The suite needs Go and etcd.
 //
-//   node tests/packages/main.mjs                              with this Node: what the gate runs
-//   node tests/packages/main.mjs --node 20.19.0,22,24,26      all programs with each of these as well
+//   node tests/packages/main.mjs                              with the current Node.js, as in the gate
+//   node tests/packages/main.mjs --node 20.19.0,22,24,26      also runs all programs with each of these versions
 
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -30,7 +30,7 @@ import { install, pack } from './tarballs.mjs'
 import { checkStored, checkTogether, installEarlier } from './together.mjs'
 import { checkTracing } from './tracing.mjs'
 
-/** A PUT that makes a new key is answered with 201 (RFC 9110, 9.3.4). It was 200. */
+/** Corrects a released sample that expects 200. A PUT that creates a key returns 201 (RFC 9110, 9.3.4). */
 const correctResults = (code) =>
   code.replace("{ method: 'PUT', body })).status, 200)", "{ method: 'PUT', body })).status, 201)")
 
@@ -57,7 +57,7 @@ try {
   const earlier = join(work, 'earlier-user')
   let release
   await check('install the last release', () => {
-    // What the READMEs said then has to work today, except for results that were wrong.
+    // The README samples of the release must still work, except where they expected an incorrect result.
     const look = (released) => programs.push(...writeReadmePrograms(folder, released, 'released', correctResults))
     release = installEarlier(earlier, work, look)
   })

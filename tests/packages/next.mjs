@@ -36,7 +36,7 @@ export async function GET() {
 
 const START_TIMEOUT_MS = 60_000
 
-/** Builds, starts and asks the application in the empty project `folder`. `tarballs`: those of the node and of the store. */
+/** Builds, starts and queries the application in the empty project `folder`. `tarballs` are those of the node and kv packages. */
 export async function checkNext(folder, tarballs) {
   const env = { NEXT_TELEMETRY_DISABLED: '1' }
   const packages = ['next@16.5.3', 'react@19', 'react-dom@19', ...tarballs]

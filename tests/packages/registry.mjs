@@ -13,7 +13,7 @@ import { run } from '../../scripts/packages/run.mjs'
 import { check } from './check.mjs'
 import { assertInstalled, fetchNpms, manualInstalls, runInstall } from './manual-installs.mjs'
 
-/** Later versions need Node.js 22. */
+/** Pinned, because later versions of Verdaccio need Node.js 22. */
 const VERDACCIO = 'verdaccio@6.8.0'
 const START_TIMEOUT_MS = 120_000
 const INSTALL = ['install', '--no-audit', '--no-fund', '--loglevel=error']

@@ -12,7 +12,7 @@ import { check } from './check.mjs'
 
 const ROOMS = Array.from({ length: 60 }, (_, index) => `room-${index}`)
 const WRITERS = 16
-/** The limit of every wait. Only a failing run reaches it. */
+/** Timeout for every wait. Only a failing run reaches it. */
 const TIMEOUT_MS = 90_000
 
 /** `installInto` installs a packed package in a folder. */
@@ -69,7 +69,7 @@ const steps = {
   },
 
   async 'kill -9 loses only the unsaved appends of the victim'(service, clients) {
-    // The others joined after it, so no room is on its way to it.
+    // The other servers joined later, so no room is being handed over to this one.
     const [victim] = service.servers
     const saved = clients.acknowledged.splice(0)
     const isVictims = ({ heldBy }) => heldBy === victim.name

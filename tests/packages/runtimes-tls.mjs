@@ -11,7 +11,7 @@ import { root } from '../../scripts/lock.mjs'
 
 const DAY_MS = 86_400_000
 
-/** A CA, a valid certificate, and invalid ones by what is wrong with them. */
+/** Creates a CA, a valid certificate, and invalid certificates keyed by their defect. */
 export async function createCertificates(folder) {
   const outfile = join(folder, 'certificates.cjs')
   const source = join(root, 'packages/transport/test/certificates.ts')
@@ -108,7 +108,7 @@ export async function checkServerCertificates(processes, command, certificates, 
   }
 }
 
-/** A member on `hostCommand` admits a member on `guestCommand`, and a guest that it refuses is told about certificates. */
+/** Checks that a member on `hostCommand` admits one on `guestCommand`, and that a rejected member's error mentions certificates. */
 export async function checkMutualTlsCluster(processes, hostCommand, guestCommand, { ca, valid, invalid }) {
   const optionsOf = (name, certificate) => ({
     name,

@@ -76,7 +76,7 @@ function fetchDenoAndBun(into) {
   // Bun's install script puts its executable in place.
   writeFileSync(join(into, 'package.json'), JSON.stringify({ private: true, allowScripts: { bun: true, deno: true } }))
   run('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', 'deno', 'bun'], into)
-  // Not the launcher of the package, whose child would outlive a SIGKILL.
+  // Uses the executable directly, because the child of the package's launcher would outlive a SIGKILL.
   const deno = run(join(into, 'node_modules/.bin/deno'), ['eval', 'console.log(Deno.execPath())'], into).trim()
   return [
     { name: 'Deno', command: [deno, 'run', '--allow-all'] },

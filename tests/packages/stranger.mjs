@@ -1,4 +1,4 @@
-// What a stranger does with installed packages: imports and requires them, runs what their READMEs say, and has it checked by TypeScript.
+// Uses installed packages as a new user does: imports and requires them, runs their README samples, and type-checks those.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { root } from '../../scripts/lock.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check } from './check.mjs'
 
-/** Writes every ```ts block of each package's README as a program of its own, once `correct` has seen it. Returns their names. */
+/** Writes every ```ts block of each package's README as a separate program, after applying `correct`. Returns their names. */
 export function writeReadmePrograms(folder, packages, prefix = 'readme', correct = (code) => code) {
   return packages.flatMap(({ name, folder: source }) => {
     const blocks = readFileSync(join(source, 'README.md'), 'utf8').matchAll(/^```ts\n([\s\S]*?)^```$/gm)
@@ -18,7 +18,7 @@ export function writeReadmePrograms(folder, packages, prefix = 'readme', correct
   })
 }
 
-/** Types as TypeScript finds them, by both ways of looking for modules; makes JavaScript of the programs. */
+/** Type-checks the programs under both module resolution modes, and compiles them to JavaScript. */
 export async function checkTypes(folder) {
   const resolutions = {
     node16: { module: 'node16', moduleResolution: 'node16' },
@@ -31,7 +31,7 @@ export async function checkTypes(folder) {
       lib: ['es2023', 'esnext.disposable'],
       strict: true,
       skipLibCheck: false,
-      // Declarations of Node as this checkout has them.
+      // Uses the Node.js type declarations of this checkout.
       typeRoots: [join(root, 'node_modules', '@types')],
       types: ['node'],
     }
@@ -51,7 +51,7 @@ export function typecheckProgram(folder, file) {
   run(process.execPath, [compiler, ...options, ...libraries, ...declarations, file], folder)
 }
 
-/** What an application exports of a node. Their types are inferred, and written into its declarations by name. */
+/** An application that exports values obtained from a node. Its declarations must be able to name their inferred types. */
 const exported = `import { counter, createNode, lastWriterMap, memoryNetwork, observe, orSet, ringDesc } from '@hearsay/node'
 
 export const network = memoryNetwork()
@@ -73,7 +73,7 @@ export const joined = await node.join([])
 export const seen = await observe([node.address])
 `
 
-/** An application that has asked for one package may not import the dependencies of that. `installInto` installs a package in a folder. */
+/** Checks that an application's declarations do not import transitive dependencies. `installInto` installs a package in a folder. */
 export async function checkNames(folder, installInto) {
   installInto(folder, '@hearsay/node')
   writeFileSync(join(folder, 'exported.mts'), exported)
@@ -99,7 +99,7 @@ export async function checkNames(folder, installInto) {
   )
 }
 
-/** Everything with one version of Node. */
+/** Runs all usage checks with one version of Node.js. */
 export async function checkUse(folder, packages, programs, node = process.execPath) {
   const version = run(node, ['--version'], folder).trim()
   const use = (file, code) => {

@@ -4,14 +4,14 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '../../scripts/packages/run.mjs'
 
-/** Packs one that was built; returns the path of the tarball. */
+/** Packs a built package, and returns the path of the tarball. */
 export function pack({ name, version, folder }, into) {
   mkdirSync(into, { recursive: true })
   run('pnpm', ['pack', '--pack-destination', into], folder)
   return join(into, `${name.replace('@', '').replace('/', '-')}-${version}.tgz`)
 }
 
-/** An empty folder of a user who installs these tarballs, `{ name: path }`, and perhaps others from the registry. */
+/** Creates a user project and installs the tarballs, `{ name: path }`, plus any `others` from the registry. */
 export function install(folder, tarballs, others = {}) {
   mkdirSync(folder, { recursive: true })
   const files = Object.fromEntries(Object.entries(tarballs).map(([name, path]) => [name, `file:${path}`]))

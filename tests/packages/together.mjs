@@ -1,5 +1,5 @@
-// The packages of the last release and those of today in one cluster: both are installed from tarballs, each in a folder of its own, and run
-// as processes that meet on loopback.
+// Runs the last release and the current packages in one cluster. Each version is installed from tarballs in its own folder, and runs as
+// processes on loopback.
 
 import { spawn } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -11,12 +11,12 @@ import { run } from '../../scripts/packages/run.mjs'
 import { check } from './check.mjs'
 import { install, pack } from './tarballs.mjs'
 
-/** Counts as released as long as no version is in the registry. */
+/** The commit that counts as the last release while no version is in the registry. */
 const FIRST = '607bccd5b768d54b121f6f24224adbcb5568111c'
 
 /**
- * A folder in which the last release is installed, or the commit that counts as one, built and packed as releases are. Returns its name.
- * `look` gets the packages with their sources.
+ * Installs the last release in `folder`, or builds and packs the commit that counts as one. Returns the name of the release. `look` is
+ * called with the packages and their sources.
  */
 export function installEarlier(folder, work, look) {
   const tag = run('git', ['tag', '--list', '@hearsay/node@*', '--sort=-v:refname'], root).split('\n')[0]
@@ -44,8 +44,8 @@ export function installEarlier(folder, work, look) {
 }
 
 /**
- * One member. It writes under its name, and tells when it sees everybody and everything that they wrote; then it waits for a word, and
- * leaves. Only what the first release had is used.
+ * The program of one member. It writes values under its name, reports when it sees all members and their values, and leaves on command. It
+ * uses only the API of the first release.
  */
 const member = `
 import { once } from 'node:events'
@@ -77,7 +77,7 @@ tell({ left: name })
 process.exit()
 `
 
-/** Two of each form a cluster, agree on everything, and part in peace. */
+/** Checks that two members of each version form a cluster, converge, and leave gracefully. */
 export async function checkTogether(folders, what) {
   await check(`a cluster of both: today's packages and ${what}`, async () => {
     const children = []
@@ -112,7 +112,7 @@ export async function checkTogether(folders, what) {
   })
 }
 
-/** Stores something of each kind in a folder, or opens what is there, and prints what it has. */
+/** A program that stores a value of each type in a data directory, or opens an existing one, and prints the contents. */
 const keeper = `
 import { counter, createNode, lastWriterMap, orSet, register } from '@hearsay/node'
 const [dataDir, step] = process.argv.slice(2)
@@ -142,7 +142,7 @@ await node.close()
 process.exit()
 `
 
-/** What the released packages stored in a data directory is there for today's. */
+/** Checks that the current packages can read a data directory written by the released packages. */
 export async function checkStored(earlier, today, work, what) {
   await check(`today's packages open what ${what} stored`, () => {
     const dataDir = join(work, 'kept')

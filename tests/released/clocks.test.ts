@@ -1,4 +1,4 @@
-// Goal: members of the released commits do not notice that others compare clocks. Method: their real code, on a network in memory.
+// Goal: released members are unaffected when other members compare clocks. Method: their real code, on an in-memory network.
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, type HearsayNode, memoryNetwork, register } from '../../apps/node/src/index.ts'
 import { nodeSystem } from '../../packages/membership/src/index.ts'

@@ -103,23 +103,26 @@ describe.each([
   ['addca39', 'today'],
   ['today', 'addca39'],
 ] as const)('a log that was written by %s and is read by %s', (writer, reader) => {
-  it.each(['snapshot', 'full state'])('removes deleted keys from a stale store after it arrives in a %s', async (way) => {
-    const { world, released, options, tell, old: stale } = await stores('addca39')
-    const versions = { today: { KvStore, register }, addca39: released }
-    const deleter = new versions[writer].KvStore(options('deleter'))
-    await tell(stale, deleter)
-    await deleter.delete('deleted')
-    await deleter.update('cleared', versions[writer].register, (state) => state.clear())
-    await advance(world, ABSENCE_MS)
-    // The tombstones are gone, so only the log knows of the deletions.
-    expect(deleter.keys()).toEqual(['kept'])
-    const warnings: unknown[] = []
-    const logger = { warn: (message: string) => void warnings.push(message) }
-    const successor = new versions[reader].KvStore({ ...options('successor'), logger })
-    if (way === 'snapshot') successor.restore(deleter.snapshot())
-    else await tell(deleter, successor)
-    expect(liveKeys(stale)).toEqual(['kept', 'deleted', 'cleared'])
-    await tell(stale, successor)
-    expect([liveKeys(successor), warnings]).toEqual([['kept'], []])
-  })
+  it.each(['snapshot', 'full state'])(
+    'removes deleted keys from a stale store after it arrives in a %s',
+    async (way) => {
+      const { world, released, options, tell, old: stale } = await stores('addca39')
+      const versions = { today: { KvStore, register }, addca39: released }
+      const deleter = new versions[writer].KvStore(options('deleter'))
+      await tell(stale, deleter)
+      await deleter.delete('deleted')
+      await deleter.update('cleared', versions[writer].register, (state) => state.clear())
+      await advance(world, ABSENCE_MS)
+      // The tombstones are gone, so only the log knows of the deletions.
+      expect(deleter.keys()).toEqual(['kept'])
+      const warnings: unknown[] = []
+      const logger = { warn: (message: string) => void warnings.push(message) }
+      const successor = new versions[reader].KvStore({ ...options('successor'), logger })
+      if (way === 'snapshot') successor.restore(deleter.snapshot())
+      else await tell(deleter, successor)
+      expect(liveKeys(stale)).toEqual(['kept', 'deleted', 'cleared'])
+      await tell(stale, successor)
+      expect([liveKeys(successor), warnings]).toEqual([['kept'], []])
+    },
+  )
 })

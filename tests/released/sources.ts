@@ -22,13 +22,13 @@ export function packagesAt(commit: string): string {
   return folder
 }
 
-/** Imports a package of a release, such as `kv`. `Exports` is today's type of the part that the caller uses. */
+/** Imports a package of a release, such as `kv`. `Exports` is the current type of the part that the caller uses. */
 export function importReleased<Exports>(release: Release, name: string): Promise<Exports> {
   const root = checkoutRoot()
   const folder = packagesAt(RELEASED_COMMITS[release])
   const file = join(folder, `${name}-exports.mjs`)
   const flags = ['--bundle', '--platform=node', '--format=esm', '--conditions=@hearsay/source', '--log-level=error']
-  // The command and not the library, because the simulator bundles this module.
+  // Uses the command instead of the library, because the simulator bundles this module.
   if (!existsSync(file))
     intoPlace(file, (fresh) =>
       execFileSync(join(root, 'node_modules', '.bin', 'esbuild'), [...flags, `--outfile=${fresh}`], {
@@ -40,7 +40,7 @@ export function importReleased<Exports>(release: Release, name: string): Promise
   return import(pathToFileURL(file).href)
 }
 
-/** Makes a file or folder atomically. Another run may be making the same: each has its own, and either may take the name. */
+/** Creates a file or folder atomically. Concurrent runs each build a temporary copy, and any of them may win the rename. */
 export function intoPlace(path: string, make: (fresh: string) => void): void {
   mkdirSync(dirname(path), { recursive: true })
   const fresh = `${path}.${randomUUID()}`

@@ -56,7 +56,7 @@ describe.each(RELEASES)('with a store of %s', (release) => {
     await exchange(...all)
     await clearer.count((c) => c.clear())
     await adder.count((c) => c.add(100))
-    // The two changes meet on the old member first.
+    // The two changes are merged on the released member first.
     await exchange(old, clearer)
     await exchange(...all)
     expect(all.map(({ value }) => value)).toEqual([100, 100, 100])

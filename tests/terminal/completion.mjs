@@ -1,5 +1,5 @@
-// What TAB does in the real shells: bash, zsh and fish complete commands, names that a daemon knows, flags and files.
-// Installs what is missing where apt-get may be used. Ends with "N passed, N failed".
+// Tests tab completion of commands, names known to a daemon, flags and files in real bash, zsh and fish. Installs missing shells if
+// apt-get may be used. Ends with "N passed, N failed".
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -22,7 +22,7 @@ try {
   env.PATH = `${programs()}${delimiter}${process.env.PATH}`
   writeFileSync(join(folder, 'gossip.keys'), '')
 
-  // Each line, and what it comes to when TAB is pressed behind it.
+  // Each input line, with its expected completion.
   const lines = [
     ['hearsay keyg', 'hearsay keygen'],
     ['hearsay kv del', 'hearsay kv delete'],
@@ -67,7 +67,7 @@ function zsh(typed) {
   return /<<(.*)>>/.exec(stdout)?.[1]?.trimEnd()
 }
 
-/** The same through readline. */
+/** Types a line and TAB into an interactive bash, and reads the result from readline. */
 function bash(typed) {
   const script = `
     eval "$(hearsay completion bash)"
@@ -86,7 +86,7 @@ function bash(typed) {
   return /<<(.*)>>/.exec(stdout)?.[1]?.trimEnd()
 }
 
-/** fish says itself what it would offer for a line. */
+/** Completes a line with fish's `complete -C`, which lists the candidates directly. */
 function fish(typed) {
   const script = 'hearsay completion fish | source; complete -C $argv[1]'
   const { stdout } = spawnSync('fish', ['--no-config', '-c', script, typed], { env, cwd: folder, encoding: 'utf8' })
@@ -95,7 +95,7 @@ function fish(typed) {
   return typed.replace(/\S*$/, offered[0].split('\t')[0])
 }
 
-/** A folder with both programs, as an installation has them. */
+/** Creates both executables in a folder, as an installation does. */
 function programs() {
   for (const name of ['hearsay', 'hearsayd']) {
     const file = join(folder, name)
@@ -108,7 +108,7 @@ function programs() {
   return folder
 }
 
-/** A daemon that takes part in a ring. */
+/** Starts a daemon that joins a ring. */
 async function start() {
   const flags = [
     '-memberlist.bind-addr=127.0.0.1',

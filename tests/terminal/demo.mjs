@@ -22,7 +22,7 @@ const ended = new Promise((resolve) => terminal.once('exit', resolve))
 let passed = 0
 let failed = 0
 
-/** The picture as it is now. */
+/** Returns the current contents of the screen. */
 const picture = () => stripVTControlCharacters(drawn.slice(drawn.lastIndexOf('\x1b[H'))).replaceAll('\r', '')
 
 async function see(what, pattern) {
@@ -63,7 +63,7 @@ const members = () =>
   execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' })
     .split('\n')
     .filter((line) => line.includes(join(bundle, 'member.js')))
-// The system may take a moment to end them.
+// The member processes may take a moment to exit.
 for (let rounds = 0; rounds < 200 && members().length > 0; rounds++)
   await new Promise((resolve) => setTimeout(resolve, 50))
 check('no member process is left', members().length === 0)

@@ -1,11 +1,11 @@
 /**
- * A service with one leader: the living member with the lowest name gives out tickets, and the others ask it. All members know the last number
- * before it is given out, so that the next leader continues from there.
+ * A service with one leader: the live member with the lowest name issues tickets, and the others request them from it. Every member learns
+ * a number before it is issued, so that the next leader continues from there.
  */
 import { Memberlist } from '@hearsay/membership'
 import { Format, Messaging } from '@hearsay/messaging'
 
-/** Until the leader is looked for again. */
+/** Delay before a failed request looks up the leader again. */
 const RETRY_MS = 100
 
 const encode = (number) => ({ format: Format.bytes, bytes: new TextEncoder().encode(number) })
@@ -39,7 +39,7 @@ export class TicketOffice {
     return this.#list.address
   }
 
-  /** The living members by name, this one among them. Suspected members count, because they may be alive. */
+  /** The live members, including this one, sorted by name. Suspected members count, because they may be alive. */
   get #living() {
     const living = this.#list.members().filter(({ status }) => status === 'alive' || status === 'suspect')
     return living.map(({ name }) => name).sort()
@@ -61,13 +61,13 @@ export class TicketOffice {
     return this.#list.close()
   }
 
-  /** A number that is given out once. */
+  /** Returns a ticket number that is issued only once. */
   async ticket() {
     while (!this.#messaging.isClosed)
       try {
         return decode(await this.#messaging.request(this.leader, 'ticket', encode(0)))
       } catch {
-        // The leader has died, or leads no more. Membership will name the next one.
+        // The leader has died or is no longer the leader. Retry once membership has determined the next one.
         await new Promise((resolve) => this.#clock.arm(RETRY_MS, resolve))
       }
   }

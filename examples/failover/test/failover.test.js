@@ -1,4 +1,4 @@
-/** Three members of the service in a simulated world, whose time passes at once. */
+/** Tests three members of the service in a simulated world on virtual time. */
 import { World } from '@hearsay/simulator'
 import { afterEach, describe, expect, it } from 'vitest'
 import { TicketOffice } from '../src/ticket-office.js'
@@ -44,7 +44,7 @@ describe('when the leader crashes', () => {
     const [anna, bert, cora] = offices
     const first = await world.finish(Promise.all([anna, bert, cora, cora].map((office) => office.ticket())))
     anna.crash()
-    // Asked while there is no leader, and answered by the next one.
+    // These requests are made while there is no leader, and the next leader answers them.
     const second = await world.finish(Promise.all([bert, cora, bert].map((office) => office.ticket())))
     const all = [...first, ...second]
     expect(new Set(all).size).toBe(all.length)
@@ -57,7 +57,7 @@ describe('when the leader crashes', () => {
     const [anna, bert, cora] = offices
     network.cut(anna.address, bert.address, 'both')
     await world.advance(20_000)
-    // Cora reaches both, and relays their pings, so that no member is found dead.
+    // Cora reaches both members and relays their pings, so neither is declared dead.
     expect(offices.map(({ leader }) => leader)).toEqual(['anna', 'anna', 'anna'])
     network.heal()
     expect(await world.finish(cora.ticket())).toBe(1)

@@ -63,7 +63,7 @@ console.log(
 const stop = new AbortController()
 void flags.follow((name, on) => console.error(`${node.name}: ${name} is ${on ? 'on' : 'off'}`), stop.signal)
 
-// Sends the last changes, and tells the others that this process leaves.
+// On a signal, sends the last changes and notifies the other members that this process is leaving.
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, async () => {
     stop.abort()

@@ -11,7 +11,7 @@ export class Flags {
     this.#node = node
   }
 
-  /** Every flag with its value. Local: no network, no waiting. */
+  /** Returns every flag with its value, from the local replica. */
   all() {
     return Object.fromEntries(this.#node.kv.get(KEY, lastWriterMap) ?? [])
   }
@@ -21,8 +21,8 @@ export class Flags {
   }
 
   /**
-   * Sets a flag here at once, and elsewhere by gossip. With a `share` of the members to wait for, returns which of them have it within
-   * `timeoutMs`.
+   * Sets a flag locally at once; gossip spreads it to the other members. If `share` is a fraction of the members to wait for, reports
+   * which of them received the change within `timeoutMs`.
    */
   async set(name, value, { share = 0, timeoutMs = 5000 } = {}) {
     const { change } = await this.#node.kv.update(KEY, lastWriterMap, (flags) => flags.set(name, value))
@@ -35,7 +35,7 @@ export class Flags {
     return this.#wait(change, share, timeoutMs)
   }
 
-  /** Calls back with the name of each flag that changes, here or anywhere, until the signal aborts. */
+  /** Calls `onChange` with the name of each flag that changes on any member, until the signal aborts. */
   async follow(onChange, signal) {
     for await (const { change } of this.#node.kv.watch(KEY, { signal }))
       for (const [name] of change.written.entries()) onChange(name, this.isOn(name))

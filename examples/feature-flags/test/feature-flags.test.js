@@ -40,7 +40,7 @@ async function start(name, ...options) {
   return { name, gossip, ask, flags: () => ask('/flags'), kill: (signal) => child.kill(signal), ended, log: () => log }
 }
 
-/** A process that is killed has what it saved last: the service saves several times a second. */
+/** Waits for the next save, because a killed process keeps only saved state. The service saves several times a second. */
 const saved = () => new Promise((resolve) => setTimeout(resolve, 500))
 
 it('three processes share flags, including after one is killed and after one leaves', async () => {
@@ -48,14 +48,14 @@ it('three processes share flags, including after one is killed and after one lea
   const [b, c] = await Promise.all([start('b', '--join', a.gossip), start('c', '--join', a.gossip)])
   await expect.poll(async () => (await c.ask('/members')).length, { timeout: 10_000 }).toBe(3)
 
-  // With `wait`, all processes have the flag when the answer comes.
+  // With `wait`, all processes have the flag by the time the response arrives.
   const { proven } = await a.ask('/flags/new-checkout?wait=1', 'PUT')
   expect(proven.sort()).toEqual(['b', 'c'])
   for (const each of [a, b, c]) expect(await each.flags()).toEqual({ 'new-checkout': true })
   expect(await b.ask('/flags/nothing')).toEqual({ on: false })
   await expect.poll(() => c.log()).toContain('c: new-checkout is on')
 
-  // Of two changes at the same time, none is lost.
+  // Neither of two concurrent changes is lost.
   await Promise.all([b.ask('/flags/from%20b', 'PUT'), c.ask('/flags/from-c', 'PUT')])
   const all = { 'from b': true, 'from-c': true, 'new-checkout': true }
   for (const each of [a, b, c]) await expect.poll(each.flags, { timeout: 10_000 }).toEqual(all)
@@ -91,7 +91,7 @@ it('the three services of compose.yaml form a cluster regardless of start order'
   const compose = readFileSync(join(home, 'compose.yaml'), 'utf8')
   const services = [...compose.matchAll(/^ {2}(\w+):\n.*\n {4}command: node \/app\/flag-service\.js (.+)$/gm)]
   expect(services.map(([, name]) => name)).toEqual(['shop', 'billing', 'mail'])
-  // Containers have names, and these processes have ports instead.
+  // The container host names are replaced with loopback ports.
   const ports = Object.fromEntries(await Promise.all(services.map(async ([, name]) => [name, await freePort()])))
   const started = await Promise.all(
     services.map(([, name, command]) => {

@@ -8,10 +8,10 @@ import { readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 
 const SETTLED_AFTER_MS = 2000
-/** A killed process does not log its end. One that logs nothing for so long has ended, since there are several jobs a second. */
+/** Silence after which a process counts as dead. A killed process logs no exit, and a live one logs several jobs a second. */
 const GONE_AFTER_MS = 3000
 
-/** The times, as `[from, to]`, in which all living processes had agreed for long enough. */
+/** Returns the `[from, to]` intervals in which all live processes had agreed on the ring for long enough. */
 export function quietTimes(entries) {
   const quiet = []
   const reports = new Map()
@@ -24,7 +24,7 @@ export function quietTimes(entries) {
     if (event === 'exit') reports.delete(by)
     else if (event === 'ring') reports.set(by, JSON.stringify([hash, working]))
     const [first, ...others] = reports.values()
-    // A process that reported no ring is not needed for an agreement. Its jobs are checked all the same.
+    // Agreement ignores a process that reported no ring. Its jobs are still checked.
     const on = others.every((report) => report === first) ? first : undefined
     if (on === agreed.on) continue
     close(at)
@@ -52,7 +52,7 @@ export function runsOf(entries) {
   return runs
 }
 
-/** Pairs of runs of one job that overlapped in a quiet time. */
+/** Returns the pairs of runs of the same job that overlapped while the ring was stable. */
 export function doubleRuns(entries) {
   const quiet = quietTimes(entries)
   const byJob = new Map()
@@ -74,7 +74,7 @@ export const merged = (...logs) =>
     .map((line) => JSON.parse(line))
     .sort((a, b) => a.at - b.at)
 
-/** The same, with an exit for each killed process. */
+/** Returns the log entries with an exit entry added for each killed process. */
 export function withExits(entries) {
   const last = new Map(entries.map((entry) => [entry.by, entry]))
   const killed = [...last.values()].filter(

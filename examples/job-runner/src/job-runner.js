@@ -5,7 +5,7 @@ export class JobRunner {
   #jobs
   #run
   #everyMs
-  /** What runs now, by job: how to stop it, and its result. */
+  /** The running jobs by name, each with its abort controller and its result. */
   #running = new Map()
   #timer
 
@@ -31,7 +31,7 @@ export class JobRunner {
       if (this.#ring.owns(job)) this.#once(job).catch((error) => console.error(`${job} failed: ${error.message}`))
   }
 
-  /** Runs a job. Whoever asks for it meanwhile gets the same result. */
+  /** Runs a job. Concurrent callers share the run and its result. */
   #once(job) {
     if (!this.#running.has(job)) {
       const stop = new AbortController()

@@ -31,7 +31,7 @@ export class NightlyJob {
     await this.#ended
   }
 
-  /** The first call comes at once, and makes up for the latest night if no process was running then. */
+  /** Runs the job on each tick. The first tick is immediate, and catches up on the latest night if no process was running then. */
   async #work() {
     const { signal } = this.#closing
     const options = { everyMs: this.#nightMs, onCrash: 'retry', onOverlap: 'wait' }

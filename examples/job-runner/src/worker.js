@@ -52,7 +52,7 @@ const runner = new JobRunner(node, ring, {
   run: async (job, signal) => {
     const run = ++runs
     log('start', { job, run })
-    // In place of real work.
+    // A delay stands in for real work.
     await sleep(20 + Math.random() * 80, undefined, { signal }).catch(() => {})
     log('end', { job, run })
     return `${job} ran on ${node.name}`
@@ -60,7 +60,7 @@ const runner = new JobRunner(node, ring, {
 })
 await runner.start()
 
-/** With a database there is a nightly job, too. */
+/** The nightly job runs only if a database is configured. */
 const nightly = []
 if (values.database) {
   const pool = new pg.Pool({ connectionString: values.database })
@@ -71,7 +71,8 @@ if (values.database) {
     leaseMs: Number(values.lease),
     run: async ({ tick, attempt, fence }) => {
       log('night', { tick, attempt, fence })
-      // In place of real work. It ignores its signal and continues after the lease has ended, but cannot complete the night then.
+      // A delay stands in for real work. It ignores its signal and continues after the lease has ended, but cannot complete the night
+      // then.
       await sleep(20 + Math.random() * 180)
       return `attempt ${attempt} on ${node.name}`
     },

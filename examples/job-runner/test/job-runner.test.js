@@ -52,7 +52,7 @@ const runsSince = (at) => runsOf(log()).filter(({ from }) => from >= at)
 const ownersSince = (at) => new Set(runsSince(at).map(({ by }) => by))
 const jobsSince = (at) => new Set(runsSince(at).map(({ job }) => job))
 const quietMs = () => quietTimes(log()).reduce((sum, [from, to]) => sum + to - from, 0)
-/** The longest time in which a process did not run, on a busy machine. Everything is later by as much. */
+/** The longest gap between log entries, which measures scheduling delays on a busy machine. Deadlines are extended by it. */
 const longestGap = (entries) => Math.max(...entries.slice(1).map(({ at }, index) => at - entries[index].at), 0)
 
 it('runs each job on its owner and never concurrently, including after a kill and a leave', async () => {
@@ -69,7 +69,7 @@ it('runs each job on its owner and never concurrently, including after a kill an
   await expect.poll(() => jobsSince(settled).size, { timeout: 30_000 }).toBe(JOBS)
   expect([...ownersSince(settled)].sort()).toEqual(['a', 'b', 'c'])
 
-  // Any process can ask for a run, and the owner does it.
+  // Any process can request a run, which the owner executes.
   const { stdout } = await promisify(execFile)(process.execPath, [join(bundle, 'run-job.js'), 'job-7', a.gossip])
   const ownerOf7 = runsSince(settled).find(({ job }) => job === 'job-7').by
   expect(stdout).toBe(`job-7 ran on ${ownerOf7}\n`)

@@ -1,4 +1,4 @@
-// Goal: the owner runs a job once, however many ask for it meanwhile, and all get its result.
+// Goal: concurrent requests for a job cause one run on its owner, and all of them receive its result.
 import { createNode, memoryNetwork } from '@hearsay/node'
 import { afterEach, expect, it } from 'vitest'
 import { JobRunner } from '../src/job-runner.js'

@@ -37,7 +37,7 @@ const database = new Database(values.data)
 const rooms = await shardedState(node, 'rooms', {
   load: (id) => database.load(id),
   save: (id, room) => database.save(id, room),
-  // These run on the process that holds the room, one at a time.
+  // Methods run on the process that holds the room, one at a time.
   methods: {
     append: (room, op) => ({ position: room.ops.push(op) - 1, heldBy: node.name }),
     read: (room) => ({ ops: [...room.ops], heldBy: node.name }),

@@ -1,4 +1,4 @@
-// What needs a Chromium, apart from `npm test`: run by tests/browser/main.mjs.
+// Tests that need Chromium. They are not part of `npm test`; tests/browser/main.mjs runs them.
 import { defineConfig } from 'vitest/config'
 import { shared } from '../../../vitest.shared.ts'
 

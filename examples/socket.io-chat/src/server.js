@@ -16,16 +16,16 @@ const io = new Server(server, { adapter: createAdapter(node) })
 await io.of('/').adapter.init()
 await new Promise((resolve) => server.listen(Number(httpPort), '127.0.0.1', resolve))
 const url = `http://127.0.0.1:${server.address().port}`
-// Pages whose server has gone find another one in it.
+// Publishes this server's URL, so that pages can fail over to it when their own server is gone.
 await node.publish('chat', url)
 
-/** Tells the pages of this server who is there, on all servers. */
+/** Sends the list of users on all servers to the clients of this server. */
 async function tellWhoIsThere() {
   try {
     const people = (await io.fetchSockets()).map(({ data }) => data)
     io.local.emit('there', { servers: Object.fromEntries(node.published('chat')), people })
   } catch (error) {
-    console.error(`${name}: ${error.message}`) // a server is there, but did not answer in time
+    console.error(`${name}: ${error.message}`) // another server did not respond in time
   }
 }
 const somebodyChanged = () => {

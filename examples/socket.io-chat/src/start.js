@@ -1,4 +1,4 @@
-/** Starts two servers of the chat, each a process of its own. `--any-port`: on ports that are free. */
+/** Starts two chat servers as separate processes. With `--any-port` they listen on free ports. */
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 const isFree = process.argv.includes('--any-port')
 const script = fileURLToPath(new URL('server.js', import.meta.url))
 
-// A terminal tells Ctrl-C to all processes. This one ends after the servers.
+// The terminal sends SIGINT to the whole process group. This process ignores it, and exits after the servers.
 process.on('SIGINT', () => {})
 
 async function start(name, httpPort, gossipPort, ...join) {

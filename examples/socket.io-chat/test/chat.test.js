@@ -1,4 +1,4 @@
-// Goal: people on two servers are in one chat, which goes on when one server is killed. Method: the chat as a user starts it, and clients.
+// Goal: users on two servers share one chat, which survives a killed server. Method: real clients, and the chat as a user starts it.
 import { io } from 'socket.io-client'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { startChat } from './start-chat.js'
@@ -13,7 +13,7 @@ afterAll(async () => {
   await chat?.end()
 })
 
-/** Somebody who remembers what was said, and who was there last. */
+/** Connects a client that records the messages and the latest user list. */
 function enter(name, { url }) {
   const socket = io(url, { transports: ['websocket'], forceNew: true, reconnection: false, auth: { name } })
   sockets.push(socket)

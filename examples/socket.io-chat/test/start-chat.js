@@ -1,11 +1,11 @@
-// Runs the chat as a user does, from the sources as they are.
+// Bundles the chat from the current sources, and runs it as a user does.
 import { execFileSync, spawn } from 'node:child_process'
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 
 const home = join(import.meta.dirname, '..')
 
-/** Both servers, `{ name, url, pid }`, and a function that ends them. */
+/** Resolves with both servers, as `{ name, url, pid }`, and a function that stops them. */
 export async function startChat() {
   const bundle = join(home, 'node_modules', '.cache', `bundle-${process.pid}`)
   const tsup = join(home, 'node_modules', 'tsup', 'dist', 'cli-default.js')

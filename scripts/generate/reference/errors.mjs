@@ -1,4 +1,4 @@
-// The page of errors, made from the comments at the codes in the source: what happened, and after "Fix:" what to do.
+// Generates the errors page from the doc comments of the error codes. A comment gives the cause and, after "Fix:", the remedy.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,10 +7,10 @@ import { root } from '../../lock.mjs'
 import { declared } from '../../public-api.mjs'
 import { aligned } from '../table.mjs'
 
-/** Classes that most programs meet come first. */
+/** The most common error classes, which are listed first. */
 const first = ['NodeError', 'MessagingError', 'KvError', 'RingError']
 
-/** Lines of the page. Notes what is missing in the comments. */
+/** Returns the lines of the page, and adds incomplete comments to `problems`. */
 export function errorsPage({ checker, exports }, problems) {
   const [warningCode] = exports.get('@hearsay/runtime').filter(({ name }) => name === 'WarningCode')
   const warnings = codesOf(declared(checker, warningCode))
@@ -40,7 +40,7 @@ export function errorsPage({ checker, exports }, problems) {
     ]),
   ]
 
-  /** Exported classes of errors that have a code, with the entry points of each. */
+  /** Returns the exported error classes that have a code, each with its entry points. */
   function errorClasses() {
     const found = new Map()
     for (const [entry, symbols] of exports)

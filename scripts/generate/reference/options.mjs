@@ -1,4 +1,4 @@
-// The page of options, made from the parameters of the exported functions and classes, and from the profiles.
+// Generates the options page from the parameters of the exported functions and classes, and from the profiles.
 
 import { relative } from 'node:path'
 import ts from 'typescript'
@@ -7,7 +7,7 @@ import { declared, isOwn } from '../../public-api.mjs'
 import { importSource } from '../source.mjs'
 import { aligned } from '../table.mjs'
 
-/** Entry points that come first on the page. Whoever uses `@hearsay/node` needs none of the others. */
+/** Entry points that are listed first. Users of `@hearsay/node` do not need the remaining ones. */
 const firstEntries = [
   '@hearsay/node',
   '@hearsay/sharding',
@@ -15,18 +15,18 @@ const firstEntries = [
   '@hearsay/lease',
   '@hearsay/admin',
 ]
-/** Applications do not import these: parts of ours, and what only tests use. */
+/** Entry points that applications do not import: internal packages and test helpers. */
 const left = /^@hearsay\/(cli|config|daemon|runtime|simulator)$|\/(internal|laws|contract|test-kit|dump)$/
-/** What most programs call comes first. */
+/** The most commonly used exports, which are listed first. */
 const first = ['createNode', 'HearsayNode', 'KvStore', 'Ring']
-/** Written by programs rather than called. */
+/** Interfaces that applications implement rather than call. */
 const implemented = ['AdminNode', 'RingStore', 'SeedProvider', 'TransportSource']
-/** How objects are called in the manual. */
+/** The variable name that the manual uses for an instance of each type. */
 const objects = { HearsayNode: 'node', KvStore: 'node.kv', SerfNode: 'node.serf' }
 
 const { profiles } = await importSource('apps/node/src', 'options.ts')
 
-/** Lines of the page. Notes options whose comments say nothing. */
+/** Returns the lines of the page, and adds undocumented options to `problems`. */
 export function optionsPage({ checker, exports }, problems) {
   const told = new Map()
   const lines = [
@@ -66,7 +66,7 @@ export function optionsPage({ checker, exports }, problems) {
       signatures.flatMap((signature) => {
         const parameter = signature.parameters.at(-1)
         if (!parameter || !takesOptions(parameter) || isDeprecated(signature)) return []
-        // A parameter that is taken apart has no name.
+        // A destructured parameter has no name.
         const parameters = signature.parameters
           .map((each) => (each.name.startsWith('__') ? 'options' : each.name))
           .join(', ')
@@ -92,7 +92,7 @@ export function optionsPage({ checker, exports }, problems) {
     return [parameter, symbol, aliasSymbol].some((each) => /options$/i.test(each?.name))
   }
 
-  /** A row for each option, and for those of groups of options. */
+  /** Returns a table row for each option, including the options in nested groups. */
   function rowsOf(type, prefix, isOfNode) {
     return checker
       .getPropertiesOfType(type)
@@ -105,7 +105,7 @@ export function optionsPage({ checker, exports }, problems) {
         const shown = group.length > 0 ? 'object' : `\`${textOf(option, ofOption)}\``
         const required = option.flags & ts.SymbolFlags.Optional ? '' : 'required'
         const usual = (isOfNode && group.length === 0 && ofProfiles(path)) || standard || required
-        // What is written into a signature is explained by the comment of the call.
+        // An option that is declared inline in a signature is documented by the comment of the function.
         const isInline = option.declarations[0].parent.kind === ts.SyntaxKind.TypeLiteral && prefix === ''
         if (!takesUndefined(option))
           problems.push(`${placeOf(option)}: the type of ${path} needs "| undefined", for process.env.NAME`)
@@ -129,7 +129,7 @@ export function optionsPage({ checker, exports }, problems) {
       .replace(/(\d) (?=\d{3}\b)/g, '$1,')
   }
 
-  /** Plain objects of options, rather than something with behaviour. */
+  /** Whether a type is a plain options object, as opposed to an object with methods. */
   function isGroup(type) {
     const properties = checker.getPropertiesOfType(type)
     return (
@@ -143,7 +143,7 @@ export function optionsPage({ checker, exports }, problems) {
     )
   }
 
-  /** The type as it is written, unless it is taken from another one. */
+  /** Returns the type as written in the source. An indexed access type is resolved instead. */
   function textOf(option, type) {
     const written = option.declarations?.[0]?.type?.getText().replace(/\s+/g, ' ')
     return written && !written.includes("['")
@@ -178,7 +178,7 @@ const isDeprecated = (declaration) => (declaration.getJsDocTags?.() ?? []).some(
 
 const cell = (text) => text.replaceAll('|', '\\|').replace(/\s+/g, ' ')
 
-/** Comments say the default in a sentence of its own, which begins with that word. */
+/** Splits a comment into its meaning and its default, which is a separate sentence that begins with "Default". */
 function split(comment) {
   const sentences = comment.split(/(?<=\.) (?=[A-Z`])/)
   const isDefault = (sentence) => /^Defaults?\b/.test(sentence)
@@ -186,7 +186,7 @@ function split(comment) {
   return { meaning: sentences.filter((sentence) => !isDefault(sentence)).join(' '), standard: standard.join('; ') }
 }
 
-/** What the profiles set an option of `createNode` to: most of them, and then the others. `undefined` for what they do not set. */
+/** Formats the profiles' values of a `createNode` option: the most common one, then the exceptions. Returns `undefined` if it is unset. */
 function ofProfiles(path) {
   const names = new Map()
   for (const [name, profile] of Object.entries(profiles)) {

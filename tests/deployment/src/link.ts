@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 
 export class Link implements Disposable {
   targetPort = 0
-  /** For each direction of each flow. */
+  /** Bandwidth limit for each direction of each flow. */
   bytesPerMs = Number.POSITIVE_INFINITY
   readonly #server = createServer({ allowHalfOpen: true }, (near) => this.#forward(near))
   readonly #sockets = new Set<Socket>()
@@ -16,7 +16,7 @@ export class Link implements Disposable {
     return (this.#server.address() as AddressInfo).port
   }
 
-  /** The open flows carry nothing any more, not even a reset. New ones work. */
+  /** Silently drops all traffic of the open flows, without a reset. New flows are not affected. */
   dropFlows(): void {
     for (const socket of this.#sockets) this.#dropped.add(socket)
   }

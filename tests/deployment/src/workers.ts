@@ -17,7 +17,7 @@ export interface WorkerSettings {
 export interface Report {
   readonly name: string
   readonly address: string
-  /** Names of the members that are alive, the own one included. */
+  /** Names of the live members, including the worker itself. */
   readonly alive: readonly string[]
   readonly hasLeft: boolean
   /** Warnings, problems, and members that were reported as failed. */
@@ -47,7 +47,7 @@ export const reportsIn = (directory: string): Report[] =>
     .filter((name) => name.endsWith('.report'))
     .map((name) => JSON.parse(readFileSync(join(directory, name), 'utf8')) as Report)
 
-/** Waits until exactly `size` workers run, and each has these and no others as alive. Returns their reports. */
+/** Waits until exactly `size` workers are running and each sees exactly those as alive. Returns their reports. */
 export async function expectCluster(directory: string, size: number): Promise<Report[]> {
   const running = (): Report[] => reportsIn(directory).filter(({ hasLeft }) => !hasLeft)
   const seesAll = (): boolean[] => {

@@ -1,4 +1,4 @@
-// Goal: after `kill -9`, the snapshot and the deletion log in `dataDir` are those of one moment.
+// Goal: after `kill -9`, the snapshot and the deletion log in `dataDir` are consistent with each other.
 // Method: a process deletes numbered keys and counts them. It is killed at each kind of file change, and the count is compared with the log.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -11,7 +11,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { savedStoreOf } from '../../../packages/kv/src/internal.ts'
 
 const MOMENTS = [/\.log\.new$/, /\.log$/, /\.snapshot\.new$/, /\.snapshot$/]
-/** Renamed snapshots before the moment is awaited, so that each process saves something. */
+/** Number of completed saves before the kill, so that each process saves something. */
 const SAVES = 3
 
 it('a process killed during a save leaves a consistent snapshot and deletion log', async () => {

@@ -36,7 +36,7 @@ describe.concurrent('messaging between real processes', () => {
       await soon(async () => expect((await b.state()).heard.at(-1)).toBe(149))
       const { heard, events } = await b.state()
       const hasSessions = release !== '46ded5b'
-      // A release without sessions loses what was in flight when it was declared dead, and the sender is told of that.
+      // A release without sessions loses the messages in flight when it is declared dead, and the sender sees them as missed.
       expect(heard).toEqual(
         upTo(150).filter((number) => hasSessions || heard.includes(number) || !missed.includes(number)),
       )
@@ -102,7 +102,7 @@ describe.concurrent('messaging between real processes', () => {
     let passed = 0
     for (; !isDone; passed++) await pair.a.request('b', 'size', Uint8Array.of(1))
     expect(await large).toBe(20 * MiB)
-    // Each waits for one window of 512 KiB at most, which is a fortieth of the body.
+    // Each request waits for at most one 512 KiB window, which is 1/40 of the body.
     expect(passed).toBeGreaterThan(30)
   })
 

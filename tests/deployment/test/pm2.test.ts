@@ -10,11 +10,11 @@ import { buildWorker, expectCluster, reportsIn, type WorkerSettings } from '../s
 
 const pm2Program = createRequire(import.meta.url).resolve('pm2/bin/pm2')
 
-/** Runs commands of a PM2 daemon that reports to nobody, and that ends with the test. */
+/** Runs commands against a private PM2 daemon that makes no outside requests and is stopped after the test. */
 function privatePm2(settings: WorkerSettings): (...args: string[]) => Promise<unknown> {
   const home = join(settings.directory, 'pm2')
   mkdirSync(home)
-  // Without this file, PM2 takes the run for its first one and asks its maker for updates.
+  // Without this file, PM2 assumes a first run and checks online for updates.
   writeFileSync(join(home, 'touch'), '')
   const env = {
     PATH: process.env.PATH,

@@ -1,4 +1,4 @@
-/** What a connection between members may cost: twice the bytes may take little more than twice the work. */
+/** Checks that the cost of a connection is linear: twice the bytes may take little more than twice the work. */
 import { frame, message, request } from './connection-source.ts'
 import { Victim } from './connection-stage.ts'
 import { Finding } from './finding.ts'
@@ -6,7 +6,7 @@ import { bigEndian, concat } from './forms.ts'
 import { type Cost, measure } from './meter.ts'
 import type { Subject } from './subject.ts'
 
-/** As for streams, see cost-stage.ts. */
+/** Maximum factor by which the work may grow when the input doubles, as in cost-stage.ts. */
 const MAX_DOUBLING = 2.5
 const SMALL_BYTES = 100_000
 const MAX_ALLOCATED_PER_BYTE = 16
@@ -51,7 +51,7 @@ const cases: readonly {
 
 const SIZE = 4000
 
-/** Returns a line for each case, and throws broken rules through `attempt`. */
+/** Returns a report line for each case. Violations are thrown inside `attempt`. */
 export function connectionCosts(subject: Subject, attempt: (check: () => void) => void): readonly string[] {
   const lines: string[] = []
   for (const { name, pieceBytes, make } of cases)

@@ -1,29 +1,29 @@
-/** An endless supply of hostile connections between members, made by an encoder of its own. */
+/** Generates hostile connections between members, using an independent encoder. */
 import { createCipheriv } from 'node:crypto'
 import { labelBytes } from '@hearsay/wire'
 import { Damage } from './damage.ts'
 import { bigEndian, concat } from './forms.ts'
 import type { Random } from './random.ts'
 
-/** What both sides say in the handshake. */
+/** The hello messages that both sides send in the handshake. */
 export interface Hellos {
   readonly own: Uint8Array
   readonly other: Uint8Array
 }
 
-/** One connection: what is written on it, after its handshake. */
+/** The data that is written to one connection after its handshake. */
 export interface HostileConnection {
   readonly kind: ConnectionKind
   readonly isSealed: boolean
-  /** Whether its hello offers sessions. */
+  /** Whether the connection's hello offers sessions. */
   readonly hasSessions: boolean
-  /** Where one piece ends and the next begins, in order. */
+  /** Ascending offsets at which the bytes are split into chunks. */
   readonly cuts: readonly number[]
-  /** The bytes depend on the handshake when they are encrypted. */
+  /** Returns the bytes to write. Encrypted bytes depend on the handshake. */
   readonly bytes: (hellos: Hellos) => Uint8Array
-  /** Bodies that must arrive in this order, or the first of them if it is cut. `undefined`: any may. */
+  /** The bodies that must arrive in order, or a prefix of them if the connection is truncated. If `undefined`, any body may arrive. */
   readonly sent: readonly string[] | undefined
-  /** The same for packets of membership, which are not ordered with the other frames. */
+  /** The membership packets that must arrive, under the same rules as `sent`. They are not ordered relative to other frames. */
   readonly packets: readonly string[] | undefined
 }
 
@@ -47,14 +47,14 @@ const lottery = (Object.keys(weights) as ConnectionKind[]).flatMap((kind) =>
 
 export const LABEL = 'fuzz'
 export const KEY = new Uint8Array(32).fill(5)
-/** Names of requests that the victims answer; another one they do not. */
+/** The request names for which the members under test have handlers. */
 export const handlers = ['echo', 'wait'] as const
-/** Unknown kinds of frames are skipped, from here on. */
+/** The first unknown frame kind. Receivers skip frames of this and higher kinds. */
 const FIRST_UNKNOWN_KIND = 11
 const FIRST_UNKNOWN_KIND_WITH_SESSIONS = 19
-/** Stands for a gap among the bodies that arrive. */
+/** Marks a gap in the list of received bodies. */
 export const GAP = 'a gap'
-/** One byte more than a connection carries: it is dropped, and the connection goes on. */
+/** One byte above the packet limit of a connection. Such a packet is dropped, and the connection stays open. */
 const OVERSIZED_PACKET_BYTES = 64 * 1024 + 1
 const FLOOD_REQUESTS = 5000
 
@@ -85,7 +85,7 @@ export const withHeaders = (entries: readonly (readonly [string, string])[]): st
 
 const packet = (flags: number, body: Uint8Array): Uint8Array => frame(10, Uint8Array.of(flags), body)
 
-/** A batch as the side that dialled writes it; the first one has the number 1. */
+/** Encodes a batch as the dialling side writes it. Batches are numbered from 1. */
 export function batch(frames: Uint8Array, number: number, hellos: Hellos, key?: Uint8Array): Uint8Array {
   const body = key ? sealed(frames, hellos, number, key) : frames
   return concat(Uint8Array.of(key ? 1 : 0), bigEndian(body.length, 4), body)
@@ -103,7 +103,7 @@ function sealed(frames: Uint8Array, { own, other }: Hellos, count: number, key: 
   return concat(Uint8Array.of(1), nonce, cipher.update(frames), cipher.final(), cipher.getAuthTag())
 }
 
-/** Makes connections. */
+/** Generates hostile connections. */
 export class ConnectionSource {
   readonly #random: Random
   readonly #damage: Damage
@@ -121,7 +121,7 @@ export class ConnectionSource {
     const hasSessions = random.oneIn(2)
     const { all, sent, packets } = kind === 'flood' ? flood() : this.#batches(hasSessions)
     const cuts = Array.from({ length: random.below(6) }, () => random.below(3000)).sort((a, b) => a - b)
-    // Damage is random: it must be the same each time that the bytes are asked for.
+    // The random damage is applied once here, so that every call of `bytes` returns the same data.
     const plain = isSealed && kind !== 'wrong-key' ? all.map((each) => this.#spoil(kind, each)) : all
     const whole = isSealed ? undefined : this.#spoil(kind, batches(all))
     const isRead = kind === 'valid' || (kind === 'cut' && !isSealed)
@@ -160,7 +160,7 @@ export class ConnectionSource {
     }
   }
 
-  /** Everything that a member may say, and some things that it may not know yet. */
+  /** Generates batches with every valid kind of frame, and with some unknown kinds. */
   #batches(hasSessions: boolean): {
     readonly all: readonly Uint8Array[]
     readonly sent: readonly string[]
@@ -274,7 +274,7 @@ export class ConnectionSource {
 const chunk = (lane: number, totalBytes: number, offset: number, piece: Uint8Array): Uint8Array =>
   frame(12, Uint8Array.of(lane), bigEndian(totalBytes, 4), bigEndian(offset, 4), piece)
 
-/** Very many small requests. */
+/** Generates a flood of small requests. */
 function flood(): { readonly all: readonly Uint8Array[]; readonly sent: undefined; readonly packets: undefined } {
   const all = Array.from({ length: FLOOD_REQUESTS / 1000 }, (_, part) =>
     concat(...Array.from({ length: 1000 }, (_, index) => request(1 + part * 1000 + index, 'wait', new Uint8Array(0)))),

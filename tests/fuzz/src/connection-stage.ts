@@ -1,4 +1,4 @@
-/** Hostile connections against messaging, beside an honest one. */
+/** Fuzzes messaging with hostile connections, while a well-behaved connection must keep working. */
 import { Messaging, type MessagingHost } from '@hearsay/messaging'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
@@ -23,15 +23,15 @@ import { Progress } from './progress.ts'
 import { Random } from './random.ts'
 import type { Subject } from './subject.ts'
 
-/** One connection in so many is also read in one piece, which must come to the same. */
+/** Every Nth connection is also read as a single chunk, which must give the same result. */
 const COMPARE_EVERY = 4
-/** Answers to bytes that came: an error for each small request, and a confirmation. */
+/** Maximum response bytes per received byte. Allows for an error for each small request, and an acknowledgement. */
 const MAX_WRITTEN_PER_BYTE = 12
 const SMALL_BYTES = 1000
-/** An honest message after so many hostile connections. */
+/** Number of hostile connections between two checks of the well-behaved connection. */
 const HONEST_EVERY = 8
 
-/** `count` is in connections. Returns what to print. Throws a `Finding`. */
+/** Runs `count` hostile connections, and returns the report lines. Throws a `Finding` on failure. */
 export async function runConnections({ seed, count, untilMs, subject, say }: StageOptions): Promise<readonly string[]> {
   const source = new ConnectionSource(new Random(seed))
   const progress = new Progress('connections', say)
@@ -60,14 +60,14 @@ export async function runConnections({ seed, count, untilMs, subject, say }: Sta
 
 type Acceptor = Parameters<MessagingHost['acceptConnections']>[0]
 
-/** The other end of a connection. */
+/** The remote end of a connection. */
 class Line implements TransportStream {
   readonly remote = '10.0.0.9:7946'
   handler: StreamHandler | undefined
   writtenBytes = 0
   lastWritten = new Uint8Array(0)
   isOver = false
-  /** It was not ended by agreement, as it is after a `close` frame. */
+  /** Whether the stream was aborted, as opposed to closed gracefully after a `close` frame. */
   isDestroyed = false
   readonly #wrap: Subject['streamHandler']
 
@@ -94,7 +94,7 @@ class Line implements TransportStream {
   }
 }
 
-/** One member. Its turns end when it is told so, and time stands still. */
+/** The member under test. Its event-loop turns are driven manually, and its clock is frozen. */
 export class Victim {
   readonly messaging: Messaging
   readonly #acceptor: Acceptor
@@ -150,7 +150,7 @@ export class Victim {
     this.#honest = this.open('honest')
   }
 
-  /** Plays a connection to its end. Returns what it came to. */
+  /** Feeds a whole connection to the member, and returns a summary of the outcome. */
   async attack(connection: HostileConnection, cuts: readonly number[]): Promise<string> {
     const before = this.#drops()
     this.#received = []
@@ -160,7 +160,7 @@ export class Victim {
     try {
       let from = 0
       for (const to of [...cuts.filter((cut) => cut < bytes.length), bytes.length]) {
-        // The transport gives a piece away for good.
+        // Copies the chunk, because the transport transfers its ownership to the handler.
         line.handler!.onData(bytes.slice(from, to))
         from = to
       }
@@ -188,7 +188,7 @@ export class Victim {
     return outcome
   }
 
-  /** The other member goes on as if nothing had happened. */
+  /** Checks that the well-behaved connection still delivers messages. */
   async checkHonest(after: HostileConnection): Promise<void> {
     const { line, hellos } = this.#honest
     this.#received = []
@@ -209,11 +209,11 @@ export class Victim {
     throw new Finding(kind, `${what} (a ${connection.kind} connection)`, { stage: 'connections', input, as }, { cause })
   }
 
-  /** Another member connects to it. */
+  /** Opens an inbound connection from `member`. */
   open(member: string, hasSessions = false): { readonly line: Line; readonly hellos: Hellos } {
     const own = new Uint8Array(26)
     own[0] = 1
-    // It offers to carry packets, and perhaps sessions with headers.
+    // The hello offers to carry packets, and optionally sessions with headers.
     own[25] = hasSessions ? 7 : 1
     own.set(bigEndian(++this.#runs, 8), 1)
     const other = this.#acceptor.answer(member, own)!
@@ -226,7 +226,7 @@ export class Victim {
     return Array.from(this.messaging.metrics().drops, ([reason, count]) => `${reason} ${count}`)
   }
 
-  /** Handlers answer, and what waits is written. */
+  /** Runs event-loop turns, so that handlers respond and pending output is written. */
   async #turn(): Promise<void> {
     for (let rounds = 0; rounds < 3; rounds++) {
       await new Promise((resolve) => setImmediate(resolve))

@@ -1,4 +1,4 @@
-/** Responses of Consul through its client and into a replica: intact, with damaged bytes, and with fields of the wrong type. */
+/** Fuzzes the Consul client and a replica with responses that are intact, have damaged bytes, or have fields of the wrong type. */
 import { covers, type Snapshot } from '../../../packages/ring-stores/src/backend.ts'
 import { ConsulApi } from '../../../packages/ring-stores/src/consul/api.ts'
 import { RingStoreError } from '../../../packages/ring-stores/src/errors.ts'
@@ -12,13 +12,13 @@ import { Random } from './random.ts'
 import { assertSame, checkReplica, damaged, randomValues, SCOPE } from './stored-rings.ts'
 
 const TOKEN = 'a-secret-token'
-/** An error may quote a little of the response. */
+/** Maximum length of an error message, which may quote a short part of the response. */
 const MAX_MESSAGE_LENGTH = 2000
 const STATUSES = [204, 301, 400, 401, 403, 404, 413, 429, 500, 503]
 const WRONG_INDEXES = [undefined, '', ' ', '-1', '1.5', '1e3', '0x10', 'NaN', '1, 2', '18446744073709551615']
 const WRONG_FIELDS = [undefined, true, -1, 1.5, 2 ** 53, [], ['AA=='], {}, '*']
 
-/** Returns what to print. Throws a `Finding`. */
+/** Runs the Consul stage, and returns the report lines. Throws a `Finding` on failure. */
 export async function runConsul({ seed, count, untilMs, say }: StageOptions): Promise<readonly string[]> {
   const random = new Random(seed)
   const damage = new Damage(random)

@@ -3,10 +3,10 @@ import { compressLzw, fromHex } from '@hearsay/encoding'
 import { MAX_DECOMPRESSED_BYTES, MessageType } from '@hearsay/wire'
 import { bigEndian, compound, compress, compressWrapper, concat } from './forms.ts'
 
-/** One input of the table. */
+/** One worst-case input. */
 export interface CostCase {
   readonly name: string
-  /** A whole packet, or a stream with the size of its pieces. */
+  /** A whole packet, or a stream that is read in chunks of `pieceBytes`. */
   readonly input: Uint8Array
   readonly pieceBytes?: number
 }
@@ -15,7 +15,7 @@ const ascii = (text: string): Uint8Array => new TextEncoder().encode(text)
 const filled = (length: number, byte: number): Uint8Array => new Uint8Array(length).fill(byte)
 const repeated = (count: number, make: () => Uint8Array): Uint8Array[] => Array.from({ length: count }, make)
 
-/** A ping whose name is so many equal bytes. */
+/** Encodes a ping whose node name is `length` copies of `byte`. */
 const ping = (length: number, byte: number): Uint8Array =>
   concat(
     Uint8Array.of(MessageType.ping, 0x81, 0xa4),
@@ -25,31 +25,31 @@ const ping = (length: number, byte: number): Uint8Array =>
     filled(length, byte),
   )
 
-/** Compressed zeros without their End code: they expand, and then fail. */
+/** Compresses zeros and omits the LZW end code, so that decoding fails only after the expansion. */
 function endless(sizeBytes: number): Uint8Array {
   const data = compressLzw(filled(sizeBytes, 0))
   return compressWrapper(0, data.subarray(0, data.length - 4))
 }
 
-/** Compounds in compounds, all of them full of one smallest part. */
+/** Builds nested compound messages, each filled with copies of one minimal part. */
 function crowd(part: Uint8Array, ...counts: readonly number[]): Uint8Array {
   let inner = part
   for (const count of counts) inner = compound(repeated(count, () => inner))
   return inner
 }
 
-/** A map that announces very many fields and brings unknown ones of three bytes each. */
+/** Builds a map that declares a huge number of fields, and contains unknown fields of three bytes each. */
 const unknownFields = (bytes: number): Uint8Array =>
   concat(
     Uint8Array.of(0xdf, 0xff, 0xff, 0xff, 0xff),
     Uint8Array.from({ length: bytes }, (_, at) => [0xa1, 0x61, 0][at % 3]!),
   )
 
-/** A field with an array of arrays, each of one element: `depth` deep. */
+/** Builds a field with single-element arrays nested `depth` levels deep. */
 const deepValue = (depth: number): Uint8Array =>
   concat(Uint8Array.of(0, 0x81, 0xa1, 0x61), filled(depth, 0x91), Uint8Array.of(0))
 
-/** The same field over and over, each time with a text of one byte that is none. */
+/** Builds a ping that repeats one field `count` times, each time with one byte of invalid UTF-8. */
 function brokenNames(count: number): Uint8Array {
   const field = concat(Uint8Array.of(0xa4), ascii('Node'), Uint8Array.of(0xa1, 0xff))
   return concat(Uint8Array.of(MessageType.ping, 0xde), bigEndian(count, 2), ...repeated(count, () => field))
@@ -58,7 +58,7 @@ function brokenNames(count: number): Uint8Array {
 const pushPullHead = (nodes: number): Uint8Array =>
   concat(fromHex('0683a44a6f696ec2a54e6f646573ce'), bigEndian(nodes, 4), fromHex('ac5573657253746174654c656e00'))
 
-/** Packets. */
+/** The worst-case packets. */
 export const packetCases: readonly (() => CostCase)[] = [
   () => ({ name: 'a name of 1,300 letters', input: ping(1300, 0x61) }),
   () => ({ name: 'a name of 1,300 bytes that begin characters', input: ping(1300, 0xc2) }),
@@ -95,7 +95,7 @@ export const packetCases: readonly (() => CostCase)[] = [
   () => ({ name: 'arrays nested 60,000 deep', input: deepValue(60_000) }),
 ]
 
-/** Streams. In pairs: the second is twice as long, and may take little more than twice the work. */
+/** The worst-case streams, in pairs. The second is twice as long, and may take little more than twice the work. */
 export const streamCases: readonly (() => readonly [CostCase, CostCase])[] = [
   pair('a compressed message with unknown fields, byte by byte', 1, 5_000, (n) =>
     concat(Uint8Array.of(9), unknownFields(n)),

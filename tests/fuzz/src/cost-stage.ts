@@ -1,6 +1,5 @@
 /**
- * What one packet, or one stream, may cost at most, counted. The most expensive known inputs come first, then a sample
- * of what the sources make.
+ * Checks upper bounds on the counted cost of one packet or stream. The known worst cases run first, then a sample of generated inputs.
  */
 import { MAX_DECOMPRESSED_BYTES } from '@hearsay/wire'
 import { connectionCosts } from './connection-cost.ts'
@@ -15,25 +14,25 @@ import { checkStream } from './stream-check.ts'
 import { StreamSource } from './stream-source.ts'
 import type { Subject } from './subject.ts'
 
-/** Growing by doubling makes twice the last size, and the last may stand beside it. */
+/** Allocation limit for decompression. A doubling buffer allocates twice its final size in total, and one more copy is allowed. */
 const MAX_EXPANSION_ALLOCATED_BYTES = 3 * MAX_DECOMPRESSED_BYTES
-/** Arrays that are made for each byte that came, when nothing expands. */
+/** Maximum bytes allocated per input byte, for input that is not compressed. */
 const MAX_ALLOCATED_PER_BYTE = 16
-/** Steps of the cursors for each byte that is there to be read. */
+/** Maximum cursor steps per readable byte. */
 const MAX_STEPS_PER_BYTE = 8
-/** Exceptions of the text decoder: a few for a message are understandable, one for each character is not. */
+/** Maximum text decoder exceptions per message or drop. A few per message are acceptable, but one per character is not. */
 const MAX_TEXT_FAILURES_PER_OUTCOME = 4
-/** Twice the stream may take so much more work. */
+/** Maximum factor by which the work may grow when the stream doubles in length. */
 const MAX_DOUBLING = 2.5
-/** Work of this size is too small to be compared. */
+/** Step count below which the work is too small to compare. */
 const SMALL_STEPS = 1000
-/** What the sources' own streams expand to at most, bombs apart, with room for errors. */
+/** Upper bound, with a margin, on the decompressed size of generated streams other than compression bombs. */
 const SMALL_EXPANSION_BYTES = 512 * 1024
-/** What the sources make, measured. */
+/** Number of generated packets whose cost is measured. */
 const SAMPLED_PACKETS = 4000
 const SAMPLED_STREAMS = 4000
 
-/** Returns what to print, and every finding: one does not hide the others. */
+/** Returns the report lines and all findings. The stage continues after a finding. */
 export function runCosts(
   subject: Subject,
   seed: number,
@@ -99,7 +98,7 @@ function readPieces(subject: Subject, { input, pieceBytes = input.length }: Cost
   }).cost
 }
 
-/** The sources' own: lengths that lie must not make anything large. */
+/** Measures generated packets. A false length field must not cause a large allocation. */
 function samplePackets(subject: Subject, seed: number): void {
   const packets = new PacketSource(new Random(seed), Number.MAX_SAFE_INTEGER)
   for (let index = 0; index < SAMPLED_PACKETS; index++) {

@@ -1,4 +1,4 @@
-/** Responses of etcd, intact and damaged, in pieces of any size: through the framing, every decoder, a watch and a replica. */
+/** Fuzzes the etcd framing, every decoder, a watch and a replica with intact and damaged responses, in chunks of any size. */
 import { FieldWriter } from '@hearsay/encoding'
 import { EtcdError } from '../../../packages/etcd/src/errors.ts'
 import { AttemptFailure } from '../../../packages/etcd/src/failures.ts'
@@ -116,7 +116,7 @@ async function readWatch(random: Random, from: number, evidence: Evidence): Prom
   return read
 }
 
-/** Returns what to print. Throws a `Finding`. */
+/** Runs the etcd stage, and returns the report lines. Throws a `Finding` on failure. */
 export async function runEtcd({ seed, count, untilMs, say }: StageOptions): Promise<readonly string[]> {
   const random = new Random(seed)
   const damage = new Damage(random)

@@ -1,24 +1,24 @@
-/** Something that must not happen. */
+/** Failures that the fuzzer detects. */
 
-/** What failed: a rule of the decoder, or of the memory. */
+/** The kind of decoder or memory invariant that was violated. */
 export type FindingKind =
-  | 'escape' // an exception came out
+  | 'escape' // an unexpected exception escaped
   | 'wrong-message' // a message was read that was not sent, or one that was sent was not read
-  | 'too-many' // more messages and drops than any packet may bring
+  | 'too-many' // more messages and drops than any packet may produce
   | 'too-much' // more memory or work than the input may cost
-  | 'odd-outcome' // an outcome of a form that is not promised
-  | 'chunking' // another result for the same bytes in other pieces
-  | 'growth' // memory that does not come back
+  | 'odd-outcome' // an outcome that violates the contract
+  | 'chunking' // the result depends on how the input is split into chunks
+  | 'growth' // a memory leak
 
-/** What a finding was found with. */
+/** The input that caused a finding. */
 export interface Evidence {
   readonly stage: string
   readonly input: Uint8Array
-  /** How to read it: the receiver, or the role of the stream. */
+  /** The name of the receiver, or the stream role, with which the input was read. */
   readonly as: string
 }
 
-/** A broken rule, with the input that broke it. */
+/** An invariant violation, with the input that caused it. */
 export class Finding extends Error {
   readonly kind: FindingKind
   readonly evidence: Evidence | undefined
@@ -27,7 +27,7 @@ export class Finding extends Error {
     super(message, options)
     this.name = 'Finding'
     this.kind = kind
-    // A copy: sources reuse their buffers.
+    // Copies the input, because the generators reuse their buffers.
     this.evidence = evidence && { ...evidence, input: evidence.input.slice() }
   }
 }

@@ -1,27 +1,27 @@
-/** Whether memory does not grow, in a run of any length. */
+/** Detects memory leaks in a run of any length. */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { Finding } from './finding.ts'
 
-/** Growth of what is reachable between the first quarter of a run and the last that still counts as none. */
+/** Maximum growth of reachable memory between the first and the last quarter of a run. */
 export const MAX_HEAP_GROWTH_BYTES = 8 * 1024 * 1024
-/** The same of all memory of the process, which the allocator does not give back at once. */
+/** Maximum growth of RSS over the same period. It is larger, because the allocator does not return memory immediately. */
 export const MAX_RSS_GROWTH_BYTES = 96 * 1024 * 1024
-/** Samples of a run. The first ones are not judged: code is still being compiled. */
+/** Number of memory samples per run. The first ones are ignored, because code is still being compiled. */
 const SAMPLES = 40
 const WARM_UP_SAMPLES = 4
 
 setFlagsFromString('--expose-gc')
-/** Collects all garbage. */
+/** Forces a full garbage collection. */
 export const collect = runInNewContext('gc') as () => void
 
-/** Reachable bytes, and those of the process. */
+/** Reachable memory and RSS, in bytes. */
 interface Sample {
   readonly heap: number
   readonly rss: number
 }
 
-/** Memory over one run. */
+/** Tracks memory usage over one run. */
 export class Flatness {
   readonly #stage: string
   readonly #every: number
@@ -34,7 +34,7 @@ export class Flatness {
     this.#next = this.#every
   }
 
-  /** Looks, when it is time. */
+  /** Takes a memory sample if one is due. */
   at(done: number): void {
     if (done < this.#next) return
     this.#next = done + this.#every
@@ -43,7 +43,7 @@ export class Flatness {
     this.#samples.push({ heap: heapUsed + external, rss })
   }
 
-  /** In words. Throws a {@link Finding} when memory grew. */
+  /** Returns a summary line. Throws a {@link Finding} if memory grew beyond the limits. */
   judge(): string {
     const judged = this.#samples.slice(WARM_UP_SAMPLES)
     const quarter = Math.floor(judged.length / 4)

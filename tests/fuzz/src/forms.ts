@@ -1,9 +1,9 @@
-/** Bytes put together by hand: every form of MessagePack, wrappers in wrappers, and what expands. No encoder of ours makes them. */
+/** Builds raw inputs without the production encoder: every MessagePack format, nested wrappers, and compression bombs. */
 import { compressLzw, compressSnappy, fromHex } from '@hearsay/encoding'
 import { MessageType } from '@hearsay/wire'
 import type { Random } from './random.ts'
 
-/** All of some bytes, in one array. */
+/** Concatenates byte arrays. */
 export const concat = (...pieces: readonly Uint8Array[]): Uint8Array => new Uint8Array(Buffer.concat(pieces))
 
 const keys = [
@@ -12,12 +12,12 @@ const keys = [
   ...['UserMsgLen', 'UserStateLen', 'Vsn', 'node', 'seqno', 'Unknown', 'X'],
 ].map((key) => new TextEncoder().encode(key))
 
-/** Big-endian, in `width` bytes. */
+/** Encodes an integer in `width` big-endian bytes. */
 export function bigEndian(value: number, width: number): Uint8Array {
   return Uint8Array.from({ length: width }, (_, index) => Math.floor(value / 256 ** (width - 1 - index)) & 0xff)
 }
 
-/** Bytes behind the header of a raw string, a str8 or a bin, of any width. */
+/** Prefixes bytes with a MessagePack raw, str8 or bin header of random width. */
 function raw(random: Random, bytes: Uint8Array): Uint8Array {
   if (bytes.length < 32 && !random.oneIn(4)) return concat(Uint8Array.of(0xa0 | bytes.length), bytes)
   const [tag, width] = random.pick([
@@ -28,12 +28,12 @@ function raw(random: Random, bytes: Uint8Array): Uint8Array {
     [0xc6, 4],
     [0xdb, 4],
   ] as const)
-  // One time in ten the length lies.
+  // One header in ten declares a false length.
   const length = random.oneIn(10) ? random.edge() : bytes.length
   return concat(Uint8Array.of(tag), bigEndian(length, width), bytes)
 }
 
-/** Any value, nested up to `depth`. */
+/** Generates a random MessagePack value, nested up to `depth`. */
 function value(random: Random, depth: number): Uint8Array {
   switch (random.below(depth > 0 ? 9 : 7)) {
     case 0:
@@ -79,7 +79,7 @@ function value(random: Random, depth: number): Uint8Array {
   }
 }
 
-/** A map with any keys, in any order, some of them twice; its size may lie. */
+/** Generates a map with random, possibly duplicate keys. Its declared size may be false. */
 function map(random: Random, depth: number): Uint8Array {
   const count = random.below(9)
   const told = random.oneIn(8) ? random.edge() : count
@@ -92,26 +92,26 @@ function map(random: Random, depth: number): Uint8Array {
   return concat(head, ...entries)
 }
 
-/** A message of any type, made of any forms. */
+/** Generates a message with a random type and a random MessagePack map as its body. */
 export const formed = (random: Random): Uint8Array => concat(Uint8Array.of(random.below(14)), map(random, 3))
 
-/** Parts behind the lengths of a compound. */
+/** Encodes parts as a compound message. */
 export function compound(parts: readonly Uint8Array[]): Uint8Array {
   const lengths = parts.map((part) => bigEndian(part.length, 2))
   return concat(Uint8Array.of(MessageType.compound, parts.length), ...lengths, ...parts)
 }
 
-/** A compress message around data that is compressed already. */
+/** Wraps already compressed data in a compress message. */
 export function compressWrapper(algorithm: number, data: Uint8Array): Uint8Array {
   const head = concat(fromHex('0982a4416c676f'), Uint8Array.of(algorithm), fromHex('a3427566db'))
   return concat(head, bigEndian(data.length, 4), data)
 }
 
-/** A message, compressed. */
+/** Compresses a message with LZW (0) or snappy (1), and wraps it. */
 export const compress = (algorithm: 0 | 1, message: Uint8Array): Uint8Array =>
   compressWrapper(algorithm, algorithm === 0 ? compressLzw(message) : compressSnappy(message))
 
-/** Wrappers in wrappers around a message, up to 12 deep: more than may be. */
+/** Nests a message in up to 12 compound and compress wrappers, which exceeds the depth limit. */
 export function nested(random: Random, message: Uint8Array): Uint8Array {
   let inner = message
   for (let depth = 1 + random.below(12); depth > 0 && inner.length < 20_000; depth--) {
@@ -122,13 +122,13 @@ export function nested(random: Random, message: Uint8Array): Uint8Array {
   return inner
 }
 
-/** A small packet that becomes large: zeros, or a compound of empty parts, behind one or two compressions. */
+/** Builds a compression bomb: zeros, or a compound of empty parts, compressed once or twice. */
 export function bomb(random: Random, sizeBytes: number): Uint8Array {
   const zeros = new Uint8Array(sizeBytes)
   zeros[0] = random.pick([MessageType.user, MessageType.compound, MessageType.ping])
   const algorithm = random.pick([0, 1] as const)
   const once = compress(algorithm, zeros)
   const whole = random.oneIn(2) ? compress(0, once) : once
-  // Damaged ones cost as much as complete ones, and count as well.
+  // Half of the bombs are truncated. They cost as much to expand as complete ones, and must count against the limit too.
   return random.oneIn(2) ? whole : whole.subarray(0, whole.length - 1 - random.below(Math.min(20, whole.length - 1)))
 }

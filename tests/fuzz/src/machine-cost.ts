@@ -1,4 +1,4 @@
-/** What one push/pull may cost the machine: twice the entries may take little more than twice the work. */
+/** Checks that the cost of a push/pull in the state machine is linear: twice the entries may take little more than twice the work. */
 import { lan } from '@hearsay/membership'
 import { Machine } from '@hearsay/membership/internal'
 import { defaultVersions, type NodeState } from '@hearsay/wire'
@@ -6,9 +6,9 @@ import { Finding } from './finding.ts'
 import { measure } from './meter.ts'
 
 const ENTRIES = 2000
-/** As for streams, see cost-stage.ts. */
+/** Maximum factor by which the work may grow when the input doubles, as in cost-stage.ts. */
 const MAX_DOUBLING = 2.5
-/** Strangers' states in the order of their numbers. */
+/** The wire codes and names of the states in which unknown members are announced. */
 const states = [
   [0, 'alive'],
   [1, 'suspect'],
@@ -16,7 +16,7 @@ const states = [
   [3, 'left'],
 ] as const
 
-/** Returns a line for each case, and throws broken rules through `attempt`. */
+/** Returns a report line for each case. Violations are thrown inside `attempt`. */
 export function machineCosts(attempt: (check: () => void) => void): readonly string[] {
   const lines: string[] = []
   for (const [state, name] of states) {

@@ -1,4 +1,4 @@
-// Hostile bytes for everything that reads the network. Built first, since what members run is built, too.
+// Fuzzes all code that reads from the network. The fuzzer is bundled first, so that it runs built code as production does.
 //
 //   npm run fuzz [-- --packets N] [--chunks M] [--deep SHARE] [--seed S] [--minutes T] [--only LIST]
 //   npm run fuzz -- --replay HEX

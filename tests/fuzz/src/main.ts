@@ -1,4 +1,4 @@
-/** Runs what the command line asks for. */
+/** Runs the stages that the command line selects. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { toHex } from '@hearsay/encoding'
@@ -20,12 +20,12 @@ import { real } from './subject.ts'
 import { runTopics } from './topic-stage.ts'
 import { runValues } from './value-stage.ts'
 
-/** Longer inputs go into a file instead of onto the screen. */
+/** Maximum size of an input that is printed. Longer inputs are written to a file. */
 const MAX_PRINTED_BYTES = 1024
 
 const say = (line: string): void => console.log(line)
 
-/** The exit status: 0 when nothing was found, 1 when something was, 2 for a wrong command line. `folder` takes long inputs. */
+/** Returns the exit status: 0 for no findings, 1 for findings, 2 for invalid arguments. Long failing inputs are saved in `folder`. */
 export async function main(args: readonly string[], folder: string): Promise<number> {
   let options: Options
   try {
@@ -47,7 +47,7 @@ async function runRounds(options: Options, folder: string): Promise<number> {
   const { minutes } = options
   const untilMs = minutes === undefined ? Number.POSITIVE_INFINITY : performance.now() + minutes * 60_000
   const findings: Finding[] = []
-  // A promise that is not awaited may fail, too.
+  // An unhandled rejection is also a finding.
   process.on('unhandledRejection', (error) => {
     findings.push(new Finding('escape', `a promise that is not awaited: ${error}`, undefined, { cause: error }))
   })
@@ -124,7 +124,7 @@ function report({ kind, message, evidence, cause }: Finding, seed: number, stage
   say(`  again: npm run fuzz -- --seed ${seed} --only ${stage}`)
   if (!evidence) return
   const hex = toHex(evidence.input)
-  // `--replay` reads only what members send.
+  // `--replay` supports only traffic between members.
   if (stage === 'etcd' || stage === 'consul') return say(`  ${evidence.as}: ${hex}`)
   if (evidence.input.length <= MAX_PRINTED_BYTES) return say(`  ${evidence.as}: npm run fuzz -- --replay ${hex}`)
   mkdirSync(folder, { recursive: true })

@@ -1,4 +1,4 @@
-/** Hostile packets and streams against whole members, on a network in this process and in virtual time. */
+/** Fuzzes complete members with hostile packets and streams, on an in-memory network and virtual time. */
 import type { Transport, TransportStream } from '@hearsay/transport'
 import { Finding } from './finding.ts'
 import { Flatness } from './flatness.ts'
@@ -11,12 +11,12 @@ import { makeVictims, type Victim } from './victims.ts'
 import { World } from './world.ts'
 
 const ATTACKERS = 4
-/** Packets between two looks into the members. */
+/** Number of packets between two checks of the members' state. */
 const STATE_CHECK_EVERY = 500
-/** A stream is opened for so many packets. */
+/** Average number of packets sent for each stream that is opened. */
 const PACKETS_PER_STREAM = 8
 
-/** Returns what to print. Throws a `Finding`. */
+/** Runs the member stage, and returns the report lines. Throws a `Finding` on failure. */
 export async function runMembers({ seed, count, untilMs, say }: StageOptions): Promise<readonly string[]> {
   const world = new World(seed)
   const network = world.network()
@@ -36,7 +36,7 @@ export async function runMembers({ seed, count, untilMs, say }: StageOptions): P
     await finish(world, victims.peer.memberlist.join([victims.plain.memberlist.address]))
     let nextCheck = STATE_CHECK_EVERY
     while (sent < count && performance.now() < untilMs) {
-      // Mostly few at once, now and then more than one turn takes.
+      // Most bursts are small, but some exceed what one event-loop turn processes.
       const burst = random.oneIn(200) ? 1000 : 1 + random.below(8)
       for (let index = 0; index < burst; index++, sent++) attack.send(victims)
       if (random.below(PACKETS_PER_STREAM) < burst) attack.open(victims)
@@ -66,7 +66,7 @@ export async function runMembers({ seed, count, untilMs, say }: StageOptions): P
   }
 }
 
-/** The attackers: they send, dial, and answer those who dial them. */
+/** The hostile peers, which send packets, open streams, and respond to inbound streams. */
 class Attack {
   opened = 0
   answered = 0
@@ -113,10 +113,10 @@ class Attack {
     this.#speak(stream)
   }
 
-  /** Writes in pieces over some time; then ends, breaks off, or stays. */
+  /** Writes a hostile stream in delayed chunks, then ends it, aborts it, or leaves it open. */
   #speak(stream: TransportStream): void {
     const { bytes, cuts } = this.#streams.next()
-    // A copy: pieces are written later, when the source has gone on.
+    // Copies the bytes, because the chunks are written after the generator has reused its buffer.
     const own = bytes.slice()
     const pauseMs = this.#random.oneIn(4) ? this.#random.below(40) : 0
     let from = 0

@@ -1,4 +1,4 @@
-/** Messages with fields by chance: what an honest member could say, and what one that lies could. */
+/** Generates well-formed messages with random fields, both plausible and malicious. */
 import { decodeText, encodeText } from '@hearsay/encoding'
 import { defaultVersions, type NodeState, type PacketMessage, type StreamMessage } from '@hearsay/wire'
 import type { Random } from './random.ts'
@@ -25,14 +25,14 @@ function address(random: Random): Uint8Array | null {
 
 const port = (random: Random): number => (random.oneIn(8) ? random.edge() & 0xffff : 7946)
 const bytes = (random: Random): Uint8Array | null => (random.oneIn(3) ? null : random.bytes(random.below(60)))
-/** At times a wish to keep the stream open. */
+/** Occasionally adds a connection hello, which requests that the stream stay open. */
 const hello = (random: Random): { readonly connection?: Uint8Array } =>
   random.oneIn(4) ? { connection: random.bytes(1 + random.below(64)) } : {}
 const incarnation = (random: Random): number => (random.oneIn(3) ? random.edge() : random.below(1000))
 const versions = (random: Random): NodeState['versions'] =>
   random.oneIn(6) ? { ...defaultVersions, protocolMax: random.u32() & 0xff } : defaultVersions
 
-/** Any message of a packet. */
+/** Generates a random packet message. */
 export function packetMessage(random: Random): PacketMessage {
   const source = random.oneIn(2)
     ? { sourceAddress: address(random), sourcePort: port(random), sourceNode: name(random) }
@@ -88,7 +88,7 @@ function nodeState(random: Random): NodeState {
   }
 }
 
-/** Any message of a stream, requests and replies. */
+/** Generates a random stream message, either a request or a reply. */
 export function streamMessage(random: Random): StreamMessage {
   switch (random.below(6)) {
     case 0:

@@ -1,28 +1,28 @@
 /**
- * Counts work instead of timing it: bytes allocated, steps of the cursors, calls of the text decoder. The same input
- * counts the same on every machine, however busy.
+ * Counts work instead of timing it: allocated bytes, cursor steps and text decoder calls. The counts are deterministic, regardless of the
+ * machine and its load.
  *
- * `Uint8Array` is replaced while something is measured, and methods of prototypes are wrapped: what is measured runs
- * slower, and nothing else should run meanwhile.
+ * During a measurement, `Uint8Array` is replaced and prototype methods are wrapped. The measured code runs more slowly, and no other code
+ * should run at the same time.
  */
 import { ByteReader } from '@hearsay/encoding'
 
-/** What something cost. */
+/** The counted cost of an operation. */
 export interface Cost {
-  /** Bytes of all arrays that were made, views not counted. */
+  /** Total size of the allocated arrays, excluding views. */
   readonly allocatedBytes: number
-  /** The largest of them. */
+  /** Size of the largest allocated array. */
   readonly largestBytes: number
-  /** Reads of cursors, calls of the text decoder, and elements that searches through arrays looked at. */
+  /** Number of cursor reads, text decoder calls, and elements visited by array searches. */
   readonly steps: number
-  /** Calls that ended with an exception of the text decoder: each takes as long as a hundred characters. */
+  /** Number of text decoder calls that threw. Each takes as long as decoding about 100 characters. */
   readonly textFailures: number
 }
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 type AnyFunction = (this: unknown, ...args: unknown[]) => unknown
 
-/** Runs something and says what it cost. What it throws is thrown. */
+/** Calls `run`, and returns its result and its cost. Exceptions propagate. */
 export function measure<T>(run: () => T): { readonly cost: Cost; readonly result: T } {
   const cost: Mutable<Cost> = { allocatedBytes: 0, largestBytes: 0, steps: 0, textFailures: 0 }
   const restore = [meterArrays(cost), meterCursors(cost), meterText(cost), meterSearches(cost)]
@@ -74,7 +74,7 @@ const meterText = (cost: Mutable<Cost>): (() => void) =>
     }
   })
 
-/** Searches look at elements one by one. */
+/** Counts each element that an array search visits as one step. */
 function meterSearches(cost: Mutable<Cost>): () => void {
   const undo = [
     ...(['find', 'findIndex', 'filter', 'some', 'every'] as const).map((name) =>

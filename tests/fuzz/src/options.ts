@@ -1,7 +1,7 @@
-/** The command line. */
+/** Parses the fuzzer's command line. */
 import { parseArgs } from 'node:util'
 
-/** Parts of a run. */
+/** The stages of a run. */
 export const stages = [
   'packets',
   'streams',
@@ -19,17 +19,17 @@ export const stages = [
 /** See {@link stages}. */
 export type Stage = (typeof stages)[number]
 
-/** What was asked for. */
+/** The parsed command-line options. */
 export interface Options {
   readonly packets: number
   readonly chunks: number
   readonly connections: number
   readonly values: number
   readonly responses: number
-  /** Packets that go to whole members, and messages that go to stores, for each that is only decoded. */
+  /** Packets sent to complete members, and messages sent to stores, as a fraction of the packets that are only decoded. */
   readonly deep: number
   readonly seed: number
-  /** Rounds with further seeds until so much time is over; `undefined`: one round. */
+  /** Time for which rounds are repeated with new seeds. If `undefined`, one round runs. */
   readonly minutes: number | undefined
   readonly only: readonly Stage[]
   readonly replay: string | undefined
@@ -37,7 +37,7 @@ export interface Options {
   readonly help: boolean
 }
 
-/** What `--help` says. */
+/** The output of `--help`. */
 export const usage = `npm run fuzz -- [options]
   --packets N    hostile packets to decode (300000)
   --chunks M     hostile pieces of streams to read (50000)
@@ -51,7 +51,7 @@ export const usage = `npm run fuzz -- [options]
   --replay HEX   reads one input in every way; @FILE for a file of hex digits
   --planted      shows that faults put in on purpose are found`
 
-/** Throws an `Error` that says what is wrong. */
+/** Parses the arguments. Throws an `Error` that describes an invalid argument. */
 export function readOptions(args: readonly string[]): Options {
   const { values } = parseArgs({
     args: [...args],

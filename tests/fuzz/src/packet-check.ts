@@ -1,18 +1,18 @@
-/** What must hold for every datagram, whatever is in it. */
+/** Invariants that must hold for every datagram, regardless of its contents. */
 import { type DecodedPacket, type Drop, MAX_DECOMPRESSED_BYTES, type PacketMessage, Part } from '@hearsay/wire'
 import { Finding } from './finding.ts'
 import type { HostilePacket } from './packet-source.ts'
 import type { Subject } from './subject.ts'
 
 /**
- * Messages and refusals of one packet together. The largest datagram holds so many empty parts: none may bring more,
- * however far it expands, since each outcome costs its receiver memory and time.
+ * Maximum number of messages plus drops per packet, which is the number of empty parts that fit in the largest datagram. Decompression
+ * must not raise it, because each outcome costs the receiver memory and time.
  */
 export const MAX_OUTCOMES = 32_768
-/** A detail goes into logs. A label in it has 255 bytes, and JSON takes up to six letters for one. */
+/** Maximum length of a drop's detail, which is logged. It may quote a 255-byte label, at up to six JSON characters per byte. */
 const MAX_DETAIL_LETTERS = 2000
 
-/** Reads a packet as a member does, and checks what comes of it. Throws a {@link Finding}. */
+/** Decodes a packet as a member does, and checks the result. Throws a {@link Finding}. */
 export function checkPacket(subject: Subject, packet: HostilePacket): DecodedPacket {
   const decoded = read(subject, packet)
   const { messages, drops } = decoded
@@ -62,7 +62,7 @@ function payloadBytes(message: PacketMessage): number {
   }
 }
 
-/** Compared in their shortest form, which tells every message from every other. */
+/** Whether `messages` is a prefix of `sent`. Messages are compared by their canonical encoding, which is unique. */
 function isBeginning(messages: readonly PacketMessage[], sent: readonly Uint8Array[]): boolean {
   if (messages.length > sent.length) return false
   return messages.every((message, index) => Buffer.compare(new Part(message).bytes, sent[index]!) === 0)

@@ -1,4 +1,4 @@
-/** An endless supply of hostile datagrams, each with the receiver it is meant for and, where that is known, what it may say. */
+/** Generates hostile datagrams, each with its receiver configuration and, if known, the messages that it may decode to. */
 import { type Encryption, encodePacket, Keyring, labelHeader, type OpenOptions, Part, sealPacket } from '@hearsay/wire'
 import { Damage } from './damage.ts'
 import { bomb, formed, nested } from './forms.ts'
@@ -6,20 +6,20 @@ import { packetMessage } from './messages.ts'
 import { Pool } from './pool.ts'
 import type { Random } from './random.ts'
 
-/** Packets of which others are made. */
+/** Number of valid packets from which mutations are derived. */
 const CORPUS_SIZE = 2048
-/** What takes longer to make: forms put together by hand, wrappers in wrappers, encrypted packets. */
+/** Pool size for inputs that are expensive to generate: raw MessagePack, nested wrappers and encrypted packets. */
 const SPECIAL_SIZE = 512
 const LIFE = 1000
 
-/** A receiver. */
+/** A named receiver configuration. */
 export type Receiver = OpenOptions & { readonly name: string }
 
 const keys = [16, 24, 32].map((length) => new Uint8Array(length).fill(length))
 const encryption: Encryption = { keyring: new Keyring(keys) }
 const lenient: Encryption = { keyring: new Keyring(keys), verifyIncoming: false }
 
-/** Every kind of receiver. */
+/** The receiver configurations under test. */
 export const receivers = {
   plain: { name: 'plain', label: '', labelMode: 'strict' },
   labelled: { name: 'labelled', label: 'prod', labelMode: 'strict' },
@@ -30,18 +30,18 @@ export const receivers = {
 } as const satisfies Record<string, Receiver>
 const receiverList = Object.values(receivers)
 
-/** One datagram. */
+/** One generated datagram. */
 export interface HostilePacket {
   readonly kind: PacketKind
   readonly bytes: Uint8Array
   readonly receiver: Receiver
-  /** The messages that were put in, encoded: what is read must be a beginning of them. `undefined` when anything may come. */
+  /** The encoded original messages. The decoded messages must be a prefix of them. If `undefined`, any result is allowed. */
   readonly sent: readonly Uint8Array[] | undefined
-  /** Nothing was lost: all of `sent` must come. */
+  /** Whether the packet is intact, so that all of `sent` must be decoded. */
   readonly whole: boolean
 }
 
-/** How a packet is made, and how often. */
+/** The relative frequency of each way to generate a packet. */
 const weights = {
   valid: 60,
   flip: 240,
@@ -57,18 +57,18 @@ const weights = {
   sealed: 8,
   'sealed-noise': 4,
 } as const
-/** See {@link weights}; `bomb` is made once in so many packets, see {@link PacketSource}. */
+/** A key of {@link weights}, or `bomb`, which {@link PacketSource} generates at a fixed interval. */
 export type PacketKind = keyof typeof weights | 'bomb'
 const lottery = (Object.keys(weights) as (keyof typeof weights)[]).flatMap((kind) => Array(weights[kind]).fill(kind))
 
 interface Specimen {
   readonly parts: readonly Uint8Array[]
   readonly bytes: Uint8Array
-  /** A user message that stands alone ends where its packet ends: cut, it is another message. */
+  /** Whether the packet is a single user message. That has no length field, so truncating it yields another valid message. */
   readonly isBareUser: boolean
 }
 
-/** Makes packets. What it returns may be overwritten by the next call. */
+/** Generates hostile packets. Each result may be overwritten by the next call. */
 export class PacketSource {
   readonly #random: Random
   readonly #damage: Damage
@@ -79,7 +79,7 @@ export class PacketSource {
   readonly #bombEvery: number
   #made = 0
 
-  /** A packet that expands far is made once in `bombEvery` packets. */
+  /** One in `bombEvery` packets is a compression bomb. */
   constructor(random: Random, bombEvery = 50_000) {
     this.#random = random
     this.#damage = new Damage(random)
@@ -99,7 +99,7 @@ export class PacketSource {
     return this.#make(random.pick(lottery) as keyof typeof weights)
   }
 
-  /** Mostly small ones: the largest take as long as a hundred thousand packets. */
+  /** Picks the size of a bomb. Most are small, because a large one takes as long as 100,000 packets. */
   #bombBytes(): number {
     return this.#random.oneIn(20) ? 50_000_000 : 500_000
   }
@@ -160,7 +160,7 @@ export class PacketSource {
     const receiver = random.oneIn(2) ? receivers.labelled : receivers.moving
     const packet = this.#damage.join(labelHeader('prod'), bytes)
     if (random.oneIn(3)) return { kind: 'label', bytes: packet, receiver, sent: parts, whole: true }
-    // Cut, or with a header that lies.
+    // Either truncates the packet or corrupts its label header.
     if (random.oneIn(2) && !isBareUser) {
       const cut = packet.subarray(0, random.below(packet.length))
       return { kind: 'label', bytes: cut, receiver, sent: parts, whole: false }
@@ -173,7 +173,7 @@ export class PacketSource {
     return this.#random.oneIn(2) ? bytes : this.#damage.flip(bytes)
   }
 
-  /** Encrypted with the receiver's keys, or with one that it does not have. */
+  /** Encrypts a packet with the receiver's keys, or with a key that the receiver lacks. */
   #seal({ bytes, parts }: Specimen): HostilePacket {
     const random = this.#random
     const receiver = random.oneIn(2) ? receivers.sealed : receivers.lenient
@@ -200,7 +200,7 @@ export class PacketSource {
     const checksum = random.oneIn(6)
     const bytes = encodePacket(parts, { compression, checksum })
     const isBareUser = count === 1 && parts[0]!.message.type === 'user' && !checksum && bytes[0] === 8
-    // Copies: the bytes of a part are a view of a block that many share, and would keep it.
+    // Copies the bytes, because a part is a view of a shared block and would keep it alive.
     return { parts: parts.map((part) => part.bytes.slice()), bytes: bytes.slice(), isBareUser }
   }
 }

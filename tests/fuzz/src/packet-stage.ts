@@ -1,4 +1,4 @@
-/** Hostile datagrams through opening and decoding, as fast as they can be made. */
+/** Fuzzes packet decryption and decoding with hostile datagrams, at full speed. */
 
 import { Flatness } from './flatness.ts'
 import { checkPacket } from './packet-check.ts'
@@ -7,21 +7,21 @@ import { Progress } from './progress.ts'
 import { Random } from './random.ts'
 import type { Subject } from './subject.ts'
 
-/** How a stage runs. */
+/** The options of a stage. */
 export interface StageOptions {
   readonly seed: number
-  /** Packets, or chunks. */
+  /** Number of inputs to run, such as packets or chunks. */
   readonly count: number
-  /** Stops then, however much is done. `performance.now()`. */
+  /** Deadline on the `performance.now()` clock, at which the stage stops even if it is unfinished. */
   readonly untilMs: number
   readonly subject: Subject
   readonly say: (line: string) => void
 }
 
-/** Packets between two looks at the clock and the memory. */
+/** Number of packets between two checks of the deadline and of memory. */
 const BATCH = 256
 
-/** Returns what to print. Throws a `Finding`. */
+/** Runs the packet stage, and returns the report lines. Throws a `Finding` on failure. */
 export function runPackets({ seed, count, untilMs, subject, say }: StageOptions): readonly string[] {
   const source = new PacketSource(new Random(seed))
   const progress = new Progress('packets', say)

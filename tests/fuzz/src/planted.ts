@@ -1,6 +1,6 @@
 /**
- * Faults put in on purpose: each one is a wrong substitute for what is tested, and the fuzzer must find it. A fuzzer that
- * finds nothing has shown nothing until it has found these.
+ * Deliberately planted bugs. Each is a faulty replacement for the code under test, and the fuzzer must detect it. This shows that a run
+ * without findings is meaningful.
  */
 import { ByteReader, DecodeError } from '@hearsay/encoding'
 import type { StreamHandler } from '@hearsay/transport'
@@ -13,7 +13,7 @@ import { runStreams } from './stream-stage.ts'
 import { real, type StreamSubject, type Subject } from './subject.ts'
 import { runValues } from './value-stage.ts'
 
-/** One fault, and where and as what it must be found. */
+/** A planted bug, with the stage that must detect it and the accepted kinds of finding. */
 interface Planted {
   readonly name: string
   readonly subject: () => Subject
@@ -27,7 +27,7 @@ const withStream = (make: (reader: StreamSubject) => StreamSubject): Subject => 
   openStream: (options) => make(new StreamReader(options)),
 })
 
-/** Memory for what a length says, before it has come. */
+/** Planted bug: allocates memory for a declared length before the data has arrived. */
 function trusting(reader: StreamSubject): StreamSubject {
   let length = 0
   const start = new Uint8Array(64)
@@ -46,14 +46,14 @@ function trusting(reader: StreamSubject): StreamSubject {
   }
 }
 
-/** An error that is no decoder's comes out for one odd form. */
+/** Planted bug: throws a `TypeError` instead of a decode error for one unusual encoding. */
 function escaping(payload: Uint8Array): DecodedPacket {
   const decoded = decodePacket(payload)
   if (payload[0] === MessageType.nack && payload[1] === 0xc0) throw new TypeError('planted')
   return decoded
 }
 
-/** An error of the text decoder, handed on by a stream. */
+/** Planted bug: lets a decode error escape from a stream reader. */
 function escapingStream(reader: StreamSubject): StreamSubject {
   return {
     push: (chunk) => reader.push(chunk),
@@ -84,14 +84,14 @@ function leakingStreams(): Subject {
   })
 }
 
-/** Compounds inside compounds are read again for each level above them. */
+/** Planted bug: reports a huge number of drops for nested compounds, as if each level were decoded repeatedly. */
 function exploding(payload: Uint8Array): DecodedPacket {
   const { messages, drops } = decodePacket(payload)
   const isNested = payload[0] === MessageType.compound && drops.some(({ reason }) => reason === 'too-deep')
   return { messages, drops: isNested ? Array.from({ length: 100_000 }, () => drops[0]!) : drops }
 }
 
-/** What is missing at the end is taken for zeros. */
+/** Planted bug: pads a truncated packet with zeros. */
 function generous(payload: Uint8Array): DecodedPacket {
   const first = decodePacket(payload)
   if (!first.drops.some(({ reason }) => reason === 'truncated')) return first
@@ -100,7 +100,7 @@ function generous(payload: Uint8Array): DecodedPacket {
   return decodePacket(longer)
 }
 
-/** A stream that ends too early is taken for complete. */
+/** Planted bug: pads a truncated stream with zeros, and treats it as complete. */
 function generousStream(reader: StreamSubject): StreamSubject {
   return {
     push: (chunk) => reader.push(chunk),
@@ -112,7 +112,7 @@ function generousStream(reader: StreamSubject): StreamSubject {
   }
 }
 
-/** Each piece is read for itself. */
+/** Planted bug: loses chunks of three bytes, so that the result depends on chunk boundaries. */
 function forgetful(reader: StreamSubject): StreamSubject {
   let first = true
   return {
@@ -125,7 +125,7 @@ function forgetful(reader: StreamSubject): StreamSubject {
   }
 }
 
-/** Every third piece of a connection is read without its last byte. */
+/** Planted bug: drops the last byte of every third chunk of a connection. */
 function nibbled(handler: StreamHandler): StreamHandler {
   let pieces = 0
   return { ...handler, onData: (chunk) => handler.onData(++pieces % 3 === 0 ? chunk.subarray(0, -1) : chunk) }
@@ -143,7 +143,7 @@ function keptConnections(): Subject {
   return { ...real, streamHandler: keep }
 }
 
-/** An error for one byte in a place. */
+/** Planted bug: throws on one particular byte value at one offset. */
 const touchy = (handler: StreamHandler): StreamHandler => ({
   ...handler,
   onData: (chunk) => {
@@ -152,7 +152,7 @@ const touchy = (handler: StreamHandler): StreamHandler => ({
   },
 })
 
-/** A value that is cut short is completed by the byte after its range. */
+/** Planted bug: reads one byte past the range, which completes a truncated value. */
 const overreading: Subject['decodeValue'] = (bytes, start, end, invalid) => {
   try {
     return real.decodeValue(bytes, start, end + 1, invalid)
@@ -161,7 +161,7 @@ const overreading: Subject['decodeValue'] = (bytes, start, end, invalid) => {
   }
 }
 
-/** A key that becomes `__proto__` is read under its old name, as a cache that compares too little would do. */
+/** Planted bug: reads a key that was mutated to `__proto__` under its original name, as a faulty key cache would. */
 const confusingKeys: Subject['decodeValue'] = (bytes, start, end, invalid) => {
   const copy = Buffer.from(bytes)
   const at = copy.indexOf('__proto__')
@@ -169,7 +169,7 @@ const confusingKeys: Subject['decodeValue'] = (bytes, start, end, invalid) => {
   return real.decodeValue(copy, start, end, invalid)
 }
 
-/** A list of 16 elements gets the header of a shorter one. */
+/** Planted bug: encodes an array of 16 elements with the header for shorter arrays. */
 const miscounting: Subject['encodeValue'] = (value, path, invalid) => {
   const bytes = real.encodeValue(value, path, invalid)
   return Array.isArray(value) && value.length === 16 ? Uint8Array.of(0x90 | 16, ...bytes.subarray(3)) : bytes
@@ -249,7 +249,7 @@ const CONNECTIONS = 20_000
 const VALUES = 100_000
 
 /**
- * Runs all of them. True when each was found for what it is, and nothing is found without them; says so line by line.
+ * Runs every planted bug, and prints a line for each. Returns true if each caused an expected finding and the real code caused none.
  */
 export async function runPlanted(seed: number, say: (line: string) => void): Promise<boolean> {
   let isShown = true
@@ -257,7 +257,7 @@ export async function runPlanted(seed: number, say: (line: string) => void): Pro
     runStage({ seed, count: 0, untilMs: Number.POSITIVE_INFINITY, subject, say: () => {} }, stage)
   for (const stage of ['packets', 'streams', 'connections', 'values', 'samples'] as const) {
     const finding = await stageOf(stage, real)
-    // What is found without the faults would be found with them, too, and would show nothing.
+    // A finding in the real code would also appear with each planted bug, and make the test meaningless.
     if (finding) isShown = false
     say(`without a fault, ${stage}: ${told(finding)}`)
   }

@@ -1,8 +1,8 @@
 import type { Random } from './random.ts'
 
 /**
- * Things that are dear to make, used many times: one of them is made anew after so many uses, so that a long run does not
- * stay with the same ones.
+ * A pool of reusable values that are expensive to generate. One is replaced at a regular interval of uses, so that a long run keeps seeing
+ * new values.
  */
 export class Pool<T> {
   readonly #random: Random

@@ -1,4 +1,4 @@
-/** Presence updates from an owner of its own, intact and damaged, through the receiver and into the view. */
+/** Fuzzes the presence receiver and view with intact and damaged updates from an independent model of the sender. */
 import { isDeepStrictEqual } from 'node:util'
 import { referenceEncode } from '../../../packages/encoding/src/plain-data/reference.ts'
 import { Receivers } from '../../../packages/messaging/src/presence/receivers.ts'
@@ -15,7 +15,7 @@ import { Random } from './random.ts'
 const rooms = ['lobby', 'café/😀', '__proto__', 'x'.repeat(255)]
 const keys = ['ann', 'bob', 'constructor', 'é'.repeat(127)]
 const metas = [undefined, 0, 'away', { device: 'phone', tabs: [1, 2] }]
-/** Replace one field of an update or of a change. */
+/** Values that replace one field of an update or of a change. */
 const oddValues = [null, true, -1, 0, 0.5, 2 ** 53, Number.NaN, '', 'x'.repeat(256), [], [[]], {}, new Uint8Array(4097)]
 const statuses: readonly unknown[] = ['ok', 'resync', 'rejected']
 /** The entries of this member must survive whatever the other one sends. */
@@ -26,7 +26,7 @@ type Update = Record<string, unknown> & { readonly changes: unknown[] }
 
 const encode = (value: unknown): Uint8Array => referenceEncode(value, 'value', (message) => new Error(message))
 
-/** The model: what a member tracks, and the updates that say so. */
+/** A model of the sending member: its tracked entries, and the updates that announce them. */
 class Owner {
   readonly entries = new Map<number, State>()
   readonly #random: Random
@@ -115,7 +115,7 @@ class Receiver {
   }
 }
 
-/** Returns what to print. Throws a `Finding`. */
+/** Runs the presence stage, and returns the report lines. Throws a `Finding` on failure. */
 export function runPresence({ seed, count, untilMs, say }: StageOptions): readonly string[] {
   const random = new Random(seed)
   const damage = new Damage(random)
@@ -141,7 +141,7 @@ export function runPresence({ seed, count, untilMs, say }: StageOptions): readon
       if (!statuses.includes(status)) receiver.fail('odd-outcome', `a damaged update was answered with ${status}`)
       if (status === 'rejected') receiver.expectEntries([])
       progress.count(`damaged: ${status}`)
-      // Damage that is well-formed cannot be detected, and ends with the process.
+      // Well-formed damage is undetectable and lasts until the sender restarts, so this simulates a restart.
       owner = new Owner(random, `process ${done}`)
       owner.next()
       receiver.expectStatus(owner.snapshot(), 'ok')

@@ -1,6 +1,6 @@
-/** What a run says while it runs. */
+/** Progress output of a fuzzing run. */
 
-/** Counts by name, and prints once a second. */
+/** Keeps named counters, and prints progress once a second. */
 export class Progress {
   readonly #unit: string
   readonly #say: (line: string) => void
@@ -19,7 +19,7 @@ export class Progress {
     this.#counts.set(name, (this.#counts.get(name) ?? 0) + by)
   }
 
-  /** Call often; cheap. */
+  /** Prints progress if a second has passed. Cheap enough to call often. */
   at(done: number): void {
     const now = performance.now()
     if (now - this.#saidMs < 1000) return
@@ -29,10 +29,10 @@ export class Progress {
     this.#say(`${grouped(done)} ${this.#unit}, ${grouped(rate)}/s`)
   }
 
-  /** All counts, the most frequent first. */
+  /** Returns a summary line with the rates and all counters, largest first. */
   summary(done: number): string {
     const seconds = (performance.now() - this.#startedMs) / 1000
-    // The machine may be busy with other things: what it took of a processor says more.
+    // Also reports the rate per CPU second, which is more meaningful on a busy machine.
     const { user, system } = process.cpuUsage(this.#startedCpu)
     const cpuSeconds = (user + system) / 1e6
     const counts = [...this.#counts].sort((a, b) => b[1] - a[1]).map(([name, count]) => `${name} ${grouped(count)}`)

@@ -1,6 +1,6 @@
-/** Random numbers from a seed: the same numbers for the same seed, on every machine. */
+/** Seeded random numbers, reproducible on every machine. */
 
-/** Small fast counter generator (sfc32), good enough to reach odd corners and quick enough not to be what is measured. */
+/** The sfc32 generator. It is random enough to reach corner cases, and too fast to dominate the run time. */
 export class Random {
   #a: number
   #b: number
@@ -14,7 +14,7 @@ export class Random {
     for (let round = 0; round < 12; round++) this.u32()
   }
 
-  /** 32 bits. */
+  /** Returns a random unsigned 32-bit integer. */
   u32(): number {
     const result = (((this.#a + this.#b) | 0) + this.#counter) | 0
     this.#counter = (this.#counter + 1) | 0
@@ -24,12 +24,12 @@ export class Random {
     return result >>> 0
   }
 
-  /** From 0 to below `limit`. */
+  /** Returns a uniform random integer in [0, `limit`). */
   below(limit: number): number {
     return Math.floor((this.u32() * limit) / 2 ** 32)
   }
 
-  /** True once in `count` times. */
+  /** Returns true with probability 1 / `count`. */
   oneIn(count: number): boolean {
     return this.below(count) === 0
   }
@@ -38,12 +38,12 @@ export class Random {
     return values[this.below(values.length)]!
   }
 
-  /** A number that is often at an edge where a form changes or a sign turns. */
+  /** Returns a random integer, half of the time a boundary value at which the encoding or the sign changes. */
   edge(): number {
     return this.oneIn(2) ? this.u32() : this.pick(edges)
   }
 
-  /** Fills bytes. */
+  /** Fills a range of `target` with random bytes. */
   fill(target: Uint8Array, from = 0, to: number = target.length): void {
     for (let at = from; at < to; at++) target[at] = this.u32()
   }

@@ -1,4 +1,4 @@
-/** Relay frames from an encoder of its own, in any order, whole and damaged, against a member in each role: relay, origin and target. */
+/** Fuzzes a member as relay, origin and target with intact and damaged relay frames, in any order, from an independent encoder. */
 import { setImmediate } from 'node:timers/promises'
 import { type MemberConnection, Messaging, type MessagingHost } from '@hearsay/messaging'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
@@ -14,7 +14,7 @@ import { Random } from './random.ts'
 const [CONNECT, INCOMING, ACCEPT, CONFIRM, DATA, CREDIT] = [1, 2, 3, 4, 5, 6]
 const WINDOW_BYTES = 256 * 1024
 const HOP_HELLO = concat(Uint8Array.of(0x81), new Uint8Array(16))
-/** Version 1, with sessions. */
+/** A hello of version 1 that offers sessions. */
 const HELLO = concat(Uint8Array.of(1), new Uint8Array(24), Uint8Array.of(2))
 const live = ['a', 'b', 'c']
 const names = [...live, ...live, 'self', 'dead', 'stranger', '127.0.0.1:1', '__proto__', 'x'.repeat(300)]
@@ -24,11 +24,11 @@ const HOPS_PER_ROUND = 10
 /** The far side of a hop. */
 class Far implements TransportStream {
   readonly remote = 'far'
-  /** The frames that would advance its handshake. */
+  /** The frames that would advance this peer's handshake. */
   readonly script: Uint8Array[] = []
   handler: StreamHandler | undefined
   isClosed = false
-  /** Data that it was sent and has not credited. */
+  /** Bytes that this peer has received without returning credit. */
   heldBytes = 0
 
   receive(handler: StreamHandler): void {
@@ -55,12 +55,12 @@ const settled = (): Promise<void> => new Promise((resolve) => process.nextTick(r
 const request = (kind: number, name: string): Uint8Array =>
   concat(Uint8Array.of(kind, HELLO.length), HELLO, Buffer.from(name))
 
-/** Each holds a batch with a frame of an unknown kind, which the session at the end of a relayed connection skips. */
+/** Data frames. Each holds a batch with a frame of an unknown kind, which the session at the end of a relayed connection skips. */
 const dataFrames = [0, 0, 50, 500, 65_526].map((size) =>
   concat(Uint8Array.of(DATA, 0), bigEndian(5 + size, 4), Uint8Array.of(99), bigEndian(size, 4), new Uint8Array(size)),
 )
 
-/** Returns what to print. Throws a `Finding`. */
+/** Runs the relay stage, and returns the report lines. Throws a `Finding` on failure. */
 export async function runRelays({ seed, count, untilMs, say }: StageOptions): Promise<readonly string[]> {
   const random = new Random(seed)
   const progress = new Progress('hops', say)
@@ -138,7 +138,7 @@ async function round(random: Random, progress: Progress): Promise<void> {
     const whole = concat(Uint8Array.of(0), bigEndian(frame.length, 4), frame)
     const isDamaged = frame.length < 1000 && random.below(15) === 0
     const batch = isDamaged ? damage[random.pick(['flip', 'lie', 'stretch', 'cut'] as const)](whole).slice() : whole
-    // Damage may turn into credit.
+    // A damaged frame may be read as a credit, so the flow control check no longer applies.
     if (isDamaged) far.heldBytes = Number.NEGATIVE_INFINITY
     const cutAt = random.below(batch.length + 1)
     far.handler!.onData(batch.subarray(0, cutAt))

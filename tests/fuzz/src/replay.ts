@@ -1,4 +1,4 @@
-/** One input, read in every way: what it says, and what it costs. */
+/** Replays one input through every reader, and prints each result and its cost. */
 import { readFileSync } from 'node:fs'
 import { fromHex } from '@hearsay/encoding'
 import type { StreamReaderOptions } from '@hearsay/wire'
@@ -10,12 +10,12 @@ import { checkStream } from './stream-check.ts'
 import type { Subject } from './subject.ts'
 import { checkDecoding } from './value-stage.ts'
 
-/** Letters of a message that are shown. */
+/** Maximum number of characters printed per message. */
 const SHOWN_LETTERS = 300
-/** Longer ones are not read byte by byte: that may be what is wrong with them. */
+/** Maximum size of an input that is also read byte by byte. For longer inputs, the cost of doing so may be the bug itself. */
 const MAX_BYTEWISE_BYTES = 4096
 
-/** `hex` are digits, or `@` and the path of a file of digits. True when nothing is wrong. */
+/** Replays an input, and returns true if there is no finding. `hex` is hex digits, or `@` and the path of a file that contains them. */
 export function replay(hex: string, subject: Subject, say: (line: string) => void): boolean {
   const bytes = fromHex(hex.startsWith('@') ? readFileSync(hex.slice(1), 'utf8') : hex)
   say(`${bytes.length} bytes`)

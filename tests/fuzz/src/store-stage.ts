@@ -11,7 +11,7 @@ import { Progress } from './progress.ts'
 import { Random } from './random.ts'
 import { World } from './world.ts'
 
-/** More than one member has peers, so that ranges are relayed. */
+/** The cluster size. It exceeds the number of direct peers of a member, so that ranges are relayed. */
 const MEMBERS = 36
 /** Originals that are kept for each kind of message. */
 const SAMPLES_PER_KIND = 64
@@ -24,7 +24,7 @@ class Stores {
   readonly world: World
   readonly names = Array.from({ length: MEMBERS }, (_, index) => `member-${index}`)
   readonly all = new Map<string, KvStore>()
-  /** By the first byte. */
+  /** Recorded messages, keyed by their first byte. */
   readonly samples = new Map<number, Uint8Array[]>()
   sentCount = 0
 
@@ -32,7 +32,7 @@ class Stores {
     this.world = new World(seed)
     for (const name of this.names) {
       const system = this.world.system()
-      // Damaged keys are new keys, which would look like a leak.
+      // Limits the keys, because damaged keys are new keys and would look like a leak.
       const store = new KvStore({
         system: { ...system, wallNow: () => asUnixMs(system.wallNow()) },
         writer: name,
@@ -67,7 +67,7 @@ class Stores {
   }
 }
 
-/** Returns what to print. Throws a `Finding`. */
+/** Runs the store stage, and returns the report lines. Throws a `Finding` on failure. */
 export async function runStores({ seed, count, untilMs, say }: StageOptions): Promise<readonly string[]> {
   const random = new Random(seed)
   const damage = new Damage(random)

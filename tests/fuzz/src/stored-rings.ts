@@ -1,4 +1,4 @@
-/** What the stages for etcd and Consul share: the contents of a store, and a replica that must survive whatever was read. */
+/** Helpers for the etcd and Consul stages: random store contents, and a check that a replica survives any response. */
 import { isDeepStrictEqual } from 'node:util'
 import { InstanceDesc, RingDesc, ringDesc } from '../../../packages/ring/src/index.ts'
 import type { Snapshot } from '../../../packages/ring-stores/src/backend.ts'

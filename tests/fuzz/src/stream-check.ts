@@ -1,21 +1,21 @@
-/** What must hold for every stream, whatever comes on it and in whatever pieces. */
+/** Invariants that must hold for every stream, regardless of its contents and chunk boundaries. */
 import { encodeStreamMessage, MAX_DECOMPRESSED_BYTES, type StreamMessage, type StreamResult } from '@hearsay/wire'
 import { Finding, type FindingKind } from './finding.ts'
 import type { HostileStream } from './stream-source.ts'
 import type { Subject } from './subject.ts'
 
-/** A detail goes into logs, and a reply to strangers. A label in it has 255 bytes, and JSON takes up to six letters for one. */
+/** Maximum length of a detail, which is logged and sent to the peer. It may quote a 255-byte label, at up to six characters per byte. */
 const MAX_DETAIL_LETTERS = 2000
 
-/** What became of a stream. */
+/** The outcome of reading a stream. */
 export interface StreamOutcome {
-  /** The last thing that was said. */
+  /** The reader's final result. */
   readonly result: StreamResult
-  /** Pieces that were taken before the end. */
+  /** Number of chunks consumed before the final result. */
   readonly chunks: number
 }
 
-/** Reads a stream as an owner of a socket does, and checks what comes of it. Throws a {@link Finding}. */
+/** Reads a stream as a socket handler does, and checks the result. Throws a {@link Finding}. */
 export function checkStream(subject: Subject, stream: HostileStream, compareWithWhole: boolean): StreamOutcome {
   const { bytes, kind, as, sent, whole } = stream
   const fail = (what: FindingKind, message: string): never => {
@@ -73,7 +73,7 @@ function isTold({ drop, reply }: Extract<StreamResult, { kind: 'failed' }>): boo
   )
 }
 
-/** What may not depend on pieces, as text. */
+/** Serializes the parts of a result that must not depend on chunk boundaries. */
 function told(result: StreamResult): string {
   if (result.kind === 'message') return `message ${Buffer.from(encoded(result.message)).toString('base64')}`
   return result.kind === 'failed' ? `failed ${result.drop.reason} ${result.reply}` : result.kind
@@ -108,7 +108,7 @@ function carriedBytes(message: StreamMessage): number {
   }
 }
 
-/** The first byte field that is a Buffer: what keeps it must be able to copy it with `slice`. */
+/** Returns the name of the first byte field that is a Buffer. Fields must be plain arrays, so that `slice` copies them. */
 function notPlain(message: StreamMessage): string | undefined {
   const [node] = message.type === 'push-pull' ? message.nodes : []
   const fields: Record<string, unknown> =

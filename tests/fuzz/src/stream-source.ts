@@ -1,4 +1,4 @@
-/** An endless supply of hostile streams. */
+/** Generates hostile streams. */
 import {
   encodeStreamMessage,
   labelHeader,
@@ -16,17 +16,17 @@ import type { Random } from './random.ts'
 const CORPUS_SIZE = 512
 const LIFE = 50
 
-/** One stream, and the pieces in which it comes. */
+/** One generated stream, with its chunk boundaries. */
 export interface HostileStream {
   readonly kind: StreamKind
   readonly bytes: Uint8Array
-  /** Where one piece ends and the next begins, in order. */
+  /** Ascending offsets at which the bytes are split into chunks. */
   readonly cuts: readonly number[]
   readonly options: StreamReaderOptions
   readonly as: string
-  /** The one message that may come; `undefined` when any may. */
+  /** The only message that the stream may decode to. If `undefined`, any message is allowed. */
   readonly sent: StreamMessage | undefined
-  /** It must come. */
+  /** Whether the stream is intact, so that `sent` must be decoded. */
   readonly whole: boolean
 }
 
@@ -42,7 +42,7 @@ const weights = {
   promise: 40,
   followed: 30,
 }
-/** How a stream is made. */
+/** The way in which a stream was generated. */
 export type StreamKind = keyof typeof weights | 'bomb' | 'flood' | 'long'
 const lottery = (Object.keys(weights) as (keyof typeof weights)[]).flatMap((kind) => Array(weights[kind]).fill(kind))
 
@@ -53,7 +53,7 @@ interface Specimen {
   readonly as: string
 }
 
-/** Makes streams. What it returns may be overwritten by the next call. */
+/** Generates hostile streams. Each result may be overwritten by the next call. */
 export class StreamSource {
   readonly #random: Random
   readonly #damage: Damage
@@ -118,7 +118,7 @@ export class StreamSource {
     return { kind, bytes, cuts: this.#cuts(bytes.length), options, as, sent, whole }
   }
 
-  /** In one piece, in a few, or one byte at a time at the beginning. */
+  /** Picks chunk boundaries: none, a few random ones, or one after each of the first bytes. */
   #cuts(length: number): readonly number[] {
     const random = this.#random
     if (random.oneIn(3) || length < 2) return []
@@ -144,7 +144,7 @@ export class StreamSource {
   }
 }
 
-/** A name around 64 KiB, in a ping or in an entry: bounds must not depend on the pieces in which it comes. */
+/** Builds a ping or a push/pull entry with a name of about 64 KiB. Size limits must not depend on chunk boundaries. */
 function long(random: Random): Uint8Array {
   const name = new Uint8Array(65_400 + random.below(300)).fill(0x61)
   const text = concat(Uint8Array.of(0xdb), bigEndian(name.length, 4), name)
@@ -153,7 +153,7 @@ function long(random: Random): Uint8Array {
   return concat(header, Uint8Array.of(0x81, 0xa4, ...letters('Name')), text)
 }
 
-/** A length of any form that is hardly kept: of a user message, a user state, or an encrypted body. */
+/** Declares a usually false length, in a random integer format, for a user message, a user state or an encrypted body. */
 function promise(random: Random): Uint8Array {
   const [tag, width] = random.pick([
     [0xcd, 2],
@@ -173,7 +173,7 @@ function promise(random: Random): Uint8Array {
   return concat(begin, random.bytes(random.below(100)))
 }
 
-/** A push/pull of very many entries of one byte each, announced or beyond what was announced. */
+/** Builds a push/pull with very many one-byte entries, which may be more or fewer than it declares. */
 function flood(random: Random): Uint8Array {
   const header = [0x06, 0x83, 0xa4, ...letters('Join'), 0xc3, 0xa5, ...letters('Nodes'), 0xce]
   const count = random.pick([1000, 20_000, 1_048_576, 2 ** 32 - 1])

@@ -1,4 +1,4 @@
-/** Hostile pieces of streams through the reader. */
+/** Fuzzes the stream reader with hostile chunks. */
 import { Flatness } from './flatness.ts'
 import type { StageOptions } from './packet-stage.ts'
 import { Progress } from './progress.ts'
@@ -6,12 +6,12 @@ import { Random } from './random.ts'
 import { checkStream } from './stream-check.ts'
 import { StreamSource } from './stream-source.ts'
 
-/** Streams between two looks at the clock and the memory. */
+/** Number of streams between two checks of the deadline and of memory. */
 const BATCH = 64
-/** One stream in so many is also read in one piece, which must come to the same. */
+/** Every Nth stream is also read as a single chunk, which must give the same result. */
 const COMPARE_EVERY = 4
 
-/** `count` is in chunks. Returns what to print. Throws a `Finding`. */
+/** Runs `count` hostile chunks, and returns the report lines. Throws a `Finding` on failure. */
 export function runStreams({ seed, count, untilMs, subject, say }: StageOptions): readonly string[] {
   const source = new StreamSource(new Random(seed))
   const progress = new Progress('chunks', say)

@@ -1,4 +1,4 @@
-/** What is tested, as a value: planted faults are other values. */
+/** The code under test, as an object whose functions the planted bugs can replace. */
 import { decodeDataRange, encodePooledData } from '@hearsay/encoding/plain-data'
 import type { StreamHandler } from '@hearsay/transport'
 import { decodePacket, openPacket, StreamReader, type StreamReaderOptions, type StreamResult } from '@hearsay/wire'
@@ -10,18 +10,18 @@ export interface StreamSubject {
   next(): StreamResult
 }
 
-/** Everything that reads the network. */
+/** The functions that read network input. */
 export interface Subject {
   readonly openPacket: typeof openPacket
   readonly decodePacket: typeof decodePacket
   readonly openStream: (options: StreamReaderOptions) => StreamSubject
-  /** Stands between a connection of two members and its reader. */
+  /** Wraps the handler that reads a connection between two members. */
   readonly streamHandler: (handler: StreamHandler) => StreamHandler
   readonly encodeValue: typeof encodePooledData
   readonly decodeValue: typeof decodeDataRange
 }
 
-/** The real ones. */
+/** The production implementations. */
 export const real: Subject = {
   openPacket,
   decodePacket,

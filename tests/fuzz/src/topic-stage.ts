@@ -1,4 +1,4 @@
-/** Frames of topic messages and updates of subscriptions, from an encoder of its own, whole and damaged. */
+/** Fuzzes topic message frames and subscription updates, intact and damaged, from an independent encoder. */
 import { isDeepStrictEqual } from 'node:util'
 import { decodeUpdate, filterFrame, TopicReader } from '../../../packages/messaging/src/topics/wire.ts'
 import { frame } from './connection-source.ts'
@@ -11,7 +11,7 @@ import { Progress } from './progress.ts'
 import { Random } from './random.ts'
 
 const TOPIC_FRAME = 20
-/** Follows each input in memory. A decoder that reads beyond its input finds a plausible continuation. */
+/** Padding after each input, so that a decoder that reads out of bounds finds a plausible continuation. */
 const MARGIN = new Uint8Array(300).fill(1)
 const names = ['a', 'room/42', 'café/😀', '__proto__', 'x'.repeat(255)]
 
@@ -22,7 +22,7 @@ interface Message {
   readonly body: string
 }
 
-/** Returns what to print. Throws a `Finding`. */
+/** Runs the topic stage, and returns the report lines. Throws a `Finding` on failure. */
 export function runTopics({ seed, count, untilMs, say }: StageOptions): readonly string[] {
   const random = new Random(seed)
   const damage = new Damage(random)

@@ -1,4 +1,4 @@
-/** Random plain data, often at the edges where MessagePack changes its form. */
+/** Generates random plain data, often at the boundaries between MessagePack formats. */
 import { MAX_VALUE_DEPTH } from '@hearsay/encoding/plain-data'
 import type { Random } from './random.ts'
 

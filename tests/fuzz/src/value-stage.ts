@@ -1,4 +1,4 @@
-/** Values and damaged values through the codec for plain data, which must agree with the reference codec in results and errors. */
+/** Fuzzes the plain data codec with intact and damaged values. Its results and errors must match those of the reference codec. */
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { equalBytes } from '@hearsay/encoding'
 import { referenceDecode, referenceEncode } from '../../../packages/encoding/src/plain-data/reference.ts'
@@ -11,12 +11,12 @@ import { Random } from './random.ts'
 import type { Subject } from './subject.ts'
 import { randomValue } from './value-source.ts'
 
-/** Values between two looks at the clock and the memory. */
+/** Number of values between two checks of the deadline and of memory. */
 const BATCH = 256
-/** Around each input. Read as a value or as text, they would complete one that is cut short. */
+/** Padding around each input. An out-of-bounds read would decode it as a value or as text, and complete a truncated input. */
 const MARGIN = new Uint8Array(16).fill(0x61)
 
-/** Not an `Error`, whose stack trace would take most of the time. */
+/** A codec rejection. It does not extend `Error`, because capturing stack traces would dominate the run time. */
 class Refusal {
   readonly message: string
 
@@ -26,7 +26,7 @@ class Refusal {
 }
 const invalid = (message: string): Error => new Refusal(message) as Error
 
-/** Returns what to print. Throws a `Finding`. */
+/** Runs the value stage, and returns the report lines. Throws a `Finding` on failure. */
 export function runValues({ seed, count, untilMs, subject, say }: StageOptions): readonly string[] {
   const random = new Random(seed)
   const damage = new Damage(random)
@@ -75,7 +75,7 @@ export function checkDecoding(subject: Subject, input: Uint8Array): unknown {
   throw new Finding('wrong-message', 'bytes are not decoded as by the reference codec', evidenceOf(input))
 }
 
-/** The nanoseconds of a timestamp can push it out of range, and Node.js 20 takes two invalid dates for different. */
+/** Compares values with invalid dates, which Node.js 20 treats as unequal. The nanoseconds of a timestamp can push it out of range. */
 function isSameWithInvalidDates(actual: unknown, expected: unknown): boolean {
   const show = (value: unknown): string => inspect(value, { depth: null, maxArrayLength: null, maxStringLength: null })
   return show(expected).includes('Invalid Date') && show(actual) === show(expected)

@@ -1,4 +1,4 @@
-/** Members that are attacked, and what must hold for each of them all the time. */
+/** The members under test, and the invariants that must always hold for them. */
 import { lan, Memberlist, type MemberlistOptions, type Tuning } from '@hearsay/membership'
 import { MAX_MEMBERS, MAX_QUEUED_BYTES, MAX_QUEUED_ITEMS } from '@hearsay/membership/internal'
 import type { MemoryNetwork } from '@hearsay/transport'
@@ -7,7 +7,7 @@ import { receivers } from './packet-source.ts'
 import { WatchedTransport } from './watched-transport.ts'
 import type { World } from './world.ts'
 
-/** A hundredth of memberlist's times: more happens between two packets. */
+/** Much shorter intervals than memberlist's, so that more timers fire between two packets. */
 const brisk: Tuning = {
   ...lan,
   probe: { ...lan.probe, intervalMs: 100, timeoutMs: 50 },
@@ -16,11 +16,11 @@ const brisk: Tuning = {
   streamTimeoutMs: 500,
 }
 /**
- * Packets are handled in portions of 256, so that the rest of the process gets its turn; the turn looks at the clock for
- * each, and a few times more.
+ * Maximum clock reads per task. A turn handles at most 256 packets before it yields, and reads the clock for each packet and a few more
+ * times.
  */
 const MAX_LOOKS_PER_TASK = 4 * 256 + 64
-/** Each of 256 packets may ask for so many answers. */
+/** Maximum packets sent per task: 256 responses for each of 256 received packets. */
 const MAX_SENT_PER_TASK = 256 * 256
 
 const CONNECTION_MS = 2000
@@ -30,7 +30,7 @@ export class Victim {
   readonly name: string
   readonly transport: WatchedTransport
   readonly memberlist: Memberlist
-  /** The most that was done within one task. */
+  /** The highest counts observed in a single task. */
   readonly largest = { looks: 0, packetsOut: 0, bytesOut: 0 }
   #before = { packetsOut: 0, bytesOut: 0 }
   connections = 0
@@ -57,7 +57,7 @@ export class Victim {
     })
     this.memberlist.on('message', () => {})
     this.memberlist.on('member', () => {})
-    // Echoes what follows, and ends the connection after a while, as an application does.
+    // Like an application, echoes the data of a connection and closes it after a delay.
     this.memberlist.acceptConnections({
       answer: (_member, hello) => hello,
       opened: ({ stream }) => {
@@ -68,7 +68,7 @@ export class Victim {
     })
   }
 
-  /** Cheap: after each task. Throws a {@link Finding}. */
+  /** Checks the cheap invariants, after each task. Throws a {@link Finding}. */
   checkTask({ looks }: World): void {
     const { packetsOut, bytesOut } = this.transport
     const done = { looks, packetsOut: packetsOut - this.#before.packetsOut, bytesOut: bytesOut - this.#before.bytesOut }
@@ -80,7 +80,7 @@ export class Victim {
     if (this.#lastError !== '') this.#fail('escape', this.#lastError)
   }
 
-  /** Dearer: now and then. Throws a {@link Finding}. */
+  /** Checks the more expensive invariants, periodically. Throws a {@link Finding}. */
   checkState(): void {
     const { faults = 0, delegateErrors, members, queued, healthScore } = this.memberlist.metrics()
     if (faults > 0 || delegateErrors > 0)
@@ -104,7 +104,7 @@ export class Victim {
   }
 }
 
-/** The plain one, its peer, and one behind a label and encryption. */
+/** Creates a plain member, its peer, and a member with a label and encryption. */
 export function makeVictims(
   world: World,
   network: MemoryNetwork,

@@ -1,4 +1,4 @@
-/** A transport that remembers the last input and counts the output, so that a finding can say what a turn did. */
+/** A transport that records the last input and counts the output, for use in findings. */
 import type {
   Address,
   DialOptions,
@@ -10,10 +10,10 @@ import type {
   TransportStream,
 } from '@hearsay/transport'
 
-/** Passes everything on. */
+/** Delegates every call to the wrapped transport. */
 export class WatchedTransport implements Transport {
   readonly packetBudgetBytes: number
-  /** The packet, or the piece of a stream, that arrived last. */
+  /** The most recently received packet or stream chunk. */
   lastInput: Uint8Array = new Uint8Array(0)
   packetsIn = 0
   bytesIn = 0

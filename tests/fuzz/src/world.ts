@@ -1,19 +1,19 @@
-/** Time, timers and an event loop that are plain variables: a run is the same each time, and years take no time. */
+/** A virtual clock, timers and event loop, which make runs deterministic and independent of real time. */
 import type { NodeSystem } from '@hearsay/membership'
 import { type MemoryNetwork, memoryNetwork } from '@hearsay/transport'
 import { Random } from './random.ts'
 
 interface Task {
   readonly at: number
-  /** Among those of the same time, the order in which they were asked for. */
+  /** Insertion order, which breaks ties between tasks that are due at the same time. */
   readonly order: number
   run: (() => void) | undefined
 }
 
-/** A list of things to do is the clock, the timers, the event loop and the wires. */
+/** Simulates the clock, timers, the event loop and the network with a single task queue. */
 export class World {
   nowMs = 0
-  /** Looks at the clock within the task that runs: the turn looks once for each input that it handles. */
+  /** Number of clock reads in the current task. A turn reads the clock once for each input that it handles. */
   looks = 0
   readonly #tasks: Task[] = []
   readonly #random: Random
@@ -23,7 +23,7 @@ export class World {
     this.#random = new Random(seed)
   }
 
-  /** Links that lose some packets and deliver some twice. */
+  /** Creates a network that drops and duplicates some packets. */
   network(): MemoryNetwork {
     return memoryNetwork({
       schedule: this.schedule,
@@ -34,7 +34,7 @@ export class World {
     })
   }
 
-  /** What a `Memberlist` runs on. */
+  /** Creates the `NodeSystem` for a `Memberlist`. */
   system(): NodeSystem {
     return {
       now: () => {
@@ -57,7 +57,7 @@ export class World {
     }
   }
 
-  /** Does what is due within the next `durationMs`, one task after the other; `after` is called behind each. */
+  /** Runs the tasks that are due within `durationMs` in order, and calls `after` after each one. */
   async pass(durationMs: number, after: () => void): Promise<void> {
     const end = this.nowMs + durationMs
     for (;;) {

@@ -1,21 +1,21 @@
-/** Members on loopback, several in a process, that form one cluster. */
+/** Runs one cluster on loopback, with several members per process. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import type { Answer, MemberReport, Orders, Question, Report } from './member-process.ts'
 
-/** How long members may take to agree after the last change. */
+/** Time limit for the members to converge after the last change. */
 const AGREEMENT_MS = 60_000
 
-/** What became of a crowd. */
+/** The result of a cluster run. */
 export interface Outcome {
   readonly agree: boolean
-  /** How many opinions there are in the end of each subject. */
+  /** Number of distinct final views, by subject. */
   readonly opinions: Readonly<Record<string, number>>
-  /** Time until then, from when nobody wrote any more. */
+  /** Time from the end of the writes to convergence. */
   readonly agreedAfterMs: number
   readonly nodes: number
-  /** Of one member, in thousandths of a processor. */
+  /** CPU usage per member, in millicores. */
   readonly cpuMillis: number
   readonly rssBytesPerNode: number
   readonly lostProbes: number
@@ -33,7 +33,7 @@ export class Crowd {
     this.#count = count
   }
 
-  /** Starts it; resolves when everybody has joined and knows everybody. `join`: members that are there already. */
+  /** Starts the cluster, and resolves when all members know each other. `join` lists the addresses of existing members. */
   static async gather(count: number, processes: number, join: readonly string[] = []): Promise<Crowd> {
     const crowd = new Crowd(count)
     const seeds = [...join]
@@ -54,7 +54,7 @@ export class Crowd {
     }
   }
 
-  /** Waits until all agree, and says what it took since everybody had come. `others`: members that are not of this crowd. */
+  /** Waits for convergence, and reports the costs since the cluster formed. `others` is the number of members outside this crowd. */
   async judge(others = 0): Promise<Outcome> {
     const livedMs = performance.now() - this.#resetAt
     const costs = await this.#reports()
@@ -80,7 +80,7 @@ export class Crowd {
     }
   }
 
-  /** Ends every process. */
+  /** Kills every process. */
   end(): void {
     for (const child of this.#processes) child.kill('SIGKILL')
   }
@@ -94,7 +94,7 @@ export class Crowd {
     return answer.address
   }
 
-  /** Asks all members again and again, until it is so or {@link AGREEMENT_MS} are over. */
+  /** Polls all members until the condition holds or {@link AGREEMENT_MS} has elapsed. */
   async #until(isSoOf: (members: readonly MemberReport[]) => boolean) {
     const since = performance.now()
     for (;;) {

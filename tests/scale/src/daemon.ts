@@ -1,15 +1,15 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 
-/** A `hearsayd` as people run it. */
+/** A running `hearsayd` process. */
 export interface Daemon {
-  /** `ip:port` that members use. */
+  /** The gossip address, as `ip:port`. */
   readonly memberlist: string
   readonly http: string
   readonly process: ChildProcess
-  /** Pings of its own that nobody answered in time. */
+  /** Returns the number of the daemon's probes that timed out. */
   lostProbes(): Promise<number>
-  /** Processor time that it has taken so far, in whole seconds. */
+  /** Returns the CPU time used so far, in whole seconds. */
   cpuSeconds(): number
 }
 

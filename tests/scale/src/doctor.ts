@@ -12,7 +12,7 @@ const TOKENS = 512
 const RUNS = 5
 const TARGET_MS = 5000
 
-/** Status 0 if every run asked all members, found nothing, and met the target. */
+/** Returns exit status 0 if every run reached all members, had no findings, and met the time target. */
 export async function main(argv: readonly string[]): Promise<number> {
   const { values } = parseArgs({ args: argv.slice(1), options: { nodes: { type: 'string', default: '100' } } })
   const peers: DskitPeer[] = []

@@ -1,4 +1,4 @@
-// How many there can be. Built first, since what members run is built, too.
+// Runs the scale tests. They are bundled first, so that they run built code as production does.
 //
 //   npm run scale -- crowd [--nodes 100] [--processes 4] [--minutes 5]
 //   npm run scale -- visitors [--viewers 50] [--requests 200] [--nodes 20] [--minutes 5]
@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 
-// It runs from source, since it finds the Go peers by the place of their module.
+// The doctor test runs from source, because it locates the Go peers relative to their module's path.
 if (process.argv[2] === 'doctor') {
   const { runProgram } = await import('../../interop/src/typescript.mjs')
   await runProgram(join(import.meta.dirname, 'doctor.ts'))

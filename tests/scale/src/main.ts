@@ -1,4 +1,4 @@
-/** The commands: they gather, wait, judge, and print what came out. */
+/** The scale test commands. Each starts a cluster, lets it run, checks convergence, and prints the results. */
 import { cpus } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'

@@ -1,37 +1,37 @@
-/** Several members in one process: they live, write now and then, and say at the end what they believe and what they cost. */
+/** Runs several members in one process. They write periodically, and report their views and their resource usage on request. */
 import { createHash } from 'node:crypto'
 import { createNode, type HearsayNode, lastWriterMap, profiles } from '@hearsay/node'
 
-/** How a process is started. */
+/** The start-up arguments of a process. */
 export interface Orders {
   readonly names: readonly string[]
   readonly join: readonly string[]
 }
 
-/** What it tells of one member. */
+/** The report on one member. */
 export interface MemberReport {
   readonly name: string
-  /** Members that it holds alive, itself included. */
+  /** Number of members that this member considers alive, including itself. */
   readonly aliveCount: number
-  /** What it believes, by subject: each equal exactly where the belief is. */
+  /** A digest of the member's view of each subject. Two digests are equal exactly when the views are. */
   readonly beliefs: Readonly<Record<'members' | 'values' | 'owners', string>>
-  /** Pings that no answer came to in time, so that others were asked. */
+  /** Number of direct probes that timed out and led to indirect probes. */
   readonly lostProbes: number
-  /** Times that it was told of a suspicion, or had one, and of a death. */
+  /** Number of `suspect` events. `deaths` counts `fail` events. */
   readonly suspicions: number
   readonly deaths: number
 }
 
-/** What it tells of itself. */
+/** The report on a whole process. */
 export interface Report {
   readonly members: readonly MemberReport[]
   readonly cpuMs: number
   readonly rssBytes: number
 }
 
-/** To a child. `stop`: nobody writes any more. */
+/** A command to a child process. `stop` ends all writes. */
 export type Question = 'reset' | 'stop' | 'report'
-/** From a child. */
+/** A message from a child process. */
 export type Answer =
   | { readonly type: 'up'; readonly address: string }
   | { readonly type: 'done' }
@@ -39,7 +39,7 @@ export type Answer =
 
 const VALUES = 'scale/values'
 const RING = 'scale/ring'
-/** A member writes this often; a hundred of them make ten changes a second. */
+/** Interval between the writes of one member. 100 members make ten changes per second. */
 const WRITE_EVERY_MS = 10_000
 
 const values = lastWriterMap<number>()
@@ -83,14 +83,14 @@ interface Counts {
 function countsOf(node: HearsayNode): Counts {
   const { messagesOut, events } = node.metrics().membership
   return {
-    // Each is followed by as many requests as there may be relays.
+    // Each lost probe is followed by up to `indirectChecks` indirect pings.
     lostProbes: Math.ceil((messagesOut['indirect-ping'] ?? 0) / profiles.lan.tuning.probe.indirectChecks),
     suspicions: events.suspect ?? 0,
     deaths: events.fail ?? 0,
   }
 }
 
-/** What was before does not count: everybody was just coming. */
+/** Resets the counters, to exclude the cost of forming the cluster. */
 function reset(): Answer {
   for (const node of nodes) before.set(node.name, countsOf(node))
   cpuBefore = process.cpuUsage()

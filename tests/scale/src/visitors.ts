@@ -1,23 +1,23 @@
-/** Who visits a daemon: people with its page open, and programs that ask. */
+/** Generates HTTP load on a daemon: viewers of its live page, and API clients. */
 import { Agent, get, type IncomingMessage, type RequestOptions } from 'node:http'
 
-/** What a program asks for, in turn: what pages, scrapers and scripts ask for. */
+/** The paths that API clients request in rotation, typical of pages, scrapers and scripts. */
 const PATHS = ['/api/v1/members', '/api/v1/kv', '/api/v1/rings', '/metrics', '/ready', '/api/v1/kv/scale%2Fvalues']
 
-/** What became of the visits. */
+/** The results of a load run. */
 export interface Visits {
   readonly requests: number
-  /** Answers other than 200, and none at all. */
+  /** Number of requests that got no response or a status other than 200. */
   readonly failures: number
-  /** Milliseconds within which half of the answers came, and 99 of 100. */
+  /** Median response time in milliseconds. `p99Ms` is the 99th percentile. */
   readonly p50Ms: number
   readonly p99Ms: number
-  /** Updates that all viewers together got. */
+  /** Total number of updates that the viewers received. */
   readonly updates: number
   readonly viewersAtTheEnd: number
 }
 
-/** Visits until `signal` aborts. */
+/** Generates load until `signal` aborts. */
 export async function visit(http: string, viewers: number, perSecond: number, signal: AbortSignal): Promise<Visits> {
   const open = new Set<IncomingMessage>()
   let updates = 0
@@ -46,7 +46,7 @@ export async function visit(http: string, viewers: number, perSecond: number, si
   }
   const asked: Promise<void>[] = []
   const since = performance.now()
-  // So many by now, however late this timer is.
+  // The number of requests due follows from the elapsed time, so a late timer does not lower the rate.
   while (!signal.aborted) {
     const due = ((performance.now() - since) / 1000) * perSecond
     while (asked.length < due) asked.push(ask(PATHS[asked.length % PATHS.length]!))

@@ -1,4 +1,4 @@
-/** A week of ordinary operation, one day after the other, with real daemons. A day is over when its members agree again. */
+/** Runs a week of ordinary operations on real daemons, one scenario per day. A day ends when the members have converged. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -9,24 +9,24 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 /** How long members may take to agree after a change. No longer than the push/pull interval, so that repair cannot stand in for dissemination. */
 const AGREEMENT_MS = 30_000
-/** How long members may take to warn. */
+/** Time limit for an expected warning to appear. */
 const WARNING_MS = 60_000
 const DAY_MS = 24 * 60 * 60 * 1000
 const KEY = 'week/days'
 const RING = 'week/ring'
 
-/** What a day came to. */
+/** The result of one day. */
 export interface Day {
   readonly name: string
   /** The longest time that the members took to agree after one change. */
   readonly agreedAfterMs: number
-  /** `undefined`: they agreed. */
+  /** Describes how the members differ, or is `undefined` if they converged. */
   readonly disagreement: string | undefined
-  /** Warnings that have a cause, which the day caused. */
+  /** Number of warnings that the day's events explain. */
   readonly expectedWarnings: number
-  /** Causes of the day that no member warned of. */
+  /** Events of the day that should have caused a warning and did not. */
   readonly missing: readonly string[]
-  /** Warnings without a cause, each with its member. */
+  /** Unexpected warnings, each with the member that logged it. */
   readonly needless: readonly string[]
 }
 
@@ -37,13 +37,13 @@ interface Member {
 }
 
 interface StartOptions {
-  /** Default: the name. */
+  /** The last byte of the member's address. Defaults to its name. */
   readonly host?: string
   readonly seeds?: readonly string[]
   readonly clockAheadMs?: number
 }
 
-/** A member, an instance of a ring and the changed value, as the API has them. */
+/** The API's representations of a member, a ring instance and the changed value. */
 interface Named {
   readonly name: string
   readonly state: string
@@ -54,10 +54,10 @@ interface Instance {
 }
 type Changes = Readonly<Record<string, { readonly value: number }>>
 
-/** Lines of a log at these levels ask somebody to act. */
+/** Whether a log line has a level that calls for operator action. */
 const isWarning = ({ level }: { readonly level?: string }): boolean => level === 'warn' || level === 'error'
 
-/** Members of one cluster, each with an address and a data directory of its own, as on machines of their own. */
+/** A cluster in which each member has its own address and data directory, as on separate machines. */
 class Week {
   readonly #script: string
   readonly #folder = mkdtempSync(join(tmpdir(), 'hearsay-week-'))
@@ -76,7 +76,7 @@ class Week {
     return [...this.#members.keys()]
   }
 
-  /** `host`: the last byte of its address, `127.0.0.HOST`. */
+  /** Returns the gossip address on `127.0.0.HOST`, where `host` is the last byte. */
   address(host: string): string {
     return `127.0.0.${host}:${this.#port}`
   }
@@ -88,12 +88,12 @@ class Week {
     return member
   }
 
-  /** Starts a process that is not to become a member. */
+  /** Starts a process that is not expected to become a member. */
   async startStranger(name: string, host: string): Promise<Member> {
     return this.#spawn(name, { host })
   }
 
-  /** Ends a member as an orchestrator does, or as a crash does. */
+  /** Stops a member with SIGTERM, as an orchestrator does, or with SIGKILL to simulate a crash. */
   async stop(member: Member | string, signal: 'SIGTERM' | 'SIGKILL' = 'SIGTERM'): Promise<void> {
     const { process } = typeof member === 'string' ? this.#members.get(member)! : member
     if (typeof member === 'string') this.#members.delete(member)
@@ -127,14 +127,14 @@ class Week {
     this.#disagreement ??= difference
   }
 
-  /** Waits until a member warns of something. A day without the warning is reported at its end. */
+  /** Waits until a member logs a matching warning. A missing warning is reported at the end of the day. */
   async warned(cause: RegExp): Promise<void> {
     const since = performance.now()
     while (!this.#warnings.some((warning) => cause.test(warning)) && performance.now() - since < WARNING_MS)
       await sleep(100)
   }
 
-  /** Ends a day. `causes`: what the day did that deserves a warning, with how one speaks of it. */
+  /** Ends a day. `causes` maps each event that should cause a warning to the pattern of that warning. */
   endDay(name: string, causes: Readonly<Record<string, RegExp>>): Day {
     const warnings = this.#warnings
     const [agreedAfterMs, disagreement] = [this.#slowestMs, this.#disagreement]
@@ -184,7 +184,7 @@ class Week {
     return { name, process: child, http }
   }
 
-  /** What the members do not agree on. */
+  /** Describes how the members' views differ, or returns `undefined` if they agree. */
   async #difference(): Promise<string | undefined> {
     const members = [...this.#members.values()]
     const names = members.map(({ name }) => `member-${name}`).sort()
@@ -214,7 +214,7 @@ class Week {
 const wrongClock = /clock|ahead|future/
 const takenName = /name|uses the same id/
 
-/** Runs the week with the given `hearsayd`. Each day is reported as soon as it is over. */
+/** Runs the week with the given `hearsayd`, and reports each day as soon as it ends. */
 export async function week(script: string, tell: (day: Day) => void): Promise<readonly Day[]> {
   const all = new Week(script)
   const days: Day[] = []
