@@ -1,6 +1,6 @@
-// Goal: real members under real faults keep those that are healthy, find those that are not, and agree in the end.
-// Method: five processes of memberlist v0.7.0 and five of ours, LAN tuning, in network namespaces; nftables drop packets
-// and count what they dropped. Each scenario writes one line of JSON with what was measured; the tests judge it.
+// Goal: under real faults, members keep healthy peers, detect failed ones and converge. Method: five memberlist v0.7.0 processes and
+// five hearsay processes with LAN tuning, in network namespaces. nftables drops packets and counts them. Each scenario writes its
+// measurements as one JSON line, which the tests check.
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { allNames } from '../src/chaos/cluster.ts'
@@ -24,17 +24,17 @@ const found = async (scenario: string): Promise<Finding> => {
   return finding
 }
 
-/** All ten, or those that run, have the same members at the same addresses, all alive. */
+/** Asserts that all running members list the same members at the same addresses, all alive. */
 const expectAgreement = ({ agreedMs, differences }: Finding): void => {
   expect(differences).toEqual([])
   expect(agreedMs).toBeDefined()
 }
 
-/** Deaths that somebody believed in before the fault was over. */
+/** Deaths that were declared before the fault ended. */
 const meanwhile = ({ deaths, faultSeconds }: Finding): Finding['deaths'] =>
   deaths.filter(({ afterMs }) => afterMs <= faultSeconds * 1000)
 
-/** The fault was one: packets came, and none got through. */
+/** Asserts that the cut was effective: the links saw packets and dropped all of them. */
 const expectCut = ({ links }: Finding): void => {
   expect(total(links, 'udp').seen).toBeGreaterThan(0)
   expect(links.filter(({ seen, dropped }) => seen !== dropped)).toEqual([])
@@ -76,8 +76,8 @@ it.each([
   const finding = await found(scenario)
   expectCut(finding)
   expect(finding.suspicions).toBeGreaterThan(0)
-  // What the member itself makes of the silence is its own error. Once it is heard again its doubts may find
-  // confirmation before they are refuted (docs/reference/chaos.md).
+  // The isolated member may wrongly declare others dead. After it reconnects, its suspicions may be confirmed before they are refuted
+  // (docs/reference/chaos.md).
   const byOthers = meanwhile(finding).filter(({ by }) => by !== name)
   expect(wrongDeaths({ deaths: byOthers }, [name])).toEqual([])
   expectAgreement(finding)
@@ -105,19 +105,19 @@ it('killed processes are declared dead by all members, and no others are', async
 })
 
 it.each([
-  // Three seconds may pass without anybody's probe of the two having failed.
+  // A pause of three seconds may end before any probe of the two members fails.
   ['stop for 3 s', 0],
   ['stop for 20 s', 2],
 ])('%s: at most the stopped members are declared dead, and all agree at the end', async (scenario, leastSuspicions) => {
   const finding = await found(scenario)
   expect(finding.suspicions).toBeGreaterThanOrEqual(leastSuspicions)
-  // By anybody: also those that stood still do not hold the others dead when they go on.
+  // Covers all observers: the paused members must not declare the others dead when they resume.
   expect(wrongDeaths(finding, ['go-3', 'ts-3'])).toEqual([])
   expectAgreement(finding)
 })
 
 it.each([
-  // Go's members remember the dead for half a minute, and keep their addresses as long: ours sees to it that they do not.
+  // Go members keep a dead member's address for 30 s. A restarted hearsay member makes them release it sooner.
   ['ours elsewhere', 10_000],
   ['Go elsewhere', Number.POSITIVE_INFINITY],
 ])('%s: a killed process comes back under its name at another address', async (scenario, longestMs) => {

@@ -1,17 +1,17 @@
-/** What is played: four clusters beside each other, so that a whole run takes minutes. */
+/** The chaos scenarios, spread over four parallel clusters so that a full run takes minutes. */
 import type { Course } from '../src/chaos/course.ts'
 import { cutBetweenTwo, deaf, mute, partition } from '../src/chaos/scenarios/cuts.ts'
 import { loss } from '../src/chaos/scenarios/loss.ts'
 import { kill, restartElsewhere, stop } from '../src/chaos/scenarios/processes.ts'
 
-/** Seconds of each loss. Default 60. */
+/** Duration of each packet loss scenario, in seconds. Default 60. */
 const lossSeconds = Number(process.env.HEARSAY_CHAOS_SECONDS ?? 60)
 
-/** Courses of a run, with the program of ours. */
+/** Returns the courses of a run. `ourProgram` is the path of the hearsay member program. */
 export function courses(ourProgram: string): Course[] {
   return [
     {
-      // A ping over a stream hides nearly all that a lost packet does: only two have it here.
+      // TCP fallback pings mask nearly all packet loss, so only two members use them here.
       options: { label: 'loss', ourProgram, disableTcpPings: (name) => !name.endsWith('-1') },
       scenarios: {
         'loss of 10 %': (cluster) =>
@@ -43,7 +43,7 @@ export function courses(ourProgram: string): Course[] {
       scenarios: {
         'stop for 3 s': (cluster) => stop(cluster, ['go-3', 'ts-3'], 3),
         'stop for 20 s': (cluster) => stop(cluster, ['go-3', 'ts-3'], 20),
-        // The dead are kept for 30 s, and forgotten at the end of a pass.
+        // Dead members are kept for 30 s and reaped at the end of a probe pass.
         'long partition': (cluster) => partition(cluster, 45),
       },
     },

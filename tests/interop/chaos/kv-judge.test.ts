@@ -1,5 +1,5 @@
-// Goal: the judge of stores finds lost and resurrected entries, and reports nothing else. Method: written histories, each with one error
-// or with something that only looks like one.
+// Goal: the store checker (`Judge`) reports lost and resurrected entries, and nothing else. Method: fixed histories, each with one
+// violation or with valid behaviour that resembles one.
 
 import { describe, expect, it } from 'vitest'
 import { Judge } from '../src/chaos/kv/judge.ts'
@@ -7,7 +7,7 @@ import type { Operation, OperationKind } from '../src/chaos/kv/operation.ts'
 import { tally } from '../src/chaos/kv/tally.ts'
 import { differencesBetween, type EntryView, type KeyView, type View } from '../src/chaos/kv/view.ts'
 
-/** Seconds; every history begins here. */
+/** Start time of every history, in Unix seconds. */
 const start = 1_700_000_000
 const memory = { tombstonesMs: 300_000, deletedKeysMs: 120_000 }
 const key = 'ring/1'
@@ -18,7 +18,7 @@ const removed = (second: number): EntryView => ({ ...there(second), isTombstone:
 const holding = (entries: Readonly<Record<string, EntryView>>, deletedAtMs?: number): View =>
   new Map<string, KeyView>([[key, { deletedAtMs, entries: new Map(Object.entries(entries)) }]])
 
-/** A judge of two members that run, with `at` for operations and `sees` for views, all at whole seconds. */
+/** Creates a checker with two running members. `at` records an operation and `sees` a snapshot, both at whole seconds. */
 function history() {
   const judge = new Judge(memory)
   for (const member of ['ts-1', 'go-1']) judge.started(member, ms(0))

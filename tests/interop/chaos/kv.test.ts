@@ -1,6 +1,6 @@
-// Goal: what a store confirmed is kept and what was removed stays removed, whatever befalls the processes, and all agree.
-// Method: three dskit processes and three of ours write, remove and delete at random under real faults; every view of
-// every store is judged. HEARSAY_KV_MINUTES=10 makes it the long run; docs/reference/chaos.md has its figures.
+// Goal: under process and network faults, confirmed writes survive, removed entries stay removed, and all stores converge. Method:
+// three dskit and three hearsay processes write, remove and delete at random under real faults, and every snapshot of every store is
+// checked. HEARSAY_KV_MINUTES=10 selects the long run, whose figures are in docs/reference/chaos.md.
 
 import { beforeAll, describe, expect, it } from 'vitest'
 import type { Operation } from '../src/chaos/kv/operation.ts'
@@ -12,9 +12,9 @@ import { ourKvMember } from '../src/chaos/our-build.ts'
 
 const minutes = Number(process.env.HEARSAY_KV_MINUTES ?? 0)
 const seed = Number(process.env.HEARSAY_KV_SEED ?? 1)
-/** A thousand updates a minute is what the long run is for; the short one is mostly start and end. */
+/** Minimum number of updates: 1,000 per minute in the long run. The short run is mostly startup and shutdown. */
 const leastUpdates = minutes > 0 ? minutes * 1000 : 500
-/** The last fault may begin when the time is over; then proof is waited for, and agreement. */
+/** Timeout of the run. The last fault may start at the end of the run, and is followed by waits for confirmations and convergence. */
 const limitMs = minutes * 60_000 + 900_000
 
 let run: KvRun
@@ -54,7 +54,7 @@ describe('the judge of these stores', () => {
     wanted: (operation: Operation, view: View) => boolean,
     edit: (view: View, operation: Operation) => View,
   ): string[] => {
-    // A member that was started since may not have it any more: one that has is taken.
+    // Picks a member that has the entry, because one that restarted since may have lost it.
     const [[member, view, operation] = []] = [...run.views].flatMap(([name, held]) => {
       const last = run.judge.operations.findLast((each) => each.confirmed && wanted(each, held))
       return last ? [[name, held, last] as const] : []

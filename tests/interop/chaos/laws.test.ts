@@ -1,4 +1,4 @@
-// Goal: the rules that judge a run find errors. Method: written histories and counts that break one rule each.
+// Goal: the checks of a chaos run detect violations. Method: fixed histories and counters that each violate one invariant.
 
 import { describe, expect, it } from 'vitest'
 import { differencesOf } from '../src/chaos/cluster.ts'

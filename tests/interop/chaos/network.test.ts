@@ -1,4 +1,5 @@
-// Goal: faults are real, and nothing of them stays behind. Method: packets of two namespaces, and what the machine lists.
+// Goal: injected faults take effect and leave nothing behind. Method: send packets between two namespaces, and list the machine's
+// namespaces.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -10,14 +11,14 @@ import { removeLeftovers } from '../src/chaos/leftovers.ts'
 import { Network } from '../src/chaos/network.ts'
 import { run } from '../src/chaos/tools.ts'
 
-/** Datagrams that a port has got. Nobody listens there, so that the system counts them as they arrive, however busy the machine is. */
+/** Number of datagrams that a port has received. Nothing listens there, so the kernel counts them on arrival even on a busy machine. */
 async function counted(network: Network, port: number): Promise<number> {
   const { program, args } = network.commandIn(port, 'cat', ['/proc/net/snmp'])
   const [names, numbers] = (await run(program, args)).match(/^Udp: .*$/gm)!.map((line) => line.split(' '))
   return Number(numbers![names!.indexOf('NoPorts')])
 }
 
-/** Datagrams that get from port 0 to port 1, of so many sent. */
+/** Sends `count` datagrams from port 0 to port 1, and returns how many arrived. */
 async function arrivals(network: Network, count: number): Promise<number> {
   const send = `
     const socket = require('node:dgram').createSocket('udp4')
@@ -62,7 +63,7 @@ it('moves a port to another address', async () => {
 })
 
 it('removes what a killed run left behind, and nothing of other runs', async () => {
-  // No process has this id, whatever the machine allows.
+  // This pid exceeds the kernel's maximum, so no process can have it.
   const left = 'hearsay-4194305-1-left-0'
   await run('ip', ['netns', 'add', left])
   const sleeper = spawn('ip', ['netns', 'exec', left, 'sleep', '600'], { stdio: 'ignore' })

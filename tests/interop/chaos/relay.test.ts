@@ -7,7 +7,7 @@ import { NodeProcess, type ProcessOptions } from '../src/nodes/node-process.ts'
 import { waitFor } from '../src/wait-for.ts'
 
 const both = [...links([0], [1]), ...links([1], [0])]
-/** The machine may be busy. The tests on virtual time hold the recovery to 5 s. */
+/** Generous timeout for a busy machine. The tests on virtual time limit the recovery to 5 s. */
 const patience = { timeoutMs: 90_000 }
 
 it.concurrent.for<[string, ProcessOptions, readonly Fault[]]>([

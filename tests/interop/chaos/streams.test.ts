@@ -1,5 +1,5 @@
-// Goal: where packets get through and streams do not, stores still agree soon, nobody is doubted, and the log says what to do. Method: three
-// nodes in network namespaces, connected to each other; then TCP to and from one of them is dropped.
+// Goal: when UDP works and TCP does not, stores still converge quickly, no member is suspected, and the log suggests a fix. Method:
+// three connected nodes in network namespaces; then TCP to and from one of them is dropped.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { links, onLinks } from '../src/chaos/faults.ts'
@@ -28,7 +28,7 @@ it('a member without streams gets changes by gossip, and is logged', async () =>
   })
 
   await network.faults.set(onLinks([...links([1], [0, 2]), ...links([0, 2], [1])], 100, ['tcp']))
-  // A batch that is not confirmed is given up after 15 s, and what waits for it would come no sooner.
+  // An unacknowledged batch times out after 15 s, so changes queued after it would miss this limit.
   const promptlyMs = 8000
   for (const node of all) await arrives(`first-${node.name}-`, node, promptlyMs)
   const warned = (node: NodeProcess): boolean => node.logged(/HEARSAY_STREAMS_BLOCKED.*allow TCP traffic/).length > 0

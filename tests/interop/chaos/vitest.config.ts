@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config'
 import { shared } from '../../../vitest.shared.ts'
 
-// Real processes under real faults: a command of its own, since it needs root and has the machine to itself.
+// The chaos suite is a separate command, because it needs root and exclusive use of the machine.
 export default defineConfig({
   ...shared,
   test: {
@@ -9,10 +9,10 @@ export default defineConfig({
     include: ['*.test.ts'],
     fileParallelism: false,
     globalSetup: ['../src/chaos/prepare.ts'],
-    // Courses run beside each other: a test waits until its scenario had its turn.
+    // Courses run in parallel, and a test waits until its scenario has run.
     testTimeout: 900_000,
     hookTimeout: 120_000,
-    // Each scenario writes a line of JSON: it is to be found at the beginning of a line.
+    // Keeps each scenario's JSON output at the start of a line.
     disableConsoleIntercept: true,
   },
 })

@@ -1,28 +1,28 @@
-/** What an input says, wrappers taken off: to keep some inputs from Go, and to explain differences. */
+/** Unwraps and parses an input, in order to exclude inputs that are unsafe for Go and to explain differences. */
 import { uncompressLzw, uncompressSnappy } from '@hearsay/encoding'
 import { text } from './bytes.ts'
 import type { Group } from './group.ts'
 import { type Value, ValueReader } from './msgpack-value.ts'
 import { unsealed } from './wrappers.ts'
 
-/** One message, or one entry of a push/pull, by its fields. */
+/** The fields of one message or one push/pull entry. */
 export interface Leaf {
   /** The type byte; entries of a push/pull have `entry`. */
   readonly type: number | 'entry' | 'header'
-  /** By Go's names. */
+  /** Field values, keyed by their Go names. */
   readonly fields: ReadonlyMap<string, Value>
-  /** In a form that peers never write: an array for a struct, a map for bytes, an array for a key. */
+  /** Whether the encoding is one that peers never write: an array for a struct, a map for bytes, or an array for a key. */
   readonly isOddForm: boolean
 }
 
-/** An input, taken apart as far as it can be. */
+/** An input, parsed as far as possible. */
 export interface Anatomy {
   readonly leaves: readonly Leaf[]
-  /** Wrappers within each other at most. */
+  /** Maximum nesting depth of wrappers. */
   readonly depth: number
-  /** Compressed data of the fork's algorithm is in it. */
+  /** Whether the input contains Snappy data, the compression of Grafana's fork. */
   readonly hasSnappy: boolean
-  /** Authenticated, and of a kind that crashes Go. */
+  /** Whether the input passes authentication and is of a kind that crashes Go. */
   readonly crashesGo: boolean
 }
 
@@ -41,12 +41,12 @@ const declared: Readonly<Record<string | number, readonly string[]>> = {
   header: ['Nodes', 'UserStateLen', 'Join'],
 }
 
-/** What compressed data may expand to before it is no longer looked into. */
+/** Maximum decompressed size that is inspected, in bytes. */
 const MAX_EXPANDED = 64 << 20
-/** Entries of a push/pull that are looked at. */
+/** Maximum number of push/pull entries that are inspected. */
 const MAX_ENTRIES = 1000
 
-/** A datagram. */
+/** Parses a datagram. */
 export function dissectPacket(bytes: Uint8Array, group: Group): Anatomy {
   const dissection = new Dissection(group)
   const plaintext = dissection.open(bytes, (body) => ({ body, aad: text(group.label) }))
@@ -54,7 +54,7 @@ export function dissectPacket(bytes: Uint8Array, group: Group): Anatomy {
   return dissection
 }
 
-/** What is written on a connection. */
+/** Parses the bytes written to a stream. */
 export function dissectStream(bytes: Uint8Array, group: Group): Anatomy {
   const dissection = new Dissection(group)
   const plaintext = dissection.open(bytes, (body) =>
@@ -84,14 +84,14 @@ class Dissection implements Anatomy {
     this.#group = group
   }
 
-  /** Takes off label and encryption, whichever are there. */
+  /** Strips the label and decrypts, where either is present. */
   open(bytes: Uint8Array, sealedIn: (body: Uint8Array) => Sealed): Uint8Array {
     const body = bytes[0] === 0xf4 && bytes.length >= 2 ? bytes.subarray(2 + bytes[1]!) : bytes
     const sealed = sealedIn(body)
     for (const key of sealed ? this.#group.keys : []) {
       const plaintext = unsealed(sealed!.body, key, sealed!.aad)
       if (!plaintext) continue
-      // Nothing left, or padding longer than everything: what exactly Go does then is not to be found out here.
+      // Empty plaintext, or padding longer than the message, may crash Go and must not be sent to it.
       this.crashesGo ||= plaintext.length === 0
       return plaintext
     }
@@ -100,7 +100,7 @@ class Dissection implements Anatomy {
 
   packet(bytes: Uint8Array, depth: number): void {
     this.depth = Math.max(this.depth, depth)
-    // A few more than ours takes; Go has no bound.
+    // The depth limit is above hearsay's. Go has none.
     if (depth > 32 || bytes.length === 0) return
     if (bytes[0] === 7) this.#compound(bytes, depth)
     else if (bytes[0] === 9) {
@@ -147,12 +147,12 @@ class Dissection implements Anatomy {
     }
   }
 
-  /** The fields, or `undefined` when they cannot be read to their end. */
+  /** Returns the fields, or `undefined` if the message is truncated. */
   #leaf(type: Leaf['type'], reader: ValueReader): ReadonlyMap<string, Value> | undefined {
     const struct = new StructReader(declared[type] ?? [], reader)
     const isWhole = struct.read()
     const { fields, isOddForm } = struct
-    // What is cut short says nothing, but for forms that we refuse as soon as we see them.
+    // A truncated message has no effect, unless it has an encoding that hearsay rejects immediately.
     if (isWhole || isOddForm) this.leaves.push({ type, fields, isOddForm })
     return isWhole ? fields : undefined
   }
@@ -169,7 +169,7 @@ class StructReader {
     this.#reader = reader
   }
 
-  /** False when the bytes end too early. */
+  /** Returns false if the input is truncated. */
   read(): boolean {
     try {
       const head = this.#reader.container()
@@ -201,14 +201,14 @@ class StructReader {
   }
 }
 
-/** Bytes of a field: raw, or an array of small numbers; empty for anything else. */
+/** Returns a field as bytes if it is raw or an array of small integers, otherwise an empty array. */
 export function bytesOf(value: Value | undefined): Uint8Array {
   if (value?.kind === 'bytes') return value.value
   if (value?.kind !== 'array') return new Uint8Array(0)
   return Uint8Array.from(value.items, (item) => (item.kind === 'int' ? Number(item.value) : 0))
 }
 
-/** Text of a field, as latin1. */
+/** Returns a field as latin1 text. */
 export const textOf = (value: Value | undefined): string => Buffer.from(bytesOf(value)).toString('latin1')
-/** Number of a field; 0 for anything else. */
+/** Returns an integer field as a number, and 0 for any other type. */
 export const numberOf = (value: Value | undefined): number => (value?.kind === 'int' ? Number(value.value) : 0)

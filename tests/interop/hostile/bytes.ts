@@ -1,12 +1,12 @@
 /**
- * Bytes by hand: MessagePack in every form, and memberlist's messages from it. Written without our own
- * encoder, so that what goes to both peers is not what one of them would have written.
+ * Builds MessagePack values in every encoding, and memberlist messages from them. Independent of hearsay's encoder, so that the test
+ * inputs do not come from either implementation under test.
  */
 
 /** Hex, with spaces allowed, to bytes. */
 export const hex = (digits: string): Uint8Array => Uint8Array.from(Buffer.from(digits.replaceAll(' ', ''), 'hex'))
 
-/** Everything behind each other. */
+/** Concatenates byte sequences. */
 export function cat(...parts: readonly (Uint8Array | readonly number[])[]): Uint8Array {
   const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
   let at = 0
@@ -19,9 +19,9 @@ export function cat(...parts: readonly (Uint8Array | readonly number[])[]): Uint
 
 /** ASCII or UTF-8 text. */
 export const text = (value: string): Uint8Array => new TextEncoder().encode(value)
-/** Two bytes, the higher one first. */
+/** Encodes a big-endian 16-bit integer. */
 export const u16 = (value: number): number[] => [(value >>> 8) & 0xff, value & 0xff]
-/** Four bytes, the highest one first. */
+/** Encodes a big-endian 32-bit integer. */
 export const u32 = (value: number): number[] => [...u16(value >>> 16), ...u16(value)]
 
 /** One encoded value. */
@@ -29,9 +29,9 @@ export type Encoded = Uint8Array
 
 /** Go's nil. */
 export const nil: Encoded = hex('c0')
-/** True. */
+/** MessagePack `true`. */
 export const yes: Encoded = hex('c3')
-/** False. */
+/** MessagePack `false`. */
 export const no: Encoded = hex('c2')
 
 /** An unsigned integer as Go writes it: the smallest form. */
@@ -54,9 +54,9 @@ export function raw(value: Uint8Array | string): Encoded {
   return bytes.length < 0x10000 ? cat([0xda], u16(bytes.length), bytes) : cat([0xdb], u32(bytes.length), bytes)
 }
 
-/** Text with the header of newer MessagePack, which a peer must read but none writes. */
+/** Encodes text as str8, which peers must accept but never write. */
 export const str8 = (value: Uint8Array | string): Encoded => longRaw(0xd9, value)
-/** Bytes with the header of newer MessagePack, which a peer must read but none writes. */
+/** Encodes bytes as bin8, which peers must accept but never write. */
 export const bin8 = (value: Uint8Array | string): Encoded => longRaw(0xc4, value)
 
 function longRaw(tag: number, value: Uint8Array | string): Encoded {
@@ -73,7 +73,7 @@ export const byteArray = (bytes: Uint8Array): Encoded => array(...[...bytes].map
 export const map = (entries: readonly (readonly [key: Encoded, value: Encoded])[]): Encoded =>
   cat([0x80 | entries.length], ...entries.flat())
 
-/** Encoded fields by name; `undefined` leaves one out. Written in ascending order, as Go does. */
+/** Encoded fields by name, written in ascending order as Go does. An `undefined` field is omitted. */
 export type Fields = Readonly<Record<string, Encoded | undefined>>
 
 /** A message: its type, and a map of its fields. */
@@ -90,12 +90,12 @@ export function struct(fields: Fields): Uint8Array {
 
 /** 127.0.0.1 */
 export const loopback = Uint8Array.of(127, 0, 0, 1)
-/** The same, as IPv6 holds it. */
+/** Returns the IPv4-mapped IPv6 form of an address. */
 export const mapped = (ip: Uint8Array): Uint8Array => cat(new Uint8Array(10), [0xff, 0xff], ip)
 /** PMin, PMax, PCur, DMin, DMax, DCur of every member by default. */
 export const usualVersions = Uint8Array.of(1, 5, 2, 0, 0, 0)
 
-/** A ping for whoever gets it. */
+/** A ping without a target name, which any receiver accepts. */
 export const ping = (seqNo: number, fields: Fields = {}): Uint8Array =>
   message(0, { Node: raw(''), SeqNo: uint(seqNo), ...fields })
 
@@ -103,14 +103,14 @@ export const ping = (seqNo: number, fields: Fields = {}): Uint8Array =>
 export const indirectPing = (seqNo: number, fields: Fields): Uint8Array =>
   message(1, { Nack: no, Node: raw(''), SeqNo: uint(seqNo), ...fields })
 
-/** An answer to a ping. */
+/** An ack message. */
 export const ack = (seqNo: number, fields: Fields = {}): Uint8Array =>
   message(2, { Payload: nil, SeqNo: uint(seqNo), ...fields })
 
-/** A relay's message that the target did not answer. */
+/** A nack: a relay's report that the target did not respond. */
 export const nack = (seqNo: number): Uint8Array => message(11, { SeqNo: uint(seqNo) })
 
-/** An accusation. */
+/** A suspect message. */
 export const suspect = (node: string, incarnation: number, from = 'accuser', fields: Fields = {}): Uint8Array =>
   message(3, { From: raw(from), Incarnation: uint(incarnation), Node: raw(node), ...fields })
 
@@ -134,7 +134,7 @@ export const alive = (node: string, incarnation: number, fields: Fields = {}): U
 export const user = (payload: Uint8Array | string): Uint8Array =>
   cat([8], typeof payload === 'string' ? text(payload) : payload)
 
-/** A user message on a stream; `length` may lie. */
+/** A user message on a stream. `length` overrides the declared length. */
 export function streamUser(payload: Uint8Array | string, length?: Encoded): Uint8Array {
   const bytes = typeof payload === 'string' ? text(payload) : payload
   return cat(message(8, { UserMsgLen: length ?? int(bytes.length) }), bytes)
@@ -153,7 +153,7 @@ export const nodeState = (name: string, incarnation: number, state: number, fiel
     ...fields,
   })
 
-/** A push/pull; the header may lie. */
+/** A push/pull message, whose header fields can be overridden with invalid values. */
 export function pushPull(
   nodes: readonly Uint8Array[],
   {

@@ -1,4 +1,4 @@
-/** Reproducible chance. */
+/** Seeded pseudo-random number generator. */
 export class Chance {
   #state: number
 
@@ -15,17 +15,17 @@ export class Chance {
     return ((value ^ (value >>> 14)) >>> 0) / 2 ** 32
   }
 
-  /** A whole number from 0 to `limit` − 1. */
+  /** Returns a random integer in [0, `limit`). */
   below(limit: number): number {
     return Math.floor(this.next() * limit)
   }
 
-  /** A whole number from 0 to `limit`, that included. */
+  /** Returns a random integer in [0, `limit`]. */
   upTo(limit: number): number {
     return this.below(limit + 1)
   }
 
-  /** True so often. */
+  /** Returns true with probability `share`. */
   often(share: number): boolean {
     return this.next() < share
   }

@@ -1,4 +1,4 @@
-/** What `node tests/interop/src/verdicts.mjs` does. */
+/** Implements `node tests/interop/src/verdicts.mjs`. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -12,10 +12,10 @@ import { describeVerdicts, type RowResult, runRows } from './run-rows.ts'
 import { verdictsPage } from './table.ts'
 import { describeVerdict, sameVerdict } from './verdict.ts'
 
-/** The page that is made. */
+/** Path of the generated page. */
 export const PAGE = join(import.meta.dirname, '..', '..', '..', 'docs', 'reference', 'verdicts.md')
 
-/** Packets and streams of a corpus by default. */
+/** Default numbers of packets and streams in a corpus. */
 export const DEFAULT_PACKETS = 2000
 export const DEFAULT_STREAMS = 500
 
@@ -57,12 +57,12 @@ async function sent(seed: number, packets: number): Promise<number> {
   return result.surprises.length > 0 ? 1 : 0
 }
 
-/** A row whose verdict is not as expected, for a person. */
+/** Formats a row whose verdict is unexpected. */
 export function describeProblem({ case: { kind, group, title }, go, ours, problem }: RowResult): string {
   return `${kind}, ${group}, ${title}: ${problem}\n  Go:   ${go ? describeVerdicts(go) : 'not sent'}\n  ours: ${describeVerdicts(ours)}`
 }
 
-/** An unexpected difference, with the command that repeats it. */
+/** Formats an unexpected difference, with the command that reproduces it. */
 export function describeSurprise({ group, inputs, go, ours, isReproduced }: Surprise): string {
   const tokens = inputs.map(
     ({ via, manner, bytes }) => `${letters[via][manner] ?? 'p'}:${Buffer.from(bytes).toString('hex')}`,
@@ -75,7 +75,7 @@ export function describeSurprise({ group, inputs, go, ours, isReproduced }: Surp
   ].join('\n')
 }
 
-/** How it went, in one line. */
+/** Summarizes a corpus run in one line. */
 export function describeCorpus({ inputs, effective, explained, surprises }: CorpusResult): string {
   const reasons = [...explained].map(([id, count]) => `${id} ×${count}`).join(', ')
   return `${inputs} inputs, something came of ${effective}; differences that are listed: ${reasons}; others: ${surprises.length}`

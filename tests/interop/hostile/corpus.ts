@@ -1,4 +1,4 @@
-/** Inputs without end, from a seed: valid, unusual and malformed. The same seed makes the same bytes. */
+/** Generates valid, unusual and malformed inputs. The same seed produces the same bytes. */
 import { type Anatomy, dissectPacket, dissectStream } from './anatomy.ts'
 import { array, cat, type Encoded, loopback, mapped, raw, text, u16, u32, usualVersions } from './bytes.ts'
 import { Chance } from './chance.ts'
@@ -17,7 +17,7 @@ export interface CorpusInput {
   readonly anatomy: Anatomy
 }
 
-/** How much of it. */
+/** Seed and size of a corpus. */
 export interface CorpusSize {
   readonly seed: number
   readonly packets: number
@@ -25,7 +25,7 @@ export interface CorpusSize {
 }
 
 const HOUR_MS = 3_600_000
-/** Relays wait for an hour, since a later answer could be taken for one to another input. */
+/** Sets the relay timeout to an hour, because a late nack could be mistaken for the response to another input. */
 const patient = (group: Group): Group => ({ ...group, probeTimeoutMs: HOUR_MS })
 
 /** Configurations that a corpus is sent under, and the share of each. */
@@ -37,7 +37,7 @@ export const corpusGroups: readonly { readonly group: Group; readonly share: num
   { group: patient(groups.labelKeys), share: 0.08 },
 ]
 
-/** The inputs of one group, packets and streams mixed. Those that must not be sent to Go are left out. */
+/** Yields the packets and streams of one group, interleaved. Skips inputs that must not be sent to Go. */
 export function* corpus(group: Group, { seed, packets, streams }: CorpusSize): Generator<CorpusInput> {
   const maker = new Maker(new Chance(seed ^ hashOf(group.id)), group)
   for (let made = 0; made < packets + streams; ) {
@@ -68,10 +68,10 @@ const INCARNATIONS = [
 ]
 const NUMBERS = [4096, 5000, 65_535, 65_536, 0x10_0000, 0x5fff_ffff]
 const ODD_ADDRESSES = [Uint8Array.of(127, 0, 0, 2), mapped(loopback), Uint8Array.of(127, 0, 0), new Uint8Array(0)]
-/** A share of fields is in a form that peers must read, a smaller one is anything. */
+/** Probability that a field has an unusual but valid encoding. A smaller share of fields gets an arbitrary value. */
 const ODD_FORM = 0.12
 const ANY_VALUE = 0.02
-/** A share of values is right in form, and odd in meaning. */
+/** Probability that a value is well formed but semantically unusual. */
 const ODD_MEANING = 0.04
 
 class Maker {
@@ -112,7 +112,7 @@ class Maker {
     return { via: 'stream', bytes, manner, anatomy: dissectStream(bytes, this.#group) }
   }
 
-  /** Wrapped otherwise than configured. */
+  /** Wraps a message in a way that does not match the group's configuration. */
   #mislaid(
     plaintext: Uint8Array,
     seal: (body: Uint8Array, options: { key: Uint8Array; version: number }) => Uint8Array,

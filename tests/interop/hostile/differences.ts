@@ -1,6 +1,6 @@
 /**
- * Where hearsay differs from memberlist v0.7.0 on purpose. An input may name one of these, and then the verdicts must
- * differ. Every other difference is a mistake.
+ * Intentional differences between hearsay and memberlist v0.7.0. If an input names one of them, the verdicts must differ. Any other
+ * difference is a bug.
  */
 export const differences = {
   'unusual-forms':
@@ -36,5 +36,5 @@ export const differences = {
     'With 127 push/pulls in progress, one that has waited 250 ms for its peer is evicted (`PUSH_PULL_GRACE_MS`). In memberlist the new one is refused.',
 } as const
 
-/** One of them. */
+/** Identifier of an intentional difference. */
 export type DifferenceId = keyof typeof differences

@@ -1,4 +1,4 @@
-/** Which of our differences an input can show, and which inputs must not be sent to anybody. */
+/** Determines which intentional differences an input can trigger, and which inputs must not be sent. */
 import { decodeText } from '@hearsay/encoding'
 import { type Anatomy, bytesOf, type Leaf, numberOf, textOf } from './anatomy.ts'
 import type { DifferenceId } from './differences.ts'
@@ -10,14 +10,14 @@ const ACCUSATION_CEILING = 2 ** 32 - 2 ** 16
 const MAX_DEPTH = 8
 const USUAL = '1,5,2,0,0,0'
 
-/** A listed difference that an input touches. */
+/** A listed difference that an input can trigger. */
 export interface Explanation {
   readonly id: DifferenceId
-  /** All that may differ is about this member; absent: anything may. */
+  /** The member to which the difference is limited. If absent, any part of the verdict may differ. */
   readonly name?: string
 }
 
-/** The differences that an input touches, given whom the peer knew before. */
+/** Returns the differences that an input can trigger, given the members that the peer already knew. */
 export function explanations(
   { leaves, depth, hasSnappy }: Anatomy,
   known: ReadonlyMap<string, string>,
@@ -32,7 +32,7 @@ export function explanations(
   ]
 }
 
-/** The explanations that are enough to make two verdicts the same, or none. */
+/** Returns the explanations that account for the difference between two verdicts, or an empty list. */
 export function explaining(go: Verdict, ours: Verdict, found: readonly Explanation[]): readonly Explanation[] {
   const anything = found.filter(({ name }) => name === undefined)
   if (anything.length > 0) return anything
@@ -40,7 +40,7 @@ export function explaining(go: Verdict, ours: Verdict, found: readonly Explanati
   return sameVerdict(without(go, names), without(ours, names)) ? found : []
 }
 
-/** What is not about these members. */
+/** Returns the verdict without the lines about the named members. */
 function without(verdict: Verdict, names: readonly string[]): Verdict {
   const shown = names.flatMap((name) => [named(name), named(asTold(name))])
   const isOther = (line: string): boolean => !shown.some((name) => line.includes(name))
@@ -61,7 +61,7 @@ function ofLeaf(leaf: Leaf, known: ReadonlyMap<string, string>): Explanation[] {
     case 4:
       return ofRecord(leaf, 'Node', known)
     case 'entry': {
-      // An entry that does not fit stops Go from merging all the others.
+      // One entry with incompatible versions stops Go from merging any of the others.
       const misfit: Explanation[] = versionsOf(leaf) === USUAL ? [] : [{ id: 'incompatible-versions' }]
       return [
         ...misfit,
@@ -106,17 +106,17 @@ function ofRecord({ fields }: Leaf, nameField: string, known: ReadonlyMap<string
 const isIp = ({ length }: Uint8Array): boolean => length === 4 || length === 16
 const versionsOf = ({ fields }: Pick<Leaf, 'fields'>): string => bytesOf(fields.get('Vsn')).subarray(0, 6).join(',')
 
-/** Numbers below belong to relays of the Go peer, numbers from {@link SESSION_NUMBERS} on to the session. */
+/** Sequence numbers below this belong to the Go peer's relays. Those from {@link SESSION_NUMBERS} on belong to the session. */
 const RELAY_NUMBERS = 4096
 const SESSION_NUMBERS = 0x6000_0000
 /** More entries make Go allocate hundreds of megabytes. */
 const MAX_ENTRIES = 100_000
 
-/** Why an input is left out: it would crash Go, make somebody send beyond loopback, or has more than one right answer. */
+/** Returns the reason to skip an input: it would crash Go, cause traffic beyond loopback, or have more than one valid outcome. */
 export function unfit({ leaves, crashesGo }: Anatomy): string | undefined {
   if (crashesGo) return 'crashes Go'
   const accused = new Set<string>()
-  // Go answers before it handles claims, so that an answer to another address has other broadcasts.
+  // Go responds before it handles membership messages, so a response to another address would piggyback different broadcasts.
   const answersElsewhere = leaves.some(
     ({ type, fields }) => type === 1 || (type === 0 && bytesOf(fields.get('SourceAddr')).length > 0),
   )
@@ -127,7 +127,7 @@ export function unfit({ leaves, crashesGo }: Anatomy): string | undefined {
     if ((type === 2 || type === 11) && number < RELAY_NUMBERS) return 'may be a relay’s'
     if (number >= SESSION_NUMBERS) return 'may be the session’s'
     if (type === 'header' && numberOf(fields.get('Nodes')) > MAX_ENTRIES) return 'too many entries'
-    // Go handles claims of one packet in an order of its own.
+    // Go may reorder the alive, suspect and dead messages of one packet.
     if (type === 3 || type === 4 || type === 5) {
       const name = textOf(fields.get('Node'))
       if (answersElsewhere) return 'a claim beside what is answered elsewhere'

@@ -14,7 +14,7 @@ interface Line {
   readonly name?: string
   readonly address?: string
   readonly payload?: string | null
-  /** Instead of the payload of a long message. */
+  /** Size of a long message, reported instead of its payload. */
   readonly sizeBytes?: number
   readonly sha256?: string
   readonly join?: boolean
@@ -22,7 +22,7 @@ interface Line {
 
 const HANG_MS = 60_000
 
-/** Starts one; resolves when it listens. */
+/** Starts the Go peer, and resolves when it is listening. */
 export async function startGo(group: Group): Promise<Target> {
   const process = spawn(goBinary('memberlist-peer'), flags(group), { stdio: ['pipe', 'pipe', 'pipe'] })
   const target = new GoTarget(process)
@@ -41,7 +41,7 @@ function flags(group: Group): string[] {
     `-secret-keys=${hexKeys(group.keys)}`,
     `-verify-incoming=${group.verifyIncoming}`,
     `-cidrs=${group.cidrs.join(',')}`,
-    // The peer sends only answers. Its broadcasts are in its acks.
+    // Disables gossip, so the peer sends only responses. Its broadcasts are piggybacked on acks.
     '-gossip-interval=0ms',
     '-push-pull-interval=0ms',
     `-probe-interval=${group.probeIntervalMs}ms`,
@@ -63,7 +63,7 @@ class GoTarget implements Target {
   constructor(process: ChildProcess) {
     this.#process = process
     this.ready = new Promise((resolve, reject) => {
-      // Whatever it says before it ends, above all a panic, is worth reading; the rest is its log.
+      // Keeps the last output before an exit, such as a panic. Earlier output is the ordinary log.
       let complaint = ''
       process.stderr!.on('data', (chunk: Buffer) => (complaint = (complaint + chunk.toString()).slice(0, 4000)))
       process.once('exit', () => reject(new Error(`Go ended: ${complaint}`)))

@@ -2,31 +2,31 @@
 import { hex, text } from './bytes.ts'
 import { frame, labelled, sealed } from './wrappers.ts'
 
-/** One configuration, the same for Go and for us. */
+/** One configuration, applied to both the Go peer and the hearsay peer. */
 export interface Group {
   readonly id: string
   readonly label: string
-  /** The first is the primary one. */
+  /** Encryption keys, with the primary key first. */
   readonly keys: readonly Uint8Array[]
   readonly verifyIncoming: boolean
   readonly skipLabelCheck: boolean
   readonly cidrs: readonly string[]
-  /** Each phase of a stream. */
+  /** Timeout of each phase of a stream. */
   readonly streamTimeoutMs: number
   /** How long a relay waits for the target's ack. */
   readonly probeTimeoutMs: number
-  /** A day: nobody is probed. */
+  /** Probe interval: one day, so that no member is probed during a test. */
   readonly probeIntervalMs: number
 }
 
 /** The name of both peers. */
 export const NAME = 'target'
 const DAY_MS = 86_400_000
-/** The primary key of every ring. */
+/** The primary key of every keyring. */
 export const firstKey = hex('000102030405060708090a0b0c0d0e0f')
-/** The other key of every ring. */
+/** The secondary key of every keyring. */
 export const secondKey = hex('101112131415161718191a1b1c1d1e1f2021222324252627')
-/** A key that is in no ring. */
+/** A key that is in no keyring. */
 export const foreignKey = hex('ffeeddccbbaa99887766554433221100')
 
 const plain: Group = {
@@ -51,7 +51,7 @@ export const groups = {
   lenient: { ...plain, id: 'lenient', keys, verifyIncoming: false },
   labelKeys: { ...plain, id: 'labelKeys', label: 'prod', keys },
   cidrs: { ...plain, id: 'cidrs', cidrs: ['127.0.0.1/32'] },
-  /** Time enough to expand 40 MiB on a busy machine. */
+  /** The timeout allows a busy machine to decompress 40 MiB. */
   unhurried: { ...plain, id: 'unhurried', streamTimeoutMs: 15_000 },
   probing: { ...plain, id: 'probing', probeIntervalMs: 400, probeTimeoutMs: 100 },
 } as const satisfies Record<string, Group>
@@ -59,7 +59,7 @@ export const groups = {
 /** Name of a configuration. */
 export type GroupId = keyof typeof groups
 
-/** What a reader wants to know of a group. */
+/** Describes a group's configuration for the generated page. */
 export function describeGroup({
   label,
   keys,
@@ -81,13 +81,13 @@ export function describeGroup({
   return traits.join(', ')
 }
 
-/** A packet as a peer under this configuration takes it. */
+/** Wraps a packet so that a peer with this configuration accepts it. */
 export function properPacket({ label, keys, skipLabelCheck }: Group, plaintext: Uint8Array): Uint8Array {
   const body = keys[0] ? sealed(plaintext, { key: keys[0], aad: text(label) }) : plaintext
   return skipLabelCheck ? body : labelled(label, body)
 }
 
-/** What an initiator under this configuration writes. */
+/** Wraps a stream message as an initiator with this configuration would. */
 export function properStream({ label, keys, skipLabelCheck }: Group, plaintext: Uint8Array): Uint8Array {
   const body = keys[0] ? frame(plaintext, { key: keys[0], label }) : plaintext
   return skipLabelCheck ? body : labelled(label, body)

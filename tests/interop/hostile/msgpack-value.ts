@@ -1,6 +1,6 @@
-/** MessagePack of any kind, read as generously as Go's decoder does: to see what an input says, not to judge it. */
+/** A MessagePack reader as lenient as Go's decoder, used to inspect inputs rather than validate them. */
 
-/** Any value. Raw, str and bin are bytes. */
+/** A decoded MessagePack value. Raw, str and bin are all represented as bytes. */
 export type Value =
   | { readonly kind: 'nil' }
   | { readonly kind: 'bool'; readonly value: boolean }
@@ -10,10 +10,10 @@ export type Value =
   | { readonly kind: 'map'; readonly entries: readonly (readonly [Value, Value])[] }
   | { readonly kind: 'other' }
 
-/** Containers within each other that are looked into. */
+/** Maximum nesting depth of containers that is inspected. */
 const MAX_DEPTH = 64
 
-/** Reads values one behind the other; throws a `RangeError` at the end of the bytes. */
+/** Reads consecutive values. Throws a `RangeError` at the end of the input. */
 export class ValueReader {
   offset: number
   readonly #view: DataView
@@ -36,7 +36,7 @@ export class ValueReader {
     return this.#tagged(tag, depth)
   }
 
-  /** The header of a map or an array, or `undefined`, with nothing read, before anything else. */
+  /** Reads a map or array header. Returns `undefined` and consumes nothing if another type comes next. */
   container(): { readonly kind: 'map' | 'array'; readonly count: number } | undefined {
     const start = this.offset
     const tag = this.#uint(1)
@@ -93,7 +93,7 @@ export class ValueReader {
     }
   }
 
-  /** Floats, extensions, and the reserved byte. */
+  /** Skips a float, an extension or the reserved byte. */
   #skipped(tag: number): Value {
     const fixed: Readonly<Record<number, number>> = { 202: 4, 203: 8, 212: 2, 213: 3, 214: 5, 215: 9, 216: 17 }
     const size = fixed[tag] ?? (tag >= 0xc7 && tag <= 0xc9 ? this.#uint(1 << (tag - 0xc7)) + 1 : 0)

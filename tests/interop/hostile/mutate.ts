@@ -10,9 +10,9 @@ const changed = (bytes: Uint8Array, at: number, byte: number): Uint8Array => {
   return copy
 }
 
-/** Type bytes, assigned and not. */
+/** Message type bytes, both assigned and unassigned. */
 const TYPES = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 100, 243, 244, 245, 255]
-/** Bytes that mean something to MessagePack. */
+/** MessagePack format tags. */
 const TAGS = [
   0x00, 0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0, 0xc1, 0xc2, 0xc3, 0xc4, 0xc7, 0xca, 0xcc, 0xcd, 0xce, 0xcf,
   0xd0, 0xd3, 0xd4, 0xd9, 0xda, 0xdb, 0xdc, 0xdd, 0xde, 0xdf, 0xe0, 0xff,
@@ -39,7 +39,7 @@ const splice: Mutation = (bytes, chance, other) =>
   cat(bytes.subarray(0, chance.below(bytes.length + 1)), other.subarray(chance.below(other.length + 1)))
 const otherType: Mutation = (bytes, chance) => changed(bytes, 0, chance.pick(TYPES))
 const otherTag: Mutation = (bytes, chance) => changed(bytes, chance.below(bytes.length), chance.pick(TAGS))
-/** A length, or a count, that is off by a little or by much. */
+/** Corrupts a length or count by a small or large amount. */
 const lyingLength: Mutation = (bytes, chance) => {
   const headers = [...bytes.keys()].filter((at) => bytes[at]! >> 5 === 5 || bytes[at]! >> 4 === 8 || bytes[at]! >= 0xc4)
   if (headers.length === 0) return bitFlips(bytes, chance, bytes)
@@ -61,6 +61,6 @@ const mutations: readonly Mutation[] = [
   lyingLength,
 ]
 
-/** One of them, done to `bytes`; `other` lends a piece where two are joined. */
+/** Applies a random mutation to `bytes`. `other` supplies the second piece when two inputs are spliced. */
 export const mutated = (bytes: Uint8Array, chance: Chance, other: Uint8Array): Uint8Array =>
   bytes.length === 0 ? bytes : chance.pick(mutations)(bytes, chance, other)

@@ -1,6 +1,6 @@
 /**
- * What a peer sent, in a form that two peers' answers can be compared in: fields instead of bytes, the peer's own port
- * as `self` and the probe's as `probe`, numbers that each peer chooses for itself left out.
+ * Normalizes a peer's output for comparison: decodes bytes to fields, replaces the peer's port with `self` and the probe's with
+ * `probe`, and omits numbers that each peer chooses independently.
  */
 import { createHash } from 'node:crypto'
 import { encodeText } from '@hearsay/encoding'
@@ -16,7 +16,7 @@ import { cat, text } from './bytes.ts'
 import type { Group } from './group.ts'
 import { labelled, unsealed } from './wrappers.ts'
 
-/** Ports that have names. */
+/** Ports that are replaced by names in normalized output. */
 export interface Ports {
   readonly self: number
   readonly probe: number
@@ -30,7 +30,7 @@ export function shown(bytes: Uint8Array): string {
   return `${digits.slice(0, 16)}…(${bytes.length} bytes, ${digest})`
 }
 
-/** A name, quoted; what is not printable ASCII as escapes, long ones shortened. */
+/** Quotes a name, escapes everything but printable ASCII, and shortens long names. */
 export function named(name: string): string {
   const bytes = encodeText(name)
   if (bytes.length > 40) return shown(bytes)
@@ -40,12 +40,12 @@ export function named(name: string): string {
   )
 }
 
-/** A name with all that is not ASCII made alike: Go's encoder of JSON lets nothing through that is not UTF-8. */
+/** Replaces each run of non-ASCII characters with `?`, because Go's JSON encoder does not preserve invalid UTF-8. */
 export const asTold = (name: string): string => name.replace(/[\u0080-\uffff]+/g, '?')
 
 function addressed(address: Uint8Array | null, port: number, { self, probe }: Ports): string {
   const place = port === self ? 'self' : port === probe ? 'probe' : `${port}`
-  // The very bytes: both forms of one IPv4 address must be told apart.
+  // Uses the raw bytes, to distinguish the 4-byte and 16-byte forms of an IPv4 address.
   const ip =
     address === null ? 'nil' : address.length === 4 ? address.join('.') : `<${Buffer.from(address).toString('hex')}>`
   return `${ip}:${place}`
@@ -58,7 +58,7 @@ const versionsOf = (versions: Versions | null): string =>
 
 const metaOf = (meta: Uint8Array | null): string => (meta === null || meta.length === 0 ? '' : ` meta ${shown(meta)}`)
 
-/** A message of a packet. */
+/** Formats a packet message for comparison. */
 export function describe(message: PacketMessage, ports: Ports): string {
   switch (message.type) {
     case 'ack':
@@ -66,7 +66,7 @@ export function describe(message: PacketMessage, ports: Ports): string {
     case 'nack':
       return `nack ${message.seqNo}`
     case 'ping':
-      // The number is the relay's own.
+      // Omits the sequence number, which the relay chooses.
       return `ping for ${named(message.node)} from ${named(message.sourceNode)} ${addressed(message.sourceAddress, message.sourcePort, ports)}`
     case 'indirect-ping':
       return `indirect ping for ${named(message.node)}`
@@ -86,7 +86,7 @@ const states = ['alive', 'suspect', 'dead', 'left']
 export const describeEntry = (node: NodeState, ports: Ports): string =>
   `${states[node.state] ?? node.state}@${node.incarnation} ${addressed(node.address, node.port, ports)} ${versionsOf(node.versions)}${metaOf(node.meta)}`
 
-/** A datagram that a peer sent: how it was wrapped where that is not as configured, and its messages. */
+/** Decodes a peer's datagram into its messages, with a note if the wrapping does not match the configuration. */
 export function readPacket(
   datagram: Uint8Array,
   group: Group,
@@ -105,7 +105,7 @@ export function readPacket(
   return { note: notes.join(', '), messages }
 }
 
-/** What a peer sent on a stream: a message or what is wrong with it, and how it was wrapped. */
+/** Decodes a peer's stream reply into a message, with a note on its wrapping or on why it is invalid. */
 export function readReply(
   bytes: Uint8Array,
   group: Group,

@@ -1,4 +1,4 @@
-/** Values for fields: right ones in every form that a peer must read, and wrong ones of every kind. */
+/** Generates field values: valid ones in every encoding that a peer must accept, and invalid ones of every kind. */
 import {
   array,
   bin8,
@@ -19,7 +19,7 @@ import {
 } from './bytes.ts'
 import type { Chance } from './chance.ts'
 
-/** A number in any form that holds it. */
+/** Encodes a number in a random format that can represent it. */
 export function anyInt(value: number, chance: Chance): Encoded {
   const forms: Encoded[] = [uint(value)]
   if (value < 0x100) forms.push(Uint8Array.of(0xcc, value))
@@ -31,7 +31,7 @@ export function anyInt(value: number, chance: Chance): Encoded {
   return chance.pick(forms)
 }
 
-/** Bytes in any form that holds them. */
+/** Encodes bytes in a random format that can represent them. */
 export function anyRaw(bytes: Uint8Array, chance: Chance): Encoded {
   const forms: Encoded[] = [raw(bytes), cat([0xda], u16(bytes.length), bytes), cat([0xdb], u32(bytes.length), bytes)]
   if (bytes.length < 256) forms.push(str8(bytes), bin8(bytes))
@@ -89,7 +89,7 @@ const scalars: readonly Encoded[] = [
   hex('8f'),
 ]
 
-/** Any value at all, whole or not. */
+/** Returns an arbitrary value, which may be truncated. */
 export function anyValue(chance: Chance, depth = 0): Encoded {
   if (depth < 3 && chance.often(0.15))
     return array(...Array.from({ length: chance.below(4) }, () => anyValue(chance, depth + 1)))

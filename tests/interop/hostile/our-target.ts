@@ -7,7 +7,7 @@ import { payloadText, type Target, type Told } from './target.ts'
 
 const DAY_MS = 86_400_000
 
-/** Starts one; resolves when it listens. */
+/** Starts the hearsay peer, and resolves when it is listening. */
 export async function startOurs(group: Group): Promise<Target> {
   const memberlist = new Memberlist({
     name: NAME,

@@ -1,4 +1,4 @@
-/** Go and us, configured equally, for the same inputs at the same time. */
+/** A Go peer and a hearsay peer with the same configuration, which receive the same inputs concurrently. */
 import { startGo } from './go-target.ts'
 import type { Group } from './group.ts'
 import { startOurs } from './our-target.ts'
@@ -28,7 +28,7 @@ export class Pair {
     }
   }
 
-  /** Both have only their own record, as at the start. */
+  /** Whether each peer still has only its own member record. */
   get isFresh(): boolean {
     const isFresh = ({ target, members }: Session): boolean =>
       !target.isGone && members.size === 1 && (members.get('"target"')?.startsWith('alive@1 ') ?? false)

@@ -4,26 +4,26 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Target } from './target.ts'
 
-/** How a connection went. */
+/** Outcome of one connection. */
 export interface Conversation {
   readonly received: Uint8Array
-  /** `closed`: by the peer. `at the deadline`: by the peer, after about its timeout. `waiting`: not at all. */
+  /** How the connection ended: `closed` by the peer, closed by the peer `at the deadline`, or still open (`waiting`). */
   readonly end: 'closed' | 'at the deadline' | 'waiting'
 }
 
-/** How to behave on a connection. */
+/** The probe's behaviour on a connection. */
 export interface Manner {
-  /** `finish`: half-close behind the last byte. `hold`: stay until the peer closes. `linger`: half-close once nothing happens. */
+  /** When the probe half-closes: after the last byte (`finish`), never (`hold`), or after an idle period (`linger`). */
   readonly manner: 'finish' | 'hold' | 'linger'
   /** The peer's deadline. */
   readonly deadlineMs: number
-  /** Resolves when the peer has answered something else: a busy one may be late, and does not wait. */
+  /** Resolves when the peer has answered a separate ping. Distinguishes a slow peer from one that is waiting for more input. */
   readonly isAwake?: () => Promise<unknown>
 }
 
-/** How long nothing must happen for a peer to count as waiting. */
+/** Idle time after which a peer counts as waiting. */
 const QUIET_MS = 250
-/** How late a peer may be with its own deadline. */
+/** Tolerance beyond the peer's stream deadline. */
 const LATE_MS = 4000
 
 /** Sockets on 127.0.0.1. */
@@ -39,7 +39,7 @@ export class Probe {
     socket.on('error', () => {})
   }
 
-  /** On 127.0.0.1, or another address of loopback. */
+  /** Opens a probe on a loopback address. */
   static async open(host = '127.0.0.1'): Promise<Probe> {
     const socket = createSocket({ type: 'udp4', recvBufferSize: 4 * 1024 * 1024 })
     socket.bind(0, host)
@@ -47,7 +47,7 @@ export class Probe {
     return new Probe(socket)
   }
 
-  /** Where datagrams of a peer go from now on. */
+  /** Routes all further datagrams from `target` to `inbox`. */
   listen(target: Target, inbox: (datagram: Uint8Array) => void): void {
     this.#inboxes.set(target.port, inbox)
   }
@@ -66,7 +66,7 @@ export class Probe {
   }
 }
 
-/** Dials a peer, writes, and reads until it is over. */
+/** Connects to a peer, writes `bytes`, and reads until the connection ends or times out. */
 export function converse(
   target: Target,
   bytes: Uint8Array,
@@ -89,7 +89,7 @@ export function converse(
     }
     socket.on('data', (chunk: Uint8Array) => chunks.push(chunk))
     socket.once('end', ended)
-    // A reset is a close with bytes of ours unread: Go resets where Node finishes.
+    // Treats a reset as a close: with unread input, Go sends RST where Node.js sends FIN.
     socket.once('error', ended)
     socket.once('close', ended)
     if (bytes.length > 0) socket.write(bytes)

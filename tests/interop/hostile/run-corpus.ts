@@ -11,30 +11,30 @@ import { isQuiet, sameVerdict, type Verdict } from './verdict.ts'
 /** An input that has different effects on the two members, without a listed reason. */
 export interface Surprise {
   readonly group: Group
-  /** Everything sent since the peers were started; the last one is it. */
+  /** All inputs since the peers started. The last one caused the difference. */
   readonly inputs: readonly CorpusInput[]
   readonly go: Verdict
   readonly ours: Verdict
-  /** The same inputs gave it again with new peers. */
+  /** Whether the same inputs reproduced the difference with fresh peers. */
   readonly isReproduced: boolean
 }
 
-/** What came of a corpus. */
+/** Result of a corpus run. */
 export interface CorpusResult {
   readonly inputs: number
   /** Inputs with an effect on the Go member. */
   readonly effective: number
-  /** Differences that are listed, and how often each was the reason. */
+  /** Number of inputs that each listed difference explained. */
   readonly explained: ReadonlyMap<DifferenceId, number>
   readonly surprises: readonly Surprise[]
 }
 
-/** Peers are replaced after so many inputs, so that what led to a difference stays short. */
+/** Number of inputs after which the peers are replaced, which keeps reproductions short. */
 const MAX_RUN = 150
-/** The run stops after so many surprises. */
+/** Number of unexpected differences after which the run stops. */
 const MAX_SURPRISES = 12
 
-/** All groups, one after the other. */
+/** Runs the corpus for each group in turn. */
 export async function runCorpus({ seed, packets, streams }: CorpusSize): Promise<CorpusResult> {
   const probe = await Probe.open()
   const tally = new Tally()
@@ -94,7 +94,7 @@ async function runGroup(group: Group, size: CorpusSize, probe: Probe, tally: Tal
 /** Go refuses all later push/pulls once it has a record with other versions. */
 const isSpoilt = ({ go }: Pair): boolean => [...go.members.values()].some((record) => !record.includes(' v1,5,2,0,0,0'))
 
-/** The same input to both, at the same time. */
+/** Sends one input to both peers concurrently. */
 export async function playBoth({ go, ours }: Pair, input: CorpusInput): Promise<[Verdict, Verdict]> {
   return Promise.all([play(go, input), play(ours, input)])
 }
@@ -117,7 +117,7 @@ async function again(surprise: Surprise, probe: Probe): Promise<Surprise> {
   return surprise
 }
 
-/** Sends inputs to fresh peers; the verdicts of the last one. */
+/** Sends inputs to fresh peers, and returns the verdicts for the last input. */
 export async function replay(group: Group, inputs: readonly CorpusInput[], probe: Probe): Promise<[Verdict, Verdict]> {
   const pair = await Pair.start(group, probe)
   try {

@@ -6,17 +6,17 @@ import type { BytesCase, Case, Stage } from './rows/case.ts'
 import { type Session, TargetGone } from './session.ts'
 import { describeVerdict, sameVerdict, type Verdict } from './verdict.ts'
 
-/** What became of one row. */
+/** Result of one row. */
 export interface RowResult {
   readonly case: Case
-  /** One for each input; `undefined` if it was not sent to Go. */
+  /** Go's verdict for each input, or `undefined` if the row was not sent to Go. */
   readonly go: readonly Verdict[] | undefined
   readonly ours: readonly Verdict[]
-  /** Wrong: they differ without a reason, are the same in spite of one, or ours is not what it must be. */
+  /** Set if the verdicts differ unexpectedly, match despite a listed difference, or hearsay's verdict is not the required one. */
   readonly problem: string | undefined
 }
 
-/** All of them, in the order given. */
+/** Runs the cases, and returns their results in the same order. */
 export async function runRows(cases: readonly Case[]): Promise<RowResult[]> {
   const stage: Stage = { probe: await Probe.open(), elsewhere: await Probe.open('127.0.0.2') }
   const results = new Map<Case, RowResult>()
@@ -85,7 +85,7 @@ function problemOf(each: Case, go: readonly Verdict[] | undefined, ours: readonl
   return each.differs ? undefined : 'differs without a reason'
 }
 
-/** Verdicts of the inputs of one row in one line, equal neighbours once. */
+/** Formats the verdicts of a row as one line, collapsing consecutive duplicates. */
 export function describeVerdicts(verdicts: readonly Verdict[]): string {
   const runs: { text: string; count: number }[] = []
   for (const verdict of verdicts) {

@@ -1,4 +1,4 @@
-/** A conversation with one peer: inputs in, verdicts out. After each input it is waited until the peer is done with it. */
+/** A session with one peer. It sends an input, waits until the peer has processed it, and returns the verdict. */
 import { ack, ping, pushPull, user } from './bytes.ts'
 import { type Group, properPacket, properStream } from './group.ts'
 import { asTold, describe, describeEntry, named, type Ports, readPacket, readReply } from './normal.ts'
@@ -8,11 +8,11 @@ import type { Verdict } from './verdict.ts'
 
 /** Sequence numbers from here on are the session's own; inputs have lower ones. */
 const FIRST_SENTINEL = 0x7000_0000
-/** How user messages of the session begin. */
+/** Prefix of the session's sentinel user messages. */
 const SENTINEL_TEXT = `"${Buffer.from('sentinel ').toString('hex')}`
-/** Acks contain waiting broadcasts. After at most so many pings, an ack comes without one. */
+/** Maximum number of pings needed to drain the broadcast queue, whose messages are piggybacked on acks. */
 const MAX_DRAIN = 40
-/** A peer that still runs answers sooner. */
+/** Time without a response after which the peer counts as hung. */
 const HANG_MS = 60_000
 
 /** The peer has ended, or does not answer any more. */
@@ -26,12 +26,12 @@ export class TargetGone extends Error {
   }
 }
 
-/** One peer and what it has said since the last verdict. */
+/** One peer and its output since the last verdict. */
 export class Session {
   readonly target: Target
   readonly group: Group
   readonly ports: Ports
-  /** Pings that arrive are answered, as a relay's target does. */
+  /** Whether the session acks incoming pings, acting as the target of an indirect ping. */
   answersPings = false
   readonly #probe: Probe
   #replies: string[] = []
@@ -51,7 +51,7 @@ export class Session {
     target.onTold((told) => this.#tell(told))
   }
 
-  /** Begins when the peer is settled: its own announcement is drained, its members are known. */
+  /** Starts a session after draining the peer's own announcement and reading its member table. */
   static async begin(target: Target, group: Group, probe: Probe): Promise<Session> {
     const session = new Session(target, group, probe)
     await session.verdict()
@@ -64,7 +64,7 @@ export class Session {
     return this.verdict()
   }
 
-  /** Sends a datagram and waits for nothing. */
+  /** Sends a datagram without waiting for its effects. */
   send(bytes: Uint8Array): void {
     this.#probe.send(this.target, bytes)
   }
@@ -80,15 +80,15 @@ export class Session {
     return { ...(await this.verdict()), stream: [...this.#reply(received), end] }
   }
 
-  /** A message that is whole and right, wrapped as the group's configuration wants it. */
+  /** Sends a valid message, wrapped according to the group's configuration. */
   proper(plaintext: Uint8Array): Promise<Verdict> {
     return this.packet(properPacket(this.group, plaintext))
   }
 
-  /** What happened since the last verdict, once the peer is quiet. */
+  /** Waits until the peer is idle, and returns the effects since the last verdict. */
   async verdict(): Promise<Verdict> {
     await this.#pinged()
-    // Go puts claims and user messages on a queue that is emptied newest first: behind the second echo nothing is left.
+    // Go handles membership and user messages from a LIFO queue, so only the second echo proves that the queue is empty.
     await this.#echoed()
     await this.#echoed()
     for (let round = 0; round < MAX_DRAIN; round++) if (await this.#pinged()) break
@@ -106,7 +106,7 @@ export class Session {
     return verdict
   }
 
-  /** Names and records of everybody the peer knows, from a push/pull. */
+  /** Fetches the peer's member records by push/pull, keyed by name. */
   async dump(): Promise<ReadonlyMap<string, string>> {
     const request = properStream(this.group, pushPull([]))
     const { received } = await converse(this.target, request, { manner: 'finish', deadlineMs: HANG_MS })
@@ -125,7 +125,7 @@ export class Session {
     await this.target.close()
   }
 
-  /** Resolves with whether the ack came without company. */
+  /** Pings the peer, and resolves to true if the ack carried no piggybacked messages. */
   #pinged(): Promise<boolean> {
     const seqNo = this.#nextSentinel++
     this.#probe.send(this.target, properPacket(this.group, ping(seqNo)))

@@ -1,4 +1,4 @@
-/** docs/reference/verdicts.md: every input, what each peer does about it, and where they differ. */
+/** Generates docs/reference/verdicts.md, which lists every input, each peer's response and their differences. */
 import { differences } from './differences.ts'
 import { describeGroup, groups } from './group.ts'
 import { unplayed } from './rows/index.ts'
@@ -7,7 +7,7 @@ import { describeVerdicts, type RowResult } from './run-rows.ts'
 /** A verdict longer than this is cut. */
 const MAX_CELL = 220
 
-/** The whole page. */
+/** Renders the page. */
 export function verdictsPage(results: readonly RowResult[]): string {
   const differing = Object.entries(differences).flatMap(([id, sentence]) => {
     const inputs = results.filter((each) => each.case.differs === id)

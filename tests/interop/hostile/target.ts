@@ -1,34 +1,34 @@
 /** One of the two peers under test, as the probe sees it. */
 import { createHash } from 'node:crypto'
 
-/** What a peer tells its application. Payloads as {@link payloadText} has them. */
+/** An event that a peer delivers to its application. Payloads are formatted by {@link payloadText}. */
 export type Told =
   | { readonly kind: 'message'; readonly payload: string }
   | { readonly kind: 'remote-state'; readonly payload: string; readonly join: boolean }
   | { readonly kind: 'join' | 'leave' | 'update' | 'conflict'; readonly name: string }
 
-/** A peer, running. */
+/** A running peer. */
 export interface Target {
   readonly side: 'go' | 'ours'
   readonly host: string
   readonly port: number
-  /** Calls back for everything from now on. */
+  /** Registers a listener for all further application events. */
   onTold(listener: (told: Told) => void): void
-  /** Dials an address and exchanges states; whether that worked. */
+  /** Joins an address by push/pull, and resolves to whether that succeeded. */
   join(address: string): Promise<boolean>
-  /** Whether it is still there. */
+  /** Whether the peer has exited. */
   readonly isGone: boolean
   close(): Promise<void>
 }
 
-/** Up to here a payload is told whole. */
+/** Maximum size of a payload that is reported in full. */
 const MAX_SHOWN_BYTES = 64 << 10
 
-/** Hex, or size and digest when it is long. */
+/** Formats a payload as hex, or as size and digest if it is long. */
 export const payloadText = (bytes: Uint8Array): string =>
   bytes.length <= MAX_SHOWN_BYTES
     ? `"${Buffer.from(bytes).toString('hex')}"`
     : digestText(bytes.length, createHash('sha256').update(bytes).digest('hex'))
 
-/** Of a long payload, as {@link payloadText} has it. */
+/** Formats the size and digest of a long payload, as {@link payloadText} does. */
 export const digestText = (sizeBytes: number, sha256: string): string => `${sizeBytes} bytes (${sha256.slice(0, 8)})`

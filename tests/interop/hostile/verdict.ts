@@ -1,18 +1,18 @@
 /** The visible effects of one input on a peer. */
 
-/** Two of them are the same when all their texts are. */
+/** The effects of one input, as text. Two verdicts are equal if all their strings are. */
 export interface Verdict {
-  /** Datagrams back, message by message, but for broadcasts. Sorted. */
+  /** Messages in the response datagrams, excluding broadcasts. Sorted. */
   readonly replies: readonly string[]
-  /** Claims that it passes on, each once. Sorted. */
+  /** Membership messages that the peer gossips, without duplicates. Sorted. */
   readonly spread: readonly string[]
-  /** What its application was told: messages, states, joins, leaves, updates, conflicts. Sorted. */
+  /** Events delivered to the application: messages, states, joins, leaves, updates and conflicts. Sorted. */
   readonly told: readonly string[]
   /** Records that changed: before and after. Sorted. */
   readonly members: readonly string[]
   /** Streams only: the reply, if any, and how it ended. */
   readonly stream?: readonly string[]
-  /** Whatever else a scripted input finds out. */
+  /** Additional observations of a scripted input. */
   readonly outcome?: readonly string[]
 }
 
@@ -23,7 +23,7 @@ export const sameVerdict = (a: Verdict, b: Verdict): boolean => JSON.stringify(a
 export const isQuiet = ({ replies, spread, told, members }: Verdict): boolean =>
   replies.length + spread.length + told.length + members.length === 0
 
-/** In one line; `drop` when nothing happened. */
+/** Formats a verdict as one line, or as `drop` if the input had no effect. */
 export function describeVerdict(verdict: Verdict): string {
   const { replies, spread, told, members, stream = [], outcome = [] } = verdict
   const parts = [

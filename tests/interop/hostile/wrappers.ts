@@ -1,13 +1,13 @@
-/** What surrounds messages by hand, with every lie that a caller wants to tell. */
+/** Builds message wrappers independently of hearsay's encoder. Callers can override fields with invalid values. */
 import { createCipheriv, createDecipheriv } from 'node:crypto'
 import { compressLzw } from '@hearsay/encoding'
 import { cat, type Encoded, message, raw, text, u16, u32, uint } from './bytes.ts'
 
-/** Under a label; none for an empty one. */
+/** Prepends a label header, unless the label is empty. */
 export const labelled = (label: string, bytes: Uint8Array): Uint8Array =>
   label === '' ? bytes : cat([0xf4, text(label).length], text(label), bytes)
 
-/** Several messages in one; `lengths` and `count` may lie. */
+/** Builds a compound message. `lengths` and `count` override the declared values. */
 export function compound(
   parts: readonly Uint8Array[],
   {
@@ -39,17 +39,17 @@ export function crc32(bytes: Uint8Array): number {
   return (value ^ 0xffffffff) >>> 0
 }
 
-/** A message behind its checksum. */
+/** Prepends a checksum header to a message. */
 export const checked = (bytes: Uint8Array, checksum = crc32(bytes)): Uint8Array => cat([0x0c], u32(checksum), bytes)
 
 let nonces = 0
 
-/** Counted, not random: a corpus must be the same bytes each time. */
+/** Returns a counter-based nonce, so that a corpus is reproducible. */
 function nextNonce(): Uint8Array {
   return cat(text('hostile '), u32(++nonces))
 }
 
-/** How an encrypted body is made. */
+/** Options for building an encrypted body. */
 export interface SealOptions {
   readonly key: Uint8Array
   readonly aad?: Uint8Array
@@ -72,7 +72,7 @@ export function sealed(
   return cat([version], nonce, ciphertext, cipher.getAuthTag())
 }
 
-/** An encrypted stream message; `length` may lie about the body, `label` is what it is authenticated with. */
+/** Builds an encrypted stream message. `length` overrides the declared length, and `label` is part of the authenticated data. */
 export function frame(
   plaintext: Uint8Array,
   { label = '', length, ...options }: Omit<SealOptions, 'aad'> & { label?: string; length?: number },
@@ -83,7 +83,7 @@ export function frame(
   return cat(header, sealed(plaintext, { ...options, aad: cat(header, text(label)) }))
 }
 
-/** The plaintext of an encrypted body, or `undefined`. Padding is taken off as Go does. */
+/** Decrypts a body, or returns `undefined`. Removes padding as Go does. */
 export function unsealed(body: Uint8Array, key: Uint8Array, aad: Uint8Array): Uint8Array | undefined {
   if (body.length < (body[0] === 0 ? 45 : 29) || body[0]! > 1) return undefined
   const decipher = createDecipheriv(`aes-${key.length * 8}-gcm` as 'aes-128-gcm', key, body.subarray(1, 13))

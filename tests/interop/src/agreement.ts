@@ -4,12 +4,12 @@ import type { MemberState } from './go-peer.ts'
 import type { MemberlistPeer } from './memberlist-peer.ts'
 import { waitFor } from './wait-for.ts'
 
-/** What each name is to have become: its status, and its address where that is to be looked at. */
+/** Expected status of each member by name, and optionally its address. */
 export type Wanted = Readonly<Record<string, Pick<MemberState, 'status'> & Partial<Pick<MemberState, 'address'>>>>
 
 /**
- * Waits until everybody has the wanted of each name, with the same address and incarnation. Other names, and who has
- * forgotten one that is gone, are not looked at.
+ * Waits until every member has the expected record for each name, with the same address and incarnation. Ignores other names, and
+ * members that have already reaped a departed one.
  */
 export async function agreed(
   go: readonly MemberlistPeer[],

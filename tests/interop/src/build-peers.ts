@@ -1,4 +1,4 @@
-/** Installs and builds what the suites run, before the first test: they run side by side, and each would do it on its own. */
+/** Installs and builds the suites' programs before the first test, so that parallel suites do not each repeat the work. */
 import { etcdProgram } from '../../leases/src/servers/etcd.ts'
 import { consulProgram } from './consul-program.ts'
 import { requirePrograms } from './debian-packages.ts'

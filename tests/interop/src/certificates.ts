@@ -1,4 +1,4 @@
-/** Certificates of a test cluster as files, in dskit's flags and in our option. */
+/** Writes the certificates of a test cluster to files, and provides the matching dskit flags and hearsay option. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,15 +1,15 @@
-/** Programs that the suites need of the machine, installed by apt-get where they are missing. */
+/** Installs missing programs that the suites need, with apt-get. */
 import { spawnSync } from 'node:child_process'
 
 /**
- * Makes sure that programs are on the PATH. `packages` names for each the Debian package that holds it, `purpose` who needs it,
- * as the error says when it cannot be had: a suite that skips what it is for would pass.
+ * Ensures that programs are on the PATH. `packages` maps each program to its Debian package. Throws an error that names `purpose` if
+ * one cannot be installed, because a suite that skipped its tests would pass vacuously.
  */
 export function requirePrograms(purpose: string, packages: Readonly<Record<string, string>>): void {
   const missing = Object.keys(packages).filter((program) => !isThere(program))
   if (missing.length === 0) return
   const names = missing.map((program) => packages[program]!)
-  // The lists of a fresh machine are empty or old.
+  // The package lists of a fresh machine are empty or stale.
   apt('update')
   const problem = apt('install', '--no-install-recommends', ...names)
   if (problem !== undefined) throw new Error(`${purpose} needs ${names.join(' and ')}: install them. ${problem}`)
@@ -19,7 +19,7 @@ export function requirePrograms(purpose: string, packages: Readonly<Record<strin
 
 const isThere = (program: string): boolean => spawnSync(program, ['--version']).error === undefined
 
-/** What went wrong, if anything did. */
+/** Runs apt-get, and returns a description of the failure, if any. */
 function apt(...args: string[]): string | undefined {
   const { error, status, stderr } = spawnSync('apt-get', ['-q', '-y', ...args], {
     env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },

@@ -260,5 +260,5 @@ const fields: readonly Case[] = [
   ),
 ]
 
-/** In the order of the table. */
+/** Cases for pings and field encodings, in table order. */
 export const bodyRows: readonly Case[] = [...pings, ...fields]

@@ -1,4 +1,4 @@
-/** One input, or a few that belong together, and what is expected of comparing the two verdicts. */
+/** Test cases: one or several related inputs, and the expected result of comparing the two verdicts. */
 import type { DifferenceId } from '../differences.ts'
 import type { GroupId } from '../group.ts'
 import type { Ports } from '../normal.ts'
@@ -10,42 +10,42 @@ import type { Kind } from './kinds.ts'
 /** What scripts may use besides the session. */
 export interface Stage {
   readonly probe: Probe
-  /** At 127.0.0.2. */
+  /** A second probe, bound to 127.0.0.2. */
   readonly elsewhere: Probe
 }
 
 interface Common {
-  /** What the input is about. */
+  /** Category of the input. */
   readonly kind: Kind
   readonly group: GroupId
   readonly title: string
-  /** Whole messages sent before, wrapped as configured; what comes of them is not judged. */
+  /** Valid setup messages that are sent first, wrapped as configured. Their effects are not compared. */
   readonly before?: readonly Uint8Array[]
   /** The verdicts must differ, for this reason. */
   readonly differs?: DifferenceId
-  /** Never sent to Go, for this reason: our verdict must be `must`. */
+  /** Marks an input that is never sent to Go, for the reason `because`. hearsay's verdict must equal `must`. */
   readonly oursOnly?: { readonly must: string; readonly because: string }
 }
 
-/** Bytes sent as they are. Several: each by itself, one after the other. */
+/** A case of raw bytes. Multiple inputs are sent separately, in order. */
 export interface BytesCase extends Common {
   readonly via: 'packet' | 'stream'
   readonly bytes: Uint8Array | readonly Uint8Array[] | ((ports: Ports) => Uint8Array)
   readonly manner?: Manner['manner']
 }
 
-/** What takes more than sending bytes. */
+/** A case that runs a script instead of sending fixed bytes. */
 export interface ScriptCase extends Common {
   readonly via: 'script'
   readonly play: (session: Session, stage: Stage) => Promise<Verdict>
 }
 
-/** Either. */
+/** A byte case or a script case. */
 export type Case = BytesCase | ScriptCase
 
 type Options = Partial<Omit<BytesCase, 'kind' | 'title' | 'bytes' | 'via'>>
 
-/** A datagram; to a peer of group `plain` unless told otherwise. */
+/** Creates a datagram case. The default group is `plain`. */
 export const packet = (kind: Kind, title: string, bytes: BytesCase['bytes'], options: Options = {}): BytesCase => ({
   kind,
   title,
@@ -55,7 +55,7 @@ export const packet = (kind: Kind, title: string, bytes: BytesCase['bytes'], opt
   ...options,
 })
 
-/** A connection; half-closed behind the last byte unless told otherwise. */
+/** Creates a stream case. By default the probe half-closes after the last byte. */
 export const stream = (kind: Kind, title: string, bytes: BytesCase['bytes'], options: Options = {}): BytesCase => ({
   kind,
   title,
@@ -65,7 +65,7 @@ export const stream = (kind: Kind, title: string, bytes: BytesCase['bytes'], opt
   ...options,
 })
 
-/** A script. */
+/** Creates a script case. */
 export const script = (
   kind: Kind,
   title: string,

@@ -1,4 +1,4 @@
-/** Packets: what is said about members. */
+/** Packet cases with alive, suspect and dead messages. */
 import {
   ack,
   alive,
@@ -249,5 +249,5 @@ const precedence: readonly Case[] = [
   }),
 ]
 
-/** In the order of the table. */
+/** Cases for membership messages and their precedence, in table order. */
 export const claimRows: readonly Case[] = [...claims, ...precedence]

@@ -8,7 +8,7 @@ import { pushPullRows } from './push-pulls.ts'
 import { scriptRows } from './scripts.ts'
 import { streamRows } from './streams.ts'
 
-/** In the order of their kinds. Array.prototype.sort is stable: cases of one kind stay as they are listed. */
+/** All cases, sorted by kind. The sort is stable, so cases of one kind keep their listed order. */
 export const rows: readonly Case[] = [
   ...packetRows,
   ...bodyRows,

@@ -1,4 +1,4 @@
-/** What inputs are about, in the order of docs/reference/verdicts.md. */
+/** Categories of inputs, in the order of docs/reference/verdicts.md. */
 export const kinds = [
   // Packets.
   'empty packet',
@@ -91,7 +91,7 @@ export const kinds = [
   'closed connection in reply to a push/pull',
   'content of a reply',
   'refused connection',
-  // What is said about members, and requests to ping one.
+  // Membership messages and indirect pings.
   'alive message',
   'suspect message',
   'dead message',
@@ -100,5 +100,5 @@ export const kinds = [
   'indirect ping',
 ] as const
 
-/** One of them. */
+/** A category of inputs. */
 export type Kind = (typeof kinds)[number]

@@ -21,7 +21,7 @@ export function codes(...values: readonly number[]): Uint8Array {
   return bytes
 }
 
-/** A user message that compresses to little, of exactly so many bytes. */
+/** Returns a highly compressible user message of exactly `size` bytes. */
 const vast = (size: number): Uint8Array => new Uint8Array(size).fill(8, 0, 1)
 const nested = (depth: number, innermost: Uint8Array): Uint8Array =>
   depth === 0 ? innermost : compound([nested(depth - 1, innermost)])
@@ -243,7 +243,7 @@ const compression: readonly Case[] = [
   packet('user message in a packet', 'a user message without payload', [user(''), compound([user(''), user('')])]),
 ]
 
-/** In the order of the table. */
+/** Cases for packet framing, in table order. */
 export const packetRows: readonly Case[] = [
   ...labels,
   ...encryption,

@@ -7,7 +7,7 @@ const versions = (...values: number[]) => ({ Vsn: raw(Uint8Array.from(values)) }
 const fresh = nodeState('fresh', 1, 0)
 
 const header = (fields: Readonly<Record<string, Uint8Array>>): Uint8Array => pushPull([], { header: fields })
-/** In the order of the table. */
+/** Push/pull cases, in table order. */
 export const pushPullRows: readonly Case[] = [
   stream(
     'number of members in a push/pull',

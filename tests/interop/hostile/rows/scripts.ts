@@ -1,4 +1,4 @@
-/** Inputs that take more than bytes: relays, other sources, many connections, and replies to streams of the peer. */
+/** Scripted cases: relays, other source addresses, many connections, and replies to streams that the peer opens. */
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -216,7 +216,7 @@ const initiator: readonly Case[] = [
   ),
 ]
 
-/** A member that does not answer packets. On streams it answers pings with `answer`. The verdict says whether the peer suspects it. */
+/** Adds a member that ignores packets and answers stream pings with `answer`. The verdict records whether the peer suspects it. */
 async function probed(session: Session, answer: ((seqNo: number) => Uint8Array) | undefined): Promise<Verdict> {
   const server = createServer({ allowHalfOpen: true }, (socket: Socket) => {
     socket.on('error', () => {})
@@ -241,10 +241,10 @@ async function probed(session: Session, answer: ((seqNo: number) => Uint8Array) 
   return { replies: [], spread: [], told: [], members: [], outcome: [`is held ${state?.split('@')[0]}`] }
 }
 
-/** The number in a ping, plain or compressed. */
+/** Returns the sequence number of a plain or compressed ping. */
 function seqNoOf(request: Uint8Array): number {
   const data = Buffer.from(request).indexOf('Buf') + 3
-  // A short ping has a header of one byte in front of its compressed data, a longer one three.
+  // The compressed data has a 1-byte header in a short ping, and a 3-byte header in a longer one.
   const plain =
     request[0] === 0x09 ? uncompressLzw(request.subarray(data + (request[data] === 0xda ? 3 : 1)), 1024) : request
   const at = Buffer.from(plain).indexOf('SeqNo') + 5
@@ -287,5 +287,5 @@ const fallback: readonly Case[] = [
   }),
 ]
 
-/** In the order of the table. */
+/** Scripted cases, in table order. */
 export const scriptRows: readonly Case[] = [...relays, ...sources, ...initiator, ...fallback]

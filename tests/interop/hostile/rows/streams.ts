@@ -254,5 +254,5 @@ const users: readonly Case[] = [
   stream('user message on a stream', 'a message of 20 MiB', streamUser(new Uint8Array(20_971_520).fill(7)), unhurried),
 ]
 
-/** In the order of the table. */
+/** Stream cases, in table order. */
 export const streamRows: readonly Case[] = [...labels, ...encryption, ...compression, ...types, ...pings, ...users]

@@ -1,18 +1,18 @@
-/** A program as its users have it, with its log: Debian's own build, nothing of ours inside. */
+/** Runs an unmodified Debian build of a third-party program, and captures its log. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 
 /** One process. Dispose of it with `await using` or {@link kill}. */
 export class Agent {
-  /** Where members reach it, `ip:port`. */
+  /** The agent's gossip address, as `ip:port`. */
   readonly address: string
-  /** Its log so far. */
+  /** Log lines so far. */
   readonly lines: string[] = []
   readonly #process: ChildProcess
   readonly #complaint: RegExp
 
-  /** `complaint`: what marks the lines of the log that are a warning or worse. */
+  /** `complaint` matches log lines of level warning or higher. */
   protected constructor(program: string, args: readonly string[], address: string, complaint: RegExp) {
     this.address = address
     this.#complaint = complaint
@@ -30,12 +30,12 @@ export class Agent {
     return this.#process.exitCode !== null || this.#process.signalCode !== null
   }
 
-  /** Asks it to leave and end, as an operator does, and waits for that. */
+  /** Requests a graceful shutdown, and waits for the process to exit. */
   async stop(): Promise<void> {
     await this.#end('SIGINT')
   }
 
-  /** As a crash: nothing is said. */
+  /** Kills the process without a leave, to simulate a crash. */
   async kill(): Promise<void> {
     await this.#end('SIGKILL')
   }

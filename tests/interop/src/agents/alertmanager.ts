@@ -7,7 +7,7 @@ import { requirePrograms } from '../debian-packages.ts'
 import { PATIENCE_MS, waitFor } from '../wait-for.ts'
 import { Agent } from './agent.ts'
 
-/** What `/api/v2/status` says of the cluster. */
+/** Cluster status from `/api/v2/status`. */
 export interface ClusterStatus {
   readonly name: string
   readonly status: string
@@ -16,7 +16,7 @@ export interface ClusterStatus {
 
 export interface AlertmanagerOptions {
   readonly join?: string
-  /** The URL that is notified of each alert name at once. Default: nobody is notified. */
+  /** Webhook URL that is notified immediately for each alert name. Default: no notifications. */
   readonly webhook?: string
   readonly flags?: readonly string[]
 }
@@ -26,13 +26,13 @@ export class Alertmanager extends Agent {
   readonly #folder: string
 
   private constructor(address: string, web: string, folder: string, args: readonly string[]) {
-    // What memberlist complains of is all written at level debug, its own level inside.
+    // Alertmanager logs all memberlist output at debug level, with memberlist's own level inside the message.
     super('prometheus-alertmanager', args, address, /level=(warn|error)|\[(WARN|ERR|ERROR)\]|panic/)
     this.#url = `http://${web}/api/v2`
     this.#folder = folder
   }
 
-  /** Starts one on free ports of loopback and waits until it answers. */
+  /** Starts an Alertmanager on free loopback ports, and waits until it responds. */
   static async start({ join: peer, webhook, flags = [] }: AlertmanagerOptions = {}): Promise<Alertmanager> {
     requirePrograms('a suite with real Alertmanagers', { 'prometheus-alertmanager': 'prometheus-alertmanager' })
     const address = `127.0.0.1:${await freePort()}`
@@ -46,7 +46,7 @@ export class Alertmanager extends Agent {
       `--storage.path=${folder}`,
       `--web.listen-address=${web}`,
       `--cluster.listen-address=${address}`,
-      // As in production; the log tells of everything.
+      // Debug level includes memberlist's messages in the log.
       '--log.level=debug',
       '--cluster.probe-interval=5s',
       '--cluster.probe-timeout=4s',

@@ -1,6 +1,6 @@
 /**
- * Writes down what Serf agents say to a member of theirs, beside what the agents were told to do: expectations that come from
- * no code of ours.
+ * Records the messages that Serf agents send to a member, along with the commands that caused them. The resulting vectors are
+ * independent of hearsay's encoder.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -14,9 +14,9 @@ import { SerfAgent } from './serf-agent.ts'
 interface Line {
   readonly id: string
   readonly agent: string
-  /** What the agent was told. */
+  /** The command or configuration given to the agent. */
   readonly told: Readonly<Record<string, unknown>>
-  /** What it said: metadata, a message, or its part of an exchange. */
+  /** The bytes that the agent sent, as hex: metadata, a message or its push/pull state. */
   readonly hex: string
 }
 
@@ -84,7 +84,7 @@ async function metaOfAgent(
   return meta
 }
 
-/** A member that says nothing and writes down what it is told. */
+/** A passive member that records what it receives. */
 class Listener {
   readonly #memberlist: Memberlist
   readonly #messages: Uint8Array[] = []
@@ -120,12 +120,12 @@ class Listener {
     return this.#memberlist.member(name)!.meta
   }
 
-  /** What came with the exchange of the join. */
+  /** Returns the user state received in the join's push/pull. */
   state(): Uint8Array {
     return this.#state
   }
 
-  /** The first message of a type that has a text in it. */
+  /** Waits for the first message of `type` that contains `text`. */
   message(type: number, text: string): Promise<Uint8Array> {
     return waitFor(`a message of type ${type} about ${text}`, () =>
       this.#messages.find((bytes) => bytes[0] === type && Buffer.from(bytes).includes(text)),

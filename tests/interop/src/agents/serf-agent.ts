@@ -16,17 +16,17 @@ export interface SerfMember {
   readonly tags: Readonly<Record<string, string>>
 }
 
-/** How it is started. */
+/** Startup options of a Serf agent. */
 export interface SerfAgentOptions {
   readonly tags?: Readonly<Record<string, string>>
   readonly join?: string
-  /** Its timing. Default `wan`, which has patience with a busy machine. */
+  /** Serf timing profile. Default `wan`, whose timeouts tolerate a busy machine. */
   readonly profile?: 'lan' | 'wan' | 'local'
-  /** Base64. */
+  /** Encryption key, in base64. */
   readonly encryptionKey?: string
 }
 
-/** Not that its own command hung up before the last answer to a query was handed to it: that concerns no member. */
+/** Matches warnings and errors, except for a CLI client that disconnects before the last query response, which affects no member. */
 const complaint = /\[(WARN|ERR|ERROR)\](?! agent\.ipc: Failed to stream \w+ to ipc\.client)|panic/
 
 export class SerfAgent extends Agent {
@@ -39,14 +39,14 @@ export class SerfAgent extends Agent {
     this.#rpc = rpc
   }
 
-  /** What the installed one calls itself, and the version of its package. */
+  /** Returns the version that the installed program reports, and the version of its package. */
   static async version(): Promise<string> {
     requireSerf()
     const { stdout } = await execute('dpkg-query', ['--status', 'serf'])
     return `serf ${/^Version: (.*)$/m.exec(stdout)?.[1]}`
   }
 
-  /** Starts one on free ports of loopback and waits until it answers. */
+  /** Starts an agent on free loopback ports, and waits until it responds. */
   static async start(name: string, options: SerfAgentOptions = {}): Promise<SerfAgent> {
     requireSerf()
     const [port, rpcPort] = [await freePort(), await freePort()]
@@ -69,7 +69,7 @@ export class SerfAgent extends Agent {
     return agent
   }
 
-  /** One of the program's commands, asked of this agent; what it prints. */
+  /** Runs a `serf` command against this agent, and returns its output. */
   async ask(command: string, ...args: readonly string[]): Promise<string> {
     const { stdout } = await execute('serf', [command, `-rpc-addr=${this.#rpc}`, ...args])
     return stdout
@@ -79,7 +79,7 @@ export class SerfAgent extends Agent {
     return (JSON.parse(await this.ask('members', '-format=json')) as { members: readonly SerfMember[] }).members
   }
 
-  /** What this agent shows of one member. */
+  /** Returns this agent's record of a member. */
   async member(name: string): Promise<SerfMember | undefined> {
     return (await this.members()).find((member) => member.name === name)
   }

@@ -25,7 +25,7 @@ export class BusyNode extends GoPeer {
     return this.ask('slowDown', { turnMs })
   }
 
-  /** Forgets the accusations and turns so far. A process that is still starting can miss a probe on an overloaded machine. */
+  /** Resets the recorded suspicions and event-loop delays. A process that is still starting can miss a probe on an overloaded machine. */
   async beginMeasurement(): Promise<void> {
     await this.ask('resetTurns')
     this.events.length = 0

@@ -1,4 +1,4 @@
-/** Ten members on one network, five of Go's and five of ours, and what all of them say. */
+/** A cluster of five Go and five hearsay members on one network, with a record of their reports. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MemberState } from '../go-peer.ts'
 import { ChaosMember } from './member.ts'
@@ -6,24 +6,24 @@ import { memberPort, Network } from './network.ts'
 import type { Report } from './report.ts'
 
 const perSide = 5
-/** Looking is a question to ten processes: not so often that it would be what they are busy with. */
+/** Polling interval. Each poll queries ten processes, so frequent polling would dominate their load. */
 const lookEveryMs = 200
 
 /** How a cluster is started. */
 export interface ClusterOptions {
-  /** Tells clusters of one run apart: letters, since it becomes part of the namespaces' names. */
+  /** Distinguishes the clusters of a run. Letters only, because it becomes part of namespace names. */
   readonly label: string
-  /** The program of ours. */
+  /** Path of the hearsay member program. */
   readonly ourProgram: string
-  /** Which members go without pings over streams. Default none. */
+  /** Selects the members whose TCP fallback pings are disabled. Default none. */
   readonly disableTcpPings?: (name: string) => boolean
 }
 
-/** What waiting for agreement came to. */
+/** Result of waiting for convergence. */
 export interface Agreement {
-  /** How long it took; undefined when the time ran out first. */
+  /** Time to convergence, or undefined on timeout. */
   readonly ms: number | undefined
-  /** Who differed in what, when it was last looked at. Empty when all agree. */
+  /** Differences found by the last poll. Empty if all members agree. */
   readonly differences: readonly string[]
 }
 
@@ -31,9 +31,9 @@ export interface Agreement {
 export class Cluster {
   readonly label: string
   readonly network: Network
-  /** Everything that every member said, in order. */
+  /** Reports of all members, in order of arrival. */
   readonly reports: Report[] = []
-  /** Those whose process is there, stopped ones included. */
+  /** Members with a live process, including paused ones. */
   readonly #members = new Map<string, ChaosMember>()
   readonly #options: ClusterOptions
 
@@ -43,7 +43,7 @@ export class Cluster {
     this.label = options.label
   }
 
-  /** Starts ten members that have found each other. */
+  /** Starts ten members, and waits until they have joined each other. */
   static async form(options: ClusterOptions): Promise<Cluster> {
     const cluster = new Cluster(await Network.make(options.label, 2 * perSide), options)
     try {
@@ -59,7 +59,7 @@ export class Cluster {
     }
   }
 
-  /** Those whose process is there, in the order of {@link allNames}. */
+  /** Returns the members with a live process, in the order of {@link allNames}. */
   members(): ChaosMember[] {
     return allNames.flatMap((name) => this.#members.get(name) ?? [])
   }
@@ -75,7 +75,7 @@ export class Cluster {
     return names.map((name) => `${this.network.host(portOf(name))}:${memberPort}`)
   }
 
-  /** Starts the process of a name at the address its port has now; it joins nobody. */
+  /** Starts the named member at the current address of its bridge port, without joining the cluster. */
   async start(name: string): Promise<ChaosMember> {
     const member = await ChaosMember.start({
       name,
@@ -90,13 +90,13 @@ export class Cluster {
     return member
   }
 
-  /** As a crash. */
+  /** Kills a member to simulate a crash. */
   async kill(name: string): Promise<void> {
     await this.member(name).kill()
     this.#members.delete(name)
   }
 
-  /** Waits until all that run see exactly those alive, where they are, and nobody else; or the time is over. */
+  /** Waits until every running member lists exactly the running members as alive at their current addresses, or until the timeout. */
   async agreed(timeoutMs: number): Promise<Agreement> {
     const began = performance.now()
     for (;;) {
@@ -108,7 +108,7 @@ export class Cluster {
     }
   }
 
-  /** What was said since a moment, by `performance.now()`. */
+  /** Returns the reports since `atMs`, a `performance.now()` time. */
   since(atMs: number): Report[] {
     return this.reports.filter((report) => report.atMs >= atMs)
   }
@@ -130,14 +130,14 @@ export const allNames: readonly string[] = (['go', 'ts'] as const).flatMap((side
   Array.from({ length: perSide }, (_, index) => `${side}-${index + 1}`),
 )
 
-/** The port of the network that a name has. */
+/** Returns the bridge port of a member. */
 export function portOf(name: string): number {
   const port = allNames.indexOf(name)
   if (port < 0) throw new RangeError(`nobody is called ${name}`)
   return port
 }
 
-/** What one member has otherwise than it is: `running` are the addresses of those that run. */
+/** Lists where one member's table differs from reality. `running` holds the addresses of the running members. */
 export function differencesOf(
   by: string,
   states: readonly MemberState[],

@@ -1,8 +1,8 @@
-/** Courses: scenarios one after the other on one cluster; courses run beside each other. */
+/** A course is a sequence of scenarios on one cluster. Courses run in parallel. */
 import { Cluster, type ClusterOptions } from './cluster.ts'
 import type { Finding } from './finding.ts'
 
-/** A scenario with its figures filled in. */
+/** A scenario with its parameters bound. */
 export type Scenario = (cluster: Cluster) => Promise<Finding>
 
 /** The scenarios of one cluster, in order. */
@@ -11,7 +11,7 @@ export interface Course {
   readonly scenarios: Readonly<Record<string, Scenario>>
 }
 
-/** Plays courses beside each other; the finding of each scenario, by its key, as soon as it is there. */
+/** Runs courses in parallel. Returns a promise of each scenario's result, by key. */
 export function play(
   courses: readonly Course[],
   tell: (finding: Finding) => void,
@@ -22,7 +22,7 @@ export function play(
     let before: Promise<unknown> = forming
     for (const [key, scenario] of Object.entries(scenarios)) {
       const found = before.then(async () => scenario(await forming))
-      // Nobody may be waiting for it yet.
+      // Avoids an unhandled rejection, since no test may be awaiting the result yet.
       found.then(tell, () => {})
       findings.set(key, found)
       before = found

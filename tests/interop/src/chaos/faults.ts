@@ -1,10 +1,10 @@
 /**
- * What a bridge drops, link by link: rules of nftables in the namespace of the bridge, with a counter for what a link
- * carried and one for what was dropped of it. A sender notices nothing, as on a real network.
+ * Injects packet loss per link with nftables rules in the bridge's namespace, and counts the packets seen and dropped on each link. As
+ * on a real network, the sender gets no error.
  */
 import { run } from './tools.ts'
 
-/** Which packets: all of UDP, all of TCP. Address resolution is never dropped. */
+/** The protocol that a fault affects. ARP is never dropped. */
 export type Protocol = 'udp' | 'tcp'
 
 /** A directed link, between two ports of the bridge. */
@@ -13,7 +13,7 @@ export interface Link {
   readonly to: number
 }
 
-/** What happens on a link: a share of its packets is lost, each by chance; 100 is a cut. */
+/** Random loss of a percentage of a link's packets. 100 cuts the link. */
 export interface Fault extends Link {
   readonly percent: number
   readonly protocols: readonly Protocol[]
@@ -39,14 +39,14 @@ export class Faults {
     await run('ip', ['netns', 'exec', this.#namespace, 'nft', '-f', '-'], ruleset(faults))
   }
 
-  /** Takes all faults away, and the counters with them: what was counted until then. */
+  /** Removes all faults and their counters, and returns the final counts. */
   async heal(): Promise<LinkCount[]> {
     const counts = await this.counts()
     await run('ip', ['netns', 'exec', this.#namespace, 'nft', '-f', '-'], emptied)
     return counts
   }
 
-  /** What was counted so far. */
+  /** Returns the current packet counts. */
   async counts(): Promise<LinkCount[]> {
     const listed = await run('ip', ['netns', 'exec', this.#namespace, 'nft', '-j', 'list', 'counters'])
     const packets = new Map<string, number>()
@@ -65,7 +65,7 @@ interface Listed {
   readonly counter?: { readonly name: string; readonly packets: number }
 }
 
-/** The table is made first, so that there is one to be deleted. */
+/** Creates the table first, so that deleting it cannot fail. */
 const emptied = 'table bridge faults {\n}\ndelete table bridge faults\n'
 
 function ruleset(faults: readonly Fault[]): string {

@@ -1,12 +1,12 @@
-/** What a scenario came to: measured from what the members said and what the filters counted. */
+/** Scenario results, computed from the members' reports and the packet counters. */
 import type { LinkCount } from './faults.ts'
 import type { Report } from './report.ts'
 
-/** One member holds another one dead. */
+/** A report that one member considers another dead. */
 export interface Death {
   readonly by: string
   readonly about: string
-  /** From the beginning of the scenario. */
+  /** Time since the start of the scenario. */
   readonly afterMs: number
 }
 
@@ -16,25 +16,25 @@ export interface Finding {
   readonly cluster: string
   /** How long the fault lasted. */
   readonly faultSeconds: number
-  /** Accusations after an own probe that failed. */
+  /** Number of suspicions raised after a member's own probe failed. */
   readonly suspicions: number
-  /** Times that a member contradicted an accusation of itself. */
+  /** Number of refutations. */
   readonly refutations: number
-  /** Who was suspected, and refuted after that. */
+  /** Members that were suspected and then refuted the suspicion. */
   readonly refuted: readonly string[]
-  /** Every member that any member held dead, once for each pair. */
+  /** Reported deaths, once per pair of observer and subject. */
   readonly deaths: readonly Death[]
-  /** How long it took, from the end of the fault, until all agreed; undefined when they did not in time. */
+  /** Time from the end of the fault to convergence, or undefined on timeout. */
   readonly agreedMs: number | undefined
-  /** Who differed in what when time was up. */
+  /** Differences that remained at the timeout. */
   readonly differences: readonly string[]
-  /** What the filters counted, by directed link. */
+  /** Packet counts of each directed link. */
   readonly links: readonly LinkCount[]
   /** Further figures of this scenario, in milliseconds unless they say otherwise. */
   readonly figures: Readonly<Record<string, number | undefined>>
 }
 
-/** What reports since `beganMs` say of suspicions, refutations and deaths. */
+/** Summarizes the suspicions, refutations and deaths in the reports. Times are relative to `beganMs`. */
 export function judged(
   reports: readonly Report[],
   beganMs: number,
@@ -57,7 +57,7 @@ export function judged(
   return { suspicions, refutations, refuted: [...refuted], deaths: [...deaths.values()] }
 }
 
-/** Deaths of members that are not `mortal`: that were there, and could be reached. */
+/** Lists false positives: deaths of members that were running and reachable, and so are not in `mortal`. */
 export function wrongDeaths({ deaths }: Pick<Finding, 'deaths'>, mortal: readonly string[]): string[] {
   return deaths
     .filter(({ about }) => !mortal.includes(about))
@@ -65,15 +65,15 @@ export function wrongDeaths({ deaths }: Pick<Finding, 'deaths'>, mortal: readonl
 }
 
 /**
- * From how many packets on a link's share tells something: at 10 % the standard deviation of the share is then 0.42 %,
- * so that 2.5 % are 5.9 of them: by chance, one of 90 links leaves 7.5 to 12.5 % in one run of some 3,000,000.
+ * Minimum number of packets for a meaningful loss rate on a link. At 10 % loss the standard deviation is then 0.42 %, so 2.5 % is 5.9
+ * standard deviations: one of 90 links falls outside 7.5 to 12.5 % by chance about once in 3,000,000 runs.
  */
 export const enoughPackets = 5000
 
 /** Share of the packets of a link that were dropped. */
 export const shareOf = ({ seen, dropped }: Pick<LinkCount, 'seen' | 'dropped'>): number => (seen ? dropped / seen : 0)
 
-/** Links of UDP, each with enough packets, whose share is not in the band; and those that carried too few. */
+/** Lists the UDP links whose loss rate is outside the range, or that carried too few packets. */
 export function outsideBand(links: readonly LinkCount[], least: number, most: number): string[] {
   return links
     .filter(({ protocol }) => protocol === 'udp')
@@ -84,7 +84,7 @@ export function outsideBand(links: readonly LinkCount[], least: number, most: nu
     })
 }
 
-/** All links together. */
+/** Sums the packet counts of all links for one protocol. */
 export function total(links: readonly LinkCount[], protocol: LinkCount['protocol']): { seen: number; dropped: number } {
   let seen = 0
   let dropped = 0
@@ -96,7 +96,7 @@ export function total(links: readonly LinkCount[], protocol: LinkCount['protocol
   return { seen, dropped }
 }
 
-/** One line of JSON. Links, by name, only where shares were measured; deaths by whom they were about. */
+/** Formats a result as one JSON line. Groups deaths by subject, and lists links only if their loss rates were measured. */
 export function jsonLine({ links, deaths, ...finding }: Finding, names: readonly string[]): string {
   const udp = links.filter(({ protocol }) => protocol === 'udp')
   const measured = udp.length > 0 && udp.every(({ seen }) => seen >= enoughPackets)

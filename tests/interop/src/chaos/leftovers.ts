@@ -1,22 +1,22 @@
-/** Namespaces of a run that was killed: found by the process that their names tell, and removed. */
+/** Removes the namespaces of killed runs, identified by the process id in their names. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { run } from './tools.ts'
 
 const place = '/run/netns'
 const pattern = /^hearsay-(\d+)-(\d+)-/
 
-/** What the names of this process's namespaces begin with: its id and, since ids come again, when it began. */
+/** Prefix of this process's namespace names: its pid and, because pids are reused, its start time. */
 export function namespacePrefix(): string {
   return `hearsay-${process.pid}-${beganAt(process.pid)}-`
 }
 
-/** Removes the namespaces of processes that are no more, and ends what still runs in them, such as a stopped member. */
+/** Removes the namespaces of exited processes, and kills anything still running in them, such as a paused member. */
 export async function removeLeftovers(): Promise<void> {
   if (!existsSync(place)) return
   for (const name of readdirSync(place)) {
     const [, pid, began] = pattern.exec(name) ?? []
     if (pid === undefined || beganAt(Number(pid)) === began) continue
-    // Somebody else may be removing the same one.
+    // Another run may be removing the same namespace.
     const inside = await run('ip', ['netns', 'pids', name]).catch(() => '')
     for (const left of inside.split('\n').filter(Boolean)) end(Number(left))
     await run('ip', ['netns', 'delete', name]).catch(() => undefined)
@@ -31,10 +31,10 @@ function end(pid: number): void {
   }
 }
 
-/** Clock ticks from the start of the machine to that of a process; undefined when there is none. */
+/** Returns a process's start time in clock ticks since boot, or undefined if the process does not exist. */
 function beganAt(pid: number): string | undefined {
   try {
-    // The name, second, may hold anything but ends with the last parenthesis; the time is the 22nd field.
+    // The second field, the name, may contain any character but ends at the last parenthesis. The start time is field 22.
     return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ')[19]
   } catch {
     return undefined

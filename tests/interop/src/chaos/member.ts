@@ -1,4 +1,4 @@
-/** One member of a chaotic cluster: a process, Go's or ours, in the namespace of one port of a network. */
+/** One member of a chaos cluster: a Go or hearsay process in the network namespace of one bridge port. */
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
@@ -16,17 +16,17 @@ export interface MemberOptions {
   readonly name: string
   readonly side: Side
   readonly network: Network
-  /** Its port of the network. */
+  /** The member's bridge port. */
   readonly port: number
-  /** The program of ours. */
+  /** Path of the hearsay member program. */
   readonly ourProgram: string
-  /** No ping over a stream when packets get no answer. Default false. */
+  /** Disables the TCP fallback ping after an unanswered UDP ping. Default false. */
   readonly disableTcpPings?: boolean
-  /** Is told everything the member says, as it comes. */
+  /** Called with each of the member's reports as it arrives. */
   readonly report: (report: Report) => void
 }
 
-/** A running process. It speaks the lines of the Go peer, whichever it is. */
+/** A running member process. Both implementations use the Go peer's line protocol. */
 export class ChaosMember extends GoPeer {
   readonly name: string
   readonly side: Side
@@ -39,7 +39,7 @@ export class ChaosMember extends GoPeer {
     this.name = name
     this.side = side
     this.port = port
-    // The same lines once more, for the moment at which each came.
+    // Reads the output a second time, to timestamp each line on arrival.
     createInterface({ input: process.stdout! }).on('line', (text) => {
       const atMs = performance.now()
       const line = JSON.parse(text) as Line
@@ -47,7 +47,7 @@ export class ChaosMember extends GoPeer {
     })
   }
 
-  /** Starts it at the address its port has now, and waits until it listens. It has joined nobody. */
+  /** Starts a member at its bridge port's current address, and waits until it is listening. Does not join the cluster. */
   static async start(options: MemberOptions): Promise<ChaosMember> {
     const { name, side, network, port, ourProgram, disableTcpPings = false } = options
     const settings = {
@@ -66,7 +66,7 @@ export class ChaosMember extends GoPeer {
     return member
   }
 
-  /** Its whole table. A member that is stopped does not answer. */
+  /** Returns the full member table. A paused member does not respond. */
   states(): Promise<MemberState[]> {
     return this.ask('states')
   }
@@ -75,12 +75,12 @@ export class ChaosMember extends GoPeer {
     return this.ask('join', { addrs: addresses })
   }
 
-  /** Lets it send every other member so many packets a second; 0 ends that. */
+  /** Makes the member send `perSecond` packets a second to every other member. 0 stops the traffic. */
   chatter(perSecond: number): Promise<void> {
     return this.ask('chatter', { perSecond })
   }
 
-  /** SIGSTOP: the process does nothing, its sockets fill. Resolves when it stands still. */
+  /** Pauses the process with SIGSTOP, so that its socket buffers fill. Resolves once it is paused. */
   async stop(): Promise<void> {
     this.#process.kill('SIGSTOP')
     await waitFor(`${this.name} stands still`, () =>
@@ -88,7 +88,7 @@ export class ChaosMember extends GoPeer {
     )
   }
 
-  /** SIGCONT. */
+  /** Resumes the process with SIGCONT. */
   continue(): void {
     this.#process.kill('SIGCONT')
   }

@@ -1,22 +1,22 @@
 /**
- * A network of its own: a namespace with a bridge, and one namespace for each member with a cable to it. Nothing of the
- * machine's own network is touched.
+ * An isolated network: one namespace with a bridge, and one namespace per member, linked to the bridge by a veth pair. The host's
+ * network is not modified.
  */
 import { spawnSync } from 'node:child_process'
 import { Faults } from './faults.ts'
 import { namespacePrefix, removeLeftovers } from './leftovers.ts'
 import { run } from './tools.ts'
 
-/** The largest number of members: the last byte of an address, twice. */
+/** Maximum number of members. Each needs two values of the last address byte. */
 export const MAX_PORTS = 90
 
 /** The port that every member listens on. */
 export const memberPort = 7946
 
-/** Ports of a bridge, numbered from 0; a member's namespace behind each. Dispose of it with `await using`. */
+/** A bridge with ports numbered from 0, each linked to a member's namespace. Dispose of it with `await using`. */
 export class Network {
   readonly size: number
-  /** What the bridge drops. Nothing at first. */
+  /** The bridge's packet filters, initially empty. */
   readonly faults: Faults
   readonly #prefix: string
   readonly #hosts: string[]
@@ -28,7 +28,7 @@ export class Network {
     this.faults = new Faults(this.#bridge)
   }
 
-  /** Makes the namespaces; before, those of runs that ended without removing theirs are removed. */
+  /** Creates the namespaces, after removing any that earlier runs left behind. */
   static async make(label: string, size: number): Promise<Network> {
     if (size > MAX_PORTS) throw new RangeError(`at most ${MAX_PORTS} members, not ${size}`)
     await removeLeftovers()
@@ -48,12 +48,12 @@ export class Network {
     return this.#hosts[port]!
   }
 
-  /** A command line that runs in the namespace of a port, as the very process that is started. */
+  /** Returns a command that runs a program in a port's namespace, without an intermediate process. */
   commandIn(port: number, program: string, args: readonly string[]): { program: string; args: string[] } {
     return { program: 'ip', args: ['netns', 'exec', this.#namespace(port), program, ...args] }
   }
 
-  /** Gives a port another address, instead of the one it had. Nothing may be listening there. */
+  /** Replaces a port's IP address. No process may be listening on the old one. */
   async moveHost(port: number): Promise<void> {
     const host = address(port, this.#hosts[port] === address(port, 'first') ? 'second' : 'first')
     await batch(this.#namespace(port), [
@@ -75,7 +75,7 @@ export class Network {
     )
     const ports = this.#hosts.map((_, port) => port)
     await batch(this.#bridge, [
-      // Forwards at once: there is no other bridge to look for.
+      // Disables the forwarding delay, since there is no other bridge to discover.
       'link add br0 type bridge forward_delay 0',
       'link set br0 up',
       ...ports.flatMap((port) => [
@@ -103,7 +103,7 @@ export class Network {
     return [this.#bridge, ...this.#hosts.map((_, port) => this.#namespace(port))]
   }
 
-  /** The last resort of a process that ends without disposing. */
+  /** Fallback cleanup for a process that exits without disposing of the network. */
   readonly #removeAtExit = (): void => {
     for (const name of this.#namespaces()) spawnSync('ip', ['netns', 'delete', name])
   }

@@ -1,4 +1,4 @@
-/** Builds our members as people run them: bundled JavaScript, from source. */
+/** Bundles the hearsay member programs from source, so that they run as plain JavaScript, as in production. */
 import { createHash, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -6,10 +6,10 @@ import { build } from 'esbuild'
 
 const bin = join(import.meta.dirname, '..', '..', 'bin')
 
-/** The path of the program of a member, built from what the source is now and named by its content. */
+/** Builds the member program from the current source, and returns its content-addressed path. */
 export const ourMember = (): Promise<string> => built('our-member')
 
-/** The same with a store. */
+/** Builds the member program with a store, and returns its path. */
 export const ourKvMember = (): Promise<string> => built('kv/our-kv-member')
 
 async function built(source: string): Promise<string> {
@@ -29,7 +29,7 @@ async function built(source: string): Promise<string> {
   const program = join(bin, `${basename(source)}-${hash}.mjs`)
   if (existsSync(program)) return program
   mkdirSync(bin, { recursive: true })
-  // Another run may be building the same one: each writes its own file, and either may take the name.
+  // Another run may be building the same program, so each writes a temporary file and renames it.
   const fresh = `${program}.${randomUUID()}`
   writeFileSync(fresh, contents)
   renameSync(fresh, program)

@@ -1,6 +1,6 @@
 /**
- * A member of ours as a process of its own, so that it can be stopped and killed: it speaks the JSON lines that the Go
- * peer speaks, on standard input and output, and ends with its standard input.
+ * A hearsay member in a separate process, so that it can be paused and killed. It implements the Go peer's JSON line protocol on
+ * standard input and output, and exits when its input closes.
  */
 import { createSocket } from 'node:dgram'
 import { createInterface } from 'node:readline'
@@ -15,7 +15,7 @@ interface Request {
   readonly perSecond?: number
 }
 
-/** How often the own incarnation is looked at: it rises when, and only when, this member refutes. */
+/** Polling interval for the local incarnation, which increases exactly when this member refutes. */
 const LOOK_MS = 50
 
 const say = (line: Readonly<Record<string, unknown>>): void => void process.stdout.write(`${JSON.stringify(line)}\n`)
@@ -100,8 +100,8 @@ const chatterPacket = Uint8Array.of(8, ...new TextEncoder().encode('chatter:'.pa
 const chatterSocket = createSocket('udp4').unref()
 
 /**
- * Sends every other member so many packets a second, until told another number; 0 ends it. They are user messages, made
- * once and sent past the library, since thousands of them a second are to cost little.
+ * Sends `perSecond` packets a second to every other member until called again; 0 stops the traffic. The user message is encoded once
+ * and bypasses the library, to keep thousands of packets a second cheap.
  */
 function chat(perSecond: number): void {
   clearInterval(chatter)
@@ -111,7 +111,7 @@ function chat(perSecond: number): void {
   chatter = setInterval(
     () => {
       const now = performance.now()
-      // Timers are late: what they owe is sent with the next, except after a stop of the process.
+      // Compensates for late timers by sending the backlog, capped so that a process pause causes no burst.
       owed += (Math.min(now - last, 100) * perSecond) / 1000
       last = now
       const others = memberlist.members().filter(({ status, isSelf }) => !isSelf && /alive|suspect/.test(status))

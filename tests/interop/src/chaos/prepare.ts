@@ -1,4 +1,4 @@
-/** Before the first test: what the machine must have, and the Go peers. */
+/** Global setup: checks the required system tools and builds the Go peers. */
 import { goBinary } from '../go-build.ts'
 import { requireTools } from './tools.ts'
 

@@ -1,30 +1,29 @@
-/** What members say happens, in one vocabulary for Go's and for ours. */
+/** Normalizes the events of Go and hearsay members into common reports. */
 import type { GoEvent } from '../go-peer.ts'
 
 /**
- * `suspected`: the member's own probe failed and it accuses; of ours also what it hears others accuse, as `heard`.
- * `refuted`: it contradicted what was said of itself. `gone`: it holds the other one dead, whoever found that out.
- * `declared`: its own suspicion ran out. `came`: it takes the other one for a member. `conflict`: another address claims
- * the name.
+ * Kinds of reports. `came`: a member joined. `suspected`: the reporter's own probe failed. `heard`: a hearsay member received a
+ * suspicion. `refuted`: the reporter refuted a message about itself. `declared`: the reporter's suspicion timed out. `gone`: the
+ * reporter considers a member dead, from any source. `conflict`: another address claims the name.
  */
 export type ReportKind = 'came' | 'suspected' | 'heard' | 'refuted' | 'declared' | 'gone' | 'conflict'
 
-/** One thing that one member said. */
+/** One event reported by one member. */
 export interface Report {
-  /** When it was read, by `performance.now()`. */
+  /** Time at which the line was read, from `performance.now()`. */
   readonly atMs: number
   readonly by: string
   readonly kind: ReportKind
   readonly about: string
 }
 
-/** A line of a member, with what only ours says. */
+/** An output line of a member, including the fields that only hearsay emits. */
 export interface Line extends GoEvent {
-  /** Of our events: what told the member. */
+  /** The source of a hearsay event, such as `probe`. */
   readonly source?: string
 }
 
-/** What a line means: nothing, one report or two. `by` is whose line it is. */
+/** Parsers that convert an output line into zero to two reports. `by` is the member that wrote the line. */
 export const meaning = { go: ofGo, ours: ofOurs } as const
 
 type Meaning = Pick<Report, 'kind' | 'about'>

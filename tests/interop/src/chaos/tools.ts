@@ -1,4 +1,4 @@
-/** What the suite needs of the machine: root, `ip` and `nft`. */
+/** System requirements of the chaos suite: root, `ip` and `nft`. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { requirePrograms } from '../debian-packages.ts'
@@ -9,8 +9,8 @@ const execute = promisify(execFile)
 const packages = { ip: 'iproute2', nft: 'nftables' } as const
 
 /**
- * Makes sure that namespaces and filters can be made; installs what is missing. Throws, and says what is to be done,
- * when that cannot be had: a suite of faults without faults would pass.
+ * Ensures that namespaces and packet filters can be created, and installs missing tools. Throws with instructions otherwise, because
+ * the suite would pass vacuously without faults.
  */
 export function requireTools(): void {
   if (process.platform !== 'linux') throw new Error('the chaos suite needs Linux: network namespaces and nftables')
@@ -18,10 +18,10 @@ export function requireTools(): void {
   requirePrograms('the chaos suite', packages)
 }
 
-/** Runs a program to its end; what it wrote. Throws with what it complained of. */
+/** Runs a program to completion and returns its output. Rejects with its error output on failure. */
 export async function run(program: string, args: readonly string[], input = ''): Promise<string> {
   const running = execute(program, args, { maxBuffer: 16 * 1024 * 1024 })
-  // One that ends before it has read its input says why by its status.
+  // Ignores write errors: a program that exits before reading its input reports the failure in its exit status.
   running.child.stdin?.on('error', () => {}).end(input)
   const { stdout } = await running
   return stdout

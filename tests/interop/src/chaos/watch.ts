@@ -5,10 +5,10 @@ import type { Fault, LinkCount } from './faults.ts'
 import { type Finding, judged } from './finding.ts'
 import type { Report, ReportKind } from './report.ts'
 
-/** After the fault everybody must agree within this: the dead are forgotten, and two rounds of push/pull or rejoin. */
+/** Convergence timeout after a fault. It covers reaping dead members, plus two rounds of push/pull or rejoin. */
 export const AGREE_MS = 90_000
 
-/** From its making on, everything the members say belongs to this scenario. */
+/** Attributes all member reports since its creation to one scenario. */
 export class Watch {
   readonly #cluster: Cluster
   readonly #scenario: string
@@ -25,7 +25,7 @@ export class Watch {
     return performance.now() - this.#beganMs
   }
 
-  /** What was said so far. */
+  /** Returns the scenario's reports so far. */
   reports(): Report[] {
     return this.#cluster.since(this.#beganMs)
   }
@@ -35,19 +35,19 @@ export class Watch {
     await this.#cluster.network.faults.set(faults)
   }
 
-  /** The network is whole again. */
+  /** Removes all link faults. */
   async heal(): Promise<void> {
-    // Before: what comes through while the filters go must not count as during the fault.
+    // Marks the end first, so that traffic that passes while the filters are removed does not count as during the fault.
     this.over()
     this.#links = await this.#cluster.network.faults.heal()
   }
 
-  /** The fault is over: how long agreement takes counts from here. */
+  /** Marks the end of the fault, from which the convergence time is measured. */
   over(): void {
     this.#endedMs = performance.now()
   }
 
-  /** Waits until each of some members said something about each of others; how long that took, or undefined. */
+  /** Waits until each given observer has reported on each given subject. Returns the elapsed time, or undefined on timeout. */
   async said(
     kind: ReportKind,
     by: readonly string[],
@@ -63,7 +63,7 @@ export class Watch {
     }
   }
 
-  /** Waits until all agree, and sums up. */
+  /** Waits for convergence, and returns the scenario's result. */
   async conclude(figures: Finding['figures'] = {}): Promise<Finding> {
     const endedMs = this.#endedMs ?? performance.now()
     const before = performance.now() - endedMs

@@ -1,6 +1,6 @@
-/** Addresses as members compare them. */
+/** Address comparison helpers. */
 
-/** The 4 bytes of an IPv4 address that was mapped into 16; any other as it is. */
+/** Converts an IPv4-mapped address to 4 bytes. Returns other addresses unchanged. */
 export const canonical = (address: Uint8Array): Uint8Array =>
   address.length === 16 &&
   address.subarray(0, 10).every((byte) => byte === 0) &&
@@ -9,10 +9,10 @@ export const canonical = (address: Uint8Array): Uint8Array =>
     ? address.subarray(12)
     : address
 
-/** The same bytes. */
+/** Whether two addresses are byte-for-byte equal. */
 export const sameBytes = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
   Buffer.compare(a ?? new Uint8Array(0), b ?? new Uint8Array(0)) === 0
 
-/** The same address, in whatever form. */
+/** Whether two addresses are equal, treating the 4-byte and IPv4-mapped forms as the same. */
 export const sameIp = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
   sameBytes(a && canonical(a), b && canonical(b))

@@ -1,6 +1,6 @@
 /**
- * Where our machine, with the policy `faithful`, may differ from a member of memberlist. Each difference has a name and
- * says exactly what it explains. What none of them explains is an error.
+ * Allowed differences between hearsay's state machine with the `faithful` policy and a memberlist member. Each has an id and an exact
+ * predicate. A difference that matches none of them is a bug.
  */
 import { formatAddress, Part } from '@hearsay/wire'
 import { canonical, sameBytes, sameIp } from './addresses.ts'
@@ -18,30 +18,30 @@ export interface Case {
   readonly settings: MemberSettings
   readonly before: Both<View>
   readonly after: Both<View>
-  /** What was in the real member's queue and never came out of it, by key. */
+  /** Keys of the messages that Go's broadcast queue lost. */
   readonly lost: ReadonlySet<string>
-  /** Its queue numbered something below what was older, in this step or before. */
+  /** Whether Go's queue has given a message a lower id than an older one, in this step or earlier. */
   readonly isRenumbered: boolean
-  /** All that differs. */
+  /** All differences found in the step. */
   readonly found: readonly Difference[]
 }
 
-/** One reason to differ. */
+/** One allowed difference. */
 export interface Allowance {
-  /** Its example in examples.ts has the same name. */
+  /** Identifier, which is also the key of the example in examples.ts. */
   readonly id: string
-  /** What differs, for a reader. */
+  /** Human-readable description of the difference. */
   readonly what: string
-  /** Afterwards the two believe, or have queued, something else about the name. */
+  /** Whether the members' records or queued messages for the name diverge afterwards. */
   readonly tears: boolean
-  /** What is queued comes in another order from now on: the rest of the sequence cannot be compared. */
+  /** Whether the queue order diverges, so that the rest of the sequence cannot be compared. */
   readonly ends?: boolean
   explains(difference: Difference, at: Case): boolean
-  /** Other names of which the two may have something else in mind, though nothing shows it yet. */
+  /** Returns other names whose internal state may have diverged without a visible difference yet. */
   alsoTears?(at: Case): readonly string[]
 }
 
-/** The name that a difference is about; `undefined`: nobody's. */
+/** Returns the name of the member that a difference concerns, if any. */
 export function nameOf(difference: Difference, self: string): string | undefined {
   switch (difference.kind) {
     case 'record':
@@ -57,20 +57,20 @@ export function nameOf(difference: Difference, self: string): string | undefined
   }
 }
 
-/** The difference is about a name of which the step claims something that passes the test. */
+/** Whether the step contains a message about the difference's member that satisfies `test`. */
 const isAboutClaim = (difference: Difference, { step, settings }: Case, test: (claim: Claimed) => boolean): boolean => {
   const name = nameOf(difference, settings.name)
   return name !== undefined && claimsOf(step).some((claim) => claim.node === name && test(claim))
 }
 
-/** The step makes the real member remember somebody who never lived. */
+/** Whether the step makes Go record an unknown member that was announced with incarnation 0. */
 function isPhantom(difference: Difference, { step, settings, before }: Case): boolean {
   const name = nameOf(difference, settings.name)
   if (name === undefined || name === settings.name || before.go.has(name)) return false
   return claimsOf(step).find(({ kind, node }) => kind === 'alive' && node === name)?.incarnation === 0
 }
 
-/** The step, or what was believed before it, has one address of the name in both forms. */
+/** Whether the step and the prior record together contain both forms of the member's address. */
 function hasTwoForms(name: string | undefined, { step, before }: Case): boolean {
   const claims = claimsOf(step).filter(({ kind, node }) => kind === 'alive' && node === name)
   const known = name === undefined ? undefined : before.go.get(name)?.address
@@ -78,7 +78,7 @@ function hasTwoForms(name: string | undefined, { step, before }: Case): boolean 
   return claims.length > 0 && forms.some((a) => forms.some((b) => a.length !== b.length && sameIp(a, b)))
 }
 
-/** The same is believed of a name, but for the form of its address. */
+/** Whether the two records of a member differ only in the form of the address. */
 function differInForm(name: string, { go, ours }: Both<View>): boolean {
   const left = go.get(name)
   const right = ours.get(name)
@@ -86,7 +86,7 @@ function differInForm(name: string, { go, ours }: Both<View>): boolean {
   return describeState({ ...left, address: right.address }) === describeState(right)
 }
 
-/** What all that was said in a step would take, each message once. */
+/** Total size of the distinct messages sent in a step, in bytes. */
 function saidBytes({ go, ours }: Both<Observation>): number {
   const pings = new OwnPings()
   const messages = [...go.packets, ...ours.packets].flatMap((packet) => packet.messages)
@@ -94,7 +94,7 @@ function saidBytes({ go, ours }: Both<Observation>): number {
   return [...sizes.values()].reduce((sum, sizeBytes) => sum + sizeBytes, 0)
 }
 
-/** All of them. */
+/** All allowed differences. */
 export const allowances: readonly Allowance[] = [
   {
     id: 'address-forms',
@@ -126,7 +126,7 @@ export const allowances: readonly Allowance[] = [
       difference.go.incarnation === 0 &&
       !difference.ours &&
       isPhantom(difference, at),
-    // Suspicions that begin in the same step expect as many confirmations as there seem to be members.
+    // Suspicions that start in the same step derive their expected confirmations from the member count, which differs.
     alsoTears: ({ step }) => claimsOf(step).flatMap(({ kind, node }) => (kind === 'suspect' ? [node] : [])),
   },
   {
@@ -196,7 +196,7 @@ export const allowances: readonly Allowance[] = [
       if (lost.size > 0) return true
       const { text, message } = difference
       const { sizeBytes } = new Part(message)
-      // In its place, or it in the place of, another one of its size.
+      // Matches if the message was swapped with another one of the same size.
       return (
         isRenumbered &&
         found.some(
@@ -223,7 +223,7 @@ export const allowances: readonly Allowance[] = [
   },
 ]
 
-/** What explains a difference. */
+/** Returns the allowance that explains a difference, if any. */
 export const explain = (difference: Difference, at: Case): Allowance | undefined =>
   allowances.find((allowance) => allowance.explains(difference, at))
 

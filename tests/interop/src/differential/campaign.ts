@@ -1,4 +1,4 @@
-/** Many sequences or scripts, one after the other, and what came of all of them. */
+/** Runs many sequences or scripts in turn, and aggregates the results. */
 import { type Allowance, allowances } from './allowances.ts'
 import { examples } from './examples.ts'
 import { generate } from './generate.ts'
@@ -13,27 +13,27 @@ import { run } from './timed/run.ts'
 import type { Script } from './timed/script.ts'
 import type { Trace } from './timed/trace.ts'
 
-/** A sequence in which the two differ for no listed reason, as short as it was made. */
+/** A shrunk sequence in which the two members differ for no listed reason. */
 export interface Fault {
   readonly seed: number
   readonly sequence: Sequence
   readonly failure: Failure
 }
 
-/** What came of many sequences. */
+/** Aggregate result of many sequences. */
 export interface Campaign {
   readonly sequences: number
   readonly steps: number
-  /** Sequences of which the rest was not compared, after a difference that is allowed. */
+  /** Number of sequences whose comparison stopped early after an allowed difference. */
   readonly cutShort: number
   readonly allowed: ReadonlyMap<Allowance, number>
   readonly faults: readonly Fault[]
 }
 
-/** Faults that are made short and told; there is no use in more. */
+/** Maximum number of failures that are shrunk and reported. */
 const MAX_FAULTS = 5
 
-/** Plays the sequences of these seeds. */
+/** Runs the sequences of `count` seeds, starting at `first`. */
 export async function playSeeds(go: GoMembers, first: number, count: number): Promise<Campaign> {
   const allowed = new Map<Allowance, number>()
   const faults: Fault[] = []
@@ -60,7 +60,7 @@ async function shortened(go: GoMembers, seed: number, sequence: Sequence, failur
   return last
 }
 
-/** Allowances that explain nothing, not even in their own example: whatever they once were for is gone. */
+/** Returns the obsolete allowances: those that match nothing, even in their own example. */
 export async function unused(go: GoMembers): Promise<readonly Allowance[]> {
   const idle: Allowance[] = []
   for (const allowance of allowances) {
@@ -70,7 +70,7 @@ export async function unused(go: GoMembers): Promise<readonly Allowance[]> {
   return idle
 }
 
-/** Plays a script with the real member and with ours. `tamper` is how tests see that a difference is seen. */
+/** Runs a script on the Go member and the hearsay member. Tests use `tamper` to verify that differences are detected. */
 export async function playScript(
   go: GoMembers,
   script: Script,
@@ -86,16 +86,16 @@ export async function playScript(
   }
 }
 
-/** What came of many scripts. */
+/** Aggregate result of many scripts. */
 export interface TimedCampaign {
   readonly scripts: number
   readonly instants: number
-  /** By what was compared: how many instants, and how far apart the worst of those that are near enough. */
+  /** For each compared aspect, the number of events and the largest time difference within tolerance. */
   readonly watched: ReadonlyMap<string, { readonly instants: number; readonly apartMs: number }>
   readonly faults: readonly { readonly script: Script; readonly mismatches: readonly Mismatch[] }[]
 }
 
-/** Plays scripts. */
+/** Runs the scripts and aggregates their results. */
 export async function playScripts(go: GoMembers, scripts: readonly Script[]): Promise<TimedCampaign> {
   const watched = new Map<string, { instants: number; apartMs: number }>()
   const faults: TimedCampaign['faults'][number][] = []

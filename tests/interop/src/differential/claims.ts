@@ -1,4 +1,4 @@
-/** What the messages of a step claim of members, wherever they stand. */
+/** Extracts a step's claims (alive, suspect and dead messages) from packets and push/pull states. */
 import type { Claim, State, Step } from './steps.ts'
 
 /** One claim. */
@@ -6,7 +6,7 @@ export interface Claimed extends Partial<Claim> {
   readonly kind: 'alive' | 'suspect' | 'dead' | 'left'
   readonly node: string
   readonly incarnation: number
-  /** It stood in a state. */
+  /** Whether the claim came from a push/pull state. */
   readonly inState: boolean
 }
 
@@ -29,7 +29,7 @@ export function claimsOf(step: Step): readonly Claimed[] {
   })
 }
 
-/** The state of another member that a step brings. */
+/** Returns the remote push/pull state that a step delivers, if any. */
 export function stateOf(step: Step): State | undefined {
   if (step.op === 'state') return step.state
   return step.op === 'join' && step.answer.kind === 'state' ? step.answer.state : undefined

@@ -1,4 +1,4 @@
-/** What `node tests/interop/src/differential/run.mjs` does. */
+/** Implements `node tests/interop/src/differential/run.mjs`. */
 import { parseArgs } from 'node:util'
 import { playScripts, playSeeds, unused } from './campaign.ts'
 import { describeDifference } from './compare.ts'
@@ -9,9 +9,9 @@ import { describeCampaign, describeTimedCampaign } from './report.ts'
 import type { Sequence } from './steps.ts'
 import { scriptOf } from './timed/scripts.ts'
 
-/** About twenty seconds. */
+/** Default number of random sequences, which take about 20 s. */
 export const DEFAULT_SEEDS = 300
-/** Each kind of script so often: ten times. */
+/** Default number of timed scripts: ten of each kind. */
 export const DEFAULT_SCRIPTS = 100
 
 /** Returns the exit status. */

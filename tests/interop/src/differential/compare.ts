@@ -1,21 +1,21 @@
-/** What two members did in one step, side by side: every way in which it differs. */
+/** Compares the output and state of two members after one step. */
 import type { NodeState, PacketMessage } from '@hearsay/wire'
 import { describeDial, describeMessage, describeState, describeStreamMessage, OwnPings } from './describe.ts'
 import type { Observation, SentPacket } from './observation.ts'
 
-/** The members, as they are called in what is printed. */
+/** Name of an implementation in printed output. */
 export type Side = 'go' | 'ours'
 
-/** Both of something. */
+/** A pair of values, one per implementation. */
 export interface Both<T> {
   readonly go: T
   readonly ours: T
 }
 
-/** What a member believes, by name, as its push/pull says it. */
+/** A member's table by name, as reported in its push/pull state. */
 export type View = ReadonlyMap<string, NodeState>
 
-/** What is believed of a name. */
+/** A difference between the two records of a member. */
 export interface RecordDifference {
   readonly kind: 'record'
   readonly name: string
@@ -23,25 +23,25 @@ export interface RecordDifference {
   readonly ours?: NodeState
 }
 
-/** One thing that differs. */
+/** One difference between the two members. */
 export type Difference =
   | RecordDifference
   /** A message that only one of them put into a packet that both sent. */
   | { readonly kind: 'part'; readonly by: Side; readonly message: PacketMessage; readonly text: string }
-  /** A packet that only one of them sent, but for what was queued. */
+  /** A packet that only one member sent, ignoring piggybacked broadcasts. */
   | { readonly kind: 'packet'; readonly by: Side; readonly to: string; readonly text: string }
-  /** Who was told, when everybody should have been. */
+  /** Different recipients in a gossip round that should have reached every member. */
   | { readonly kind: 'targets'; readonly go: string; readonly ours: string }
   | { readonly kind: 'dial'; readonly by: Side; readonly text: string }
   | { readonly kind: 'reply'; readonly go: string; readonly ours: string }
   | { readonly kind: 'told'; readonly by: Side; readonly type: string; readonly detail: string }
-  /** How much the health score rose. */
+  /** Different increases of the health score. */
   | { readonly kind: 'health'; readonly go: number; readonly ours: number }
 
-/** The numbers of each member's own pings. */
+/** Creates a tracker of ping sequence numbers for each member. */
 export const ownPings = (): Both<OwnPings> => ({ go: new OwnPings(), ours: new OwnPings() })
 
-/** Compares what was said in a step. `healthBefore` is the score of each before it, `self` their own name. */
+/** Compares the members' output in a step. `healthBefore` holds their prior health scores, and `self` is their shared name. */
 export function compareSaid(
   said: Both<Observation>,
   pings: Both<OwnPings>,
@@ -73,7 +73,7 @@ export function compareSaid(
   return differences
 }
 
-/** Compares what is believed. */
+/** Compares the two member tables. */
 export function compareViews({ go, ours }: Both<View>): RecordDifference[] {
   const differences: RecordDifference[] = []
   for (const name of new Set([...go.keys(), ...ours.keys()])) {
@@ -98,7 +98,7 @@ function only(go: readonly string[], ours: readonly string[], found: (by: Side, 
 
 interface Sketch {
   readonly to: string
-  /** What is not gossip: it says what the packet is for. */
+  /** The packet's non-gossip messages, which identify its purpose. */
   readonly head: string
   readonly parts: readonly { readonly text: string; readonly message: PacketMessage }[]
 }
@@ -114,7 +114,7 @@ function sketch({ to, messages, checksum }: SentPacket, pings: OwnPings): Sketch
   }
 }
 
-/** Directed packets by address and purpose; rounds of gossip by what was drawn, since who gets it is chance. */
+/** Matches directed packets by address and purpose, and gossip packets by content, since gossip targets are random. */
 function comparePackets(said: Both<Observation>, pings: Both<OwnPings>, self: string): Difference[] {
   const differences: Difference[] = []
   const go = said.go.packets.map((packet) => sketch(packet, pings.go))
@@ -128,7 +128,7 @@ function comparePackets(said: Both<Observation>, pings: Both<OwnPings>, self: st
   }
   for (const { to, head } of rest) differences.push({ kind: 'packet', by: 'ours', to, text: head })
   const drawn = { go: go.filter(({ head }) => head === ''), ours: ours.filter(({ head }) => head === '') }
-  // Draws of one round come in order: the first is the fullest.
+  // The packets of a gossip round are in order, the fullest first.
   for (let index = 0; index < Math.max(drawn.go.length, drawn.ours.length); index++)
     compareParts(drawn.go[index]?.parts ?? [], drawn.ours[index]?.parts ?? [], differences)
   return [...differences, ...compareTargets(said.go.beliefs, drawn, self)]
@@ -145,7 +145,7 @@ function compareParts(go: Sketch['parts'], ours: Sketch['parts'], differences: D
   )
 }
 
-/** When there was something for everybody, everybody who may hear it must have got it. */
+/** Compares the recipients if the gossip round had a packet for every eligible member. */
 function compareTargets(beliefs: Observation['beliefs'], drawn: Both<readonly Sketch[]>, self: string): Difference[] {
   const eligible = beliefs.filter(({ name, state }) => name !== self && state !== 3).length
   if (drawn.go.length !== drawn.ours.length || drawn.go.length < eligible) return []

@@ -1,4 +1,4 @@
-/** Messages and records as text: equal texts are equal for a peer. */
+/** Formats messages and records as text. Equal strings mean that a peer would treat them the same. */
 import type { NodeState, PacketMessage, StreamMessage, Versions } from '@hearsay/wire'
 import { canonical } from './addresses.ts'
 import { hexOf } from './hex.ts'
@@ -8,18 +8,18 @@ import type { Dial, Observation } from './observation.ts'
 export class OwnPings {
   readonly #numbers: number[] = []
 
-  /** The number of the ping at an index; one that was never used for those that do not exist. */
+  /** Returns the sequence number of the ping at `index`, or an unused number if there is no such ping. */
   number(index: number): number {
     return this.#numbers[index] ?? 4_000_000_000 + index
   }
 
-  /** Takes note of a ping, and says which one it is. */
+  /** Records a ping and returns its index. */
   index(seqNo: number): number {
     const known = this.#numbers.indexOf(seqNo)
     return known >= 0 ? known : this.#numbers.push(seqNo) - 1
   }
 
-  /** Takes note of all pings in an observation. */
+  /** Records all pings in an observation. */
   note({ packets, dials }: Observation): void {
     for (const { messages } of packets)
       for (const { type, ...rest } of messages) if (type === 'ping') this.index((rest as { seqNo: number }).seqNo)
@@ -27,7 +27,7 @@ export class OwnPings {
   }
 }
 
-/** A message of a packet. */
+/** Formats a packet message. */
 export function describeMessage(message: PacketMessage, pings: OwnPings): string {
   switch (message.type) {
     case 'alive':
@@ -48,7 +48,7 @@ export function describeMessage(message: PacketMessage, pings: OwnPings): string
   }
 }
 
-/** A message of a stream; entries of a state in order of name. */
+/** Formats a stream message, with push/pull entries sorted by name. */
 export function describeStreamMessage(message: StreamMessage | undefined, pings: OwnPings): string {
   switch (message?.type) {
     case undefined:
@@ -60,7 +60,7 @@ export function describeStreamMessage(message: StreamMessage | undefined, pings:
     case 'error':
       return 'an error'
     case 'push-pull': {
-      // Its form is compared where the view is.
+      // Normalizes addresses, because the comparison of member tables already covers their form.
       const plain = [...message.nodes].map((node) => ({ ...node, address: node.address && canonical(node.address) }))
       const entries = plain.map(describeState).sort()
       return `state join=${message.join} user=${hexOf(message.userState)}\n    ${entries.join('\n    ')}`
@@ -75,7 +75,7 @@ export function describeState(node: NodeState): string {
   return `${name} ${status}@${incarnation} ${hexOf(address)}:${port} meta=${hexOf(meta)} versions=${describeVersions(versions)}`
 }
 
-/** A stream that was opened. */
+/** Formats an outgoing stream. */
 export const describeDial = ({ to, message }: Dial, pings: OwnPings): string =>
   `${to} ${describeStreamMessage(message, pings)}`
 

@@ -6,7 +6,7 @@ import type { Claim, Entry, Message, Sequence, State, Step } from './steps.ts'
 const PORT = 7946
 const FROM = `10.0.0.9:${PORT}`
 
-/** A member with hooks that refuse nobody. */
+/** Settings of a member whose hooks reject nothing. */
 export const plainSettings: MemberSettings = {
   name: 'me',
   address: '0a0000c8',
@@ -47,12 +47,12 @@ const sequence = (steps: readonly Step[], settings: Partial<MemberSettings> = {}
   return { settings: { ...plainSettings, ...settings }, steps }
 }
 
-/** Twelve members, and what they say is of one length. */
+/** Returns equally sized alive messages for twelve members. */
 const crowd = (incarnation: number): readonly Step[] =>
   Array.from({ length: 12 }, (_, index) => packet(alive(`n${index + 10}`, incarnation, { meta: 'aa'.repeat(220) })))
 const rounds = (count: number): readonly Step[] => Array.from({ length: count }, () => ({ op: 'gossip' }))
 
-/** By the `id` of the allowance. */
+/** Example sequences, keyed by allowance `id`. */
 export const examples: Readonly<Record<string, Sequence>> = {
   'address-forms': sequence([
     packet(alive('n1', 1)),
@@ -75,7 +75,7 @@ export const examples: Readonly<Record<string, Sequence>> = {
   'order-of-broadcasts': sequence([
     ...crowd(1),
     ...rounds(5),
-    // Four fill a packet. One takes all: Go numbers anew, and what comes then has lower numbers than these.
+    // Four messages fill a packet. When one packet takes the whole queue, Go restarts its ids, so later messages get lower ids.
     ...crowd(2).slice(0, 4),
     ...crowd(3).slice(0, 4),
     packet({ kind: 'ping', seqNo: 1, node: 'me' }),

@@ -1,31 +1,31 @@
-/** Random sequences: few names, few incarnations, every guard within reach. The same seed is the same sequence. */
+/** Generates random sequences from a seed. Few names and incarnations are used, so that every guard is reachable. */
 import { Chance } from '../../hostile/chance.ts'
 import type { MemberSettings } from './observation.ts'
 import type { Answer, Claim, Entry, Message, Sequence, Source, State, Step } from './steps.ts'
 
-/** The port of everybody, and so what a port of 0 stands for. */
+/** The port of every member, and therefore the meaning of port 0. */
 const PORT = 7946
-/** What a packet may have, as in every preset. */
+/** Maximum packet size, as in every preset. */
 export const PACKET_BYTES = 1400
 const SELF = 'me'
-/** What a Go member of protocol 2 says. */
+/** Version bytes of a Go member that uses protocol 2. */
 export const USUAL_VERSIONS = '010502000000'
 
-/** All of them fit together. */
+/** Mutually compatible version vectors. */
 const goodVersions = [...Array.from({ length: 12 }, () => USUAL_VERSIONS), '010503000000', '010504000000']
 
-/** Chances by which a sequence differs from others. */
+/** Parameters that vary between sequences. */
 interface Flavour {
   readonly peers: number
   readonly incarnations: number
-  /** Incarnations close to the last one. */
+  /** Whether to use incarnations near the maximum. */
   readonly isExtreme: boolean
-  /** Versions that do not fit, or are not there. */
+  /** Probability of incompatible or missing versions. */
   readonly oddVersions: number
-  /** Another address for a known name. */
+  /** Probability of a different address for a known name. */
   readonly oddAddresses: number
   readonly hasHooks: boolean
-  /** So many members, and so much to say, that packets are full; nothing but claims and rounds of gossip. */
+  /** Whether to fill packets by using many members, with only membership messages and gossip rounds as steps. */
   readonly isCrowd: boolean
 }
 
@@ -34,7 +34,7 @@ const ip = (host: number): string => Buffer.from([10, 0, 0, host]).toString('hex
 const mapped = (address: string): string => `${'00'.repeat(10)}ffff${address}`
 const endpoint = (host: number): string => `10.0.0.${host}:${PORT}`
 
-/** The sequence of a seed: about `length` steps. */
+/** Generates the sequence for a seed, with about `length` steps. */
 export function generate(seed: number, length = 40): Sequence {
   const chance = new Chance(seed * 0x9e3779b1)
   const isCrowd = chance.often(0.1)
@@ -95,7 +95,7 @@ class Generator {
     }
     if (roll < 0.5) return this.#packet()
     if (roll < 0.6) return { op: 'state', state: this.#state(chance.often(0.3)) }
-    // Our member cannot join after it left: seldom enough that there is more to compare after a departure.
+    // A hearsay member cannot join after leaving. Such joins are kept rare, so that more steps are compared after a leave.
     if (roll < 0.66 && !(this.#hasLeft && chance.often(0.85)))
       return { op: 'join', to: endpoint(chance.below(5) + 1), answer: this.#answer() }
     if (roll < 0.8) return { op: 'gossip' }
@@ -111,7 +111,7 @@ class Generator {
     return { op: 'wait', ms: chance.pick([1, 100, 400]) }
   }
 
-  /** One claim a packet: Go does not always handle those of one packet in the same order. */
+  /** Generates a packet with at most one membership message, because Go handles those of one packet in varying order. */
   #packet(): Step {
     const chance = this.#chance
     const from = endpoint(chance.below(5) + 1)
@@ -172,7 +172,7 @@ class Generator {
   #claim(): Message {
     const chance = this.#chance
     const roll = chance.next()
-    // Go's queue keeps what a refutation replaces in ours. In full packets, that leaves less room for others.
+    // Go's queue keeps messages that a refutation replaces in hearsay's. In full packets they would displace other messages.
     const node = this.#name(this.#flavour.isCrowd ? 0 : 0.15)
     if (roll < 0.45) return { kind: 'alive', ...this.#aliveOf(node) }
     const incarnation = this.#incarnation()
@@ -260,7 +260,7 @@ class Generator {
   }
 
   #meta(): string | undefined {
-    // Few sizes, so that age decides often enough.
+    // Uses few distinct sizes, so that message age often breaks ties in the queue.
     if (this.#flavour.isCrowd) return 'aa'.repeat(this.#chance.pick([0, 40, 90, 150, 200, 250, 330, 450]))
     return this.#chance.pick([undefined, '', '01', '0102', 'ff'.repeat(20)])
   }

@@ -1,4 +1,4 @@
-/** One step, done to a member. */
+/** Applies one step to a member. */
 import type { OwnPings } from './describe.ts'
 import { bytesOf } from './hex.ts'
 import type { Observation, Subject } from './observation.ts'
@@ -14,7 +14,7 @@ import {
 
 const nothing = new Uint8Array(0)
 
-/** Does it, until nothing more comes of it without time passing. `nowMs` is the time after a wait. */
+/** Applies a step, and processes everything that follows without advancing time. `nowMs` is the time after a wait. */
 export async function give(subject: Subject, pings: OwnPings, step: Step, nowMs: number): Promise<Observation> {
   if (step.op === 'join') return await join(subject, pings, step.to, step.answer)
   const said = await begin(subject, pings, step, nowMs)
@@ -23,7 +23,7 @@ export async function give(subject: Subject, pings: OwnPings, step: Step, nowMs:
   return await answerAll(subject, pings, said, nothing)
 }
 
-/** Does it; streams that it opens are left to whoever called. */
+/** Applies a step, and leaves any streams that the member opens for the caller to answer. */
 export function begin(subject: Subject, pings: OwnPings, step: Step, nowMs: number): Promise<Observation> {
   switch (step.op) {
     case 'packet':

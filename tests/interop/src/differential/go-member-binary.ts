@@ -1,6 +1,6 @@
 /**
- * The program in `go/differential`: a real member of memberlist on virtual time. It is a test of the library's own
- * package, in a copy of the pinned module, since what it needs is not exported. Nothing of the library is kept.
+ * Builds `go/differential`, a real memberlist member on virtual time. It needs unexported code, so it is compiled as an in-package
+ * test in a temporary copy of the pinned module. No library source is kept.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -23,7 +23,7 @@ import { join } from 'node:path'
 const interop = join(import.meta.dirname, '..', '..')
 const folder = join(interop, 'go', 'differential')
 
-/** The path of the program, built if it is not there yet. Throws when there is no Go, or it will not build. */
+/** Returns the path of the program, building it if necessary. Throws if Go is missing or the build fails. */
 export function goMemberBinary(): string {
   const sources = readdirSync(folder)
     .sort()
@@ -39,7 +39,7 @@ export function goMemberBinary(): string {
 function build(sources: readonly (readonly [file: string, source: string])[], binary: string): void {
   mkdirSync(join(interop, 'bin'), { recursive: true })
   const scratch = mkdtempSync(join(tmpdir(), 'hearsay-differential-'))
-  // Another run may be building the same one: each writes its own file, and either may take the name.
+  // Another run may be building the same binary, so each writes a temporary file and renames it.
   const fresh = `${binary}.${randomUUID()}`
   try {
     const copy = join(scratch, 'memberlist')
@@ -55,7 +55,7 @@ function build(sources: readonly (readonly [file: string, source: string])[], bi
   renameSync(fresh, binary)
 }
 
-/** Where the pinned module is, after its checksum was found to be the one in `go.sum`. */
+/** Returns the directory of the pinned module, after its checksum has been verified against `go.sum`. */
 function downloaded(): string {
   return (JSON.parse(go(['mod', 'download', '-json', 'github.com/hashicorp/memberlist'], folder)) as { Dir: string })
     .Dir

@@ -1,4 +1,4 @@
-/** The real member: a process that holds one after the other, each on virtual time of its own. */
+/** Controls a Go process that hosts memberlist members one at a time, each with its own virtual clock. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import {
@@ -60,7 +60,7 @@ export class GoMembers {
     this.#answers = createInterface({ input: this.#process.stdout! })[Symbol.asyncIterator]()
   }
 
-  /** A fresh member; the one before must be closed. */
+  /** Creates a fresh member. The previous one must be closed first. */
   async create(settings: MemberSettings): Promise<Subject> {
     const { name, address, port, meta, localState, ackPayload, withoutLoops, packetBytes, ...rest } = settings
     const slow = settings.runsLoops ? {} : { probeIntervalMs: NEVER_MS, probeTimeoutMs: NEVER_MS, gossipNodes: 100 }
@@ -72,9 +72,9 @@ export class GoMembers {
       localState: base64(localState),
       ackPayload: base64(ackPayload),
       turnsOffLoops: withoutLoops,
-      // A checksum has no room of its own in Go's budget: without that, full packets would hold other parts.
+      // Go's packet budget excludes the checksum. Without this adjustment, full packets would contain different messages.
       packetBytes: packetBytes - CHECKSUM_BYTES,
-      // A score that never reaches its limit shows each change.
+      // A very high limit keeps the health score from saturating, so that every change is visible.
       ...(settings.runsLoops ? {} : { awarenessMax: 1_000_000, gossipToTheDeadMs: NEVER_MS }),
       ...slow,
       ...rest,
@@ -217,7 +217,7 @@ function detailOf(event: GoEvent): string {
   }
 }
 
-/** What stands in a packet without label and encryption. What cannot be decoded ends the comparison. */
+/** Decodes the messages of an unlabelled, unencrypted packet. A decoding error aborts the comparison. */
 export function messagesOf(bytes: Uint8Array): ReturnType<typeof decodePacket>['messages'] {
   const opened = openPacket(bytes, { label: '', labelMode: 'strict' })
   if (!opened.ok) throw new Error(`a packet cannot be opened: ${opened.drop.detail}`)

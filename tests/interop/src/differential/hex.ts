@@ -3,5 +3,5 @@
 /** Hex to bytes. */
 export const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'))
 
-/** Bytes to hex; nothing for Go's nil. */
+/** Converts bytes to hex. Go's nil becomes an empty string. */
 export const hexOf = (bytes: Uint8Array | null): string => Buffer.from(bytes ?? []).toString('hex')

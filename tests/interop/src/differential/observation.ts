@@ -1,34 +1,34 @@
-/** What a member under test says and believes: the same for the real one and for ours, so that both can be compared. */
+/** Output and state of a member under test, in a format shared by the Go and hearsay members. */
 import type { NodeState, PacketMessage, StreamMessage } from '@hearsay/wire'
 
-/** A packet that it sent, decoded. */
+/** A decoded packet that the member sent. */
 export interface SentPacket {
   readonly atMs: number
   readonly to: string
   readonly messages: readonly PacketMessage[]
-  /** Whether there is a checksum around them. */
+  /** Whether the packet has a checksum. */
   readonly checksum: boolean
 }
 
-/** A stream that it opened. */
+/** A stream that the member opened. */
 export interface Dial {
-  /** Names it in `answer`. */
+  /** Identifies the stream in `answer`. */
   readonly id: number
   readonly atMs: number
   readonly to: string
-  /** What it asked; `undefined` when it was refused, or what it said is no message. */
+  /** The request, or `undefined` if the connection was refused or the bytes are not a message. */
   readonly message: StreamMessage | undefined
 }
 
-/** Something the application was told. */
+/** An event delivered to the application. */
 export interface Told {
   readonly atMs: number
   readonly type: 'join' | 'update' | 'leave' | 'conflict' | 'message' | 'state' | 'finished' | 'ping-complete'
-  /** The rest, in a form that can be compared. */
+  /** Event details, normalized for comparison. */
   readonly detail: string
 }
 
-/** What it believes of one name, by what can be seen without asking it. */
+/** The member's record of one name, observed without sending it a request. */
 export interface Belief {
   readonly name: string
   /** As in a push/pull: 0 alive, 1 suspect, 2 dead, 3 left. */
@@ -36,30 +36,30 @@ export interface Belief {
   readonly incarnation: number
 }
 
-/** Everything since the last observation, and what is so now. Times are of the member's own clock, from its start. */
+/** The member's output since the last observation, and its current state. Times are on the member's clock, relative to its start. */
 export interface Observation {
   readonly nowMs: number
   readonly packets: readonly SentPacket[]
   readonly dials: readonly Dial[]
-  /** What the streams that were opened to it got for an answer. */
+  /** The member's replies on inbound streams. */
   readonly replies: readonly (StreamMessage | undefined)[]
   readonly told: readonly Told[]
   readonly beliefs: readonly Belief[]
-  /** The same as it answers a push/pull; empty for members whose loops run. */
+  /** The member table as sent in a push/pull reply. Empty if the member's periodic loops are running. */
   readonly state: readonly NodeState[]
   readonly health: number
   /** Keys of messages that the queue lost. */
   readonly lost: readonly string[]
-  /** The numbers of the queue began again while messages with higher numbers were in it. */
+  /** Whether the queue's ids restarted while it held messages with higher ids. */
   readonly isRenumbered: boolean
-  /** Why, for a person: the library's log, or the guards that ignored something. */
+  /** Diagnostics: the Go library's log, or the hearsay guards that ignored a message. */
   readonly notes: readonly string[]
 }
 
-/** How a member is made. Bytes as hex, so that a sequence is plain JSON. */
+/** Configuration of a member. Bytes are hex strings, so that a sequence is plain JSON. */
 export interface MemberSettings {
   readonly name: string
-  /** 4 or 16 bytes. */
+  /** IP address of 4 or 16 bytes. */
   readonly address: string
   readonly port: number
   readonly meta: string
@@ -72,36 +72,36 @@ export interface MemberSettings {
   /** The merge hook refuses a state with this name in it. Default: none. */
   readonly refuseMerge: string
   readonly deadNodeReclaimMs: number
-  /** The budget of a packet. */
+  /** Maximum packet size, in bytes. */
   readonly packetBytes: number
-  /** Loops run, as in the preset for a LAN. */
+  /** Whether the periodic loops run, with the LAN preset's intervals. */
   readonly runsLoops: boolean
   readonly withoutLoops: readonly ('gossip' | 'pushPull')[]
 }
 
-/** A member under test. Commands may be given one after the other; each resolves with what came of it. */
+/** A member under test. Commands are issued one at a time, and each resolves to the resulting observation. */
 export interface Subject {
-  /** What it said when it started. */
+  /** The observation taken at startup. */
   readonly born: Observation
-  /** Hands in one packet. */
+  /** Delivers one packet to the member. */
   packet(from: string, bytes: Uint8Array): Promise<Observation>
   /** Opens a stream, writes a request, and reads to the end. */
   stream(bytes: Uint8Array): Promise<Observation>
-  /** Answers a stream that the member opened, and ends it; empty bytes only end it. */
+  /** Replies on a stream that the member opened, and closes it. Empty `bytes` close it without a reply. */
   answer(dial: Dial, bytes: Uint8Array): Promise<Observation>
   /** From now on, dials to these addresses are refused, and only to these. */
   refuse(addresses: readonly string[]): Promise<Observation>
-  /** Begins an exchange of states, as a join does. */
+  /** Starts a push/pull, as a join does. */
   join(to: string): Promise<Observation>
-  /** One round of gossip, whoever is due. */
+  /** Runs one gossip round. */
   gossip(): Promise<Observation>
   ping(node: string, to: string): Promise<Observation>
   updateMeta(meta: Uint8Array): Promise<Observation>
   leave(): Promise<Observation>
   send(node: string, payload: Uint8Array, reliable: boolean): Promise<Observation>
-  /** Lets time pass without a look at what falls due. */
+  /** Advances the clock without stopping for due timers. */
   wait(untilMs: number): Promise<Observation>
-  /** Lets time pass until something is said or believed, or the time has come. */
+  /** Advances the clock until the member produces output or changes state, or until `untilMs`. */
   advance(untilMs: number): Promise<Observation>
   close(): Promise<void>
 }

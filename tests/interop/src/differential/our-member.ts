@@ -1,16 +1,16 @@
-/** Our machine in the profile that does as memberlist does, behind the same commands as the real one. */
+/** hearsay's membership state machine with the `faithful` policy, behind the same interface as the Go member. */
 import { faithful, lan, type Tuning } from '@hearsay/membership'
 import { type Effect, Machine } from '@hearsay/membership/internal'
 import { decodePacket, defaultVersions, type NodeState, StreamReader } from '@hearsay/wire'
 import { bytesOf, hexOf } from './hex.ts'
 import type { Belief, Dial, MemberSettings, Observation, SentPacket, Subject, Told } from './observation.ts'
 
-/** Longer than anything that is compared without timers; much more would be too much for Go's arithmetic. */
+/** An interval longer than any untimed sequence. A much larger value would overflow Go's arithmetic. */
 export const NEVER_MS = 3_600_000
-/** So short that rounds of gossip, the only thing that is ever due, take no time. */
+/** A negligible gossip interval, so that gossip rounds, the only timers that fire, take no time. */
 const NO_TIME_MS = 1e-6
 
-/** The numbers of a member whose loops do not run; gossip does when it is asked for. */
+/** Tuning of a member without periodic loops. Gossip runs only on request. */
 const still: Tuning = {
   ...lan,
   probe: { ...lan.probe, intervalMs: NEVER_MS, timeoutMs: NEVER_MS, awarenessMaxMultiplier: 1_000_000 },
@@ -30,10 +30,10 @@ function tuningOf({ runsLoops, withoutLoops, deadNodeReclaimMs }: MemberSettings
   }
 }
 
-/** More than can be due without anything coming of it. */
+/** Upper bound on the number of timers that can fire without an observable effect. */
 const MAX_FIRED = 100_000
 
-/** Where streams come from. */
+/** Source address of inbound streams. */
 const NOBODY = '10.0.0.99:40000'
 
 const STATE_NUMBERS = { alive: 0, suspect: 1, dead: 2, left: 3 } as const
@@ -86,7 +86,7 @@ export class OurMember implements Subject {
   }
 
   async packet(from: string, bytes: Uint8Array): Promise<Observation> {
-    // As in production: what cannot be read is dropped, the rest goes in.
+    // As in production, undecodable messages are dropped and the rest are processed.
     const { messages, drops } = decodePacket(bytes)
     for (const drop of drops) this.#notes.push(`${drop.reason}: ${drop.detail}`)
     if (messages.length > 0) this.#handle({ kind: 'packet', from, messages })
@@ -263,7 +263,7 @@ export class OurMember implements Subject {
     return `${this.#machine.healthScore} ${members.join()}`
   }
 
-  /** Exchanges states with somebody who knows nothing, and tells nobody. */
+  /** Reads the member table through a push/pull with an empty state, which is not recorded in the observation. */
   #look(): readonly NodeState[] {
     const nobody = { type: 'push-pull', join: false, nodes: [], userState: new Uint8Array(0) } as const
     const exchange = -this.#nextId++

@@ -1,4 +1,4 @@
-/** One sequence, step by step, with the real member and with ours. */
+/** Runs one sequence step by step on the Go member and the hearsay member. */
 import { type Allowance, type Case, explain, nameOf } from './allowances.ts'
 import { claimsOf } from './claims.ts'
 import { type Both, compareSaid, compareViews, type Difference, ownPings, type View } from './compare.ts'
@@ -10,9 +10,9 @@ import { reconciliation } from './reconcile.ts'
 import { seeded } from './seeded.ts'
 import type { Sequence, Step } from './steps.ts'
 
-/** Differences that nothing explains, all of one step. */
+/** The unexplained differences of one step. */
 export interface Failure {
-  /** Index of the step; beyond the last one: in what was still queued at the end. */
+  /** Index of the step. An index past the end refers to the final gossip rounds that drain the queue. */
   readonly at: number
   readonly step: Step
   readonly differences: readonly Difference[]
@@ -20,24 +20,24 @@ export interface Failure {
   readonly notes: Both<readonly string[]>
 }
 
-/** What became of a sequence. */
+/** Result of running a sequence. */
 export interface Played {
   readonly failure: Failure | undefined
   /** How often each allowance explained a difference. */
   readonly allowed: ReadonlyMap<Allowance, number>
   /** Steps that were compared, rounds of gossip at the end included. */
   readonly steps: number
-  /** After an allowed difference nothing could bring the two together again: the rest was not compared. */
+  /** Whether the comparison stopped early, because the members could not be reconciled after an allowed difference. */
   readonly isCutShort: boolean
 }
 
-/** Rounds after which nothing waits to be sent any more. */
+/** Number of final gossip rounds, enough to drain the broadcast queue. */
 const LAST_ROUNDS = 10
 
-/** Changes what ours said before it is compared: how tests see that each comparison can fail. */
+/** Alters the hearsay member's output before comparison, so that tests can verify that each comparison can fail. */
 export type Tamper = (said: Observation, step: Step) => Observation
 
-/** Plays a sequence, and what is still queued at its end. */
+/** Runs a sequence, then drains the broadcast queues. */
 export async function play(go: GoMembers, { settings, steps }: Sequence, tamper?: Tamper): Promise<Played> {
   const member = await go.create(settings)
   try {
@@ -48,7 +48,7 @@ export async function play(go: GoMembers, { settings, steps }: Sequence, tamper?
   }
 }
 
-/** What a member believes, as it tells whoever exchanges states with it. */
+/** Returns the member table from an observation's push/pull state. */
 const viewOf = ({ state }: Observation): View => new Map([...state].map((node) => [node.name, node]))
 
 class Pair {
@@ -83,7 +83,7 @@ class Pair {
     return this.#played(steps.length, {})
   }
 
-  /** Tells both the same of each name; says how that ends the sequence, if it does. */
+  /** Sends both members the same message about each diverged name. Returns a result only if the sequence must end. */
   async #reconcile(
     torn: ReadonlySet<string>,
     at: number,
@@ -105,7 +105,7 @@ class Pair {
     return { failure: undefined, isCutShort: false, ...rest, allowed: this.#allowed, steps }
   }
 
-  /** Does a step, and compares. What is `pending` need not be the same, but for what is believed of the one that is told. */
+  /** Applies a step and compares the results. Ignores differences about `pending` names, except in the record of `told`. */
   async #step(
     step: Step,
     pending: ReadonlySet<string> = new Set(),
@@ -138,7 +138,7 @@ class Pair {
       settings: this.#settings,
       before,
       after,
-      // What was lost before may be said anew by the end of the step.
+      // Includes earlier losses, since a lost message may have been queued again by the end of the step.
       lost: new Set([...this.#lost, ...go.lost]),
       isRenumbered: this.#isRenumbered,
       found,

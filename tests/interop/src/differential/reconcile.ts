@@ -1,4 +1,4 @@
-/** After a difference that is allowed, both are told something that both believe: what follows is comparable again. */
+/** After an allowed difference, finds a message that brings both members to the same state, so that the comparison can continue. */
 import { sameIp } from './addresses.ts'
 import type { Both, View } from './compare.ts'
 import { USUAL_VERSIONS } from './generate.ts'
@@ -6,10 +6,10 @@ import { hexOf } from './hex.ts'
 import type { MemberSettings } from './observation.ts'
 import type { Message } from './steps.ts'
 
-/** The last incarnation from which there is still something to jump to. */
+/** Highest incarnation that a reconciling message can still supersede. */
 const LAST_INCARNATION = 2 ** 32 - 4
 
-/** What to tell both of a name of which they believe different things; `undefined` when nothing helps. */
+/** Returns a message that makes the two records of `name` equal, or `undefined` if there is none. */
 export function reconciliation(
   name: string,
   { go, ours }: Both<View>,
@@ -21,7 +21,7 @@ export function reconciliation(
   const incarnation = Math.max(highest, left?.incarnation ?? 0, right?.incarnation ?? 0)
   if (incarnation > LAST_INCARNATION) return undefined
   if (name === settings.name) {
-    // Who is alive contradicts, both with the same incarnation; who has left says nothing any more.
+    // Live members both refute with the same incarnation. A member that has left does not refute.
     const isAlive = left?.state === 0 && right?.state === 0
     return isAlive ? { kind: 'suspect', node: name, incarnation, by: 'stranger' } : undefined
   }

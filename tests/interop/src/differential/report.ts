@@ -1,10 +1,10 @@
-/** What came of comparing, for a person. */
+/** Formats comparison results as readable text. */
 import { allowances } from './allowances.ts'
 import type { Campaign, Fault, TimedCampaign } from './campaign.ts'
 import { describeDifference } from './compare.ts'
 import { describeMismatch } from './timed/compare.ts'
 
-/** A fault, with what replays it. */
+/** Formats a failure, with the input that replays it. */
 export function describeFault({ seed, sequence, failure }: Fault): string {
   const { at, step, differences, notes } = failure
   const where = at < sequence.steps.length ? `step ${at}, ${JSON.stringify(step)}` : 'what was queued at the end'
@@ -28,7 +28,7 @@ export function describeCampaign({ sequences, steps, cutShort, allowed, faults }
   ].join('\n')
 }
 
-/** What differed in a campaign with timers, and its counts. */
+/** Formats the differences and counts of a timed campaign. */
 export function describeTimedCampaign(campaign: TimedCampaign): string {
   const faults = campaign.faults.flatMap(({ script, mismatches }) => [
     `${script.title}:`,

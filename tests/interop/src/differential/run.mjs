@@ -1,4 +1,4 @@
-// Plays the same to a real member of memberlist v0.7.0 and to our machine in its faithful profile, and compares.
+// Sends the same inputs to a real memberlist v0.7.0 member and to hearsay's state machine with the faithful policy, and compares them.
 //
 //   node tests/interop/src/differential/run.mjs --seeds N [--first S]           random sequences, without timers
 //   node tests/interop/src/differential/run.mjs --timed --seeds N [--first S]   scripts on virtual time

@@ -1,4 +1,4 @@
-/** What our machine draws from. Chance decides nothing that is compared. */
+/** Seeded random source for the hearsay state machine. Nothing that is compared depends on it. */
 export function seeded(seed: number): () => number {
   let state = seed >>> 0
   return () => {

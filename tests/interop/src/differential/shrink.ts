@@ -1,10 +1,10 @@
-/** The shortest sequence that can be found in which the two still differ: what a person reads. */
+/** Shrinks a failing sequence to a short one that still shows a difference. */
 import type { Sequence } from './steps.ts'
 
-/** Plays are quick; a failure is rare. */
+/** Maximum number of shrink attempts. It can be high, because runs are fast and failures rare. */
 const MAX_ATTEMPTS = 600
 
-/** Leaves out steps, and messages of a state, as long as it still fails. */
+/** Removes steps and push/pull entries for as long as the sequence still fails. */
 export async function shrink(sequence: Sequence, fails: (candidate: Sequence) => Promise<boolean>): Promise<Sequence> {
   let best = sequence
   let attempts = 0
@@ -24,7 +24,7 @@ export async function shrink(sequence: Sequence, fails: (candidate: Sequence) =>
   return best
 }
 
-/** The step with one thing less in it. */
+/** Returns variants of the step with one element removed. */
 function simpler(step: Sequence['steps'][number]): readonly Sequence['steps'][number][] {
   if (step.op === 'packet' && step.messages.length > 1)
     return step.messages.map((message) => ({ ...step, messages: [message] }))

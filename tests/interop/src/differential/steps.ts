@@ -1,17 +1,17 @@
-/** What can happen to a member, one step at a time: plain JSON, so that a failing sequence can be printed and replayed. */
+/** The steps that can be applied to a member. They are plain JSON, so that a failing sequence can be printed and replayed. */
 import * as bytes from '../../hostile/bytes.ts'
 import { bytesOf } from './hex.ts'
 import type { MemberSettings } from './observation.ts'
 
-/** What a member says of itself, or another of it. Bytes are hex; absent fields are nil. */
+/** The fields of an alive message or push/pull entry. Bytes are hex, and absent fields are nil. */
 export interface Claim {
   readonly node: string
   readonly incarnation: number
-  /** 4 or 16 bytes. */
+  /** IP address of 4 or 16 bytes. */
   readonly address: string
   readonly port: number
   readonly meta?: string
-  /** Up to six bytes; absent: nil. */
+  /** Up to six version bytes. Encoded as nil if absent. */
   readonly versions?: string
 }
 
@@ -21,21 +21,21 @@ export interface Entry extends Claim {
   readonly state: number
 }
 
-/** A state of another member. */
+/** The push/pull state of a remote member. */
 export interface State {
   readonly join: boolean
   readonly entries: readonly Entry[]
   readonly userState: string
 }
 
-/** Where a ping or a request to ping is to be answered; absent: to whence it came. */
+/** Reply address of a ping or indirect ping. If absent, the reply goes to the packet's sender. */
 export interface Source {
   readonly address: string
   readonly port: number
   readonly node: string
 }
 
-/** What a stream that the member opened is answered with. */
+/** The reply to a stream that the member opened. */
 export type Answer =
   | { readonly kind: 'refused' }
   | { readonly kind: 'closed' }
@@ -56,7 +56,7 @@ export type Message =
       readonly nack: boolean
       readonly source?: Source
     }
-  /** `own`: which of the pings that the member sent is meant, from 0; one that it never sent for numbers above. */
+  /** `own` is the zero-based index of one of the member's pings. An index out of range selects an unused sequence number. */
   | { readonly kind: 'ack'; readonly own: number; readonly payload: string }
   | { readonly kind: 'nack'; readonly own: number }
   | { readonly kind: 'user'; readonly payload: string }
@@ -75,7 +75,7 @@ export type Step =
   | { readonly op: 'send'; readonly node: string; readonly payload: string; readonly reliable: boolean }
   | { readonly op: 'wait'; readonly ms: number }
 
-/** A member, and what happens to it. */
+/** A member's settings and the steps applied to it. */
 export interface Sequence {
   readonly settings: MemberSettings
   readonly steps: readonly Step[]
@@ -134,18 +134,18 @@ export function packetBytes(messages: readonly Message[], seqNoOf: (own: number)
   return bytes.cat([7, parts.length], ...parts.map((part) => bytes.u16(part.length)), ...parts)
 }
 
-/** A state as it stands on a stream. */
+/** Encodes a push/pull state for a stream. */
 export const stateBytes = ({ join, entries, userState }: State): Uint8Array =>
   bytes.pushPull(
     entries.map((entry) => bytes.nodeState(entry.node, entry.incarnation, entry.state, claimFields(entry))),
     { join, state: bytesOf(userState) },
   )
 
-/** An error as it stands on a stream. */
+/** Encodes an error message for a stream. */
 export const errorBytes = (): Uint8Array => bytes.message(13, { Error: bytes.raw('no') })
 
-/** A ping as it stands on a stream. */
+/** Encodes a ping for a stream. */
 export const streamPingBytes = (seqNo: number, node: string): Uint8Array => bytes.ping(seqNo, { Node: bytes.raw(node) })
 
-/** A user message as it stands on a stream. */
+/** Encodes a user message for a stream. */
 export const streamUserBytes = (payload: string): Uint8Array => bytes.streamUser(bytesOf(payload))

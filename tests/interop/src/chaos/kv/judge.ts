@@ -1,79 +1,80 @@
 /**
- * Judges what happened to the values of a cluster: nothing that was confirmed may be lost, nothing that was removed may
- * be back. It is told all operations and every view of every store, and knows no clock.
+ * Consistency checker for a cluster's stores: no confirmed write may be lost, and no removed entry may be resurrected. It receives all
+ * operations and store snapshots, and reads no clock.
  *
- * Views are held against three things: what the same process showed before; what it has itself, or was proven to have;
- * and in the end, in every process, against all that was confirmed. A newer entry, or a later removal, keeps a write.
+ * A snapshot is checked against the previous snapshot of the same process, and against the operations that the process performed or
+ * confirmed. Final snapshots are also checked against all confirmed operations. A write that was superseded by a newer entry or a
+ * later removal does not count as lost.
  */
 import type { Intent, Operation } from './operation.ts'
 import type { EntryView, Holds, KeyView, View } from './view.ts'
 
-/** How long stores remember. */
+/** Retention periods of the stores. */
 export interface Memory {
-  /** Removed entries, in milliseconds: `left-ingesters-timeout`. */
+  /** Retention of tombstones, in milliseconds: `left-ingesters-timeout`. */
   readonly tombstonesMs: number
-  /** Deleted keys, at least, in milliseconds: `obsolete-entries-timeout`. */
+  /** Minimum retention of deleted keys, in milliseconds: `obsolete-entries-timeout`. */
   readonly deletedKeysMs: number
 }
 
-/** Something that must not be. */
+/** A consistency violation. */
 export interface Problem {
   readonly kind: 'lost' | 'resurrected'
-  /** The member that shows it. */
+  /** The member whose store shows the violation. */
   readonly where: string
   readonly what: string
-  /** The operation it undoes; undefined when no answer told its timestamp. */
+  /** The operation that was undone, or undefined if no response reported its timestamp. */
   readonly operation: Operation | undefined
 }
 
-/** What a process must have from a moment on. */
+/** An operation that a process must reflect from `sinceMs` on. */
 interface Duty {
   readonly operation: Operation
   readonly sinceMs: number
 }
 
-/** One life of a process. */
+/** State of one process, from its start to its exit. */
 interface Life {
   readonly startedMs: number
   readonly duties: Map<string, Duty>
-  /** Keys that it has shown, live or deleted. */
+  /** Keys that have appeared in the process's snapshots, live or deleted. */
   readonly known: Set<string>
   last: View | undefined
 }
 
-/** Rounding of timestamps to seconds, and stores that trim at different moments. */
+/** Tolerance for timestamps rounded to seconds, and for stores that purge tombstones at different times. */
 const SLACK_MS = 2500
 
-/** The judge of one run. */
+/** The consistency checker of one run. */
 export class Judge {
   readonly operations: Operation[] = []
-  /** What was found while it ran. */
+  /** Violations found during the run. */
   readonly problems: Problem[] = []
-  /** How often a store was held against something that it must have. */
+  /** Number of times a snapshot was checked against a required operation. */
   checks = 0
   /**
-   * Deletions that a member proved by not having the key, and the key came to it alive later, for the first time: a peer
-   * that does not know a key takes no notice of its deletion. Nothing is back that was gone, so it is no problem by itself.
+   * Deletions that a member confirmed by not having the key, after which it received the live key for the first time. A peer ignores
+   * the deletion of an unknown key. Nothing was resurrected on that member, so this alone is not a violation.
    */
   readonly absences: Operation[] = []
   readonly #memory: Memory
   readonly #holds: Holds
   readonly #lives = new Map<string, Life>()
-  /** By key and name; deletions of keys have no name. */
+  /** Operations by key and entry name. Key deletions have an empty name. */
   readonly #byPlace = new Map<string, Operation[]>()
 
-  /** `holds`: which keys a member can hold at all. Default: all. */
+  /** `holds` selects the keys that a member can store. Default: all. */
   constructor(memory: Memory, holds: Holds = () => true) {
     this.#memory = memory
     this.#holds = holds
   }
 
-  /** A process starts: it owes nothing of what an earlier one had. */
+  /** Records a process start. The new process need not have the data of its predecessor. */
   started(member: string, atMs: number): void {
     this.#lives.set(member, { startedMs: atMs, duties: new Map(), known: new Set(), last: undefined })
   }
 
-  /** An operation is sent to a member. */
+  /** Records that an operation was sent to a member. */
   began(intent: Intent): Operation {
     const fresh = { outcome: 'pending', endedMs: undefined, timestamp: 0, confirmed: undefined } as const
     const operation: Operation = { ...intent, ...fresh, id: this.operations.length + 1 }
@@ -85,29 +86,29 @@ export class Judge {
     return operation
   }
 
-  /** The member has it; `timestamp` in Unix seconds. */
+  /** Records that the member applied the operation. `timestamp` is in Unix seconds. */
   done(operation: Operation, timestamp: number, atMs: number): void {
     Object.assign(operation, { outcome: 'done', timestamp, endedMs: atMs })
     this.#owes(operation.by, operation, atMs)
   }
 
-  /** It came to nothing, or nobody knows. */
+  /** Records that the operation was a no-op, or that its outcome is unknown. */
   ended(operation: Operation, outcome: 'nothing' | 'unknown', atMs: number): void {
     Object.assign(operation, { outcome, endedMs: atMs })
   }
 
-  /** These other members were proven to have it. */
+  /** Records that the members in `proven` confirmed the operation. */
   confirmed(operation: Operation, proven: readonly string[], atMs: number): void {
     operation.confirmed = true
     for (const member of proven) this.#owes(member, operation, atMs)
   }
 
-  /** The wait for proof was over before there was enough. */
+  /** Records that the wait ended with too few confirmations. */
   unconfirmed(operation: Operation): void {
     operation.confirmed = false
   }
 
-  /** A store was looked at: asked at one moment, answered at another. */
+  /** Checks a store snapshot that was requested at `askedMs` and received at `atMs`. */
   saw(member: string, view: View, askedMs: number, atMs: number): void {
     const life = this.#lives.get(member)
     if (life === undefined || life.startedMs > askedMs) return
@@ -125,7 +126,7 @@ export class Judge {
     for (const key of view.keys()) life.known.add(key)
   }
 
-  /** What is wrong in the end, with a view of every member, added to what was found before. */
+  /** Checks the final snapshot of every member, and returns all violations of the run. */
   conclude(views: ReadonlyMap<string, View>, atMs: number): Problem[] {
     const found = [...this.problems]
     for (const operation of this.operations)
@@ -138,7 +139,7 @@ export class Judge {
     return found
   }
 
-  /** A later duty for the same place takes the place of an earlier one, unless it is about something older. */
+  /** Requires a member to reflect an operation. Replaces the previous requirement for the entry, unless that has a newer timestamp. */
   #owes(member: string, operation: Operation, atMs: number): void {
     const life = this.#lives.get(member)
     if (life === undefined || life.startedMs > operation.startedMs) return
@@ -148,7 +149,7 @@ export class Judge {
       life.duties.set(place, { operation, sinceMs: atMs })
   }
 
-  /** Whether a store that had this operation, or should have it, shows that it has not. */
+  /** Returns the kind of violation if the snapshot fails to reflect the operation. */
   #undone(operation: Operation, view: View, atMs: number): Problem['kind'] | undefined {
     const key = view.get(operation.key)
     if (operation.kind === 'delete') {
@@ -166,7 +167,7 @@ export class Judge {
     return entry.isTombstone && !this.#isRemoved(operation) ? 'lost' : undefined
   }
 
-  /** What a process no longer shows as it did. */
+  /** Finds regressions between two consecutive snapshots of one process. */
   #setbacks(where: string, before: View, after: View, atMs: number): Problem[] {
     const found: Problem[] = []
     for (const [key, was] of before) {
@@ -186,7 +187,7 @@ export class Judge {
 
   #setback(key: string, was: EntryView, is: EntryView | undefined, atMs: number): Problem['kind'] | undefined {
     if (is === undefined) {
-      // Of a deleted key everything goes at once; a tombstone when its time is over.
+      // Deleting a key removes all its entries at once. Otherwise only an expired tombstone may disappear.
       if (this.#at(key, '').length > 0) return undefined
       const isForgotten = was.isTombstone && !this.#remembers(was.timestamp, atMs + SLACK_MS)
       return isForgotten ? undefined : 'lost'
@@ -207,12 +208,12 @@ export class Judge {
     return atMs < timestamp * 1000 + this.#memory.tombstonesMs
   }
 
-  /** A removal of it that is at least as late, or one of which nobody knows how late. */
+  /** Whether the entry has a removal that is at least as recent as the write, or whose time is unknown. */
   #isRemoved({ key, name, timestamp }: Operation): boolean {
     return this.#at(key, name).some((other) => other.kind === 'remove' && latestOf(other) >= timestamp)
   }
 
-  /** Its removal is forgotten, or its key was deleted. */
+  /** Whether the entry may be absent, because its tombstone expired or its key was deleted. */
   #mayBeGone({ key, name, timestamp }: Operation, atMs: number): boolean {
     if (this.#at(key, '').some(({ outcome }) => outcome !== 'nothing')) return true
     return this.#at(key, name).some(
@@ -238,7 +239,7 @@ export class Judge {
 
 const placeOf = ({ key, name }: Pick<Operation, 'key' | 'name'>): string => `${key}\0${name}`
 
-/** Unix seconds that a removal is dated with at most; `Infinity` as long as no answer has come. */
+/** Upper bound of a removal's timestamp, in Unix seconds. `Infinity` while the response is pending. */
 function latestOf({ outcome, timestamp, endedMs }: Operation): number {
   if (outcome === 'nothing') return -1
   return endedMs === undefined ? Infinity : Math.max(timestamp, endedMs / 1000)

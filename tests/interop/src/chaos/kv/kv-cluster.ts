@@ -14,7 +14,7 @@ export const kvNames: readonly string[] = ['ts-1', 'ts-2', 'ts-3', 'go-1', 'go-2
 /** Whether a member is one of ours. */
 export const isOurs = (name: string): boolean => name.startsWith('ts')
 
-/** Which keys a member can hold: values of our own types only ours do. */
+/** Whether a member can store a key. Only hearsay members store hearsay's own value types. */
 export const holds: Holds = (member, key) => isOurs(member) || !isOwnKey(key)
 
 /** How a cluster is started. */
@@ -22,7 +22,7 @@ export interface KvClusterOptions {
   readonly label: string
   readonly ourProgram: string
   readonly timing: StoreTiming
-  /** Is told when a process is about to start. */
+  /** Called just before a process starts. */
   readonly starting: (name: string) => void
 }
 
@@ -52,12 +52,12 @@ export class KvCluster {
     }
   }
 
-  /** A member that runs and has tried its seeds; undefined while it does not. */
+  /** Returns a member if it is running and has tried its seeds, otherwise undefined. */
   member(name: string): KvMember | undefined {
     return this.#members.get(name)
   }
 
-  /** Starts a process that joins these; default: all others. */
+  /** Starts a member that joins `seeds`, by default all other members. */
   async start(name: string, seeds: readonly string[] = kvNames.filter((other) => other !== name)): Promise<void> {
     this.#options.starting(name)
     const member = await KvMember.start({
@@ -73,33 +73,33 @@ export class KvCluster {
     this.#members.set(name, member)
   }
 
-  /** As a crash. */
+  /** Kills a member to simulate a crash. */
   async kill(name: string): Promise<void> {
     const member = this.#members.get(name)
     this.#members.delete(name)
     await member?.kill()
   }
 
-  /** As a service that is told to stop. */
+  /** Shuts a member down gracefully. */
   async stop(name: string): Promise<void> {
     const member = this.#members.get(name)
     this.#members.delete(name)
     await member?.leave()
   }
 
-  /** Nothing gets from one side to the other. */
+  /** Partitions the members in `side` from the rest. */
   async divide(side: readonly string[]): Promise<void> {
     const here = side.map(portOf)
     const there = kvNames.filter((name) => !side.includes(name)).map(portOf)
     await this.#network.faults.set(onLinks([...links(here, there), ...links(there, here)], 100))
   }
 
-  /** Everything gets through. */
+  /** Removes the partition. */
   async heal(): Promise<void> {
     await this.#network.faults.heal()
   }
 
-  /** What every running member holds now, ours first. */
+  /** Returns a snapshot of every running member's store, hearsay members first. */
   async views(): Promise<Map<string, View>> {
     const running = kvNames.flatMap((name) => this.#members.get(name) ?? [])
     return new Map(await Promise.all(running.map(async (member) => [member.name, await member.view()] as const)))

@@ -7,7 +7,7 @@ import { memberPort, type Network } from '../network.ts'
 import type { Operation } from './operation.ts'
 import { type View, viewOf } from './view.ts'
 
-/** Numbers that both sides are started with, in seconds. */
+/** Timing settings for both dskit and hearsay members, in seconds. */
 export interface StoreTiming {
   readonly pushPull: number
   readonly rejoin: number
@@ -23,18 +23,18 @@ export interface KvMemberOptions {
   readonly port: number
   readonly seeds: readonly string[]
   readonly ourProgram: string
-  /** Where members of ours keep what outlives them, each in a directory of its name. */
+  /** Parent of the hearsay members' data directories, which are named after the members. */
   readonly dataDir: string
   readonly timing: StoreTiming
 }
 
-/** What is written. */
+/** The value of a written entry. */
 export interface EntryValue {
   readonly addr: string
   readonly tokens: readonly number[]
 }
 
-/** How long to wait for proof, and by how many. */
+/** Timeout for confirmations, and the fraction of members that must confirm. */
 export interface ProofWanted {
   readonly fraction: number
   readonly waitMs: number
@@ -51,7 +51,7 @@ export class KvMember extends GoPeer {
     this.isOurs = isOurs
   }
 
-  /** Starts it and waits until it listens and has tried its seeds. */
+  /** Starts the process, and waits until it is listening and has tried its seeds. */
   static async start(options: KvMemberOptions): Promise<KvMember> {
     const { network, port, isOurs, ourProgram } = options
     const { program, args } = isOurs
@@ -63,8 +63,8 @@ export class KvMember extends GoPeer {
   }
 
   /**
-   * Does an operation; Unix seconds of what it wrote, or null when there was nothing to do. A member of ours waits for
-   * proof from then on. Rejects when the process ends, and with what the store refused.
+   * Performs an operation, and resolves to its timestamp in Unix seconds, or to null for a no-op. A hearsay member then starts waiting
+   * for confirmations. Rejects if the process exits or the store rejects the operation.
    */
   async perform(operation: Operation, value: EntryValue, wanted: ProofWanted): Promise<number | null> {
     const { id, kind, key, name } = operation
@@ -72,7 +72,7 @@ export class KvMember extends GoPeer {
     return this.ask(command, { key, instance: name, state: 'ACTIVE', zone: '', ...value, operation: id, ...wanted })
   }
 
-  /** What became of the wait for proof. Only of ours. */
+  /** Returns the result of waiting for confirmations. Supported only by hearsay members. */
   proof(
     operation: Operation,
     waitMs: number,
@@ -80,13 +80,13 @@ export class KvMember extends GoPeer {
     return this.ask('proof', { operation: operation.id }, waitMs + 10_000)
   }
 
-  /** All that it holds. */
+  /** Returns a snapshot of the store. */
   async view(): Promise<View> {
     const state = (await this.ask<string | null>('state')) ?? ''
     return viewOf(new Uint8Array(Buffer.from(state, 'base64')))
   }
 
-  /** Leaves and ends, as a service that is restarted. */
+  /** Leaves the cluster and exits, as in a graceful restart. */
   async leave(): Promise<void> {
     await this.ask('stop', {}, 60_000)
     await this.kill()
@@ -117,7 +117,7 @@ function goFlags({ name, network, port, seeds, timing }: KvMemberOptions): strin
     `-memberlist.rejoin-interval=${timing.rejoin}s`,
     `-memberlist.left-ingesters-timeout=${timing.leftIngesters}s`,
     `-memberlist.obsolete-entries-timeout=${timing.obsoleteEntries}s`,
-    // A member that starts while nobody can be reached tries again soon.
+    // A member that starts while no seed is reachable retries quickly.
     '-memberlist.max-join-backoff=2s',
     ...seeds.map((seed) => `-memberlist.join=${seed}`),
   ]

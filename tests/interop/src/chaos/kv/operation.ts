@@ -1,4 +1,4 @@
-/** What was done to a store of a chaotic cluster, and what became of it. Times are Unix milliseconds unless they say otherwise. */
+/** Store operations of a chaos run and their outcomes. Times are Unix milliseconds unless stated otherwise. */
 
 /** An entry is written, an entry is removed, or a whole key is deleted. */
 export type OperationKind = 'write' | 'remove' | 'delete'
@@ -6,19 +6,19 @@ export type OperationKind = 'write' | 'remove' | 'delete'
 /** What is known when an operation begins. */
 export interface Intent {
   readonly kind: OperationKind
-  /** The member that does it. */
+  /** The member that performs the operation. */
   readonly by: string
   readonly key: string
   /** The entry of the key; empty when the key is deleted. */
   readonly name: string
-  /** What was going on. */
+  /** The fault that was active when the operation began. */
   readonly fault: string
   readonly startedMs: number
 }
 
 /**
- * What the member answered. `done`: its own store has it. `nothing`: it changed nothing, so there is nothing to be kept.
- * `unknown`: no answer came, as the process was killed; it may have taken place.
+ * Outcome of an operation. `done`: applied to the member's local store. `nothing`: a no-op. `unknown`: the process was killed before
+ * it responded, so the operation may have been applied.
  */
 export type Outcome = 'pending' | 'done' | 'nothing' | 'unknown'
 
@@ -26,10 +26,10 @@ export type Outcome = 'pending' | 'done' | 'nothing' | 'unknown'
 export interface Operation extends Intent {
   readonly id: number
   outcome: Outcome
-  /** When the answer came. */
+  /** Time at which the response arrived. */
   endedMs: number | undefined
-  /** Unix seconds in the entry; of what Go did, and of a deletion, a lower bound. */
+  /** Timestamp of the entry, in Unix seconds. A lower bound for Go operations and for deletions. */
   timestamp: number
-  /** Whether enough members were proven to have it in time; undefined when nobody waited for that. */
+  /** Whether enough members confirmed the operation in time. Undefined if no confirmation was awaited. */
   confirmed: boolean | undefined
 }

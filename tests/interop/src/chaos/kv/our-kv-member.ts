@@ -1,6 +1,6 @@
 /**
- * A member of ours with its store, as a process of its own. It speaks the lines of the dskit peer on standard input and
- * output, and answers `proof` beside them: how far an operation got.
+ * A hearsay member with a store, run as a separate process. It implements the dskit peer's line protocol on standard input and output,
+ * plus the command `proof`, which reports how far an operation has propagated.
  */
 import { createInterface } from 'node:readline'
 import { parseArgs } from 'node:util'
@@ -19,11 +19,11 @@ interface Request {
   readonly addr: string
   readonly zone: string
   readonly tokens: readonly number[]
-  /** The number of an operation that `proof` will ask about. */
+  /** Operation id, which a later `proof` command refers to. */
   readonly operation: number
-  /** How many of the other members must be proven to have it, as a share. */
+  /** Fraction of the other members that must confirm the operation. */
   readonly fraction: number
-  /** How long to wait for that, in milliseconds. */
+  /** Timeout for the confirmations, in milliseconds. */
   readonly waitMs: number
 }
 
@@ -48,7 +48,7 @@ const logAt =
   (message, fields = {}) =>
     say({ event: 'log', line: `[${level.toUpperCase()}] ${message} ${JSON.stringify(fields)}` })
 
-/** Waits for proof, by operation. */
+/** Pending propagation results, by operation id. */
 const proofs = new Map<number, Promise<Propagation>>()
 const node = await start()
 say({ event: 'ready', address: node.address })
@@ -109,7 +109,7 @@ async function answer(request: Request): Promise<unknown> {
 
 const nowSeconds = (): number => Math.floor(Date.now() / 1000)
 
-/** Writes an entry, dated now; the date. A member that wrote within the same second tries again, as dskit does. */
+/** Writes an entry and returns its timestamp. Like dskit, retries if the previous write was in the same second. */
 async function register(request: Request): Promise<number | null> {
   const { instance, addr, zone, tokens } = request
   let timestamp = 0
@@ -122,7 +122,7 @@ async function register(request: Request): Promise<number | null> {
   return watched(request, result, timestamp)
 }
 
-/** Removes an entry; the date of its tombstone, or null when there was nothing to be removed. */
+/** Removes an entry. Returns the tombstone's timestamp, or null if there was no entry. */
 async function unregister(request: Request): Promise<number | null> {
   const { key, instance } = request
   if (node.kv.get(key, ringDesc)?.get(instance) === undefined) return null
@@ -134,7 +134,7 @@ async function unregister(request: Request): Promise<number | null> {
 
 const texts = lastWriterMap<string>()
 
-/** The same with a value of our own, whose entries are dated in milliseconds: seconds with a fraction. */
+/** Changes an entry of a hearsay value type. Its timestamp has millisecond precision and is returned as fractional seconds. */
 async function set(request: Request): Promise<number | null> {
   const { instance, addr } = request
   return dated(request, await node.kv.update(request.key, texts, (map) => map.set(instance, addr)))
@@ -149,7 +149,7 @@ function dated(request: Request, result: UpdateResult): number | null {
   return written === undefined ? null : watched(request, result, written.timestampMs / 1000)
 }
 
-/** Waits for proof from now on; whoever wants to know asks. */
+/** Starts waiting for confirmations. The `proof` command fetches the result. */
 function watched(
   { key, operation, fraction, waitMs }: Request,
   { changed, change }: UpdateResult,
@@ -177,7 +177,7 @@ async function proof(operation: number): Promise<{ confirmed: boolean; proven: r
   }
 }
 
-/** All that is stored, as a peer would get it. */
+/** Returns the full state as it would be sent to a peer. */
 function fullState(): Uint8Array {
   return encodeFullState(
     node.kv.keys().map((key) => {

@@ -1,2 +1,2 @@
-/** Keys with values of our own types: dskit's members neither keep them nor pass them on. */
+/** Whether a key has a hearsay-only value type, which dskit members neither store nor forward. */
 export const isOwnKey = (key: string): boolean => key.startsWith('own/')

@@ -1,4 +1,4 @@
-/** What befalls a cluster with stores, one fault after the other. */
+/** Sequences of faults for the store chaos runs. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Chance } from '../../../hostile/chance.ts'
 import { isOurs, type KvCluster, kvNames } from './kv-cluster.ts'
@@ -6,7 +6,7 @@ import { isOurs, type KvCluster, kvNames } from './kv-cluster.ts'
 /** The faults by name. */
 export type KvFault = keyof typeof faults
 
-/** A fault and what follows it; resolves when the cluster is whole again and had a moment. */
+/** Injects a fault, and resolves shortly after the cluster has been restored. */
 type Course = (cluster: KvCluster, chance: Chance) => Promise<void>
 
 const faults = {
@@ -21,7 +21,7 @@ const faults = {
     await cluster.heal()
     await pause(chance, 4, 6)
   },
-  // Long enough that each side holds the other dead, and both have to find each other again.
+  // The partition lasts until each side declares the other dead, so that they must rejoin.
   'long partition': async (cluster, chance) => {
     await cluster.divide(side(chance))
     await pause(chance, 45, 60)
@@ -37,15 +37,15 @@ const faults = {
   },
 } satisfies Record<string, Course>
 
-/** Makes a fault take its course. */
+/** Runs the named fault. */
 export function befall(fault: KvFault, cluster: KvCluster, chance: Chance): Promise<void> {
   return faults[fault](cluster, chance)
 }
 
-/** The short run: what is killed comes back, what is cut heals. */
+/** Faults of the short run. Killed members restart and partitions heal. */
 export const shortPlan: readonly KvFault[] = ['calm', 'kill ours', 'partition', 'kill Go']
 
-/** Faults without end, in rounds: each round has all of them, in an order of its own. */
+/** Yields faults endlessly, in rounds that each contain every fault in random order. */
 export function* longPlan(chance: Chance): Generator<KvFault> {
   for (;;) {
     const round = Object.keys(faults) as KvFault[]
@@ -68,7 +68,7 @@ async function restarted(cluster: KvCluster, chance: Chance, name: string): Prom
 
 const oneOf = (chance: Chance, ours: boolean): string => chance.pick(kvNames.filter((name) => isOurs(name) === ours))
 
-/** One or two of ours, and one of Go's: both sides are mixed, and at most one has enough members to prove anything. */
+/** Picks one or two hearsay members and one Go member. Both sides are mixed, and at most one is large enough to confirm a write. */
 function side(chance: Chance): string[] {
   const some = (ours: boolean, count: number): string[] => {
     const names = kvNames.filter((name) => isOurs(name) === ours)

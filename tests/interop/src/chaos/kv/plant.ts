@@ -1,11 +1,11 @@
-/** Views with something planted in them that must not be there: a judge that does not find it is blind. */
+/** Injects violations into store snapshots, to verify that the checker detects them. */
 import type { Operation } from './operation.ts'
 import type { EntryView, KeyView, View } from './view.ts'
 
 /** A view without the entry that an operation wrote. */
 export const losing = (view: View, { key, name }: Operation): View => withEntry(view, key, name, undefined)
 
-/** A view in which what an operation removed is there as it was before: the entry, or with a deletion the key. */
+/** Returns a view in which a removal is undone: the entry is restored, or the key in the case of a deletion. */
 export function reviving(view: View, { kind, key, name }: Operation): View {
   if (kind === 'delete') return new Map(view).set(key, { ...view.get(key)!, deletedAtMs: undefined })
   const { timestamp, text } = view.get(key)!.entries.get(name)!

@@ -1,4 +1,4 @@
-/** One run: six members work, faults befall them, everything heals, and what all hold is judged. */
+/** One chaos run: six members execute a workload under faults, the cluster heals, and all stores are checked. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Chance } from '../../../hostile/chance.ts'
 import { Judge, type Problem } from './judge.ts'
@@ -9,67 +9,68 @@ import { type Tally, tally } from './tally.ts'
 import { differencesBetween, type View } from './view.ts'
 import { Workload, type WorkloadOptions } from './workload.ts'
 
-/** What is played. */
+/** Options of a run. */
 export interface KvRunOptions {
   readonly ourProgram: string
-  /** Of the plan and the work. What the machine makes of them differs each time. */
+  /** Seed of the fault plan and the workload. Real timing still varies between runs. */
   readonly seed: number
   readonly plan: (chance: Chance) => Iterable<KvFault>
-  /** No fault begins later than this. Default: the plan has an end. */
+  /** Time after which no new fault starts. Default: run until the plan ends. */
   readonly seconds?: number
   readonly work?: Partial<WorkloadOptions>
 }
 
-/** What a run came to. */
+/** Result of a run. */
 export interface KvFinding {
   readonly seed: number
-  /** How long there was work, in seconds. */
+  /** Duration of the workload, in seconds. */
   readonly workedSeconds: number
   readonly faults: Readonly<Record<string, number>>
   readonly tally: Tally
-  /** How often a store was held against what it must have, while all ran. */
+  /** Number of times a snapshot was checked against a required operation during the run. */
   readonly checks: number
-  /** Deletions that a member proved by not knowing the key, which came to it alive after that. */
+  /** Number of deletions that a member confirmed by not having the key, before it received the live key. */
   readonly absences: number
   readonly problems: readonly string[]
-  /** From the end of the work until all held the same; undefined when they did not in time. */
+  /** Time from the end of the workload to convergence, or undefined on timeout. */
   readonly agreedMs: number | undefined
-  /** Where they differed when it was last looked at. */
+  /** Differences between the stores at the last poll. */
   readonly differences: readonly string[]
-  /** Milliseconds from an update to its proof, median and 99th percentile, by fault. */
+  /** Median and 99th percentile of the time from an update to its confirmation, in milliseconds, by fault. */
   readonly proofMs: Readonly<Record<string, { readonly p50: number; readonly p99: number }>>
-  /** What stores refused, or could not answer. */
+  /** Counts of rejected and unanswered requests, by reason. */
   readonly refusals: Readonly<Record<string, number>>
-  /** Keys, live entries and tombstones in the end. */
+  /** Final numbers of keys, live entries and tombstones. */
   readonly held: { readonly keys: number; readonly entries: number; readonly tombstones: number }
 }
 
-/** A run with what it was judged by. */
+/** A run's result, with the data that was used to check it. */
 export interface KvRun {
   readonly finding: KvFinding
   readonly judge: Judge
-  /** What each member held in the end. */
+  /** Final snapshot of each member's store. */
   readonly views: ReadonlyMap<string, View>
-  /** When that was. */
+  /** Time of the final snapshots. */
   readonly atMs: number
 }
 
-/** As Mimir runs it, but for quicker repair: push/pull each 30 s, no rejoin, and deleted keys for 30 s are its defaults. */
+/** Mimir's settings, adjusted for faster repair. Its defaults are push/pull every 30 s, no rejoin, and 30 s retention of deleted keys. */
 const timing: StoreTiming = { pushPull: 10, rejoin: 10, leftIngesters: 300, obsoleteEntries: 120 }
 
 const work: WorkloadOptions = {
   perSecond: { ours: 10, go: 4 },
   keysPerSecond: 0.6,
-  // Three of the five others. Of a value of our own type both that can hold it: not for long, as Go's are asked in vain.
+  // Requires three of the five other members. hearsay-only values require both other hearsay members, with a shorter timeout, since Go
+  // members never confirm them.
   proof: { fraction: 0.5, waitMs: 60_000 },
   ownProof: { fraction: 0.4, waitMs: 20_000 },
 }
 
-/** How long all may take to hold the same after the last fault: some rounds of rejoin and push/pull. */
+/** Convergence timeout after the last fault, which covers several rounds of rejoin and push/pull. */
 const AGREE_MS = 90_000
 const LOOK_MS = 1000
 
-/** Plays a run. */
+/** Executes one chaos run. */
 export async function playKv(options: KvRunOptions): Promise<KvRun> {
   const chance = new Chance(options.seed)
   const memory = { tombstonesMs: timing.leftIngesters * 1000, deletedKeysMs: timing.obsoleteEntries * 1000 }
@@ -106,7 +107,7 @@ export async function playKv(options: KvRunOptions): Promise<KvRun> {
   }
 }
 
-/** Lets faults befall the cluster while it works. */
+/** Injects the planned faults while the workload runs. */
 async function suffer(
   { plan, seconds = Number.POSITIVE_INFINITY }: KvRunOptions,
   cluster: KvCluster,
@@ -132,7 +133,7 @@ async function suffer(
   }
 }
 
-/** Looks at one member again and again. One that is being killed does not answer. */
+/** Polls one member's store repeatedly. A member that is being killed does not respond. */
 async function look(cluster: KvCluster, judge: Judge, name: string, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     const askedMs = Date.now()
@@ -145,7 +146,7 @@ async function look(cluster: KvCluster, judge: Judge, name: string, signal: Abor
   }
 }
 
-/** Waits until all stores show the same, or the time is over. */
+/** Waits until all stores have converged, or until the timeout. */
 async function agreed(
   cluster: KvCluster,
 ): Promise<{ agreedMs: number | undefined; differences: string[]; views: Map<string, View> }> {

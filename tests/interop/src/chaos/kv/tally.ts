@@ -1,16 +1,16 @@
-/** What a run came to, counted by what was going on when an operation began. */
+/** Counts a run's operations by the fault that was active when each began. */
 import type { Problem } from './judge.ts'
 import type { Operation } from './operation.ts'
 
 /** Counts of one fault, or of all. */
 export interface Count {
-  /** Writes, removals and deletions that changed something, by members of ours. */
+  /** Effective writes, removals and deletions by hearsay members. */
   updates: number
-  /** Of these, the ones that enough members were proven to have. */
+  /** Updates that enough members confirmed. */
   confirmed: number
-  /** Of these, the ones that were not proven in time, or whose process was killed before. */
+  /** Updates that were not confirmed in time, or whose process was killed first. */
   unconfirmed: number
-  /** The same by Go's members, which have no way to wait for proof. */
+  /** Effective operations by Go members, which cannot wait for confirmations. */
   byGo: number
   /** Operations that were undone, each once. */
   lost: number
@@ -20,7 +20,7 @@ export interface Count {
 /** Counts by fault, and of the whole run under `all`. */
 export type Tally = Readonly<Record<string, Count>>
 
-/** Counts operations and problems. What changed nothing, or was never answered, is no update. */
+/** Counts operations and violations. No-ops and unanswered operations do not count as updates. */
 export function tally(operations: readonly Operation[], problems: readonly Problem[], isOurs: IsOurs): Tally {
   const all = zero()
   const byFault = new Map<string, Count>()
@@ -47,7 +47,7 @@ export function tally(operations: readonly Operation[], problems: readonly Probl
 /** Whether a member is one of ours, by its name. */
 export type IsOurs = (member: string) => boolean
 
-/** Several processes may show the same loss. */
+/** Deduplicates violations, since several processes may show the same loss. */
 function distinct(problems: readonly Problem[]): Problem[] {
   return [...new Map(problems.map((each) => [`${each.kind} ${each.operation?.id ?? each.what}`, each])).values()]
 }

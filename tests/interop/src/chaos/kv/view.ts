@@ -1,20 +1,20 @@
-/** What one store holds, entry by entry, tombstones included: read off the full state that it would send to a peer. */
+/** Snapshot of a store's entries, including tombstones, decoded from the full state that it would send to a peer. */
 import { type LastWriterMap, lastWriterMap } from '@hearsay/kv'
 import { decodeFullState } from '@hearsay/kv/internal'
 import { type InstanceDesc, ringDesc } from '@hearsay/ring'
 
 /** One entry. */
 export interface EntryView {
-  /** Unix seconds, of our own types with a fraction: the version of the entry. */
+  /** Version of the entry in Unix seconds, which are fractional for hearsay's own value types. */
   readonly timestamp: number
   readonly isTombstone: boolean
-  /** Everything in it, as text. */
+  /** The entry's full content, as text. */
   readonly text: string
 }
 
 /** One key. */
 export interface KeyView {
-  /** Unix milliseconds; undefined when it is not deleted. */
+  /** Deletion time in Unix milliseconds, or undefined if the key is live. */
   readonly deletedAtMs: number | undefined
   readonly entries: ReadonlyMap<string, EntryView>
 }
@@ -22,7 +22,7 @@ export interface KeyView {
 /** One store, by key. */
 export type View = ReadonlyMap<string, KeyView>
 
-/** Opens a full state of rings and last-writer maps. Throws on anything else: stores of a test hold nothing else. */
+/** Decodes a full state of rings and last-writer maps. Throws on any other type, which the test stores never contain. */
 export function viewOf(state: Uint8Array): View {
   const { pairs, fault } = decodeFullState(state)
   if (fault !== undefined) throw new Error(`a full state that cannot be read: ${fault.detail}`)
@@ -58,8 +58,8 @@ function entryView(entry: InstanceDesc): EntryView {
 export type Holds = (member: string, key: string) => boolean
 
 /**
- * Where stores differ from the first, whose member can hold everything, in what readers see: live entries of keys that are
- * not deleted. Empty when all hold the same.
+ * Compares the live entries of live keys in each store with the first store, which must be able to hold every key. Returns an empty
+ * list if all stores agree.
  */
 export function differencesBetween(views: ReadonlyMap<string, View>, holds: Holds = () => true): string[] {
   const [first, ...others] = [...views].map(([member, view]) => [member, visible(view)] as const)

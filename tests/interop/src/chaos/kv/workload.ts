@@ -1,7 +1,7 @@
 /**
- * What members do at random: each writes entries of its own in rings that all share, anybody removes anybody's, and keys
- * come and are deleted. Ours also share a value of our own type. A ring's entry is dated in seconds, and Go keeps the one it
- * has of two with the same date: so only its owner writes an entry, and not twice within two seconds.
+ * Random workload: each member writes its own entries in shared rings, any member removes any entry, and keys are created and deleted.
+ * hearsay members also share a value of a hearsay-only type. Ring timestamps are in seconds, and Go keeps its existing entry on a tie,
+ * so only the owner writes an entry, at most once every two seconds.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Chance } from '../../../hostile/chance.ts'
@@ -11,24 +11,24 @@ import type { KvMember, ProofWanted } from './kv-member.ts'
 import type { Operation, OperationKind } from './operation.ts'
 import { isOwnKey } from './own-key.ts'
 
-/** How much is done. */
+/** Rates and confirmation settings of the workload. */
 export interface WorkloadOptions {
   /** Operations a second by each member. */
   readonly perSecond: { readonly ours: number; readonly go: number }
-  /** Keys that come and are deleted, a second, by the whole cluster. */
+  /** Keys created and deleted per second, across the cluster. */
   readonly keysPerSecond: number
   readonly proof: ProofWanted
-  /** The same for values of our own types, which Go's members do not hold. */
+  /** Confirmation settings for hearsay-only value types, which Go members do not store. */
   readonly ownProof: ProofWanted
 }
 
-/** An entry that one member writes again and again. */
+/** An entry that one member writes repeatedly. */
 interface Place {
   readonly key: string
   readonly owner: string
   name: string
   isWritten: boolean
-  /** Nobody writes it before. */
+  /** Earliest time of the next write. */
   freeAtMs: number
 }
 
@@ -36,23 +36,23 @@ const rings = ['ring/1', 'ring/2', 'ring/3', 'ring/4']
 const ownKey = 'own/map'
 const placesPerRing = 10
 const placesPerOwnKey = 4
-/** Names of our own value that all of ours write, at the same time if it so happens. */
+/** Number of entries in the hearsay-only value that all hearsay members write, possibly concurrently. */
 const commonPlaces = 2
 const common = 'common '
 const isCommon = (name: string): boolean => name.startsWith(common)
 const removalShare = 0.12
-/** Of removed entries so many never come again: whoever shows one has brought it back. */
+/** Fraction of removed entries that are never rewritten, so that any reappearance is a resurrection. */
 const retireShare = 0.5
 const spacingMs = 2000
 const tokenCount = 4
 
-/** The work of all members. */
+/** Drives the workload of all members. */
 export class Workload {
-  /** Milliseconds from an answer to its proof, by fault. */
+  /** Time from each operation's response to its confirmation, with the active fault. */
   readonly latencies: { readonly fault: string; readonly ms: number }[] = []
-  /** What was refused or never answered, with how often. */
+  /** Counts of rejected and unanswered requests, by reason. */
   readonly refusals = new Map<string, number>()
-  /** What is going on: operations that begin now are counted there. */
+  /** The active fault, to which new operations are attributed. */
   fault = 'calm'
   readonly #cluster: KvCluster
   readonly #judge: Judge
@@ -80,7 +80,7 @@ export class Workload {
     )
   }
 
-  /** Works until the signal aborts. */
+  /** Runs the workload until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const { perSecond, keysPerSecond } = this.#options
     await Promise.all([
@@ -91,12 +91,12 @@ export class Workload {
     ])
   }
 
-  /** Resolves when everything is answered, and every wait for proof is over. */
+  /** Resolves when all operations and all waits for confirmation have finished. */
   async settled(): Promise<void> {
     while (this.#underWay.size > 0) await Promise.all(this.#underWay)
   }
 
-  /** At random moments, so often on average; what was begun is not waited for. */
+  /** Calls `begin` at random intervals, `perSecond` times a second on average, without awaiting it. */
   async #often(perSecond: number, signal: AbortSignal, begin: () => Promise<unknown>): Promise<void> {
     while (!signal.aborted) {
       await sleep((-Math.log(1 - this.#chance.next()) * 1000) / perSecond)
@@ -137,7 +137,7 @@ export class Workload {
     place.isWritten = false
   }
 
-  /** A key is written by some, is known for a while, and is deleted by somebody; then nobody writes it again. */
+  /** Lifecycle of a temporary key: two members write it, and a random member deletes it after a delay. It is never rewritten. */
   async #keyLife(signal: AbortSignal): Promise<void> {
     const key = `passing/${++this.#keys}`
     const first = this.#chance.pick(kvNames)
@@ -147,13 +147,13 @@ export class Workload {
     if (!signal.aborted) await this.#perform('delete', this.#chance.pick(kvNames), key, '')
   }
 
-  /** True when the member has it. Waits for proof go on. */
+  /** Resolves to true if the member applied the operation. The wait for confirmations continues in the background. */
   async #perform(kind: OperationKind, by: string, key: string, name: string): Promise<boolean> {
     const member = this.#cluster.member(by)
     if (member === undefined) return false
     const operation = this.#judge.began({ kind, by, key, name, fault: this.fault, startedMs: Date.now() })
     const { id } = operation
-    // Tokens of its own, in each write: who owns a contested one is not the question here.
+    // Each write uses unique tokens, because token conflicts are not under test here.
     const tokens = Array.from({ length: tokenCount }, (_, index) => id * tokenCount + index)
     const wanted = isOwnKey(key) ? this.#options.ownProof : this.#options.proof
     try {
@@ -175,7 +175,7 @@ export class Workload {
       const { confirmed, proven } = await member.proof(operation, waitMs)
       if (!confirmed) {
         this.#judge.unconfirmed(operation)
-        // Both begin a moment before we hear of it.
+        // The member starts its timeout slightly before `since`, hence the margin.
         const isEarly = performance.now() - since < waitMs - 2000
         return this.#refused(isEarly ? 'proof: the member left' : `proof: not within ${waitMs / 1000} s`)
       }

@@ -1,4 +1,4 @@
-/** Links that carry nothing, one way. */
+/** Scenarios with cut links: one-way cuts and partitions. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { allNames, type Cluster, portOf } from '../cluster.ts'
 import { type Fault, links, onLinks } from '../faults.ts'
@@ -10,7 +10,7 @@ const cut = (from: readonly string[], to: readonly string[]): Fault[] =>
 
 const othersThan = (name: string): string[] => allNames.filter((other) => other !== name)
 
-/** Nothing from a Go member reaches one of ours, and nothing from another one of ours another Go member. */
+/** Cuts two links in one direction: from a Go member to a hearsay member, and from another hearsay member to another Go member. */
 export async function cutBetweenTwo(cluster: Cluster, seconds: number): Promise<Finding> {
   const watch = new Watch(cluster, 'one-way cut between two')
   await watch.faults([...cut(['go-1'], ['ts-1']), ...cut(['ts-2'], ['go-2'])])
@@ -19,7 +19,7 @@ export async function cutBetweenTwo(cluster: Cluster, seconds: number): Promise<
   return watch.conclude()
 }
 
-/** Nothing reaches one member; it can speak. */
+/** Drops all inbound traffic of one member. It can still send. */
 export async function deaf(cluster: Cluster, name: string, seconds: number): Promise<Finding> {
   const watch = new Watch(cluster, `${name} is deaf`)
   await watch.faults(cut(othersThan(name), [name]))
@@ -28,7 +28,7 @@ export async function deaf(cluster: Cluster, name: string, seconds: number): Pro
   return watch.conclude()
 }
 
-/** Nothing that one member says reaches anybody; it can hear. */
+/** Drops all outbound traffic of one member. It can still receive. */
 export async function mute(cluster: Cluster, name: string, seconds: number): Promise<Finding> {
   const watch = new Watch(cluster, `${name} is mute`)
   await watch.faults(cut([name], othersThan(name)))
@@ -43,10 +43,10 @@ export const halves: readonly [readonly string[], readonly string[]] = [
   ['go-4', 'go-5', 'ts-3', 'ts-4', 'ts-5'],
 ]
 
-/** How long each half may take to find the other one dead. */
+/** Timeout for each half to declare the other dead. */
 const detectionMs = 60_000
 
-/** Two halves do not hear each other until each holds the other one dead, and for some seconds more. */
+/** Partitions the cluster until each half has declared the other dead, and for `secondsMore` longer. */
 export async function partition(cluster: Cluster, secondsMore: number): Promise<Finding> {
   const watch = new Watch(cluster, `partition, ${secondsMore} s beyond detection`)
   const [left, right] = halves

@@ -5,17 +5,17 @@ import { links, onLinks } from '../faults.ts'
 import { enoughPackets, type Finding, judged } from '../finding.ts'
 import { Watch } from '../watch.ts'
 
-/** How a loss is played. */
+/** Options of a packet loss scenario. */
 export interface LossOptions {
   readonly percent: number
   readonly seconds: number
   /** User packets a second that every member sends to every other one, so that the filters have something to count. */
   readonly chatterPerSecond?: number
-  /** Goes on, up to five times as long, until a suspicion was refuted and each link carried enough. Default false. */
+  /** Extends the scenario up to fivefold, until a suspicion was refuted and each link carried enough packets. Default false. */
   readonly isMeasured?: boolean
 }
 
-/** Loses packets for a while. */
+/** Runs a packet loss scenario. */
 export async function loss(
   cluster: Cluster,
   { percent, seconds, chatterPerSecond = 0, isMeasured = false }: LossOptions,

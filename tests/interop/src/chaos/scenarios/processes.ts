@@ -4,10 +4,10 @@ import { allNames, type Cluster, portOf } from '../cluster.ts'
 import type { Finding } from '../finding.ts'
 import { Watch } from '../watch.ts'
 
-/** How long detection by everybody may take: the last one's turn in a pass, and the longest suspicion. */
+/** Timeout for all members to detect a failure: a full probe pass plus the longest suspicion. */
 const detectionMs = 60_000
 
-/** Processes end without a word, at the same moment. */
+/** Kills the named members simultaneously. */
 export async function kill(cluster: Cluster, names: readonly string[]): Promise<Finding> {
   const watch = new Watch(cluster, `kill ${names.join(' and ')}`)
   await Promise.all(names.map((name) => cluster.kill(name)))
@@ -17,7 +17,7 @@ export async function kill(cluster: Cluster, names: readonly string[]): Promise<
   return watch.conclude({ detectedByAllMs })
 }
 
-/** Processes stand still, and go on as if nothing had happened. */
+/** Pauses the named members for `seconds`, then resumes them. */
 export async function stop(cluster: Cluster, names: readonly string[], seconds: number): Promise<Finding> {
   const watch = new Watch(cluster, `stop ${names.join(' and ')} for ${seconds} s`)
   for (const name of names) await cluster.member(name).stop()
@@ -35,7 +35,7 @@ export async function restartElsewhere(cluster: Cluster, name: string): Promise<
   await (await cluster.start(name)).join(...seeds)
   watch.over()
   const finding = await watch.conclude()
-  // Each is a member that still has the dead one on record, and keeps its address.
+  // Each conflict comes from a member that still has the dead member's record with its old address.
   const conflicts = watch.reports().filter(({ kind }) => kind === 'conflict').length
   return { ...finding, figures: { conflicts } }
 }

@@ -1,26 +1,26 @@
-/** Two histories of one script. */
+/** Compares the two traces of one script. */
 import type { Both } from '../compare.ts'
 import type { Instant } from './instants.ts'
 import type { Script, Watch } from './script.ts'
 import type { Trace } from './trace.ts'
 
-/** Something that did not happen in both, or not at the same time. */
+/** An event that occurred in only one trace, or at different times. */
 export interface Mismatch {
   readonly watch: Watch
   readonly go: Instant | undefined
   readonly ours: Instant | undefined
 }
 
-/** What was compared. */
+/** Result of comparing two traces. */
 export interface Comparison {
   readonly mismatches: readonly Mismatch[]
-  /** Instants that were laid beside each other. */
+  /** Number of events compared. */
   readonly instants: number
-  /** By what was compared: how many instants, and how far apart the worst of those that are near enough. */
+  /** For each compared aspect, the number of events and the largest time difference within tolerance. */
   readonly watched: ReadonlyMap<string, { readonly instants: number; readonly apartMs: number }>
 }
 
-/** Lays them side by side. */
+/** Compares the Go and hearsay traces for each of the script's watches. */
 export function compareTraces({ watches }: Script, { go, ours }: Both<Trace>): Comparison {
   const mismatches: Mismatch[] = []
   const watched = new Map<string, { instants: number; apartMs: number }>()
@@ -45,7 +45,7 @@ export function compareTraces({ watches }: Script, { go, ours }: Both<Trace>): C
   return { mismatches, instants, watched }
 }
 
-/** Those of one name in order of time: the first is compared with the first. */
+/** Groups events by name in time order, so that they can be compared pairwise. */
 function byName(instants: readonly Instant[]): Map<string, Instant[]> {
   const groups = new Map<string, Instant[]>()
   for (const instant of [...instants].sort((a, b) => a.atMs - b.atMs)) {

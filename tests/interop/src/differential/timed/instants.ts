@@ -1,13 +1,13 @@
-/** Times of what can be seen of a member, by name, so that two histories can be laid side by side. */
+/** Extracts named, timestamped events from a trace, so that two traces can be compared. */
 import { describeMessage, OwnPings } from '../describe.ts'
 import type { SentPacket } from '../observation.ts'
 import { DELAY_MS } from './script.ts'
 import type { Trace } from './trace.ts'
 
-/** How far an own timer may be off: time is looked at so often. */
+/** Tolerance for a member's timers, which covers the clock's sampling interval. */
 export const EXACT_MS = DELAY_MS
 
-/** Something that happened. */
+/** A named event and its time. */
 export interface Instant {
   readonly what: string
   readonly atMs: number
@@ -17,7 +17,7 @@ const STATES = ['alive', 'suspect', 'dead', 'left'] as const
 const stateOf = (belief: { readonly state: number; readonly incarnation: number } | undefined): string =>
   belief === undefined ? 'forgotten' : `${STATES[belief.state]}@${belief.incarnation}`
 
-/** When a name, or any name, came to be believed something else of. */
+/** Returns the state transitions of one member, or of all members. */
 export const transitions =
   (name?: string) =>
   (trace: Trace): readonly Instant[] =>
@@ -25,21 +25,21 @@ export const transitions =
       .filter((each) => name === undefined || each.name === name)
       .map(({ atMs, after }) => ({ atMs, what: stateOf(after) }))
 
-/** When the health score changed. */
+/** Returns the changes of the health score. */
 export const health = ({ health: changes }: Trace): readonly Instant[] =>
   changes.map(({ atMs, score }) => ({ atMs, what: `score ${score}` }))
 
-/** When somebody was pinged, whoever it was. */
+/** Returns the times of all sent pings, regardless of target. */
 export const pings = ({ packets }: Trace): readonly Instant[] =>
   packets.filter(({ messages }) => isOf(messages, 'ping')).map(({ atMs }) => ({ atMs, what: 'ping' }))
 
-/** When the application was told something. */
+/** Returns the application events of one type. */
 export const told =
   (type: string) =>
   (trace: Trace): readonly Instant[] =>
     trace.told.filter((each) => each.type === type).map(({ atMs, detail }) => ({ atMs, what: detail }))
 
-/** When answers were sent. */
+/** Returns the acks and nacks that the member sent. */
 export const answers = ({ packets }: Trace): readonly Instant[] =>
   packets.flatMap(({ atMs, to, messages }) =>
     messages
@@ -47,20 +47,20 @@ export const answers = ({ packets }: Trace): readonly Instant[] =>
       .map((message) => ({ atMs, what: `${describeMessage(message, new OwnPings())} to ${to}` })),
   )
 
-/** When a message was put into packets: once for each packet. */
+/** Returns one event for each packet that contains the message. */
 export const sayings =
   (text: string) =>
   ({ packets }: Trace): readonly Instant[] =>
     packets.filter(({ messages }) => says(messages, text)).map(({ atMs }) => ({ atMs, what: text }))
 
-/** When states were exchanged: how long after the one before. */
+/** Returns the intervals between consecutive push/pulls. */
 export const exchangeGaps = ({ dials }: Trace): readonly Instant[] => {
   const times = dials.filter(({ message }) => message?.type === 'push-pull').map(({ atMs }) => atMs)
-  // An exchange takes its time, and the next wait begins after it.
+  // Compares intervals, because the next wait starts only after a push/pull has finished.
   return times.slice(1).map((atMs, index) => ({ atMs: atMs - times[index]!, what: 'exchange after the one before' }))
 }
 
-/** What comes of the first ping that a host leaves unanswered, from that ping to the end of its window. */
+/** Returns the events that follow a host's first unanswered ping, until the end of that probe's window. */
 export const failure =
   (host: number, fromMs: number, windowMs: number) =>
   (trace: Trace): readonly Instant[] => {

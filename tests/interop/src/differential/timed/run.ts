@@ -1,4 +1,4 @@
-/** A script, played with a member on its own virtual time. */
+/** Runs a script on a member with a virtual clock. */
 import { OwnPings } from '../describe.ts'
 import { begin } from '../give.ts'
 import type { Observation, Subject } from '../observation.ts'
@@ -6,10 +6,10 @@ import type { Script } from './script.ts'
 import { Recorder, type Trace } from './trace.ts'
 import { type Arrival, World } from './world.ts'
 
-/** How finely the clocks of members tell time, and more. */
+/** Upper bound of the resolution of the members' clocks. */
 const CLOCK_MS = 0.001
 
-/** Plays it to its end. */
+/** Runs the script to its end, and returns the trace. */
 export async function run(subject: Subject, script: Script): Promise<Trace> {
   const world = new World(script)
   const trace = new Recorder()

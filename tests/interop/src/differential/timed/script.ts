@@ -1,10 +1,10 @@
-/** What happens to a member, and when: the world around it, and what is compared afterwards. */
+/** Types of timed scripts: the inputs, the behaviour of the simulated hosts, and the events to compare. */
 import type { MemberSettings } from '../observation.ts'
 import type { Step } from '../steps.ts'
 import type { Instant } from './instants.ts'
 import type { Trace } from './trace.ts'
 
-/** The one-way delay of everything. More than the real member's clock is looked at. */
+/** One-way delay of all messages. It exceeds the sampling interval of the Go member's clock. */
 export const DELAY_MS = 10
 
 /** How long a host does not answer pings. */
@@ -16,9 +16,9 @@ export interface Silence {
 
 /** How hosts that are silent can still be reached. */
 export interface Detours {
-  /** What relays answer: they got an ack; they got none, and say so so much later; nothing. */
+  /** How relays respond to an indirect ping: with an ack, with a nack after a delay, or not at all. */
   readonly relays: 'ack' | { readonly nackAfterMs: number } | 'nothing'
-  /** What a stream meets. */
+  /** How a silent host treats a stream. */
   readonly streams: 'answered' | 'refused' | 'hanging'
 }
 

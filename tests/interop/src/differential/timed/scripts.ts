@@ -1,4 +1,4 @@
-/** Scripts by kind, each with chances of its own. The same seed is the same script. */
+/** Generates randomized scripts of each kind. The same seed produces the same script. */
 import { Chance } from '../../../hostile/chance.ts'
 import { USUAL_VERSIONS } from '../generate.ts'
 import type { Step } from '../steps.ts'
@@ -21,7 +21,7 @@ import {
 import { answers, exchangeGaps, failure, health, pings, sayings, told, transitions } from './instants.ts'
 import { DELAY_MS, type Detours, type Script, type Watch } from './script.ts'
 
-/** How long a suspicion lasts: with so many members, confirmed then and then, by whoever. */
+/** Tests the suspicion timeout for various cluster sizes, and various times and sources of confirmations. */
 function suspicion(chance: Chance): Script {
   const hosts = chance.pick([2, 3, 4, 9, 14, 31, 49])
   const since = 2000 + chance.below(1000)
@@ -39,20 +39,20 @@ function suspicion(chance: Chance): Script {
   })
 }
 
-/** When a record is dropped is another script's matter. */
+/** Returns a member's transitions without the reaping of its record, which another script covers. */
 const whileKnown =
   (name: string): Watch['instants'] =>
   (trace) =>
     transitions(name)(trace).filter(({ what }) => what !== 'forgotten')
 
-/** A probe that fails: whom it asks when, and what that costs. */
+/** Tests a failing probe: the timing of indirect and stream pings, and the effect on the health score. */
 function probe(chance: Chance): Script {
   const hosts = chance.often(0.4) ? 1 : 2 + chance.below(5)
-  // Between two ticks.
+  // The silence starts between two probe ticks.
   const from = 3500
   const relays = chance.pick<Detours['relays']>(['nothing', 'ack', { nackAfterMs: 400 }, { nackAfterMs: 520 }])
   const streams = chance.pick<Detours['streams']>(['refused', 'hanging', 'answered'])
-  // Of several others, one may be probed before the silent one, and make the score better.
+  // Raises the health score only with a single peer. With more, a successful probe of another peer could lower it first.
   const strain = hosts === 1 ? chance.below(6) : 0
   const inputs = range(strain).map((incarnation) =>
     say(from - 20 + incarnation, { kind: 'suspect', node: 'me', incarnation, by: 'stranger' }),
@@ -68,7 +68,7 @@ function probe(chance: Chance): Script {
   })
 }
 
-/** Nobody answers any more: how the windows grow, and how they shrink when everybody answers again. */
+/** Tests how probe intervals grow while no host responds, and shrink when the hosts respond again. */
 function deafness(chance: Chance): Script {
   const hosts = 4 + chance.below(3)
   const toMs = 10_000 + chance.below(12_000)
@@ -79,13 +79,13 @@ function deafness(chance: Chance): Script {
     hosts,
     silences: range(hosts).map((host) => silence(host, 1500, toMs)),
     detours: { relays: isHelped ? { nackAfterMs } : 'nothing', streams: chance.pick(['refused', 'hanging']) },
-    // Before the first verdict, and before the first pass is over.
+    // Ends before the first death is declared, and before the first probe pass is complete.
     untilMs: 24_000,
     watches: [exactly('health', health), exactly('pings', pings)],
   })
 }
 
-/** Accusations of the member itself. */
+/** Tests the refutation of suspect and dead messages about the member itself. */
 function refutation(chance: Chance): Script {
   const inputs = Array.from({ length: 1 + chance.below(4) }, (): Script['inputs'][number] => {
     const incarnation = chance.below(6)
@@ -105,7 +105,7 @@ function refutation(chance: Chance): Script {
   })
 }
 
-/** One message spreads: how often it is said, and when the last time. */
+/** Tests how many times one message is gossiped, and when. */
 function gossip(chance: Chance): Script {
   const hosts = 2 + chance.below(12)
   const atMs = 2000 + chance.below(1000)
@@ -134,7 +134,7 @@ function antiEntropy(chance: Chance): Script {
   })
 }
 
-/** Pings on behalf of others. */
+/** Tests the relaying of indirect pings. */
 function relaying(chance: Chance): Script {
   const target = 1
   const isSilent = chance.often(0.6)
@@ -158,7 +158,7 @@ function relaying(chance: Chance): Script {
   })
 }
 
-/** A departure, new metadata, a ping of the application: when they are over. */
+/** Tests when a leave, a metadata update and an application ping complete. */
 function requests(chance: Chance): Script {
   const hosts = 1 + chance.below(8)
   const steps = chance.pick<readonly Step[]>([
@@ -182,7 +182,7 @@ function requests(chance: Chance): Script {
   })
 }
 
-/** The dead are told for a while, then forgotten. */
+/** Tests that dead members receive gossip for a while and are then reaped. */
 function reaping(chance: Chance): Script {
   const hosts = 3 + chance.below(4)
   const atMs = 2000 + chance.below(2000)
@@ -193,7 +193,7 @@ function reaping(chance: Chance): Script {
     hosts,
     inputs: [
       say(atMs, { kind: 'dead', node: 'n1', incarnation: 1, by }),
-      // Something to say, before and after it is too late to be told.
+      // Triggers gossip just before and just after the dead member stops being a gossip target.
       say(atMs + TO_THE_DEAD_MS - 2000, aliveOf(2, 2)),
       say(atMs + TO_THE_DEAD_MS + 1000, aliveOf(3, 2)),
     ],
@@ -201,7 +201,7 @@ function reaping(chance: Chance): Script {
     watches: [
       {
         what: 'the record',
-        // Go looks at the end of each pass over its members; ours has a timer.
+        // Go reaps at the end of each probe pass, while hearsay uses a timer.
         toleranceMs: 2 * rounds * PROBE_INTERVAL_MS,
         instants: transitions('n1'),
       },
@@ -218,7 +218,7 @@ const tooEarly =
       .filter(({ name, after, atMs }) => name === 'n1' && after === undefined && atMs <= diedAtMs + TO_THE_DEAD_MS)
       .map(({ atMs }) => ({ atMs, what: 'forgotten' }))
 
-/** Whether the dead one is told is chance as long as it may be; afterwards it never is. */
+/** Returns packets sent to the dead member after its gossip period. Packets within the period are random, so they are not compared. */
 const toldLate =
   (diedAtMs: number): Watch['instants'] =>
   (trace) =>
@@ -226,7 +226,7 @@ const toldLate =
       .filter(({ to, atMs }) => to === endpoint(1) && atMs > diedAtMs + TO_THE_DEAD_MS + DELAY_MS)
       .map(({ atMs }) => ({ atMs, what: 'told' }))
 
-/** A name comes back from another address. */
+/** Tests reclaiming a dead member's name from another address. */
 function reclaim(chance: Chance): Script {
   const deadNodeReclaimMs = chance.pick([0, 3000])
   const diedAtMs = 2000
@@ -251,7 +251,7 @@ function reclaim(chance: Chance): Script {
   })
 }
 
-/** All kinds. */
+/** Script generators by kind. */
 export const kinds: Readonly<Record<string, (chance: Chance) => Script>> = {
   suspicion,
   probe,
@@ -265,7 +265,7 @@ export const kinds: Readonly<Record<string, (chance: Chance) => Script>> = {
   reclaim,
 }
 
-/** The script of a seed: kinds take turns. */
+/** Returns the script for a seed. Consecutive seeds cycle through the kinds. */
 export function scriptOf(seed: number): Script {
   const make = Object.values(kinds)[seed % Object.keys(kinds).length]!
   return make(new Chance(seed * 0x9e3779b1))

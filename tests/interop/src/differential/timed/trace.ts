@@ -1,11 +1,11 @@
-/** All that a member did, with the time of each. */
+/** A timestamped trace of a member's behaviour. */
 import type { Belief, Dial, Observation, SentPacket, Told } from '../observation.ts'
 
-/** A change of what is believed of a name. */
+/** A change of a member's record. */
 export interface Transition {
   readonly atMs: number
   readonly name: string
-  /** `undefined`: there was no record, there is none any more. */
+  /** The record before and after the change, or `undefined` where there is none. */
   readonly before: Belief | undefined
   readonly after: Belief | undefined
 }
@@ -25,7 +25,7 @@ export interface Trace {
   readonly health: readonly HealthChange[]
 }
 
-/** The same history, as if time had gone slower. */
+/** Returns the trace with all times multiplied by `factor`. */
 export function stretched({ packets, dials, told, transitions, health }: Trace, factor: number): Trace {
   const later = <T extends { readonly atMs: number }>(events: readonly T[]): readonly T[] =>
     events.map((event) => ({ ...event, atMs: event.atMs * factor }))
@@ -38,7 +38,7 @@ export function stretched({ packets, dials, told, transitions, health }: Trace, 
   }
 }
 
-/** Writes a history. */
+/** Records a trace. */
 export class Recorder implements Trace {
   readonly packets: SentPacket[] = []
   readonly dials: Dial[] = []
@@ -48,7 +48,7 @@ export class Recorder implements Trace {
   #beliefs = new Map<string, Belief>()
   #score = 0
 
-  /** Adds what was observed. Beliefs have the time of the observation: they may be a little older. */
+  /** Appends an observation. State changes get the observation's timestamp, although they may be slightly older. */
   add({ nowMs, packets, dials, told, beliefs, health }: Observation): void {
     this.packets.push(...packets)
     this.dials.push(...dials)

@@ -1,9 +1,9 @@
-/** The hosts around a member: whether they answer is fixed by a script, and the same for whoever asks. */
+/** Simulates the hosts around a member. The script determines whether they respond, identically for both implementations. */
 import * as bytes from '../../../hostile/bytes.ts'
 import type { Dial, Observation, SentPacket, Subject } from '../observation.ts'
 import { DELAY_MS, type Script } from './script.ts'
 
-/** Something that reaches the member. */
+/** An input that is scheduled to reach the member. */
 export interface Arrival {
   readonly atMs: number
   deliver(subject: Subject): Promise<Observation>
@@ -13,7 +13,7 @@ const PORT = 7946
 const endpoint = (host: number): string => `10.0.0.${host}:${PORT}`
 const hostOf = (to: string): number => Number(/^10\.0\.0\.(\d+):/.exec(to)?.[1])
 
-/** Answers for all hosts. */
+/** Generates the responses of all simulated hosts. */
 export class World {
   readonly #script: Script
 
@@ -21,7 +21,7 @@ export class World {
     this.#script = script
   }
 
-  /** Refusals of streams begin and end with silence. */
+  /** Returns the inputs that start and stop refusing streams, at the boundaries of each silent period. */
   refusals(): readonly Arrival[] {
     const { silences, detours } = this.#script
     if (detours.streams !== 'refused') return []
@@ -34,7 +34,7 @@ export class World {
     })
   }
 
-  /** What comes of what the member said. */
+  /** Returns the hosts' responses to the member's output. */
   answers({ packets, dials }: Observation): readonly Arrival[] {
     return [...packets.flatMap((packet) => this.#toPacket(packet)), ...dials.flatMap((dial) => this.#toDial(dial))]
   }
@@ -44,7 +44,7 @@ export class World {
       if (message.type === 'ping' && !this.#isSilent(hostOf(to), atMs))
         return [packet(atMs + 2 * DELAY_MS, to, bytes.ack(message.seqNo))]
       if (message.type !== 'indirect-ping') return []
-      // A relay that is silent itself says nothing.
+      // A relay that is itself silent does not respond.
       if (this.#isSilent(hostOf(to), atMs)) return []
       const { relays } = this.#script.detours
       if (relays === 'ack') return [packet(atMs + 4 * DELAY_MS, to, bytes.ack(message.seqNo))]
