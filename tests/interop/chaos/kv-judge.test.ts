@@ -60,7 +60,7 @@ describe('a confirmed write', () => {
     ['an older one is in its place', holding({ a: there(9) })],
     ['an older tombstone is in its place', holding({ a: removed(9) })],
     ['a tombstone is in its place that nobody made', holding({ a: removed(10) })],
-  ])('is lost when %s, in a store that had it and at the end', (_, view) => {
+  ])('is reported as lost when %s, both during the run and in the final check', (_, view) => {
     const { at, sees, ends } = history()
     at(10, 'write')
     expect(ends(11, view)).toEqual(['lost at go-1'])
@@ -93,7 +93,7 @@ describe('a confirmed write', () => {
     expect(sees(12, 'go-1', new Map())).toEqual([])
   })
 
-  it('must be in the store that made it, even if it was not confirmed', () => {
+  it('must be in the store that performed it, even without confirmation', () => {
     const { at, sees } = history()
     at(10, 'write', { confirmedBy: [] })
     expect(sees(11, 'go-1', holding({}))).toEqual([])
@@ -178,8 +178,8 @@ describe('a confirmed deletion of a key', () => {
   })
 })
 
-describe('an uncertain result', () => {
-  it('of an operation explains a missing entry, and does not count as an update', () => {
+describe('an operation without a definite effect', () => {
+  it('explains a missing entry if its outcome is unknown, and does not count as an update', () => {
     const { judge, at, ends } = history()
     at(10, 'write')
     const intent = { kind: 'remove', by: 'go-1', key, name: 'a', fault: 'kill Go', startedMs: ms(11) } as const
@@ -191,7 +191,7 @@ describe('an uncertain result', () => {
     })
   })
 
-  it('does not exist for an operation that did nothing', () => {
+  it('does not explain a missing entry if it was a no-op', () => {
     const { judge, at, ends } = history()
     at(10, 'write')
     const intent = { kind: 'remove', by: 'go-1', key, name: 'a', fault: 'calm', startedMs: ms(11) } as const
@@ -199,7 +199,7 @@ describe('an uncertain result', () => {
     expect(ends(13, holding({ a: removed(11) }))).toEqual(['lost at go-1'])
   })
 
-  it('may be missing in a view that was requested before it', () => {
+  it('may be missing from a snapshot that was requested before the operation', () => {
     const { judge, at, sees } = history()
     at(10, 'write')
     judge.saw('go-1', holding({}), ms(9), ms(11))
@@ -208,8 +208,8 @@ describe('an uncertain result', () => {
   })
 })
 
-describe('counts', () => {
-  it('have each loss once, however many stores lack the entry', () => {
+describe('the tally of a run', () => {
+  it('counts each loss once, however many stores lack the entry', () => {
     const { judge, at } = history()
     at(10, 'write')
     at(10, 'write', { by: 'go-1', name: 'b', confirmedBy: [] })
@@ -228,8 +228,8 @@ describe('counts', () => {
   })
 })
 
-describe('stores differ', () => {
-  it('when live entries of live keys differ, not when tombstones do', () => {
+describe('the comparison of stores', () => {
+  it('reports differences in live entries of live keys, and ignores tombstones', () => {
     const difference = (other: View) =>
       differencesBetween(
         new Map([

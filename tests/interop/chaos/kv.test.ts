@@ -36,7 +36,7 @@ describe('six stores under random writes, removals, deletions, kills, restarts a
     expect(run.finding.held.entries).toBeGreaterThan(50)
   })
 
-  it('lose no confirmed change, and have no removed entry again', () => {
+  it('lose no confirmed change, and resurrect no removed entry', () => {
     expect(run.finding.problems).toEqual([])
     expect(run.finding.tally.all).toMatchObject({ lost: 0, resurrected: 0 })
   })
@@ -49,7 +49,7 @@ describe('six stores under random writes, removals, deletions, kills, restarts a
   })
 })
 
-describe('the judge of these stores', () => {
+describe('the consistency checker on a real run', () => {
   const planted = (
     wanted: (operation: Operation, view: View) => boolean,
     edit: (view: View, operation: Operation) => View,
@@ -66,7 +66,7 @@ describe('the judge of these stores', () => {
   }
   const entryOf = ({ key, name }: Operation, view: View) => view.get(key)?.entries.get(name)
 
-  it('finds a loss that was made on purpose', () => {
+  it('detects an injected loss', () => {
     const isThere = (operation: Operation, view: View) =>
       operation.kind === 'write' &&
       view.get(operation.key)?.deletedAtMs === undefined &&
@@ -75,7 +75,7 @@ describe('the judge of these stores', () => {
     expect(planted(isThere, losing)).toEqual(['lost'])
   })
 
-  it('finds a removed entry that was restored on purpose', () => {
+  it('detects an injected resurrection of a removed entry', () => {
     const isRemoved = (operation: Operation, view: View) =>
       operation.kind === 'remove' &&
       entryOf(operation, view)?.timestamp === operation.timestamp &&
@@ -83,7 +83,7 @@ describe('the judge of these stores', () => {
     expect(planted(isRemoved, reviving)).toEqual(['resurrected'])
   })
 
-  it('finds a deleted key that was restored on purpose', () => {
+  it('detects an injected resurrection of a deleted key', () => {
     const isDeleted = (operation: Operation, view: View) =>
       operation.kind === 'delete' && view.get(operation.key)?.deletedAtMs !== undefined
     expect(planted(isDeleted, reviving)).toEqual(['resurrected'])

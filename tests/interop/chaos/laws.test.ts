@@ -15,9 +15,9 @@ const link = (seen: number, dropped: number, protocol: LinkCount['protocol'] = '
   dropped,
 })
 
-describe('a line of a member', () => {
+describe('an output line of a member', () => {
   const go = (line: string) => meaning.go({ event: 'log', line }, 'go-1')
-  it('is read from the log of Go, which has no events about suspicions', () => {
+  it('yields suspicions from the Go log, since Go emits no suspicion events', () => {
     const at = '2026/11/26 21:48:03'
     expect(go(`${at} [INFO] memberlist: Suspect ts-3 has failed, no acks received`)).toEqual([
       { kind: 'suspected', about: 'ts-3' },
@@ -31,13 +31,13 @@ describe('a line of a member', () => {
     expect(go(`${at} [DEBUG] memberlist: Initiating push/pull sync with: ts-1 10.77.0.16:7946`)).toEqual([])
   })
 
-  it('has the same meaning for a failure and a leave, since no member leaves here', () => {
+  it('is classified the same for a failure and a leave, since no member leaves in chaos runs', () => {
     for (const side of ['go', 'ours'] as const)
       expect(meaning[side]({ event: 'leave', name: 'ts-1' }, 'go-1')).toEqual([{ kind: 'gone', about: 'ts-1' }])
     expect(meaning.ours({ event: 'fail', name: 'go-1', source: 'gossip' })).toEqual([{ kind: 'gone', about: 'go-1' }])
   })
 
-  it('distinguishes suspicions of the member itself from received ones', () => {
+  it('distinguishes locally raised suspicions from received ones', () => {
     const suspect = (source: string) => meaning.ours({ event: 'suspect', name: 'go-1', source })
     expect(suspect('probe')).toEqual([{ kind: 'suspected', about: 'go-1' }])
     expect(suspect('gossip')).toEqual([{ kind: 'heard', about: 'go-1' }])
@@ -60,15 +60,15 @@ describe('suspicions and failures', () => {
 
 describe('the share of dropped packets', () => {
   const band = (...links: LinkCount[]) => outsideBand(links, 0.075, 0.125)
-  it('can be 7.5 to 12.5 %', () => {
+  it('is accepted between 7.5 and 12.5 %', () => {
     expect(band(link(enoughPackets, enoughPackets * 0.075), link(enoughPackets, enoughPackets * 0.125))).toEqual([])
   })
-  it('cannot be higher, lower or zero, and needs enough packets', () => {
+  it('is rejected when too high, too low, zero or based on too few packets', () => {
     for (const share of [0, 0.07, 0.13, 1])
       expect(band(link(enoughPackets, enoughPackets * share)), `${share}`).toHaveLength(1)
     expect(band(link(enoughPackets - 10, (enoughPackets - 10) / 10))).toEqual([expect.stringMatching(/too few/)])
   })
-  it('does not count streams, which send lost packets again', () => {
+  it('excludes TCP, which retransmits lost packets', () => {
     expect(band(link(10, 5, 'tcp'))).toEqual([])
   })
 })

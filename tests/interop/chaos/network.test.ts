@@ -35,7 +35,7 @@ async function arrivals(network: Network, count: number): Promise<number> {
   }
 }
 
-it('loses as many packets as the counters say, in one direction only', async () => {
+it('a lossy link drops as many packets as its counters report, in one direction only', async () => {
   await using network = await Network.make('net', 2)
   expect(await arrivals(network, 100)).toBe(100)
   await network.faults.set(onLinks([{ from: 0, to: 1 }], 50))
@@ -54,7 +54,7 @@ it('loses as many packets as the counters say, in one direction only', async () 
   expect(await arrivals(network, 100)).toBe(100)
 })
 
-it('moves a port to another address', async () => {
+it('moveHost gives a bridge port a new IP address', async () => {
   await using network = await Network.make('move', 2)
   const before = network.host(1)
   await network.moveHost(1)
@@ -62,7 +62,7 @@ it('moves a port to another address', async () => {
   expect(await arrivals(network, 10)).toBe(10)
 })
 
-it('removes what a killed run left behind, and nothing of other runs', async () => {
+it('cleanup removes the namespaces of a killed run, and keeps those of other runs', async () => {
   // This pid exceeds the kernel's maximum, so no process can have it.
   const left = 'hearsay-4194305-1-left-0'
   await run('ip', ['netns', 'add', left])

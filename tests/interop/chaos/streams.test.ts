@@ -7,7 +7,7 @@ import { Network } from '../src/chaos/network.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 import { waitFor } from '../src/wait-for.ts'
 
-it('a member without streams gets changes by gossip, and is logged', async () => {
+it('a member whose TCP traffic is dropped receives changes by gossip, and the problem is logged', async () => {
   await using network = await Network.make('streams', 3)
   const seeds = [`${network.host(0)}:7946`]
   await using a = await NodeProcess.start('a', 'today', {}, { network, port: 0 })
