@@ -1,5 +1,5 @@
-// Clusters on virtual time, and what they are measured for. A command is built when it is asked for, since what members
-// run is built, too.
+// Entry point of the cluster simulations and experiments. Each command is bundled on demand, so that members run
+// bundled code.
 //
 //   npm run simulate -- help
 //   npm run simulate -- COMMAND [options]
@@ -32,7 +32,7 @@ async function load(source) {
     target: 'node20',
     conditions: ['@hearsay/source'],
     sourcemap: 'inline',
-    // Both find parts of themselves beside their own files.
+    // These packages load files relative to their own location, so they cannot be bundled.
     external: ['esbuild', 'typescript'],
     outfile,
     logLevel: 'warning',

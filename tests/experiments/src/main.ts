@@ -1,13 +1,13 @@
-/** What `npm run simulate` can do. */
+/** Dispatches the commands of `npm run simulate`. */
 import { isUsageError } from './command-line/usage-error.ts'
 
-/** A command: a folder of its name with a `command.ts` that exports this. */
+/** The exports of a command's `command.ts`, which is in a folder named after the command. */
 export interface Command {
-  /** Gets what follows the command's name; gives the exit status. */
+  /** Takes the arguments after the command name, and returns the exit status. */
   run(args: readonly string[]): Promise<number>
 }
 
-/** The commands, in the order of the help. */
+/** Summaries of the commands, in the order of the help text. */
 const summaries: Readonly<Record<string, string>> = {
   swarm: 'random clusters with random faults under all checkers',
   kv: 'key-value stores in such clusters, under laws of their own',
@@ -37,7 +37,7 @@ const summaries: Readonly<Record<string, string>> = {
   all: 'every experiment, one after the other; --smoke for the small sizes',
 }
 
-/** Runs one command; `load` gives `undefined` for one that does not exist. Gives the exit status. */
+/** Runs one command and returns the exit status. `load` returns `undefined` for an unknown command. */
 export async function main(
   [name, ...args]: readonly string[],
   load: (name: string) => Promise<Command> | undefined,

@@ -1,4 +1,4 @@
-// Goal: what was deleted while a member was away stays deleted, and nothing that was written is lost.
+// Goal: data deleted during a member's absence stays deleted, and no write is lost.
 // Method: whole nodes in the simulator, with the default retention of five minutes.
 import { counter, createNode, type HearsayNode, lastWriterMap, orSet, register } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
@@ -77,7 +77,7 @@ class Cluster {
     return finish(this.world, 'a step', promise)
   }
 
-  /** Everything that the running members read from now on, at each change. */
+  /** Records the contents that the running members read at each change from now on. */
   watch(): Contents[] {
     const seen: Contents[] = []
     for (const node of this.nodes) node.kv.on('change', () => seen.push(contentsOf(node)))
@@ -100,7 +100,7 @@ function expectEverywhere({ nodes, warnings }: Cluster, expected: Contents): voi
   expect(warnings).not.toContain('HEARSAY_VALUE_REFUSED')
 }
 
-/** For each name, the kinds of data that hold it. */
+/** Maps each name to the value types that contain it. */
 type Contents = Readonly<Record<string, string>>
 
 const WHOLE = 'key register map set counter'
@@ -120,7 +120,7 @@ function contentsOf({ kv }: HearsayNode): Contents {
   return found
 }
 
-/** Writes a name into every kind of data. */
+/** Writes a name into a key of every value type. */
 async function write({ kv }: HearsayNode, name: string): Promise<void> {
   await kv.update(`key/${name}`, register, (state) => state.set(true))
   await kv.update(`register/${name}`, register, (state) => state.set(true))

@@ -1,4 +1,4 @@
-// Goal: two members whose link is broken keep every guarantee through a relay, say so, and return to the link when it heals.
+// Goal: two members with a broken link keep every guarantee through a relay, report the link, and use it again when it heals.
 // Method: whole nodes with default timing on virtual time.
 import { expect, it } from 'vitest'
 import { relayTrial, scenarios } from '../src/relays/scenarios.ts'

@@ -10,7 +10,7 @@ import { type Calls, socketCalls, virtualCalls } from './callbacks/call-table.ts
 import { callbackRows } from './callbacks/callback-table.ts'
 import { Stage, tenant } from './callbacks/stage.ts'
 
-/** What would have ended the process. */
+/** Uncaught errors that would have terminated the process. */
 let fatal: string[] = []
 let current = ''
 const titles = new WeakMap<Promise<unknown>, string>()
@@ -21,7 +21,7 @@ beforeEach(() => {
     const title = titles.get(Object(source))
     fatal.push(title ? `${title}: ${printed(error).split('\n')[0]}` : `${current}: ${printed(error)}`)
   }
-  // Vitest's own listeners cannot print every thrown value, and do not say which row has failed.
+  // Replaces Vitest's listeners, which cannot print every thrown value and do not identify the failing row.
   const emitter: NodeJS.EventEmitter = process
   for (const event of ['unhandledRejection', 'uncaughtException']) {
     const others = emitter.listeners(event) as (() => void)[]
@@ -153,7 +153,9 @@ async function microtasks(count: number): Promise<void> {
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 
-/** Before the calls, after each of their first awaits, and in each millisecond in which they wait for timers and the network. */
+/**
+ * Interruption points: before the calls, after each of their first awaits, and in each millisecond of waiting for timers or the network.
+ */
 const moments: readonly { readonly ms?: number; readonly turns: number }[] = [
   { turns: -1 },
   ...upTo(10).map((turns) => ({ turns })),

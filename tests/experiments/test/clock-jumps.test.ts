@@ -49,7 +49,7 @@ describe.each([1, 24, -1, -24])('a jump by %i hours', (hours) => {
     for (const host of cluster.hosts) host.jumpClock(hours * HOUR_MS)
     await cluster.advance(1000)
     const { node, ring } = await cluster.start(3, { name: 'w3', works: false })
-    // As dskit reads the ring: by heartbeats alone.
+    // Judges health by heartbeats alone, as dskit does.
     expect(ring.view({}).instances.map(({ isHeartbeatHealthy }) => isHeartbeatHealthy)).toEqual([true, true, true])
     expect([...node.published('load').keys()].sort()).toEqual(NAMES)
   })

@@ -1,4 +1,4 @@
-// Goal: a wrong clock is named on every member, and nothing else is. Method: idle whole nodes in the simulator, whose hosts have clocks of their own.
+// Goal: every member reports a skewed clock, without false positives. Method: idle whole nodes in the simulator, with per-host clocks.
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
@@ -53,7 +53,7 @@ class Cluster {
     this.members[index] = { host, process, node, logged }
   }
 
-  /** For each member, the names in its metric. */
+  /** For each member, the names that its clock-skew metric lists. */
   get named(): string[] {
     return this.members.map(({ node }) => [...node.metrics().messaging.clockSkewsMs!.keys()].sort().join())
   }

@@ -27,7 +27,7 @@ function read(first: number, second: number, isFinal = false): Happening {
   return { kind: 'read', values: [store(first), store(second)], isFinal }
 }
 
-/** A number lets that many seconds pass. */
+/** Returns the invariants that the steps violate. A numeric step advances time by that many seconds. */
 function violated(steps: readonly (Happening | number)[]): string[] {
   const events: Event[] = []
   let atMs = 0

@@ -1,4 +1,4 @@
-// Goal: seeds of the whole-node simulation that once lost a confirmed write, or brought back a removed one, keep every invariant.
+// Goal: regression seeds for lost writes and resurrected entries satisfy every invariant of the clock simulation.
 import { describe, expect, it } from 'vitest'
 import { drawClocksCase } from '../src/clocks/case.ts'
 import { clocksTrial } from '../src/clocks/trial.ts'

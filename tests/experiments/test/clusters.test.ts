@@ -28,7 +28,7 @@ describe('formed clusters', () => {
     const phases = pingPhases(false)
     const tenths = new Array<number>(10).fill(0)
     for (const phase of phases) tenths[Math.floor(phase / 100)]!++
-    // 600 pings: 60 ± 7 in a tenth.
+    // 600 pings give 60 ± 7 per tenth of the interval.
     expect(Math.min(...tenths)).toBeGreaterThan(25)
   })
 
@@ -44,7 +44,7 @@ describe('anomalies', () => {
     let delivered = 0
     cluster.observe({
       packet: (from, to, fate, parts, now) => {
-        // What was under way when it began still arrives.
+        // Packets that were in flight when the anomaly began still arrive.
         if (fate !== 'delivered' || now < 2010 || parts.length === 0) return
         const isHeld = anomaly.endAfter(now) !== undefined && (now - 2000) % 2000 > 10
         if (!isHeld) delivered++

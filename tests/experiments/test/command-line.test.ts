@@ -1,4 +1,4 @@
-// Goal: an invalid command line causes one sentence and status 2; status 1 means that a law was broken. Method: commands with invalid
+// Goal: an invalid command line prints one sentence and exits with 2, since 1 means a violated invariant. Method: commands with invalid
 // values; random cases, complete and with each field missing.
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'

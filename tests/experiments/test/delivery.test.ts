@@ -7,7 +7,7 @@ import { advance, finish } from '../src/nodes/time.ts'
 interface Member {
   readonly node: HearsayNode
   readonly process: HostProcess
-  /** Messages, and events as text. */
+  /** The received messages, and events formatted as text. */
   readonly heard: unknown[]
   readonly warnings: string[]
 }
@@ -188,7 +188,7 @@ describe('announce', () => {
     const old = [await cluster.finish(cluster.start('old-0'))]
     for (let index = 1; index < 12; index++) old.push(await cluster.finish(cluster.start(`old-${index}`, old[0])))
     await cluster.wait(5000)
-    // At the same time, through different seeds.
+    // The new members join at the same time, through different seeds.
     const fresh = await cluster.finish(
       Promise.all(
         [0, 1, 2].map(async (index) => {

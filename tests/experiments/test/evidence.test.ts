@@ -115,7 +115,7 @@ describe('finished runs', () => {
     const out = folder()
     new KeptRuns(out, 'e99', 'abc123').add({ seed: 1 }, { waits: [Number.NaN, undefined, 2], trace: 'x' })
     const [file] = readdirSync(out)
-    // The process ended while it wrote the next one.
+    // Simulates a process that exited while writing the next line.
     appendFileSync(join(out, file!), '{"seed":2}\tAAAA')
     const again = new KeptRuns<object, object>(out, 'e99', 'abc123')
     expect(again.get({ seed: 1 })).toEqual({ waits: [Number.NaN, undefined, 2], trace: 'x' })
@@ -167,7 +167,7 @@ describe('plots', () => {
 
   it('have equal distances between decades, and leave out points that do not fit', () => {
     expect(svg).toContain('M70 330L405 185L740 40')
-    // 0 is nowhere on a logarithmic axis; one dot in the plot, one in the legend.
+    // 0 cannot be plotted on a logarithmic axis, which leaves one dot in the plot and one in the legend.
     expect(svg.match(/<circle [^>]*r="3.2"/g)).toHaveLength(2)
     expect(svg).toContain('a &lt; b')
     expect(svg).toContain('stroke-dasharray')

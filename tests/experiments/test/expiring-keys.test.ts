@@ -42,7 +42,7 @@ it('the keys of a rate limiter leave every member, and a snapshot does not bring
 
   await world.advance(RETENTION_MS)
   members.push(await start(2))
-  // Longer than the hints of the old snapshot wait, and than the interval of push/pulls.
+  // Waits longer than the hints from the old snapshot are held, and longer than the push/pull interval.
   await world.advance(70_000)
   expect(members.map(({ node }) => node.metrics().kv.storeCount)).toEqual([0, 0, 0])
   expect(members.map(({ node }) => node.metrics().kv.keysPurged)).toEqual([30, 30, 0])
@@ -54,7 +54,7 @@ it('the published state of a member that crashed leaves the stores of the others
   await world.finish(departed.publish('load', 1))
   await world.until(() => members.every(({ node }) => node.published('load').size === 1))
   process.crash()
-  // Living members remove it 10 to 12 minutes after they have found the member gone.
+  // Live members remove the state 10 to 12 minutes after they detect the failure.
   await world.advance(15 * 60_000)
   expect(members.map(({ node }) => node.kv.keys())).toEqual([[], []])
   await world.advance(RETENTION_MS + 2000)

@@ -1,4 +1,4 @@
-// Goal: a loss is followed by a gap whatever has become of its sender, and nothing else causes one. Method: whole nodes on virtual time.
+// Goal: every loss is followed by a gap, even if the sender is gone, and nothing else causes a gap. Method: whole nodes on virtual time.
 import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, upTo } from './topic-cluster.ts'
 
@@ -156,7 +156,7 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
       await cluster.wait(100)
     }
 
-    /** A member that joins now does not learn of `a`. */
+    /** Makes `a` a suspect, so that a member that joins now does not learn of it. */
     async function suspect(cluster: Cluster, a: Member, witness: Member): Promise<void> {
       a.node.on('rejoin', () => a.warnings.push('rejoin'))
       while (witness.node.member(a.node.name)?.status !== 'suspect') await cluster.wait(50)

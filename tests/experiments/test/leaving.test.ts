@@ -18,7 +18,7 @@ async function members(company: string) {
   return { cluster, a: b, b }
 }
 
-/** Resolves with the duration. */
+/** Makes a member leave, and resolves with the duration of the call. */
 async function leave(cluster: Cluster, { node, process }: Member): Promise<number> {
   const startMs = process.options.system.now()
   await cluster.finish(node.leave())

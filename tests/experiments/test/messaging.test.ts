@@ -1,5 +1,5 @@
-// Goal: messages between members keep their promises under random faults. Method: the members of production on virtual time, under laws that
-// share no code with them.
+// Goal: messaging keeps its guarantees under random faults. Method: production members on virtual time, with independently
+// implemented invariants.
 
 import { World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
@@ -12,7 +12,7 @@ import { guardedMessagingTrial } from '../src/messaging/run.ts'
 
 describe('messaging', () => {
   const count = runs(100)
-  // A few at a time, so that a failure names its seeds.
+  // The seeds are split over several tests, so that a failure identifies its seeds.
   it.each(Array.from({ length: 10 }, (_, index) => index))('keeps every law, part %i', async (part) => {
     for (let seed = 1 + part; seed <= count; seed += 10) {
       const { violations } = await guardedMessagingTrial(drawMessagingCase(seed, 4))

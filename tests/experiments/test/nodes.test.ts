@@ -1,4 +1,4 @@
-// Goal: `createNode` runs on simulated hosts, one seed gives one run, and the ledger of the swarm notices wrong deliveries.
+// Goal: `createNode` runs deterministically on simulated hosts, and the ledger detects incorrect deliveries.
 import { createNode, register } from '@hearsay/node'
 import { Host, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'

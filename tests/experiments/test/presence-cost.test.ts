@@ -61,7 +61,7 @@ it('keeps nothing of 200,000 names, entries and watchers that came and went in a
   const cluster = new Cluster()
   const a = await cluster.start('a')
   const b = await cluster.start('b', [a])
-  // Neither reader asks for a second diff.
+  // Neither watcher reads a second diff.
   const unread = [a, b].map(({ node }) => node.presence('lobby').watch())
   for (const diffs of unread) await diffs.next()
   let count = 0

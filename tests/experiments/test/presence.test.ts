@@ -119,7 +119,7 @@ describe('replication', () => {
       return size === wanted
     }
     await cluster.until(() => presence.size > 10_000 || reaches(-1)(), 5000)
-    // Changes during the snapshot, before and behind the position that it has reached.
+    // Changes entries during the snapshot, both before and after its current position.
     for (const index of [0, 99_999]) handles[index]!.untrack()
     for (const index of [1, 99_998]) handles[index]!.update('new')
     for (const key of ['x', 'y']) room(a).track(key)
@@ -230,7 +230,7 @@ describe('the entries of a member', () => {
     await cluster.until(() => statusOf(a, 'b') === 'alive' && statusOf(c, 'b') === 'alive', 60_000)
     await cluster.wait(1000)
     expect([a, b, c].map(seen)).toEqual(Array(3).fill(['bob@b', 'cy@c']))
-    // The death was one-sided: b has kept the entries of the others, and hears only of the real change.
+    // The death was one-sided: b has kept the entries of the others, and receives only the real change.
     expect([heardByA, heardByB]).toEqual([['-bob@b', '-ann@a', '+bob@b'], ['-ann@a']])
   })
 
@@ -251,7 +251,7 @@ describe('the entries of a member', () => {
 
   it('appear as soon as the receiver learns of it, if they were sent before', async () => {
     const { cluster, a, b, c } = await trio()
-    // Gossip to c is late, and its connections are not.
+    // Delays gossip to c, but not its connections.
     for (const from of [a.node.address, b.node.address, '10.0.0.4:7946'])
       cluster.network.link(from, c.node.address, { reorder: 1, reorderByMs: 200 })
     const d = await cluster.start('d', [a])

@@ -1,5 +1,5 @@
-// Goal: what the swarm found, its replay finds. Method: traces with a number that grows from run to run stand for a machine that
-// is not the same twice.
+// Goal: `replay` reproduces every failure that the swarm finds. Method: a counter in the traces, which grows from run to run,
+// simulates a non-deterministic state machine.
 import { Trace } from '@hearsay/simulator'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { run as kv } from '../src/kv/command.ts'
@@ -9,7 +9,7 @@ import { shrinkCase } from '../src/swarm/failing.ts'
 import { runSeed } from '../src/swarm/run.ts'
 import { trial } from '../src/swarm/trial.ts'
 
-/** Of these the swarm runs every sixteenth twice. */
+/** A seed that the swarm runs twice, as it does every sixteenth. */
 const SEED = 16
 const small = { profile: 'improved', maxNodes: 3 } as const
 
@@ -17,7 +17,7 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-/** What a command prints, and its status. */
+/** Runs a command, and returns its output and exit status. */
 async function outcome(command: typeof replay, ...args: string[]): Promise<{ status: number; lines: string[] }> {
   const log = vi.spyOn(console, 'log').mockImplementation(() => {})
   log.mockClear()
@@ -25,7 +25,7 @@ async function outcome(command: typeof replay, ...args: string[]): Promise<{ sta
   return { status, lines: log.mock.calls.map(String).join('\n').split('\n') }
 }
 
-/** Each run has a trace of its own from now on. */
+/** Makes every subsequent run produce a different trace. */
 function differ(): void {
   let runs = 0
   vi.spyOn(Trace.prototype, 'hash').mockImplementation(() => `trace-${++runs}`)

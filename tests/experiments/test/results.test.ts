@@ -132,7 +132,7 @@ describe('the seeds in a file of results', () => {
     for (let seed = 3; seed <= 260; seed++) expect(counts.get(seed)).toBe(1)
     expect(Math.max(...counts.values())).toBe(1)
     for (const [first, last] of pieces) expect(last - first).toBeLessThan(50)
-    // The next start finds all of them.
+    // The next invocation finds no missing seeds.
     expect(gaps([3, 260], disjoint(lines(...spans, ...pieces)), 50)).toEqual([])
   })
 
@@ -144,7 +144,7 @@ describe('a swarm that was run before', () => {
   const mine = { ...key, sources: fingerprint() }
   const violation = { checker: 'accuracy', atMs: 5, node: 'node-00001', what: 'dead, they said' }
 
-  /** What it prints when its file of results has these lines already, with an hour for each seed. */
+  /** Runs the swarm with a results file that already has these entries, at one node-hour per seed, and returns its output. */
   async function outcome(entries: readonly Partial<SwarmResults>[], ...args: string[]): Promise<[number, string]> {
     const file = newFile()
     readResults(file, mine)

@@ -37,7 +37,7 @@ describe.each(['lan', 'wan', 'local', 'mimir', 'serf', 'alertmanager'] as const)
     await world.advance(delayMs)
 
     const b2 = await start(2, 'b2', [b1])
-    // An alive message in the gossip queue is what would introduce the cluster.
+    // Queues an alive message, which is the gossip that could merge the two clusters.
     if (profile !== 'serf') await world.finish(a1.node.updateMeta(Uint8Array.of(1)))
     await world.advance(60_000)
     expect([a1, a2, b1, b2].map(({ node }) => liveIn(node).join())).toEqual(['a1,a2', 'a1,a2', 'b1,b2', 'b1,b2'])

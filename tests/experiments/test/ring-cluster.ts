@@ -16,7 +16,7 @@ export interface WorkerOptions {
   readonly name: string
   readonly node?: NodeOptions
   readonly ring?: RingOptions
-  /** False: the process neither joins the ring nor answers requests. */
+  /** If false, the process neither joins the ring nor answers requests. */
   readonly works?: boolean
 }
 
@@ -24,7 +24,7 @@ export class RingCluster {
   readonly world: World
   readonly network: MemoryNetwork
   readonly hosts: readonly Host[]
-  /** By host. */
+  /** The workers, by host number. */
   readonly workers = new Map<number, Worker>()
   /** The body of each request that a handler has run. */
   readonly handled: unknown[] = []
@@ -35,7 +35,7 @@ export class RingCluster {
     this.hosts = [1, 2, 3, 4].map((host) => new Host(this.world, this.network, `10.0.0.${host}:7946`))
   }
 
-  /** Three workers that have settled. */
+  /** Starts three workers, and waits until they have settled. */
   static async of(optionsOf: (host: number) => WorkerOptions, seed = 1): Promise<RingCluster> {
     const cluster = new RingCluster(seed)
     for (const host of [0, 1, 2]) await cluster.start(host, optionsOf(host))
@@ -79,7 +79,7 @@ export class RingCluster {
     })
   }
 
-  /** Waits until every member lists exactly those that run. */
+  /** Waits until every member lists exactly the running members. */
   async membershipSettled(): Promise<void> {
     const isSettled = (): boolean =>
       this.running.every(

@@ -6,7 +6,7 @@ import { runs } from '../../../vitest.runs.ts'
 
 const CUT_MS = 90_000
 
-/** How long after the partition everybody has everybody as alive. */
+/** Returns the time from the end of a partition until all members see each other as alive. */
 function healedAfterMs(size: number, seed: number): number {
   const cluster = new Cluster({ seed })
   cluster.form(size)

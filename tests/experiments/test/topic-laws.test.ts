@@ -9,7 +9,7 @@ const STEPS = 300
 const names = ['a', 'b', 'c', 'd']
 const topics = ['red', 'green', 'blue', 'gray', 'pink', 'teal']
 
-/** One life of a member. */
+/** One process of a member, from its start until it stops. */
 interface Life extends Member {
   isStopping: boolean
 }
@@ -27,7 +27,7 @@ interface Subscribed {
   readonly heard: number[]
   subscription?: Subscription
   establishedAt: number
-  /** By the name of the publisher. */
+  /** Time of the last gap, by publisher name. */
   readonly lastGapAt: Map<string, number>
   isEnded: boolean
 }
@@ -150,7 +150,7 @@ class Run {
   }
 }
 
-/** `excuses`: publishers whose losses need no gap. */
+/** Returns the violations of a run. `excuses` selects the publishers whose losses need no gap. */
 function violations({ published, subscribed, unsettled }: Run, excuses: (publisher: Life) => boolean): string[] {
   const found = unsettled > 0 ? [`${unsettled} calls never settled`] : []
   for (const { topic, by, heard, establishedAt, lastGapAt, isEnded } of subscribed) {

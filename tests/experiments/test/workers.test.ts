@@ -15,7 +15,7 @@ describe('a worker whose parent has disconnected', () => {
     worker.stderr!.on('data', (text) => {
       said += text
     })
-    // The first answer is heard, the second is not.
+    // The parent receives the first response, and disconnects before the second.
     worker.once('message', () => worker.send(request, () => worker.disconnect()))
     worker.send(request)
     const status = await new Promise((resolve) => worker.on('exit', resolve))

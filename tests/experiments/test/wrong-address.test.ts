@@ -1,4 +1,4 @@
-// Goal: a member that advertises a wrong address reports it, although the connections that it opens carry packets in both directions.
+// Goal: a member that advertises an incorrect address reports it, although its outgoing connections carry packets in both directions.
 // Method: whole nodes in the simulator. Short pauses make probes late, so that the member is also asked to relay them.
 import { createNode } from '@hearsay/node'
 import { Host, World } from '@hearsay/simulator'

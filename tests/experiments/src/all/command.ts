@@ -1,4 +1,4 @@
-/** Every experiment, one after the other. */
+/** Runs every experiment in sequence. */
 import { run as e0 } from '../e0/command.ts'
 import { run as e1 } from '../e1/command.ts'
 import { run as e2 } from '../e2/command.ts'
@@ -11,10 +11,10 @@ import { run as e14 } from '../e14/command.ts'
 import { run as e21 } from '../e21/command.ts'
 import { run as e23 } from '../e23/command.ts'
 
-/** In the order of building: what later ones stand on comes first. */
+/** The experiments in dependency order: later ones build on earlier ones. */
 const experiments = { e0, e21, e7, e5, e1, e2, e2c, e9, e13, e14, e23 }
 
-/** `npm run simulate -- all [--smoke]`: 0 when all hold, else the worst status. */
+/** `npm run simulate -- all [--smoke]`. Returns 0 if all experiments pass, otherwise the worst exit status. */
 export async function run(args: readonly string[]): Promise<number> {
   const lines: string[] = []
   let worst = 0

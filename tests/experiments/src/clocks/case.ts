@@ -1,11 +1,11 @@
-/** What a seed decides: a small cluster, and a random sequence of edits, clock steps, restarts and partitions. */
+/** Generates a case from a seed: a small cluster, and a random sequence of edits, clock steps, restarts and partitions. */
 import { randomFrom, seedOf } from '../statistics/random.ts'
 
 export const MINUTE_MS = 60_000
 export const HOUR_MS = 60 * MINUTE_MS
 const DAY_MS = 24 * HOUR_MS
 
-/** Connected members have exchanged all they know after this time. It exceeds the anti-entropy interval of 30 s. */
+/** Time within which connected members synchronize fully. It exceeds the anti-entropy interval of 30 s. */
 export const SETTLE_MS = 40_000
 export const TOMBSTONE_MS = 20_000
 export const SNAPSHOT_MS = 2000
@@ -30,9 +30,9 @@ export type Edit = { readonly member: number; readonly key: Key } & (
   /** Removes a part of a map or set, or clears a register or counter. */
   | { readonly kind: 'remove'; readonly part: string }
   | { readonly kind: 'delete' }
-  /** Reads the value and keeps it. */
+  /** Reads the value and saves it for a later write-back. */
   | { readonly kind: 'keep' }
-  /** `choice`, from 0 to below 1, selects one of the kept values of the key's type. */
+  /** `choice`, in [0, 1), selects one of the saved values of the key's type. */
   | { readonly kind: 'write-back'; readonly choice: number; readonly via: 'mergeIn' | 'update' | 'JSON' }
 )
 
@@ -66,7 +66,7 @@ export function drawClocksCase(seed: number, maxNodes = MAX_NODES): ClocksCase {
   const pick = <T>(items: readonly T[]): T => items[below(items.length)]!
   const size = Math.min(maxNodes, pick([2, 3, 3, 3, 4]))
   const hasDataDir = random() < 0.75
-  // Each seed omits some kinds of fault, because a run with all of them leaves the model little that it can demand.
+  // Each seed omits some kinds of fault, because the model can assert little about a run that has all of them.
   const offsets = pick([[], offsetsMs, offsetsMs, farOffsetsMs, [...offsetsMs, ...farOffsetsMs]])
   // Deletions would mask what a sequence of shorter and longer lifetimes leaves behind on an absent member.
   const isRewriting = seed % 4 === 2

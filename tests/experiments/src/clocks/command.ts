@@ -1,4 +1,4 @@
-/** `npm run simulate -- clocks`: the store of whole nodes under wrong clocks, deletions, expiry and values that are written back. */
+/** `npm run simulate -- clocks`: tests the store of whole nodes under clock skew, deletions, expiry and write-backs. */
 import { parseArgs } from 'node:util'
 import { oneOf, wholeNumber } from '../command-line/values.ts'
 import { grouped } from '../swarm/report.ts'
@@ -14,7 +14,7 @@ const usage = `npm run simulate -- clocks [options]
   --seed S      instead: one run
   --shrink KEY  with --seed: remove every step that the violation on this key does not need`
 
-/** 0: no invariant was violated. */
+/** Returns 0 if no invariant was violated. */
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],

@@ -1,11 +1,11 @@
-/** The record of a run: what the members were asked to do and what they read. It is all that the model knows. */
+/** The recorded operations and reads of a run. The model has no other input. */
 import { type Fault, HOUR_MS, type Key, type Lifetime, MINUTE_MS, typeOf } from './case.ts'
 import type { Parts } from './values.ts'
 
 export interface Moment {
   /** Monotonic time. */
   readonly atMs: number
-  /** What a correct wall clock shows. */
+  /** Wall-clock time without skew. */
   readonly trueMs: number
 }
 
@@ -23,7 +23,9 @@ export type Happening =
   | Edited
   | { readonly kind: 'rejected'; readonly member: number; readonly key: Key; readonly what: string }
   | { readonly kind: 'warning'; readonly member: number; readonly code: string }
-  /** What each member reads. A stopped member has `undefined`. `isFinal`: all faults ended long enough ago. */
+  /**
+   * The values read by each member, `undefined` for a stopped member. `isFinal` is set once the cluster has settled after the last fault.
+   */
   | {
       readonly kind: 'read'
       readonly values: readonly (Readonly<Record<Key, Parts>> | undefined)[]

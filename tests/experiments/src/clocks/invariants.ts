@@ -18,7 +18,7 @@ export type Invariant =
 export interface ClocksViolation extends Violation {
   readonly checker: Invariant
   readonly key?: Key
-  /** What happened to the key until then. */
+  /** The history of the key up to the violation. */
   readonly history: readonly string[]
 }
 
@@ -27,7 +27,7 @@ type Problem = readonly [checker: Invariant, what: string]
 const named = ({ value, member, atMs }: Operation): string =>
   `the ${value === undefined ? 'deletion' : 'write'} by m${member} at ${timeText(atMs)}`
 
-/** Returns the first violation of each key, and counts of what happened. */
+/** Returns the first violation for each key, and event counts. */
 export function judge(
   events: readonly Event[],
   { size, hasDataDir }: Pick<ClocksCase, 'size' | 'hasDataDir'>,
@@ -68,7 +68,7 @@ export function judge(
   return { violations, counts }
 }
 
-/** Also notes which writes the read proves the member to have. */
+/** Checks one read, and records which writes it proves the member to have received. */
 function checkRead(
   model: Model,
   key: Key,
@@ -103,7 +103,7 @@ function checkRead(
   return undefined
 }
 
-/** A write that others refuse may stay on its warned writer until it is no longer in the future. */
+/** Checks convergence. A write that others reject may stay on its writer, if warned, until its timestamp is no longer in the future. */
 function checkConvergence(
   model: Model,
   key: Key,

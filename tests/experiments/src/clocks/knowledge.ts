@@ -7,7 +7,7 @@ import type { Moment } from './history.ts'
 
 /** A change reaches a member on an established connection within this time. */
 const SPREAD_MS = 3000
-/** A comparison with a member that has just been cut off lasts this long, and delays the repair of older differences. */
+/** Duration of an anti-entropy round with a member that has just been partitioned. It delays the repair of older differences. */
 const STALLED_ROUND_MS = 60_000
 /** Timestamps further ahead than this may be refused. The limit is an hour; the rest allows for rounding and delays. */
 export const PLAUSIBLE_MS = HOUR_MS - 5000
@@ -15,35 +15,37 @@ export const PLAUSIBLE_MS = HOUR_MS - 5000
 /** A write or deletion of one part of a key. */
 export interface Operation {
   readonly key: Key
-  /** `undefined`: the whole key. */
+  /** The affected part, or `undefined` for the whole key. */
   readonly part: string | undefined
-  /** `undefined`: a deletion. */
+  /** The written value, or `undefined` for a deletion. */
   readonly value: number | undefined
   readonly member: number
-  /** Distinguishes the processes of all members. */
+  /** Identifier of the writing process, unique across members. */
   readonly process: number
   readonly atMs: number
-  /** Bounds of the wall-clock time at which it expires. They differ only if the model cannot tell which write it continues. */
+  /** Bounds of the wall-clock expiry time. They differ only if the model cannot determine which write the operation continues. */
   readonly deadline: Deadline
-  /** The latest time by which the store may order it: its writer's clock, or that of an operation that it has to follow. */
+  /** Upper bound of the operation's timestamp: its writer's clock, or the timestamp of an operation that it must follow. */
   readonly datedMs: number
-  /** The kept value that it writes back. */
+  /** Identifies the saved value, if the operation is a write-back. */
   readonly copy: number | undefined
-  /** Operations that its writer had seen, which therefore cannot remove it. */
+  /** Operations that the writer had already seen, and that therefore cannot override this one. */
   readonly follows: ReadonlySet<Operation>
-  /** Writes that must not be visible once it has arrived. */
+  /** Writes that must not be visible once this operation has arrived. */
   readonly replaces: ReadonlySet<Operation>
-  /** It may take effect, but need not. */
+  /** Whether the store is allowed to ignore the operation. */
   readonly isOptional: boolean
-  /** Its writer's clock was more than an hour off, and the writer was warned. Such an operation is optional. */
+  /** Whether the writer's clock was more than an hour off and the writer was warned. Such an operation is optional. */
   readonly isExcused: boolean
-  /** It is excused because its writer's clock was behind, and may be ordered before what it replaces. */
+  /** Whether the operation is excused because its writer's clock was behind. It may then be ordered before the writes that it replaces. */
   readonly isBackdated: boolean
   /** Whether some member's clock has passed the deadline. */
   hasLapsed: boolean
-  /** Whether a fast clock did so early. Then no copy may be left, and only the deletion log removes what it has replaced. */
+  /**
+   * Whether a fast clock expired the operation early. No copy may then be left, and only the deletion log removes the writes it replaced.
+   */
   hasLapsedEarly: boolean
-  /** Hours passed while a member with a fast clock preferred it, so the others no longer refuse it. */
+  /** Whether hours passed while a member with a fast clock preferred the operation, so that the others no longer reject it. */
   hasMatured: boolean
 }
 
@@ -54,28 +56,28 @@ export interface Deadline {
 
 export class Member {
   offsetMs = 0
-  /** `undefined` while it is stopped. */
+  /** Identifier of the running process, or `undefined` while the member is stopped. */
   process: number | undefined
   isCutOff = false
-  /** Whether its clock was set back while this process ran. Its next addition to a counter may then begin a separate count. */
+  /** Whether the clock was set back while this process ran. The next counter increment may then begin a separate count. */
   wasSetBack = false
-  /** When it last started, or its clock was stepped. */
+  /** Time of the member's last start or clock step. */
   disturbedAtMs = 0
-  /** The highest time by which it may have ordered writes. Later writes may have to follow that. */
+  /** The highest timestamp that the member may have used. Later writes may have to be ordered after it. */
   latestOrderMs = 0
   /** The highest offset that each other member's clock has had since the two were last connected for a while. */
   readonly peerOffsetsMs = new Map<Member, number>()
-  /** Operations whose effect it has, even if they have expired, with the monotonic time since when. */
+  /** Operations that the member has applied, including expired ones, each with the monotonic time of its arrival. */
   readonly knows = new Map<Operation, number>()
-  /** Writes whose value it has received, and has not expired by its own clock since. */
+  /** Writes that the member has received, and that have not expired by its own clock since. */
   readonly holds = new Map<Operation, number>()
 
-  /** A member whose clock is far behind may refuse or hide what looks as if it came from the future. */
+  /** A member whose clock is far behind may reject or hide an operation whose timestamp appears to be in the future. */
   mayRefuse({ datedMs }: Operation, trueMs: number): boolean {
     return this.offsetMs < 0 && datedMs > trueMs + this.offsetMs + PLAUSIBLE_MS
   }
 
-  /** A member whose clock is ahead may accept what correct clocks refuse, and then orders it after their writes. */
+  /** A member whose clock is ahead may accept an operation that correct clocks reject, and then orders it after their writes. */
   mayPrefer({ isExcused, datedMs, hasMatured }: Operation, trueMs: number): boolean {
     return hasMatured || (isExcused && datedMs > trueMs + PLAUSIBLE_MS && this.offsetMs > 0)
   }
@@ -117,13 +119,13 @@ export class Knowledge {
     }
   }
 
-  /** The highest offset by which a member may order its writes: its own, or one that two others have reached and outvote it with. */
+  /** The highest clock offset that a member may use for timestamps: its own, or one that two peers have reached, which outvotes it. */
   orderOffsetMs({ offsetMs, peerOffsetsMs }: Member): number {
     const [, secondMs = offsetMs] = [...peerOffsetsMs.values()].sort((a, b) => b - a)
     return secondMs - offsetMs > HOUR_MS / 2 ? secondMs : offsetMs
   }
 
-  /** Lets connected members exchange what they have had for long enough, and applies expiry. */
+  /** Exchanges sufficiently old operations between connected members, and applies expiry. */
   advance(operations: readonly Operation[], now: Moment): void {
     const running = this.members.filter(({ process }) => process !== undefined)
     const isRepairDelayed =
@@ -151,14 +153,14 @@ export class Knowledge {
   }
 }
 
-/** Passes on what `from` has received since `fromMs`. */
+/** Transfers the operations that `from` has received since `fromMs`. */
 function transfer(from: Member, to: Member, { atMs, trueMs }: Moment, fromMs: number): void {
   for (const kind of ['knows', 'holds'] as const)
     for (const [operation, sinceMs] of from[kind]) {
       if (to[kind].has(operation) || sinceMs < fromMs) continue
       if (atMs - sinceMs < (operation.process === from.process ? SPREAD_MS : SETTLE_MS)) continue
       if (from.mayRefuse(operation, trueMs) || to.mayRefuse(operation, trueMs)) continue
-      // While the clock that dated it is still wrong, others refuse it, so their writes are concurrent with it.
+      // While the writer's clock is still skewed, other members reject the operation, so their writes are concurrent with it.
       if (from.offsetMs !== 0 && operation.datedMs > trueMs + to.offsetMs + PLAUSIBLE_MS) continue
       to[kind].set(operation, atMs)
     }

@@ -1,6 +1,6 @@
 /**
- * The model of the store: a list of operations, and for each what its writer had seen. It does not decide between
- * concurrent operations, so it yields every result that a read may have.
+ * The model of the store: a list of operations, each with the operations that its writer had seen. The model does not order
+ * concurrent operations, so it yields every permitted result of a read.
  */
 import { HOUR_MS, type Key, MINUTE_MS, typeOf } from './case.ts'
 import type { Edited, Event, Moment } from './history.ts'
@@ -9,7 +9,7 @@ import { type Deadline, type Knowledge, type Member, type Operation, PLAUSIBLE_M
 const NEVER = Number.POSITIVE_INFINITY
 /** The store rounds times to milliseconds. */
 const ROUNDING_MS = 2
-/** The store looks for log records that have fallen due every 10 s. */
+/** The store checks for due log records every 10 s. */
 const LOG_LAG_MS = 11_000
 const permanent: Deadline = { earliestMs: NEVER, latestMs: NEVER }
 
@@ -46,12 +46,12 @@ export class Model {
     return part === undefined ? all : all.filter((each) => (each.part ?? part) === part)
   }
 
-  /** The operation that a member has, and that rules out a write. */
+  /** Returns an operation that the member has received and that supersedes the write, if there is one. */
   replacementOf(write: Operation, member: Member, trueMs: number): Operation | undefined {
     if (member.mayPrefer(write, trueMs)) return undefined
     return this.on(write.key).find((each) => {
       if (!each.replaces.has(write) || each.isOptional || member.mayRefuse(each, trueMs)) return false
-      // A backdated operation takes its place, but not its precedence over older writes.
+      // A backdated operation replaces this one, but does not inherit its precedence over older writes.
       if (this.on(write.key).some((later) => later.isBackdated && later.replaces.has(each))) return false
       const isOver =
         each.value === undefined || isExpired(each, member, trueMs - (each.hasLapsedEarly ? LOG_LAG_MS : 0))
@@ -86,7 +86,7 @@ export class Model {
     else if (event.kind === 'keep') {
       const parts = Object.entries(event.before).map(([part, value]) => {
         const writes = this.readable(key, part, member, trueMs).filter((each) => each.value === value)
-        // Without any, the read has already been reported.
+        // If there is no matching write, the read has already been reported as a violation.
         const deadline =
           writes.length > 0 ? spanning(writes.map((each) => each.deadline)) : { earliestMs: 0, latestMs: NEVER }
         return { part, value: typeOf(key) === 'counter' ? 1 : value, deadline }
@@ -111,7 +111,7 @@ export class Model {
     const writes = continued.flatMap((name) => this.readable(key, name, member, trueMs))
     const limits = [own, ...writes.map((each) => each.deadline)].filter(({ earliestMs }) => earliestMs < NEVER)
     const latest = limits.reduce((a, b) => (b.latestMs > a.latestMs ? b : a), limits[0] ?? permanent)
-    // What survived a concurrent `clear`, or was written back, may be a separate count.
+    // Increments that survived a concurrent `clear`, or were written back, may form a separate count.
     const isUnsure =
       continued.length > 0 &&
       (member.wasSetBack ||
@@ -169,11 +169,11 @@ export class Model {
     const isExcused = (isFarAhead || isFarBehind) && this.#isWarned(event)
     const isLastWriter = typeOf(key) === 'register' || typeOf(key) === 'map'
     const isReplaced = (write: Operation): boolean => {
-      // What has expired on the writer is unknown to it, even if a slower clock still shows it.
+      // The writer cannot see an entry that has expired locally, even if a member with a slower clock still shows it.
       if (!member.holds.has(write)) return false
       if (value === undefined) return true
       if (copy !== undefined) return false
-      // In a set or counter, a process replaces only its own write. Those of others last as long as they would have.
+      // In a set or counter, a process replaces only its own write. Writes of other processes keep their lifetime.
       return isLastWriter || (write.process === member.process && write.copy === undefined)
     }
     // A copy may keep its old timestamp, and then loses to a write that is hidden here but live elsewhere.

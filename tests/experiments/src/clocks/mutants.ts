@@ -1,4 +1,4 @@
-/** The store with one of its rules for time broken. The model of wrong clocks must catch each of them. */
+/** Mutants of the store's time handling. The clock simulation must catch each of them. */
 import { code, condition, drop, leftOf, type Mutant } from '../mutants/mutant.ts'
 
 export const clockMutants: readonly Mutant[] = [

@@ -1,4 +1,4 @@
-/** One run: whole nodes perform the steps of a case, and the model judges the recorded history. */
+/** One run: whole nodes perform the steps of a case, and the recorded history is checked against the model. */
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
@@ -32,7 +32,7 @@ const nodeOptions = {
 }
 
 export interface ClocksResult {
-  /** The first of each key. */
+  /** The first violation for each key. */
   readonly violations: readonly ClocksViolation[]
   readonly events: readonly Event[]
   readonly counts: Readonly<Record<string, number>>
@@ -82,7 +82,7 @@ class Trial {
       await this.#perform([...corrections, { kind: 'partition', members: [] }, ...starts])
       await this.#perform([{ kind: 'wait', ms: SETTLE_MS + READ_INTERVAL_MS }])
       this.#read(true)
-      // Whatever was refused as too far ahead becomes plausible.
+      // Advances time until timestamps that were rejected as too far ahead become acceptable.
       await this.#perform([
         { kind: 'skip', ms: MAX_OFFSET_MS + HOUR_MS },
         { kind: 'wait', ms: SETTLE_MS + READ_INTERVAL_MS },

@@ -3,7 +3,7 @@ import type { ValueType } from '@hearsay/kv'
 import { counter, lastWriterMap, orSet, register } from '@hearsay/node'
 import type { Lifetime, TypeName } from './case.ts'
 
-/** The visible parts of a value. A register or map has write numbers, a set has 1, and a counter how often it counts each addition. */
+/** The visible parts of a value: write numbers for a register or map, 1 for a set, and the multiplicity of each increment for a counter. */
 export type Parts = Readonly<Record<string, number>>
 
 /** Addition number n adds 4^n, so a counter's digits in base 4 show which additions it contains, and which it counts twice. */

@@ -1,4 +1,4 @@
-/** Cases for mutants that random faults reach too rarely for a short search. The same model judges them. */
+/** Fixed cases for mutants that random faults reach too rarely for a short search. They are checked against the same model. */
 import { type ClocksCase, drawClocksCase, HOUR_MS, type Key, MINUTE_MS, SETTLE_MS, type Step } from './case.ts'
 
 const key: Key = 'map/1'
@@ -61,7 +61,7 @@ export const writtenCases: readonly ClocksCase[] = [
     write(1),
     settle,
   ),
-  // The same in a key that the fast clock has deleted.
+  // Like the previous case, but in a key that the member with the fast clock has deleted.
   written(
     3,
     clock(0, 25 * MINUTE_MS),
@@ -102,9 +102,9 @@ export const writtenCases: readonly ClocksCase[] = [
     clock(1, 0),
     settle,
   ),
-  // Seeds beyond a short search that have each found a fault.
+  // Regression seeds that lie beyond the range of a short search.
   ...[481, 694, 893, 914].map((seed) => drawClocksCase(seed)),
-  // Two of them depend on the order of messages. These world seeds give the orders that show their faults.
+  // Two of the regression cases depend on message order. These world seeds produce the orders that expose their bugs.
   { ...drawClocksCase(694), seed: 1 },
   { ...drawClocksCase(893), seed: 4 },
 ]

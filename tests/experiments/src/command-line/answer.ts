@@ -1,6 +1,6 @@
-/** What a worker says to the process that started it. */
+/** Sends results from a worker to its parent process. */
 
-/** Says it, if anybody is there: who was ended with Ctrl-C hears nothing, and that is no fault of the worker's. */
+/** Sends a message to the parent. Errors are ignored, because the parent may have been terminated with Ctrl-C. */
 export const answer = (message: unknown, said: () => void = () => {}): void => {
   process.send?.(message, undefined, undefined, said)
 }

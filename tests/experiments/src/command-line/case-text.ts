@@ -1,9 +1,9 @@
-/** A case as it was printed, from the command line or, after an `@`, from a file. */
+/** Reads a printed case from the command line, or from a file if the argument starts with `@`. */
 import { readFileSync } from 'node:fs'
 import { type Form, misfit } from './form.ts'
 import { UsageError } from './usage-error.ts'
 
-/** Reads one of a form. */
+/** Parses a case and validates it against `form`. */
 export function readCaseText<Case>(text: string, form: Form<Case>): Case {
   const found = parse(text.startsWith('@') ? read(text.slice(1)) : text)
   const wrong = misfit(found, form)

@@ -1,6 +1,6 @@
-/** Makes a case smaller that breaks a law. */
+/** Shrinks a case that violates an invariant. */
 
-/** Leaves out steps by halves, quarters, and so on, as long as the case still fails. */
+/** Removes halves, quarters and so on of the steps, as long as the case still fails. */
 export async function withFewerSteps<Case extends { readonly steps: readonly unknown[] }>(
   each: Case,
   fails: (candidate: Case) => boolean | Promise<boolean>,

@@ -1,4 +1,4 @@
-/** What a plan of faults must look like: without it a mistyped one would pass for a machine that throws. */
+/** Schema of a fault plan. Without validation, a mistyped plan would be reported as an exception in the state machine. */
 import type { Fault, FaultKind } from '@hearsay/simulator'
 import { among, atLeast, type Field, type Form, flag, listOf, maybe, misfit, whole } from './form.ts'
 
@@ -34,7 +34,7 @@ const forms: { readonly [Kind in FaultKind]: Form<Omit<Extract<Fault, { kind: Ki
   send: { ...blow, to: whole(), reliable: flag },
 }
 
-/** Faults that can be carried out. */
+/** Accepts a list of valid faults. */
 export const planField = listOf((fault) => {
   const kind = (fault as Partial<Fault> | null)?.kind
   return kind !== undefined && Object.hasOwn(forms, kind) && misfit(fault, forms[kind]) === undefined

@@ -1,4 +1,4 @@
-/** The application that every process runs. It uses topics, broadcasts, requests, presence and the store, and records what it sees. */
+/** The application that every process runs. It uses topics, broadcasts, requests, presence and the store, and records its observations. */
 import { createNode, type HearsayNode, type PresenceHandle, register } from '@hearsay/node'
 import type { Host, HostProcess } from '@hearsay/simulator'
 import { type Channel, type History, type Listener, type Member, topics } from './history.ts'
@@ -8,7 +8,7 @@ export const HANG_MS = 35_000
 
 const TICK_MS = 500
 const MAX_LISTENER_MS = 200
-/** Together well above the 1 MiB at which a subscriber slows publishers. */
+/** Messages per burst. Their total size is well above the 1 MiB at which a subscriber applies backpressure. */
 const BURST_MESSAGES = 24
 const BURST_PADDING = new Uint8Array(64 * 1024)
 const THROWN = [new Error('a listener failed'), 'a string', undefined, null, Object.create(null), Symbol('thrown')]
@@ -51,7 +51,7 @@ export class Application {
     return members.filter(({ status }) => status === 'alive' || status === 'suspect').map(({ name }) => name)
   }
 
-  /** Starts as the manual recommends, and then works until it stops. */
+  /** Starts the node as the manual recommends, then generates traffic until it stops. */
   async serve(seeds: () => string[]): Promise<void> {
     const node = await this.#create(seeds)
     const broadcasts = this.#listener('broadcast')
@@ -134,7 +134,7 @@ export class Application {
     subscription.unsubscribe()
   }
 
-  /** Resolves inside the process: after a pause, and never after a crash. */
+  /** Sleeps on the process's own timers, so a pause delays the promise and a crash leaves it pending. */
   sleep(durationMs: number): Promise<void> {
     return new Promise((resolve) => this.process.options.system.arm(durationMs, resolve))
   }

@@ -1,7 +1,7 @@
-/** What a seed decides: the size of a cluster, and a few episodes, each with one fault and one change during it. */
+/** Generates a case from a seed: a cluster size and a few episodes, each with one fault and one change during that fault. */
 import { randomFrom, seedOf } from '../statistics/random.ts'
 
-/** Members are given by their replica index. */
+/** A network or process fault. Members are identified by replica index. */
 export type Fault =
   | { readonly kind: 'none' }
   | {
@@ -9,7 +9,7 @@ export type Fault =
       readonly from: number
       readonly to: number
       readonly isOneWay: boolean
-      /** By a firewall that answers. Otherwise traffic is dropped silently. */
+      /** Whether a firewall actively rejects traffic. Otherwise traffic is dropped silently. */
       readonly isRejected: boolean
     }
   | { readonly kind: 'partition'; readonly minority: readonly number[] }
@@ -22,7 +22,7 @@ export type Change =
   | {
       readonly kind: 'leave' | 'crash'
       readonly replica: number
-      /** `restart` keeps the name and the host. `replace` has new ones, on the majority's side. `later` does that after the episode. */
+      /** `restart` keeps the name and host. `replace` uses new ones, on the majority side. `later` replaces after the episode. */
       readonly successor: 'restart' | 'replace' | 'later'
     }
   /** `resubscribe`: new subscriptions. `burst`: over 1 MiB for re-entrant listeners. `hang`: a listener hangs on a quiet topic. */
@@ -32,7 +32,7 @@ export interface Episode {
   readonly fault: Fault
   readonly durationMs: number
   readonly change: Change
-  /** From the start of the fault. */
+  /** Delay of the change, from the start of the fault. */
   readonly changeAfterMs: number
 }
 
@@ -40,7 +40,7 @@ export interface DeliveryCase {
   readonly seed: number
   readonly size: number
   readonly maxDelayMs: number
-  /** Otherwise the steady traffic has no topics, whose gaps are also `gap` events and can hide a lost broadcast. */
+  /** Whether the steady traffic includes topics. Topic gaps are also `gap` events, and can mask a lost broadcast. */
   readonly publishes: boolean
   readonly episodes: readonly Episode[]
 }
@@ -49,7 +49,7 @@ const MIN_NODES = 3
 export const MAX_NODES = 5
 const EPISODES = 2
 
-/** Too short for a death; long enough for one, but well within the retention time; and beyond that time. */
+/** Fault durations: too short to be declared dead; long enough for that, but well within the retention time; beyond the retention time. */
 const BRIEF_MS = [1000, 5000] as const
 const MEDIUM_MS = [12_000, 25_000] as const
 const LONG_MS = [75_000, 90_000] as const
@@ -84,7 +84,7 @@ export function drawDeliveryCase(seed: number, maxNodes = MAX_NODES): DeliveryCa
     const kind = oneOf<Change['kind']>(...calm, 'leave', 'leave', 'crash', 'job', oneOf('resubscribe', 'burst'))
     if (kind === 'none' || kind === 'job') return { kind }
     if (kind !== 'leave' && kind !== 'crash') return { kind, replica: below(size) }
-    // Without its only third member, a broken link would be a partition.
+    // In a cluster of three, removing the third member would turn a broken link into a partition.
     const replica = fault.kind === 'link' && size === MIN_NODES ? oneOf(fault.from, fault.to) : below(size)
     return { kind, replica, successor: oneOf('restart', 'replace', 'later') }
   }

@@ -1,4 +1,4 @@
-/** `npm run simulate -- delivery`: the messaging of whole nodes under broken links, partitions, pauses and difficult listeners. */
+/** `npm run simulate -- delivery`: tests the messaging of whole nodes under broken links, partitions, pauses and misbehaving listeners. */
 import { parseArgs } from 'node:util'
 import { wholeNumber } from '../command-line/values.ts'
 import { runSeeds } from '../nodes/seeds.ts'
@@ -13,7 +13,7 @@ const usage = `npm run simulate -- delivery [options]
   --seed S      instead: one run, with its trace of faults, member events, warnings and gaps
   --about TEXT  with --seed: also trace the calls and messages whose line contains this, such as "m1#1" or "call 42)"`
 
-/** 0: no invariant was violated. */
+/** Returns 0 if no invariant was violated. */
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],

@@ -1,4 +1,4 @@
-/** What the applications of a run did and saw, recorded outside the nodes. A time that has not come yet is `Infinity`. */
+/** The calls and observations of the applications in a run, recorded outside the nodes. The time of a pending event is `Infinity`. */
 import type { World } from '@hearsay/simulator'
 import type { Episode } from './case.ts'
 
@@ -8,17 +8,17 @@ export type Channel = (typeof topics)[number] | 'broadcast'
 
 /** One process. */
 export interface Member {
-  /** Its name and a number that is unique in the run, such as `m1#4`. */
+  /** The member name and a number that is unique in the run, such as `m1#4`. */
   readonly label: string
   readonly name: string
   readonly address: string
   readonly isJob: boolean
-  /** When it had joined, announced itself and subscribed. */
+  /** Time at which the process had joined, announced itself and subscribed. */
   readyMs: number
-  /** When it began to leave, or crashed. */
+  /** Time at which the process began to leave, or crashed. */
   stopMs: number
   hasCrashed: boolean
-  /** When it wrote each version of its presence entry and its key in the store. */
+  /** Write time of each version of the process's presence entry and store key. */
   readonly versionsMs: number[]
 }
 
@@ -31,7 +31,7 @@ export interface Call {
   /** The receiver of a request. */
   readonly target?: Member
   endMs: number
-  /** The code with which it rejected. */
+  /** The error code, if the call was rejected. */
   error?: string
 }
 
@@ -51,14 +51,14 @@ export interface Listener {
 export interface Reading {
   readonly member: Member
   readonly atMs: number
-  /** The versions that it has of each process, by label. */
+  /** The presence versions that the member sees for each process, by label. */
   readonly presence: ReadonlyMap<string, readonly number[]>
   readonly store: ReadonlyMap<string, number | undefined>
-  /** Each as `code: message`. */
+  /** The member's problems, each formatted as `code: message`. */
   readonly problems: readonly string[]
 }
 
-/** An episode as it took place. */
+/** The record of an executed episode. */
 export interface Period {
   readonly episode: Episode
   /** The addresses that the fault names: the ends of a link, a minority, or a paused host. */
@@ -69,7 +69,7 @@ export interface Period {
   /** The processes that stopped, started or made the change. */
   readonly changed: Member[]
   healMs: number
-  /** When all members agreed again on who is alive. */
+  /** Time at which all members agreed again on the set of live members. */
   agreedMs: number
   endMs: number
 }

@@ -1,13 +1,13 @@
-/** The guarantees of `docs/messages.md`, `topics.md` and `presence.md`, checked against a history. Nothing here looks inside a node. */
+/** Checks a history against the guarantees of `docs/messages.md`, `topics.md` and `presence.md`, without inspecting node internals. */
 import type { Violation } from '@hearsay/simulator'
 import { HANG_MS, REQUEST_TIMEOUT_MS } from './application.ts'
 import { episodeText } from './case.ts'
 import { type Call, type History, type Listener, type Member, type Period, timeText } from './history.ts'
 
-/** This long after the members agree again, everything is back to normal. */
+/** Time allowed for full recovery after membership has converged again. */
 export const SETTLE_MS = 12_000
 
-/** What works takes no longer than this. */
+/** Maximum duration of an operation that no fault affects. */
 const PROMPT_MS = 1000
 /** The time to route around a broken link, and to notice that a member is unreachable: 1.5 s of silence, then 3 s without a connection. */
 const RECOVERY_MS = 5000
@@ -52,9 +52,9 @@ const invariants = {
       const { caller, startMs } = call
       const period = history.periods.find(({ endMs }) => startMs < endMs)
       if (arrivalMs < Infinity || !period || Math.min(listener.untilMs, listener.member.stopMs) < period.endMs) continue
-      // A sender that crashes while connected loses what was not yet acknowledged.
+      // A sender that crashes while connected loses its unacknowledged messages.
       if (caller.hasCrashed && call.endMs === Infinity && !separates(period, caller, listener.member)) continue
-      // One gap can stand for several senders that have stopped, or whose gaps waited for a busy listener.
+      // One gap can cover several senders that have stopped, or whose gaps were queued for a busy listener.
       const mayNameOther = caller.stopMs < period.endMs || isQueued(listener)
       const isGap = ({ from, atMs }: Listener['gaps'][number]): boolean =>
         atMs >= startMs && atMs <= period.endMs && (from === caller.name || mayNameOther)
@@ -68,7 +68,7 @@ const invariants = {
       for (const { from, atMs } of listener.gaps) {
         const period = periods.find(({ startMs, endMs }) => startMs <= atMs && atMs <= endMs)
         const senders = members.filter(({ name, isJob }) => name === from || isJob)
-        // A sender whose end was never seen may have been running until this member returns from a later fault.
+        // A sender whose exit was never observed may be presumed running until this member returns from a later fault.
         const hasVanished = (sender: Member): boolean =>
           periods.some(
             (each) => sender.stopMs < atMs && each.changed.includes(sender) && separates(each, sender, listener.member),
@@ -179,7 +179,7 @@ export function judge(history: History): DeliveryViolation[] {
   })
 }
 
-/** Every message that was sent after a listener was established, and when it arrived there. */
+/** Yields every message that was sent after a listener was established, with its arrival time at that listener. */
 function* owedMessages({
   listeners,
   calls,
@@ -188,14 +188,14 @@ function* owedMessages({
     const arrivals = new Map(listener.messages.map(({ call, atMs }) => [call, atMs]))
     for (const [index, call] of calls.entries()) {
       if (call.channel !== listener.channel || call.startMs <= listener.sinceMs) continue
-      // A listener can still publish while its member leaves. If that call fails, nothing was promised.
+      // A listener can still publish while its member leaves. If that call fails, delivery is not guaranteed.
       if (call.error !== undefined || (call.kind === 'broadcast' && call.caller === listener.member)) continue
       yield { listener, call, arrivalMs: arrivals.get(index) ?? Infinity }
     }
   }
 }
 
-/** Whether a listener makes its own messages wait. */
+/** Whether a listener is slow or re-entrant, so that its messages are queued. */
 const isQueued = ({ channel }: Listener): boolean => channel === 'slow' || channel === 're-entrant'
 
 /** Whether the fault can get a member declared dead. */
@@ -204,19 +204,19 @@ const isIsolating = ({ episode: { fault } }: Period): boolean => fault.kind === 
 const isPaused = ({ episode, addresses }: Period, { address }: Member): boolean =>
   episode.fault.kind === 'pause' && addresses.includes(address)
 
-/** Whether the fault keeps two processes from talking directly. */
+/** Whether the fault prevents two processes from communicating directly. */
 function separates({ episode, addresses }: Period, a: Member, b: Member): boolean {
   const [hasA, hasB] = [addresses.includes(a.address), addresses.includes(b.address)]
   return episode.fault.kind === 'link' ? hasA && hasB && a.address !== b.address : hasA !== hasB
 }
 
-/** Whether a receiver may have missed a sender's messages in this period, or cannot know that it has not. */
+/** Whether a receiver may have missed a sender's messages in this period, or cannot rule out a loss. */
 function mayLose(period: Period, sender: Member, receiver: Member): boolean {
   const { episode, changed } = period
   const { fault, change, durationMs } = episode
-  // A witness that was cut off sees a crash at another time, and the receiver cannot tell which of them was disconnected.
+  // A partitioned witness detects a crash at a different time, and the receiver cannot determine which of them was disconnected.
   if (sender.hasCrashed && changed.includes(sender) && fault.kind !== 'none') return true
-  // A member that returns can tell a successor that its predecessor is alive, and nothing proves otherwise until that is corrected.
+  // A returning member can report to a successor that its predecessor is alive, and nothing disproves that until it is corrected.
   if (isIsolating(period) && sender !== receiver && changed.includes(sender) && changed.includes(receiver)) return true
   if (!separates(period, sender, receiver)) return false
   // A broken link is bypassed, and a paused sender sends nothing that could expire.
@@ -225,7 +225,7 @@ function mayLose(period: Period, sender: Member, receiver: Member): boolean {
   return changed.includes(receiver) || (change.kind !== 'resubscribe' && changed.includes(sender))
 }
 
-/** The time by which something that one process begins at `startMs` must have reached another, or `Infinity` if a fault excuses it. */
+/** Deadline by which an operation that starts at `startMs` must reach the other process, or `Infinity` if a fault excuses it. */
 function deadline({ periods, now }: History, from: Member, to: Member, startMs: number): number {
   let dueMs = startMs + PROMPT_MS
   if (startMs < Math.max(from.readyMs, to.readyMs) + PROMPT_MS) return Infinity
@@ -233,7 +233,7 @@ function deadline({ periods, now }: History, from: Member, to: Member, startMs: 
     const { episode, changesMs, healMs, agreedMs } = period
     if (dueMs < period.startMs || startMs > agreedMs + RECOVERY_MS || episode.fault.kind === 'none') continue
     if (episode.fault.kind !== 'link') {
-      // After the heal, accusations from the other side can also hit members that were never separated.
+      // After the partition heals, suspicions from the other side can also affect members that were never separated.
       if (separates(period, from, to) || isPaused(period, from) || dueMs >= healMs) return Infinity
     } else if (separates(period, from, to))
       // A change may remove the member that relays.

@@ -1,4 +1,4 @@
-/** Messaging with one thing wrong. Each names the invariant that must catch it, so that every invariant is shown to be able to fail. */
+/** Mutants of messaging. Each names the invariant that must catch it, which shows that every invariant can fail. */
 import { code, condition, drop, type Mutant, value } from '../mutants/mutant.ts'
 import type { DeliveryViolation } from './invariants.ts'
 

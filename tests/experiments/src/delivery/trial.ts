@@ -1,4 +1,4 @@
-/** One run: whole nodes go through the episodes of a case, and the invariants judge the recorded history. */
+/** One run: whole nodes execute the episodes of a case, and the recorded history is checked against the invariants. */
 import { createHash } from 'node:crypto'
 import { inspect } from 'node:util'
 import { Host, World } from '@hearsay/simulator'
@@ -8,23 +8,23 @@ import { type Change, type DeliveryCase, type Episode, episodeText, type Fault }
 import { History, type Period } from './history.ts'
 import { type DeliveryViolation, judge, SETTLE_MS } from './invariants.ts'
 
-/** The longest wait for a change to finish, and for members to agree on who is alive. */
+/** Timeout for a change to finish, and for membership to converge. */
 const AGREEMENT_MS = 120_000
 /** A member that fell silent is presumed to have stopped after this time, and only then causes a gap. */
 const SILENCE_MS = 120_000
-/** Traffic after a start, and at the end of an episode. */
+/** Duration of the traffic after a start, and at the end of an episode. */
 const CALM_MS = 3000
 
 export interface DeliveryResult {
-  /** The first of each invariant. */
+  /** The first violation of each invariant. */
   readonly violations: readonly DeliveryViolation[]
   readonly history: History
-  /** Of the whole trace, with its times. */
+  /** Digest of the whole trace, including times. */
   readonly digest: string
   readonly counts: Readonly<Record<string, number>>
 }
 
-/** Runs must not overlap, since each takes every unhandled rejection of the process for its own. */
+/** Runs one case. Runs must not overlap, because each attributes every unhandled rejection in the process to itself. */
 export const deliveryTrial = (each: DeliveryCase): Promise<DeliveryResult> => new Trial(each).run()
 
 class Trial {
@@ -33,7 +33,7 @@ class Trial {
   readonly #network: MemoryNetwork
   readonly #history: History
   readonly #hosts: Host[] = []
-  /** By replica. */
+  /** The host and application of each replica, by index. */
   readonly #replicas: { readonly host: Host; readonly application: Application }[] = []
   /** The addresses that a partition cuts off. */
   #minority: readonly string[] = []
@@ -54,7 +54,7 @@ class Trial {
     const fail = (error: unknown): void => {
       failures.push({ checker: 'no-exception', atMs: world.now, node: undefined, what: inspect(error) })
     }
-    // Time passes with a turn of the real event loop for each event, so a rejection that is handled only later counts too.
+    // Each simulated event takes a turn of the real event loop, so a rejection that is handled only later is also reported.
     process.on('unhandledRejection', fail)
     try {
       for (let replica = 0; replica < this.#case.size; replica++) void this.#start(replica)
@@ -181,7 +181,7 @@ class Trial {
     return this.#replicas.map(({ application }) => application).filter(({ member }) => member.stopMs === Infinity)
   }
 
-  /** As a service registry would, it omits members that are paused or cut off. A start would otherwise wait for them. */
+  /** Lists seeds as a service registry would, omitting paused and partitioned members. A starting node would otherwise wait for them. */
   readonly #seeds = (): string[] =>
     this.#replicas
       .filter(

@@ -1,11 +1,11 @@
-/** What a seed stands for: a cluster, its faults and its workload. */
+/** Generates a case from a seed: a cluster, its faults and its workload. */
 import { World } from '@hearsay/simulator'
 import { RELEASES, type Release } from '../../../released/sources.ts'
 
-/** `go` is a model: a store without connections on membership with memberlist's policy. The releases are their real stores. */
+/** The implementation that a member runs. `go` is modelled as a store without connections under memberlist's policy. Releases are real. */
 export type Program = 'today' | 'go' | Release
 
-/** `missing`: dials are refused. `stalled`: nothing arrives, and nothing says so. `one-way`: that holds for one direction only. */
+/** `missing`: dials are refused. `stalled`: traffic is dropped silently. `one-way`: traffic is dropped in one direction only. */
 export type LinkFault = 'missing' | 'stalled' | 'one-way'
 
 export const scenarios = ['healthy', 'links', 'crashes', 'mixed', 'joins', 'mixed-links'] as const
@@ -14,7 +14,7 @@ export type Scenario = (typeof scenarios)[number]
 export interface DisseminationCase {
   readonly seed: number
   readonly scenario: Scenario
-  /** In the order of the names. */
+  /** The program of each member, in name order. */
   readonly programs: readonly Program[]
   readonly changeCount: number
   readonly intervalMs: number
@@ -22,13 +22,13 @@ export interface DisseminationCase {
     readonly faults: readonly LinkFault[]
     /** Share of the pairs of members whose connection is faulty. */
     readonly share: number
-    /** Members of which every connection is faulty. */
+    /** Number of members whose connections are all faulty. */
     readonly isolatedCount: number
     /** The faults begin at random times during the writes, instead of before the cluster starts. */
     readonly isSudden: boolean
-    /** Packets between the two members are lost, too. */
+    /** Whether packets are also lost on a faulty link. */
     readonly cutsPackets: boolean
-    /** Messaging relays connections around the faults. That hides most of them from the store, so most cases go without. */
+    /** Whether messaging relays connections around faults. Relaying hides most faults from the store, so most cases disable it. */
     readonly isRelayed: boolean
   }
   /** Relays that crash after they have acknowledged a batch, and before they have forwarded it. */
@@ -37,9 +37,9 @@ export interface DisseminationCase {
   readonly joinCount: number
 }
 
-/** Relays need more members than one member has peers. */
+/** Smallest cluster that uses relays: it must have more members than one member has peers. */
 const SMALLEST_WITH_RELAYS = 40
-/** The peer selection of 46ded5b is modelled for clusters in which it connects to everybody. */
+/** Largest mixed cluster. The peer selection of 46ded5b is modelled only for sizes at which it forms a full mesh. */
 const LARGEST_MIXED = 64
 
 export function drawCase(seed: number, maxNodes: number): DisseminationCase {
@@ -52,7 +52,7 @@ export function drawCase(seed: number, maxNodes: number): DisseminationCase {
   const size = pick([Math.min(4, most), 8, 12, 24, 40, 60, 100, 200].filter((each) => each >= least && each <= most))
   const others = pick<readonly Program[]>([['go'], ['607bccd'], ['46ded5b'], ['addca39'], ['go', ...RELEASES]])
   const otherShare = isMixed ? pick([0.1, 0.5, 0.9]) : 0
-  // A rolling upgrade goes by name, so that members of one version are neighbours.
+  // A rolling upgrade proceeds in name order, so members of one version are adjacent.
   const isContiguous = random() < 0.5
   const isOther = (index: number): boolean => index < size - 1 && (isContiguous ? index / size : random()) < otherShare
   const programs = Array.from({ length: size }, (_, index) => (isOther(index) ? pick(others) : 'today'))

@@ -1,4 +1,6 @@
-/** `npm run simulate -- dissemination`: how soon the last member has a change, with faults, beside gossip alone. */
+/**
+ * `npm run simulate -- dissemination`: measures the time until a change reaches the last member under faults, compared with gossip alone.
+ */
 import { parseArgs } from 'node:util'
 import { wholeNumber } from '../command-line/values.ts'
 import { median } from '../statistics/summary.ts'
@@ -12,7 +14,7 @@ const usage = `npm run simulate -- dissemination [options]
   --nodes MAX   members at most (100)
   --size N      instead: one healthy cluster of this size, for its messages and connections`
 
-/** 0: no law was broken. */
+/** Returns 0 if no invariant was violated. */
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],

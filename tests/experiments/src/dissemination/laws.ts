@@ -1,4 +1,4 @@
-/** The laws of dissemination. Each case is run twice on one seed: with connections, and with gossip alone. */
+/** The invariants of dissemination. Each case runs twice with one seed: with connections, and with gossip alone. */
 import type { Violation } from '@hearsay/simulator'
 import { percentile } from '../statistics/summary.ts'
 import type { DisseminationCase } from './case.ts'
@@ -8,12 +8,12 @@ import { HORIZON_MS, type Measurement, measure } from './trial.ts'
 export const MAX_MESSAGES_PER_MEMBER = 1.2
 export const MAX_CONNECTIONS = 64
 
-/** Half a round of gossip. */
+/** Half a gossip interval. */
 const SAMPLING_MARGIN_MS = 100
 
 export interface Outcome {
   readonly connections: Measurement
-  /** `undefined` for a healthy network, whose laws are absolute. */
+  /** The gossip-only baseline, or `undefined` for a healthy network, whose invariants use absolute limits. */
   readonly gossip: Measurement | undefined
   readonly violations: readonly Violation[]
 }
@@ -30,7 +30,7 @@ export async function check(each: DisseminationCase): Promise<Outcome> {
   return { connections, gossip, violations }
 }
 
-/** By the name of each law, what breaks it. */
+/** The violation message of each invariant by name, or `false` if it holds. */
 type Broken = Readonly<Record<string, string | false>>
 
 function brokenWhenHealthy({ programs, changeCount }: DisseminationCase, own: Measurement): Broken {
@@ -44,8 +44,8 @@ function brokenWhenHealthy({ programs, changeCount }: DisseminationCase, own: Me
 }
 
 /**
- * Among members with connections, the time until the last one has a change is compared strictly. Members that only gossip get changes by chance
- * in both runs, so that the two maxima are two samples of nearly the same distribution. There all deliveries are compared, with a margin.
+ * Among members with connections, the time to reach the last member is compared strictly. Gossip-only members receive changes at random
+ * in both runs, so the two maxima are samples of nearly the same distribution. For them, all deliveries are compared, with a margin.
  */
 function brokenUnderFaults({ programs }: DisseminationCase, own: Measurement, gossip: Measurement): Broken {
   const isByChance = programs.some((program) => program === 'go' || program === '607bccd')

@@ -1,11 +1,11 @@
-/** Which connections of a case are faulty, how, and from when. It depends on the seed alone, so that both modes of a case meet the same faults. */
+/** The link faults of a case and their start times. They depend only on the seed, so both modes of a case see the same faults. */
 import type { Cluster, SimNode } from '@hearsay/simulator'
 import type { StreamFault } from '../store-connections/streams.ts'
 import type { DisseminationCase } from './case.ts'
 
 interface DirectedFault {
   readonly fault: StreamFault
-  /** After the first write; `undefined`: from the start of the cluster. */
+  /** Delay of the fault after the first write, or `undefined` if it exists from the start of the cluster. */
   readonly afterMs: number | undefined
 }
 
@@ -20,7 +20,7 @@ export class LinkFaults {
     this.#cluster = cluster
   }
 
-  /** The writes begin. Packets are cut only from now on, so that the cluster can form. */
+  /** Marks the start of the writes. Packets are dropped only from then on, so that the cluster can form. */
   begin(): void {
     const { nodes, network, world } = this.#cluster
     this.#firstWriteAt = world.now
@@ -32,7 +32,7 @@ export class LinkFaults {
       }
   }
 
-  /** The present fault of what goes from one member to another. */
+  /** Returns the current fault of the link from one member to another. */
   now(from: SimNode, to: SimNode): StreamFault | undefined {
     const { fault, afterMs } = this.#between(from, to) ?? {}
     return afterMs === undefined || this.#cluster.world.now >= this.#firstWriteAt + afterMs ? fault : undefined

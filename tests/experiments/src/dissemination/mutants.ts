@@ -1,4 +1,4 @@
-/** Dissemination with one thing wrong. Its laws must catch each of them within a bounded number of seeds. */
+/** Mutants of dissemination. The invariants must catch each of them within a bounded number of seeds. */
 import { code, condition, drop, type Mutant } from '../mutants/mutant.ts'
 
 export const disseminationMutants: readonly Mutant[] = [

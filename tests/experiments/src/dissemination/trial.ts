@@ -10,17 +10,17 @@ import { StoreConnections } from '../store-connections/connections.ts'
 import type { DisseminationCase, Program } from './case.ts'
 import { LinkFaults } from './link-faults.ts'
 
-/** What the simulation uses of a version of `@hearsay/kv`. */
+/** The exports of a `@hearsay/kv` version that the simulation uses. */
 type KvModule = Pick<typeof today, 'KvStore' | 'register'>
 /** The versions that a case runs. Releases need git history, so they are loaded only if it has them. */
 type Modules = Partial<Record<Program, KvModule>>
 
-/** From the time when all know all until the first write. */
+/** Delay between membership convergence and the first write. */
 const SETTLE_MS = 2000
-/** A change that has not arrived by then counts with this time: it would have waited for anti-entropy. */
+/** Latency assigned to a change that has not arrived within this time, and would have had to wait for anti-entropy. */
 export const HORIZON_MS = 5000
 const FORMING_LIMIT_MS = 300_000
-/** From this size on a cluster is formed at once, since simulating its joins would take most of the run. */
+/** Cluster size from which members start already joined, because simulating the joins would take most of the run. */
 const FORMED_FROM = 100
 /** The first byte of a message with changes. */
 const PAIRS_KIND = 1
@@ -32,7 +32,7 @@ export interface Measurement {
   readonly lastMs: readonly number[]
   /** For each change and each other member, the time until it had the change. */
   readonly arrivalMs: readonly number[]
-  /** On connections, from the first write on. */
+  /** Messages sent on connections since the first write. */
   readonly messageCount: number
   /** Changes that members queued for gossip. */
   readonly gossipedCount: number
@@ -45,11 +45,11 @@ interface Member extends SimProcess {
   readonly kv: KvModule
   readonly store: today.KvStore
   readonly arrivedAt: Map<string, number>
-  /** It is owed the changes that are written from then on. */
+  /** Join time. The member must receive every change that is written afterwards. */
   joinedAt: number
 }
 
-/** `mode`: with `gossip` no member has connections, and all else is the same. */
+/** Measures one case. In `gossip` mode no member has connections, and everything else is unchanged. */
 export async function measure(each: DisseminationCase, mode: 'connections' | 'gossip'): Promise<Measurement> {
   const modules: Modules = { today, go: today }
   for (const release of RELEASES)
@@ -69,7 +69,7 @@ class Run {
   readonly #faults: LinkFaults
   readonly #doomed = new Set<SimNode>()
   #gossipedCount = 0
-  /** Messages that stores have sent, without those of anti-entropy. */
+  /** Number of messages that stores have sent, excluding anti-entropy. */
   #messageCount = 0
 
   constructor(each: DisseminationCase, mode: 'connections' | 'gossip', modules: Modules) {
@@ -85,7 +85,7 @@ class Run {
     })
   }
 
-  /** All start at once with one seed. */
+  /** Starts all members at once, with a single seed member. */
   async form(): Promise<void> {
     const { programs } = this.#case
     const cluster = this.#cluster
@@ -186,7 +186,7 @@ class Run {
         isReceiving = false
       },
     })
-    // 46ded5b is given only members that have connections; later stores find that out by themselves.
+    // 46ded5b is given only members that have connections. Later stores discover those themselves.
     const isOffered = (name: string): boolean => program !== '46ded5b' || this.#members.get(name)!.hasConnections
     return {
       ...peers,
@@ -204,7 +204,7 @@ class Run {
     }
   }
 
-  /** A newcomer whose name sorts between those of the founders. */
+  /** Adds a member whose name sorts between those of the initial members. */
   #join(founders: readonly Member[], count: number): void {
     const random = this.#cluster.world.random('newcomer', count)
     const [neighbour, seed] = [0, 1].map(() => founders[Math.floor(random() * founders.length)]!.node)

@@ -11,7 +11,7 @@ import { byteCheck } from '../evidence/sweep.ts'
 import { report } from './report.ts'
 import { type Cost, cost, type Load } from './run.ts'
 
-/** A size, with so many seeds, and virtual seconds idle and with a crash in each. */
+/** A cluster size, its number of seeds, and the virtual durations in seconds of the idle and crash workloads. */
 interface Plan {
   readonly size: number
   readonly seeds: number
@@ -29,12 +29,12 @@ const smokePlans: readonly Plan[] = [
   { size: 1000, seeds: 1, idle: 15, crashing: 15 },
 ]
 
-/** One cell: every seed, twice. */
+/** The results of one configuration, in which every seed runs twice. */
 export interface Cell {
   readonly size: number
   readonly crashes: boolean
   readonly seconds: number
-  /** By seed, the two runs of it, each in a process of its own. */
+  /** The two runs of each seed, each made in a separate process. */
   readonly pairs: readonly (readonly [Cost, Cost])[]
 }
 
@@ -70,7 +70,7 @@ async function experiment(options: ExperimentOptions): Promise<Evidence> {
   return report(cells, [await byteCheck('n = 128, a crash a second', run0, load)])
 }
 
-/** Two processes, each for one run: its memory is its own, and nothing of the first run can leak into the second. */
+/** Runs a workload in two separate processes, so that memory is measured per run and no state leaks between runs. */
 async function runTwice(load: Load, { workers }: ExperimentOptions): Promise<[Cost, Cost]> {
   const [first, second] = await runAll(run0, [load, load], Math.max(1, workers))
   return [first!, second!]

@@ -1,4 +1,4 @@
-/** What E0's page says. */
+/** Builds the report page of E0. */
 import { availableParallelism, loadavg } from 'node:os'
 import type { ByteCheck, Evidence } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -9,7 +9,7 @@ import type { Cost } from './run.ts'
 
 const MIB = 2 ** 20
 
-/** The page of all cells. */
+/** Builds the page from the results of all cells. */
 export function report(cells: readonly Cell[], bytes: readonly ByteCheck[]): Evidence {
   const unequal = cells.flatMap(({ pairs }) => pairs).filter(([first, second]) => first.trace !== second.trace).length
   const thousand = find(cells, 1000)
@@ -109,7 +109,7 @@ export function report(cells: readonly Cell[], bytes: readonly ByteCheck[]): Evi
   }
 }
 
-/** From however long it was: idle members take equally much all the time. */
+/** Extrapolates the cost of a long run from the measured one. Idle members use CPU at a constant rate. */
 function longRun(cell: Cell): Evidence['targets'][number] {
   const found = (median(cell, ({ processorMs }) => processorMs) / 1000) * (60 / cell.seconds)
   return { what: 'n = 10,000, idle: processor seconds for 60 s', found, target: '≤ 10', met: found <= 10 }

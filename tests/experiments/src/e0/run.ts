@@ -1,8 +1,8 @@
-/** One cluster, idle or with a crash a second, and what it cost. */
+/** Measures the cost of simulating one cluster, either idle or with one crash per second. */
 import { Cluster } from '@hearsay/simulator'
 import { seedOf } from '../statistics/random.ts'
 
-/** What to run. */
+/** Parameters of one run. */
 export interface Load {
   readonly size: number
   readonly crashes: boolean
@@ -11,31 +11,31 @@ export interface Load {
   readonly bytes?: boolean
 }
 
-/** What came out, and what it cost. */
+/** The result and cost of one run. */
 export interface Cost {
   readonly trace: string
-  /** Deliveries and timers. */
+  /** Number of deliveries and timer events. */
   readonly events: number
-  /** What machines were given: deliveries and due deadlines. */
+  /** Number of state machine inputs: deliveries and expired deadlines. */
   readonly inputs: number
   readonly packets: number
-  /** Pairs of a member that runs and a record of it that is not as it should be at the end. */
+  /** Number of incorrect member records held by running members at the end. */
   readonly wrongBeliefs: number
-  /** Setting the members up. */
+  /** Time spent creating the members. */
   readonly formMs: number
-  /** The run itself: on a clock, and of a processor. */
+  /** Wall-clock and CPU time of the run, excluding setup. */
   readonly wallMs: number
   readonly processorMs: number
-  /** Events a processor second in the second half, when the engine has compiled what runs. */
+  /** Events per CPU second in the second half of the run, after JIT warm-up. */
   readonly laterRate: number
-  /** Most memory that the process had. */
+  /** Peak memory use of the process. */
   readonly peakBytes: number
 }
 
 const CRASH_EVERY_MS = 1000
 const BYTES_PER_KIB = 1024
 
-/** Runs a formed cluster for so many virtual seconds. */
+/** Runs a formed cluster for `seconds` of virtual time. */
 export function cost({ size, crashes, seconds, repetition, bytes = false }: Load): Cost {
   const started = performance.now()
   const cluster = new Cluster({ seed: seedOf('e0', size, repetition), bytes })
@@ -62,7 +62,7 @@ export function cost({ size, crashes, seconds, repetition, bytes = false }: Load
   }
 }
 
-/** Of this process, all of its threads. */
+/** CPU time of this process, across all threads. */
 function processorMs(): number {
   const { user, system } = process.cpuUsage()
   return (user + system) / 1000
@@ -83,8 +83,8 @@ function crashEachSecond({ world, nodes }: Cluster): void {
 }
 
 /**
- * Live members that another one takes for dead. None in either load: the network is perfect. Every pair is looked at, so names are
- * looked up once: a record has the same index in all tables of a cluster.
+ * Counts live members that another member considers dead. Neither workload should have any, because the network is lossless.
+ * Every pair is checked, so names are resolved only once: a record has the same index in all tables of a cluster.
  */
 function wrongBeliefs({ nodes }: Cluster): number {
   const up = nodes.filter(({ state }) => state === 'up')

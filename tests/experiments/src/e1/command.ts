@@ -9,12 +9,12 @@ import { counts, durationsMs } from './published.ts'
 import { report } from './report.ts'
 import { type Threshold, threshold } from './run.ts'
 
-/** What is the same in all repetitions. */
+/** The parameters that all repetitions of a cell share. */
 export type Cell = Pick<Threshold, 'profile' | 'count' | 'durationMs'>
 
 const run1 = job('e1', threshold)
 const REPETITIONS = 10
-/** Failures are declared only in the two longest. */
+/** Cells of the smoke run. Failures are declared only for the two longest anomalies. */
 const smokeCells = { counts: [16], durationsMs: [16_384, 32_768] }
 
 /** `npm run simulate -- e1 [--smoke]`. */

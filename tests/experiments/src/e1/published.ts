@@ -4,7 +4,7 @@ import type { ProfileName } from '../profiles/profile.ts'
 /** Median, 99 % and 99.9 %. */
 export type Percentiles = readonly [median: number, p99: number, p999: number]
 
-/** The shares that {@link Percentiles} are for. */
+/** The quantiles that {@link Percentiles} contains. */
 export const shares = [0.5, 0.99, 0.999] as const
 
 /** First detection, and full dissemination to all healthy members. */
@@ -20,15 +20,15 @@ export const tableV: readonly {
   { profile: 'Lifeguard', first: [12.45, 17.9, 21.2], full: [12.91, 18.05, 21.68] },
 ]
 
-/** ± seconds. */
+/** Tolerance of each percentile, in ± seconds. */
 export const bands: Percentiles = [0.2, 1, 2]
 
-/** The models of the first detection: random targets, and the best schedule of one probe a member and interval. */
+/** Models of the first detection: random targets, and the optimal schedule with one probe per member and interval. */
 export const models = {
   random: [12.36, 16.35, 19.16],
   limit: [12.14, 14.4, 15.72],
 } as const satisfies Readonly<Record<string, Percentiles>>
 
-/** Anomalous members, and how long. */
+/** Numbers of anomalous members, and anomaly durations. */
 export const counts = [1, 4, 8, 12, 16, 20, 24, 28, 32]
 export const durationsMs = [128, 512, 2048, 8192, 16_384, 32_768]

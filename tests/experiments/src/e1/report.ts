@@ -1,4 +1,4 @@
-/** What E1's page says. */
+/** Builds the report page of E1. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -18,7 +18,7 @@ type What = 'first' | 'full' | 'spread'
 const names = Object.keys(profiles) as ProfileName[]
 const shareNames = ['median', 'p99', 'p99.9']
 
-/** The page of all cells. */
+/** Builds the page from the results of all cells. */
 export function report(
   swept: readonly Result[],
   repetitions: number,
@@ -69,7 +69,7 @@ class Found {
     return this.runs(profile).flatMap((run) => run[what])
   }
 
-  /** From the end of the anomaly until everybody sees everybody healthy. */
+  /** Times from the end of the anomaly until all members see each other as healthy. */
   recoveries(profile: ProfileName): readonly number[] {
     return this.#swept
       .filter(({ cell }) => cell.profile === profile)
@@ -202,7 +202,7 @@ function cdfPlot(found: Found): string {
   })
 }
 
-/** Each once. */
+/** Returns the distinct values in ascending order. */
 const sorted = (values: readonly number[]): number[] => [...new Set(values)].sort((a, b) => a - b)
 
 const seconds = (value: number): string => (Number.isNaN(value) ? '–' : value.toFixed(2))

@@ -1,4 +1,4 @@
-/** One Threshold run: a quiet cluster, one anomaly, and who notices it when. */
+/** One Threshold run: measures detection times for a single anomaly in an idle cluster. */
 import { lan, type Tuning } from '@hearsay/membership'
 import type { Observer, SimNode } from '@hearsay/simulator'
 import { Anomaly, choose } from '../profiles/anomaly.ts'
@@ -6,32 +6,32 @@ import { formed } from '../profiles/formed.ts'
 import type { ProfileName } from '../profiles/profile.ts'
 import { seedOf } from '../statistics/random.ts'
 
-/** What to run. */
+/** Parameters of one run. */
 export interface Threshold {
   readonly profile: ProfileName
-  /** Anomalous members. */
+  /** Number of anomalous members. */
   readonly count: number
   readonly durationMs: number
   readonly repetition: number
   readonly bytes?: boolean
 }
 
-/** What came of it. Seconds after the start of the anomaly. */
+/** Results of one run, in seconds after the start of the anomaly. */
 export interface Latencies {
-  /** For each anomalous member that another one declared failed: the first time. */
+  /** Time of the first failure declaration, for each anomalous member that was declared failed. */
   readonly first: readonly number[]
-  /** For each that all healthy members declared failed: the last time. */
+  /** Time of the last failure declaration, for each anomalous member that all healthy members declared failed. */
   readonly full: readonly number[]
-  /** … and for those the time between the two. */
+  /** Time between the first and last declaration, for each member in `full`. */
   readonly spread: readonly number[]
-  /** Failures declared of healthy members. */
+  /** Number of failure declarations about healthy members. */
   readonly falsePositives: number
-  /** All members saw all healthy this long after the start; `undefined` when not within the limit. */
+  /** Time until all members saw each other as healthy, or `undefined` if the time limit was reached first. */
   readonly healthy: number | undefined
   readonly trace: string
 }
 
-/** Agents of the paper. */
+/** Number of agents in the paper. */
 export const SIZE = 128
 const QUIET_MS = 15_000
 const LIMIT_MS = 120_000
@@ -39,7 +39,7 @@ const LIMIT_MS = 120_000
 /** α = 5, β = 6: the paper’s main tables. */
 export const paperTuning: Tuning = { ...lan, suspicion: { multiplier: 5, maxTimeoutMultiplier: 6 } }
 
-/** Runs until everybody sees everybody healthy again, or for 120 s. */
+/** Runs until all members see each other as healthy again, or for at most 120 s. */
 export function threshold({ profile, count, durationMs, repetition, bytes = false }: Threshold): Latencies {
   const seed = seedOf('e1', count, durationMs, repetition)
   const cluster = formed({ seed, size: SIZE, profile, tuning: paperTuning, bytes })
@@ -65,13 +65,13 @@ interface Accused {
   healthyCount: number
 }
 
-/** Failures, and who is in doubt anywhere. */
+/** Records failure declarations, and which members are considered unhealthy by any observer. */
 class Watch implements Observer {
   readonly #anomalous: ReadonlySet<SimNode>
   readonly #names: ReadonlySet<string>
   readonly #startMs: number
   readonly #accused = new Map<string, Accused>()
-  /** `observer name`: pairs in which a member is not taken for healthy. */
+  /** Pairs, keyed `observer name`, in which the observer does not consider the member healthy. */
   readonly #doubts = new Set<string>()
   #falsePositives = 0
 

@@ -7,7 +7,7 @@ import { byteCheck, sweep } from '../evidence/sweep.ts'
 import { report } from './report.ts'
 import { type Partition, partition, type Split, type Variant } from './run.ts'
 
-/** What is the same in all repetitions. */
+/** The parameters that all repetitions of a cell share. */
 export type Cell = Pick<Partition, 'size' | 'variant' | 'split' | 'lengthMs'>
 
 const run13 = job('e13', partition)

@@ -1,4 +1,4 @@
-/** What applications of memberlist do about partitions: outside of the machine, as Serf and dskit do it. */
+/** Partition recovery that Serf and dskit implement on top of memberlist, outside the state machine. */
 import type { Cluster, SimNode } from '@hearsay/simulator'
 
 const SERF_INTERVAL_MS = 30_000
@@ -6,8 +6,8 @@ const DSKIT_INTERVAL_MS = 60_000
 const DSKIT_SEEDS = 3
 
 /**
- * Serf: every 30 s, with a chance of failed ÷ alive, a member joins one of those that it saw fail. It remembers them for
- * 24 h.
+ * Serf's reconnect loop: every 30 s, with probability failed ÷ alive, a member joins one that it saw fail. Failed members are
+ * remembered for 24 h.
  */
 export function keepReconnecting(cluster: Cluster, random: () => number): void {
   const failed = new Map<SimNode, Map<string, SimNode>>()
@@ -32,7 +32,7 @@ export function keepReconnecting(cluster: Cluster, random: () => number): void {
   })
 }
 
-/** dskit with its rejoin switched on (60 s): every member joins the same three seeds, again and again. */
+/** dskit's rejoin loop: every 60 s, each member joins the same three seeds. */
 export function keepRejoining(cluster: Cluster, random: () => number): void {
   const seeds = Array.from(
     { length: DSKIT_SEEDS },
@@ -41,7 +41,7 @@ export function keepRejoining(cluster: Cluster, random: () => number): void {
   every(cluster, DSKIT_INTERVAL_MS, random, (node) => node.join(seeds.filter((seed) => seed !== node)))
 }
 
-/** For every member at random times of its own, that far apart. */
+/** Runs a task periodically on every member, each with a random phase. */
 function every(
   { nodes, world }: Cluster,
   intervalMs: number,

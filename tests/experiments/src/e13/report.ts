@@ -1,4 +1,4 @@
-/** What E13's page says. */
+/** Builds the report page of E13. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -11,11 +11,11 @@ import type { Healing } from './run.ts'
 
 type Result = CellResult<Cell, Healing>
 
-/** Longer than the 8 s of suspicion and the 30 s in which the dead are told: then nobody of plain memberlist is left to ask. */
+/** A partition that outlasts suspicion (8 s) and gossip to the dead (30 s), after which plain memberlist never contacts the other side. */
 const FORGOTTEN_MS = 600_000
 const TARGET_SECONDS = 5
 
-/** The page of all cells. */
+/** Builds the page from the results of all cells. */
 export function report(swept: readonly Result[], options: ExperimentOptions, bytes: readonly ByteCheck[]): Evidence {
   const size = swept[0]!.cell.size
   return {
@@ -49,7 +49,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
 const healTimes = ({ results }: Result): readonly number[] =>
   results.flatMap(({ healed }) => (healed === undefined ? [] : [healed]))
 
-/** Mean time until 99 % of pairs see one another; `undefined` unless all runs come to that within the curve. */
+/** Mean time until 99 % of pairs see each other, or `undefined` unless all runs reach that within the recorded curve. */
 function nearlyAll({ results }: Result): number | undefined {
   const times = results.map(({ curve, healed }) => curve.find(([, share]) => share >= 0.99)?.[0] ?? healed)
   return times.includes(undefined) ? undefined : mean(times as number[])
@@ -92,7 +92,7 @@ function healTable(swept: readonly Result[]): Table {
   }
 }
 
-/** The first of n members that each try once in an interval, and a dissemination. */
+/** Model of the healing time: the first attempt among n members that each try once per interval, plus one dissemination. */
 function limitOf({ variant, size }: Cell): number | undefined {
   const intervalSeconds = {
     faithful: undefined,

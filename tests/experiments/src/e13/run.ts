@@ -1,17 +1,17 @@
-/** A cluster is split, stays so for a while, and is one network again. */
+/** Partitions a cluster for a given time, then heals the network. */
 import { lan } from '@hearsay/membership'
 import type { Cluster, Observer, SimNode } from '@hearsay/simulator'
 import { formed } from '../profiles/formed.ts'
 import { seedOf } from '../statistics/random.ts'
 import { keepReconnecting, keepRejoining } from './helpers.ts'
 
-/** What looks for lost members: nothing, Serf, dskit, or ours. */
+/** The mechanism that reconnects lost members: none, Serf's, dskit's or hearsay's. */
 export type Variant = 'faithful' | 'faithful, Serf reconnect' | 'faithful, dskit rejoin' | 'improved'
 
 /** How the members are divided. */
 export type Split = '50/50' | '90/10' | '5 racks'
 
-/** What to run. */
+/** Parameters of one run. */
 export interface Partition {
   readonly size: number
   readonly variant: Variant
@@ -21,13 +21,13 @@ export interface Partition {
   readonly bytes?: boolean
 }
 
-/** How it went. */
+/** Results of one run. */
 export interface Healing {
-  /** From the end of the partition until all see all, in seconds; `undefined` when not within the limit. */
+  /** Seconds from the end of the partition until membership converges, or `undefined` if the time limit was reached first. */
   readonly healed: number | undefined
   /** Pairs in which a member is still missing at the end. */
   readonly missingPairs: number
-  /** Packets’ bytes sent after the partition, for each member. */
+  /** Packet bytes sent per member after the partition. */
   readonly bytesEach: number
   /** [seconds after the end, share of pairs that see one another alive], twice a second for a while. */
   readonly curve: readonly (readonly [number, number])[]
@@ -35,12 +35,12 @@ export interface Healing {
 }
 
 const START_MS = 5000
-/** Serf looks every 30 s, dskit every 60 s; dead members are told of their death for 30 s. */
+/** Time limit for healing. Serf retries every 30 s and dskit every 60 s, and dead members receive gossip for 30 s. */
 const LIMIT_MS = 300_000
 const CURVE_MS = 60_000
 const LOOK_MS = 500
 
-/** Splits, waits, heals, and waits until all see all. */
+/** Partitions the cluster, heals it after `lengthMs`, and waits for convergence. */
 export function partition({ size, variant, split, lengthMs, repetition, bytes = false }: Partition): Healing {
   const profile = variant === 'improved' ? 'improved' : 'faithful'
   const seed = seedOf('e13', size, split, lengthMs, repetition)
@@ -84,7 +84,7 @@ function groupsOf(nodes: readonly SimNode[], split: Split): readonly (readonly S
   })
 }
 
-/** Counts pairs that see one another alive; suspects are doubted, and do not count. */
+/** Counts pairs that see each other as alive. Suspect members do not count. */
 class Watch implements Observer {
   readonly #cluster: Cluster
   readonly #missing = new Set<string>()

@@ -1,4 +1,4 @@
-/** E14 KV propagation: how soon a value that one member writes is in every store, with Mimir's defaults. */
+/** E14 KV propagation: the time until a write reaches every store, with Mimir's defaults. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'
@@ -7,14 +7,14 @@ import { byteCheck, sweep } from '../evidence/sweep.ts'
 import { report } from './report.ts'
 import { type Publishing, publish } from './run.ts'
 
-/** What is the same in all repetitions. */
+/** The parameters that all repetitions of a cell share. */
 export type Cell = Pick<Publishing, 'size' | 'profile' | 'beacons'>
 
 const run14 = job('e14', publish)
 
-/** Seeds, and beacons of each; `--share 10` is ten times as many seeds. */
+/** Numbers of seeds and of beacons per seed. `--share 10` runs ten times as many seeds. */
 const planned = { size: 300, seeds: 3, beacons: 10 } as const
-/** For every commit: a minute. */
+/** Size of the smoke run, which covers one minute. */
 const smallest = { size: 128, seeds: 1, beacons: 4 } as const
 
 /** `npm run simulate -- e14 [--smoke]`. */

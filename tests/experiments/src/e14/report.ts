@@ -1,4 +1,4 @@
-/** What E14's page says. */
+/** Builds the report page of E14. */
 import { published } from '../e7/published.ts'
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence } from '../evidence/page.ts'
@@ -13,13 +13,13 @@ import { type Arrival, PERIOD_MS, type Published } from './run.ts'
 type Result = CellResult<Cell, Published>
 const figures = ['p50', 'p99', 'last'] as const
 
-/** Gossip by ticks is 3 packets in 0.2 s; a ping and an ack in Mimir's 5 s bring the same. */
+/** Correction for piggybacking: gossip sends 3 packets per 0.2 s, and probes add a ping and an ack per 5 s with Mimir's defaults. */
 const WITH_PROBES = 15 / (15 + 2 / 5)
 const BAND = 0.1
 const P99_TARGET_SECONDS = 0.3
 const LAST_TARGET_SECONDS = 1
 
-/** The page of all cells. */
+/** Builds the page from the results of all cells. */
 export function report(swept: readonly Result[], options: ExperimentOptions, bytes: readonly ByteCheck[]): Evidence {
   const faithful = swept.filter(({ cell }) => cell.profile === 'faithful')
   const ours = swept.filter(({ cell }) => cell.profile === 'improved')
@@ -111,7 +111,7 @@ function bands({ size }: Cell, results: readonly Published[]): Check[] {
   })
 }
 
-/** The table's figure for a size that it does not have. */
+/** Interpolates the published table for a cluster size that it does not list. */
 function between(size: number, figure: keyof Arrival): number {
   const above = Math.max(
     1,

@@ -8,48 +8,48 @@ import type { ProfileName } from '../profiles/profile.ts'
 import { seedOf } from '../statistics/random.ts'
 import { percentileOfSorted } from '../statistics/summary.ts'
 
-/** What to run. */
+/** Parameters of one run. */
 export interface Publishing {
   readonly size: number
   readonly profile: ProfileName
   readonly repetition: number
   /** Beacons, one every {@link PERIOD_MS}. */
   readonly beacons: number
-  /** By reference no traffic is measured. Default true. */
+  /** Whether messages are encoded. Traffic is not measured if they are passed by reference. Default true. */
   readonly bytes?: boolean
 }
 
-/** When one beacon was where, in seconds after it was published. */
+/** Arrival times of one beacon, in seconds after it was published. */
 export interface Arrival {
   readonly p50: number
   readonly p99: number
   readonly last: number
 }
 
-/** What came of it. */
+/** Results of one run. */
 export interface Published {
   readonly arrivals: readonly Arrival[]
-  /** Members that had not heard of a beacon when the next one came. */
+  /** Number of members that had not received a beacon when the next one was published. */
   readonly missed: number
-  /** Sent by each member in a second, streams and framing included; not what TCP adds. */
+  /** Bytes sent per member and second, including streams and framing but not TCP overhead. */
   readonly bytesPerSecond: number
   readonly trace: string
-  /** When each member heard of the first beacon, in order; every so manieth of them. */
+  /** Sorted arrival times of the first beacon, downsampled. */
   readonly curve: readonly number[]
 }
 
-/** Between two beacons. */
+/** Interval between beacons. */
 export const PERIOD_MS = 15_000
-/** What dskit’s transport puts around a packet: kind, address, digest. */
+/** Framing overhead of dskit’s transport per packet: type, address and digest. */
 const FRAME_BYTES = 2 + '10.0.0.1:7946'.length + 16
 const PACKET_BUDGET_BYTES = 10 * 1024 * 1024
 const CURVE_POINTS = 50
 
 const oneWay = logNormal({ medianMs: 0.25, p99Ms: 1 })
-/** Each packet has a connection of its own: there, back, and there again with what is to be said. */
+/** Each packet opens its own TCP connection, so it takes three one-way delays: two for the handshake and one for the data. */
 const byTcp: DelayModel = (random) => oneWay(random) + oneWay(random) + oneWay(random)
 
-/** Lets one member publish beacons, and looks when the others have them. */
+/** Publishes beacons from one member, and measures when the others receive them. */
 export function publish({ size, profile, repetition, beacons, bytes = true }: Publishing): Published {
   const stores: KvStore[] = []
   const heard = new Map<string, number[]>()

@@ -9,15 +9,15 @@ import { counts, durationsMs, pausesMs } from './published.ts'
 import { report } from './report.ts'
 import { type IntervalRun, interval } from './run.ts'
 
-/** What is the same in all repetitions. */
+/** The parameters that all repetitions of a cell share. */
 export type Cell = Pick<IntervalRun, 'profile' | 'count' | 'durationMs' | 'pauseMs'>
 
 const run2 = job('e2', interval)
 const names = Object.keys(profiles) as ProfileName[]
 
-/** The cells of the paper, of one of its nine C unless the share asks for more than one repetition of all. */
+/** The paper's cells for one of its nine values of C. A `--share` large enough for a full repetition runs all nine. */
 const grid = { counts: [16], durationsMs, pausesMs }
-/** For every commit: long anomalies that come soon again, but let a member read what waited: where the false positives of SWIM are. */
+/** Cells of the smoke run: long anomalies with pauses just long enough to read queued packets, where SWIM has its false positives. */
 const smokeGrid = { counts: [8], durationsMs: [16_384], pausesMs: [64] }
 const smokeNames: readonly ProfileName[] = ['SWIM', 'Lifeguard', 'improved']
 

@@ -1,11 +1,11 @@
 /** Lifeguard (2017), tables IV and VI and figures 2 and 3: 4,320 Interval runs, 10 for each cell. */
 import type { ProfileName } from '../profiles/profile.ts'
 
-/** Anomalous members of the columns of {@link figures}. */
+/** Number of anomalous members for each column of {@link figures}. */
 export const counts = [1, 4, 8, 12, 16, 20, 24, 28, 32]
 export const durationsMs = [128, 512, 2048, 8192, 16_384, 32_768]
 export const pausesMs = [1, 4, 16, 64, 256, 1024, 4096, 16_384]
-/** Runs behind each number of {@link figures}. */
+/** Number of runs behind each value in {@link figures}. */
 export const RUNS_EACH = 480
 
 /** False positives by C: anywhere, and at healthy members; the load in percent of SWIM (table VI). */

@@ -1,4 +1,4 @@
-/** What E2's page says. */
+/** Builds the report page of E2. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -17,12 +17,12 @@ type Result = CellResult<Cell, Accusations>
 type Count = 'falsePositives' | 'atHealthy' | 'truePositives' | 'packets' | 'bytes' | 'seconds'
 
 const names = Object.keys(profiles) as ProfileName[]
-/** Table IV. */
+/** Lifeguard's false positives as a percentage of SWIM's, from table IV. */
 const LIFEGUARD_PERCENT = 1.53
 /** The five configurations of the paper, most false positives first. */
 const order: readonly ProfileName[] = ['Buddy', 'SWIM', 'LHA-Probe', 'LHA-Suspicion', 'Lifeguard']
 
-/** The page of all cells. */
+/** Builds the page from the results of all cells. */
 export function report(swept: readonly Result[], options: ExperimentOptions, bytes: readonly ByteCheck[]): Evidence {
   const found = new Found(swept)
   return {
@@ -55,7 +55,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
   }
 }
 
-/** Sums by configuration, and what was published for the same C, scaled to as many runs. */
+/** Totals by configuration, and the published totals for the same C, scaled to the same number of runs. */
 class Found {
   readonly counts: readonly number[]
   readonly durationsMs: readonly number[]
@@ -73,7 +73,7 @@ class Found {
     this.names = names.filter((name) => swept.some(({ cell }) => cell.profile === name))
   }
 
-  /** All D and I of the paper were run, so that sums can be compared. */
+  /** Whether all of the paper's values of D and I were run, so that totals are comparable. */
   get isWhole(): boolean {
     return this.durationsMs.length === durationsMs.length && this.pausesMs.length === pausesMs.length
   }
@@ -83,8 +83,8 @@ class Found {
   }
 
   /**
-   * 99.9 % interval of the sum. One wrong verdict that gets about is an event at each of a hundred members: so it is no
-   * narrower than runs differ, and no narrower than independent events would have it.
+   * 99.9 % confidence interval of the sum. One false declaration is gossiped to a hundred members and counted at each, so the
+   * interval is at least as wide as both the variation between runs and the interval for independent events.
    */
   interval(profile: ProfileName, what: Count): Interval {
     const values = this.#runs(profile).map((run) => run[what])
@@ -100,7 +100,7 @@ class Found {
     return (100 * this.sum(profile, what)) / this.sum('SWIM', what)
   }
 
-  /** For as many runs as there are of this configuration. */
+  /** The published count, scaled to the number of runs of this configuration. */
   published(profile: ProfileName, what: 'falsePositives' | 'atHealthy', count?: number): number | undefined {
     const row = figures.find((each) => each.profile === profile)
     if (!row || !this.isWhole) return undefined
@@ -225,7 +225,10 @@ function checks(found: Found): Check[] {
   return checked
 }
 
-/** Where all are false positives of SWIM, Lifeguard's share of them: by its Poisson interval in twice the published share. */
+/**
+ * Checks a single cell: Lifeguard's share of SWIM's false positives must be at most twice the published share, within its Poisson
+ * interval.
+ */
 function oneCell(found: Found): Check[] {
   const swim = found.sum('SWIM', 'falsePositives')
   const lifeguard = found.sum('Lifeguard', 'falsePositives')

@@ -1,4 +1,4 @@
-/** One Interval run: anomalies that come again and again, and who is accused without reason. */
+/** One Interval run: counts false positives under recurring anomalies. */
 import type { Observer, SimNode } from '@hearsay/simulator'
 import { paperTuning, SIZE } from '../e1/run.ts'
 import { Anomaly, choose, READING_MS } from '../profiles/anomaly.ts'
@@ -6,28 +6,28 @@ import { formed } from '../profiles/formed.ts'
 import type { ProfileName } from '../profiles/profile.ts'
 import { seedOf } from '../statistics/random.ts'
 
-/** What to run. */
+/** Parameters of one run. */
 export interface IntervalRun {
   readonly profile: ProfileName
-  /** Anomalous members. */
+  /** Number of anomalous members. */
   readonly count: number
   readonly durationMs: number
   readonly pauseMs: number
   readonly repetition: number
-  /** What a packet takes an anomalous member. Default: as {@link Anomaly} has it. */
+  /** Time that an anomalous member needs to read one packet. Default: that of {@link Anomaly}. */
   readonly readingMs?: number
   readonly bytes?: boolean
 }
 
-/** What came of it, from the first anomaly on. */
+/** Results of one run, counted from the first anomaly. */
 export interface Accusations {
   /** Failures of healthy members, declared anywhere. */
   readonly falsePositives: number
-  /** … and declared by healthy members. */
+  /** Failures of healthy members that were declared by healthy members. */
   readonly atHealthy: number
   /** Failures of anomalous members, declared anywhere. */
   readonly truePositives: number
-  /** Packets and their bytes. */
+  /** Number of packets, and their total size. */
   readonly packets: number
   readonly bytes: number
   readonly seconds: number
@@ -35,7 +35,7 @@ export interface Accusations {
 }
 
 const QUIET_MS = 15_000
-/** The first end of an anomaly after this long ends the run. */
+/** Minimum duration of a run. The run ends with the first anomaly that ends after this time. */
 const LENGTH_MS = 120_000
 
 /** Runs anomalies until the first that ends after 120 s. */

@@ -1,4 +1,4 @@
-/** E21 Kernel check: the machine's choice of members and its queue, in the rounds of Demers et al. */
+/** E21 Kernel check: tests peer selection and the broadcast queue in the synchronous rounds of Demers et al. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'
@@ -11,10 +11,10 @@ import { report } from './report.ts'
 import type { Spread } from './rounds.ts'
 import { makeSites } from './sites.ts'
 
-/** The variants of the paper, and what our queue makes of push. */
+/** The paper's variants, plus push with hearsay's broadcast queue. */
 export type AnyVariant = Variant | 'push, queue'
 
-/** A variant at one k, over some seeds. */
+/** A batch of seeds for one variant and one value of k. */
 export interface Chunk {
   readonly variant: AnyVariant
   readonly k: number
@@ -22,7 +22,7 @@ export interface Chunk {
   readonly seeds: number
 }
 
-/** All seeds of a variant at one k. */
+/** The results of all seeds for one variant and one value of k. */
 export interface Cell {
   readonly variant: AnyVariant
   readonly k: number

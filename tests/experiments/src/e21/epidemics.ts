@@ -1,18 +1,18 @@
-/** The epidemics of Demers et al., as small machines over the choice of a partner. */
+/** The epidemic algorithms of Demers et al., parameterized by the partner selection. */
 import { BroadcastQueue, type TransmitLimits } from './inside.ts'
 import { type Spread, Tally } from './rounds.ts'
 import type { Choice } from './sites.ts'
 
-/** What an epidemic is made from. */
+/** Parameters of an epidemic. */
 export interface EpidemicOptions {
   readonly sites: number
   readonly k: number
   readonly choose: Choice
-  /** Uniform in [0, 1), for coins. */
+  /** Returns a uniform random number in [0, 1), for coin tosses. */
   readonly random: () => number
 }
 
-/** Push: who knows it tells one site a round, until `losesInterest` says so. */
+/** Push: each infective site sends the update to one site per round, until `losesInterest` returns true. */
 function push(
   { sites, choose }: EpidemicOptions,
   losesInterest: (site: number, targetKnew: boolean) => boolean,
@@ -32,7 +32,7 @@ function push(
   return tally.result()
 }
 
-/** Interest is lost after k contacts in a row with sites that knew it already. */
+/** Push with feedback and counter: a site loses interest after k consecutive contacts with sites that already had the update. */
 export function pushCounter(options: EpidemicOptions): Spread {
   const inVain = new Uint8Array(options.sites)
   return push(options, (site, targetKnew) => {
@@ -41,14 +41,14 @@ export function pushCounter(options: EpidemicOptions): Spread {
   })
 }
 
-/** Interest is lost with a chance of 1/k after each contact, whatever the other site knew. */
+/** Blind push with coin: a site loses interest with probability 1/k after each contact, regardless of the other site's state. */
 export function pushCoin(options: EpidemicOptions): Spread {
   return push(options, () => options.random() * options.k < 1)
 }
 
 /**
- * Pull: every site asks one other a round. A site that was asked in vain by all who asked it in a round counts one, and
- * starts over when any of them needed it; it loses interest at k.
+ * Pull: every site queries one other site per round. A site increments its counter if no requester in a round needed the update,
+ * resets it if any did, and loses interest when it reaches k.
  */
 export function pullCounter({ sites, k, choose }: EpidemicOptions): Spread {
   const tally = new Tally(sites)
@@ -83,7 +83,7 @@ export function pullCounter({ sites, k, choose }: EpidemicOptions): Spread {
 
 const PACKET_BYTES = 1400
 
-/** Push with the broadcast queue: each site sends what its queue gives it, and the queue forgets it after k times. */
+/** Push with the broadcast queue, which drops the update after k transmissions. */
 export function pushQueue({ sites, k, choose }: EpidemicOptions): Spread {
   const tally = new Tally(sites)
   const limits: TransmitLimits = { control: k, local: k, relayed: k, user: k }

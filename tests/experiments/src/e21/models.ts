@@ -1,6 +1,6 @@
-/** What can be said without drawing anything. */
+/** Analytical models of the epidemics. */
 
-/** Residue of a push in which every site tells exactly k others: s = e^(−k(1−s)), by iteration. */
+/** Residue of a push in which every site sends the update to exactly k others: s = e^(−k(1−s)), solved by iteration. */
 export function blindCounterResidue(k: number): number {
   let residue = 0
   for (let step = 0; step < 10_000; step++) residue = Math.exp(-k * (1 - residue))

@@ -1,18 +1,18 @@
 /** Demers et al. 1987, tables 1 to 3: 1000 sites, synchronous rounds. */
 
-/** Sites of the tables. */
+/** Number of sites in the published tables. */
 export const SITES = 1000
 
-/** Who speaks first, and what makes a site lose interest. */
+/** Whether the update is pushed or pulled, and the rule by which a site loses interest. */
 export type Variant = 'push, feedback and counter' | 'push, blind and coin' | 'pull, feedback and counter'
 
 /** One column of a published table. */
 export interface PublishedRow {
   readonly variant: Variant
   readonly k: number
-  /** Share of sites that never hear of it. */
+  /** Fraction of sites that never receive the update. */
   readonly residue: number
-  /** Updates sent for each site. */
+  /** Updates sent per site. */
   readonly sent: number
   /** Mean round of arrival. */
   readonly averageRound: number
@@ -30,7 +30,7 @@ const rows = (variant: Variant, figures: readonly (readonly [number, number, num
     lastRound,
   }))
 
-/** All of them. */
+/** All columns of the published tables. */
 export const published: readonly PublishedRow[] = [
   ...rows('push, feedback and counter', [
     [0.18, 1.7, 11.0, 16.8],

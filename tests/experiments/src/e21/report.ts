@@ -1,4 +1,4 @@
-/** What E21's page says. */
+/** Builds the report page of E21. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -11,11 +11,11 @@ import { blindCounterResidue, endlessPushAverageRound } from './models.ts'
 import { type PublishedRow, published, SITES } from './published.ts'
 import type { Spread } from './rounds.ts'
 
-/** Below so many events the interval of a residue is that of a Poisson count. */
+/** Event count below which the confidence interval of a residue is that of a Poisson count. */
 const FEW_EVENTS = 30
 const BANDS = { residue: 0.15, sent: 0.2, rounds: 0.5 }
 
-/** The page of all cells. */
+/** Builds the page from the results of all cells. */
 export function report(
   cells: readonly Cell[],
   seeds: number,
@@ -129,7 +129,7 @@ function publishedChecks(row: PublishedRow, cell: Cell): Check[] {
   ]
   if (row.variant === 'pull, feedback and counter')
     checks.push(check(cell, 't_ave', 'averageRound', row.averageRound, BANDS.rounds))
-  // See the notes: the published t_ave of push is another quantity.
+  // The published t_ave of push measures a different quantity, as the page's notes explain.
   if (row.variant === 'push, feedback and counter')
     checks.push(check(cell, 't_ave by growth', 'averageRound', endlessPushAverageRound(SITES), BANDS.rounds))
   return checks

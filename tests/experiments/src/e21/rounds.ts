@@ -1,17 +1,17 @@
-/** What one update does in synchronous rounds, and the tally of it. */
+/** Tracks the spread of one update in synchronous rounds. */
 
-/** One spread, measured. */
+/** Measurements of one epidemic. */
 export interface Spread {
   readonly residue: number
   readonly sent: number
   /** Mean round of the first arrival, over the sites that got it. */
   readonly averageRound: number
   readonly lastRound: number
-  /** Mean round of all arrivals, of those that were no news, too. */
+  /** Mean round of all arrivals, including duplicates. */
   readonly everyArrivalRound: number
 }
 
-/** Who knows it since when. Site 0 knows it from the start. */
+/** Records the round in which each site received the update. Site 0 has it from the start. */
 export class Tally {
   readonly #since: Int32Array
   #sent = 0
@@ -23,13 +23,13 @@ export class Tally {
     this.#since[0] = 0
   }
 
-  /** Whether the site knew it when this round began: all contacts of a round happen at once. */
+  /** Whether the site had the update when this round began. All contacts of a round are simultaneous. */
   knewBefore(site: number, round: number): boolean {
     const since = this.#since[site]!
     return since >= 0 && since < round
   }
 
-  /** The update reaches a site. True if it is the first time ever. */
+  /** Records an arrival of the update at a site. Returns true for the first arrival. */
   arrive(site: number, round: number): boolean {
     this.#sent++
     this.#sentRounds += round

@@ -1,10 +1,10 @@
-/** A thousand sites that know each other, as a member knows them: the choice of a partner is the machine's own. */
+/** Fully connected sites that choose partners with the production peer selection. */
 import { PeerColumns, pickPeers } from './inside.ts'
 
-/** Chooses one partner for a site: uniform among the others. */
+/** Chooses a partner for a site, uniformly among the other sites. */
 export type Choice = (site: number) => number
 
-/** `count` sites that are all alive: gives how they choose, by which chance. */
+/** Creates `count` live sites. Returns a function that builds their partner selection from a random source. */
 export function makeSites(count: number): (random: () => number) => Choice {
   const record = (index: number) => ({
     name: `site-${index}`,

@@ -1,4 +1,4 @@
-/** What E23's page says. */
+/** Builds the report page of E23. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -10,13 +10,13 @@ import type { Moved } from './run.ts'
 
 type Result = CellResult<Cell, Moved>
 
-/** How long memberlist remembers the dead, and keeps their addresses. */
+/** Time for which memberlist retains dead members and their addresses. */
 const REMEMBERED_SECONDS = 30
-/** Suspicion at its longest, in a cluster of a hundred. */
+/** Maximum suspicion timeout in a cluster of 100. */
 const SUSPICION_SECONDS = 48
 const TARGET_SECONDS = 5
 
-/** The page of all cells. */
+/** Builds the page from the results of all cells. */
 export function report(swept: readonly Result[], options: ExperimentOptions, bytes: readonly ByteCheck[]): Evidence {
   return {
     id: 'e23',
@@ -81,7 +81,7 @@ function moveTable(swept: readonly Result[]): Table {
   }
 }
 
-/** After a crash memberlist has to find the dead one, and then to forget it. */
+/** Checks one cell. After a crash, memberlist must first detect the failure and then purge the old record. */
 function checks(each: Result): Check[] {
   const { size, others, mover, way, awayMs } = each.cell
   if (others !== 'faithful' || mover !== 'faithful' || way !== 'crashes') return []

@@ -1,39 +1,39 @@
-/** A member goes, and is back at another address under its name. */
+/** A member stops, and returns under the same name at another address. */
 import type { SimNode } from '@hearsay/simulator'
 import { formed } from '../profiles/formed.ts'
 import { profiles } from '../profiles/profile.ts'
 import { seedOf } from '../statistics/random.ts'
 
-/** Whose members they are. */
+/** The policy that members follow: memberlist's or hearsay's. */
 export type Kind = 'faithful' | 'improved'
 
-/** What to run. */
+/** Parameters of one run. */
 export interface Move {
   readonly size: number
   readonly others: Kind
   readonly mover: Kind
-  /** It says good-bye, or does not. */
+  /** Whether the member leaves gracefully or crashes. */
   readonly way: 'leaves' | 'crashes'
   readonly awayMs: number
   readonly repetition: number
   readonly bytes?: boolean
 }
 
-/** How it went. */
+/** Results of one run. */
 export interface Moved {
-  /** Seconds from its return until everybody has it where it is; `undefined` when not within the limit. */
+  /** Seconds from the restart until all members have the new address, or `undefined` if the time limit was reached first. */
   readonly known: number | undefined
-  /** Members that took it for a thief of its name, at whatever moment. */
+  /** Number of members that reported a name conflict at any time. */
   readonly deceived: number
   readonly trace: string
 }
 
-/** This long after its arrival no packet mentions it any more. */
+/** Time after the join by which gossip about the member has ceased. */
 const SETTLED_MS = 40_000
 const LEAVE_LIMIT_MS = 20_000
 const LIMIT_MS = 300_000
 
-/** Joins, settles, goes, comes back, and waits until everybody knows. */
+/** Joins a member, stops it, restarts it at a new address, and waits until all members have that address. */
 export function move({ size, others, mover, way, awayMs, repetition, bytes = false }: Move): Moved {
   const seed = seedOf('e23', size, way, awayMs, repetition)
   const cluster = formed({ seed, size: size - 1, profile: others, bytes })

@@ -1,4 +1,4 @@
-/** E2b: the false positives of E2 where anomalies come close together, by what a packet takes an anomalous member. */
+/** E2b: the false positives of E2 for closely spaced anomalies, as a function of the time to read one packet. */
 import { type IntervalRun, interval } from '../e2/run.ts'
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
@@ -8,12 +8,12 @@ import { sweep } from '../evidence/sweep.ts'
 import { READING_MS } from '../profiles/anomaly.ts'
 import { report } from './report.ts'
 
-/** What is the same in all repetitions. */
+/** The parameters that all repetitions of a cell share. */
 export type Cell = Required<Pick<IntervalRun, 'profile' | 'count' | 'durationMs' | 'pauseMs' | 'readingMs'>>
 
 const run2 = job('e2b', interval)
 
-/** Of the paper's cells, those whose pause is too short to read all that waits. */
+/** The paper's cells whose pause is too short to read all queued packets. */
 const places = [
   { durationMs: 2048, pauseMs: 1 },
   { durationMs: 8192, pauseMs: 1 },

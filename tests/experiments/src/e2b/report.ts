@@ -1,4 +1,4 @@
-/** What E2b's page says. */
+/** Builds the report page of E2b. */
 import { counts, figures, RUNS_EACH } from '../e2/published.ts'
 import type { Accusations } from '../e2/run.ts'
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
@@ -13,10 +13,10 @@ import type { Cell } from './command.ts'
 
 type Result = CellResult<Cell, Accusations>
 
-/** Runs of one repetition: each D with each I. */
+/** Runs per repetition: one for each combination of D and I. */
 const CELLS = 48
 
-/** The page of all cells. */
+/** Builds the page from the results of all cells. */
 export function report(swept: readonly Result[], options: ExperimentOptions): Evidence {
   const found = new Found(swept)
   return {
@@ -45,7 +45,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions): Ev
   }
 }
 
-/** False positives by what a packet takes, in all places or one. */
+/** False positives by packet read time, for all cells or for one. */
 class Found {
   readonly names: readonly ProfileName[]
   readonly readingsMs: readonly number[]
@@ -76,7 +76,7 @@ class Found {
     return (100 * this.sum(profile, readingMs)) / this.sum('SWIM', readingMs)
   }
 
-  /** For this C, all D and I, once each. */
+  /** The published count for this C, scaled to one run of each combination of D and I. */
   published(profile: ProfileName): number {
     const row = figures.find((each) => each.profile === profile)!
     return (row.falsePositives[counts.indexOf(this.count)]! * CELLS) / RUNS_EACH
@@ -123,7 +123,7 @@ function placeTable(found: Found): Table {
   }
 }
 
-/** Local health in probes spares a good part of the accusations: as published, and not seen where reading takes no time. */
+/** Checks that local health in probes avoids many false positives, as published. The effect disappears if reading takes no time. */
 function fewer(found: Found): Check {
   return {
     what: `LHA-Probe: FP, % of SWIM, ${READING_MS} ms a packet`,

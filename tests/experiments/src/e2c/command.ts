@@ -1,4 +1,4 @@
-/** E2c: what E2 finds, found with the members of memberlist itself. */
+/** E2c: repeats E2 with the real memberlist implementation. */
 import { durationsMs, pausesMs } from '../e2/published.ts'
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
@@ -8,13 +8,13 @@ import { sweep } from '../evidence/sweep.ts'
 import { type Configuration, configurations, type MembersRun, memberlistProgram, run as runOne } from './members.ts'
 import { report } from './report.ts'
 
-/** What is the same in all repetitions. */
+/** The parameters that all repetitions of a cell share. */
 export type Cell = Omit<MembersRun, 'repetition'>
 
 const run2 = job('e2c', runOne)
 const names = Object.keys(configurations) as Configuration[]
 const COUNT = 16
-/** For every commit: where long suspicions cost most, of what is quick to run. */
+/** Cells of the smoke run: among the fast cells, the one in which long suspicions cost most. */
 const smokeGrid = { durationsMs: [16_384], pausesMs: [1024], names: ['SWIM', 'LHA-Suspicion'] as const }
 
 /** `npm run simulate -- e2c [--smoke]`. */

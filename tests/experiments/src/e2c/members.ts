@@ -1,4 +1,4 @@
-/** One Interval run, by whose members it is made. */
+/** One Interval run, with either memberlist or hearsay members. */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { paperTuning, SIZE } from '../e1/run.ts'
@@ -6,35 +6,35 @@ import { type Accusations, type IntervalRun, interval } from '../e2/run.ts'
 import { checkout } from '../evidence/options.ts'
 import { READING_MS } from '../profiles/anomaly.ts'
 
-/** `memberlist`: the pinned library’s own code, 128 members of it on virtual time. `hearsay`: our machine. */
+/** The implementation under test: 128 members of the pinned memberlist library on virtual time, or hearsay's state machine. */
 export type Members = 'memberlist' | 'hearsay'
 
-/** Configurations that an unchanged memberlist can be brought to. Its local health counts otherwise than the paper’s. */
+/** Configurations that unmodified memberlist supports. Its local health score differs from the paper’s. */
 export type Configuration = keyof typeof configurations
 
-/** How memberlist is told. */
+/** The memberlist settings for each configuration. */
 export const configurations = {
   SWIM: { hasLocalHealth: false, hasLongSuspicions: false, hasBuddy: false },
   'LHA-Suspicion': { hasLocalHealth: false, hasLongSuspicions: true, hasBuddy: false },
   faithful: { hasLocalHealth: true, hasLongSuspicions: true, hasBuddy: true },
 } as const
 
-/** What to run. */
+/** Parameters of one run. */
 export interface MembersRun extends Omit<IntervalRun, 'profile' | 'readingMs' | 'bytes'> {
   readonly members: Members
   readonly profile: Configuration
-  /** The program in `tests/interop/bin` that holds memberlist’s members. */
+  /** The program in `tests/interop/bin` that runs the memberlist members. */
   readonly program: string
 }
 
-/** Builds that program if it is not there yet, and names it. Throws without Go. */
+/** Builds the memberlist program if necessary, and returns its location. Throws if Go is not installed. */
 export function memberlistProgram(): string {
   const build = join(checkout(), 'tests', 'interop', 'src', 'differential', 'run.mjs')
   const path = execFileSync(process.execPath, [build, '--binary'], { encoding: 'utf8' }).trim()
   return path.split(/[/\\]/).at(-1)!
 }
 
-/** Runs it. memberlist draws other numbers each time: no two of its runs are the same, and it has no trace. */
+/** Performs one run. memberlist's random numbers are not seeded, so its runs are not reproducible and have no trace. */
 export function run({ members, program, ...options }: MembersRun): Accusations {
   if (members === 'hearsay') return interval(options)
   const { count, durationMs, pauseMs, profile } = options
@@ -46,7 +46,7 @@ export function run({ members, program, ...options }: MembersRun): Accusations {
   const result = execFileSync(join(checkout(), 'tests', 'interop', 'bin', program), ['-test.run', '^TestInterval$'], {
     input: JSON.stringify(settings),
     encoding: 'utf8',
-    // Each run has a core: several of them are made at once.
+    // Limits each run to one core, because several run in parallel.
     env: { ...process.env, GOMAXPROCS: '1' },
   })
   return { ...(JSON.parse(result) as Omit<Accusations, 'trace'>), trace: '' }

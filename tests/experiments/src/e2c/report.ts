@@ -1,4 +1,4 @@
-/** What E2c's page says. */
+/** Builds the report page of E2c. */
 import { figures } from '../e2/published.ts'
 import type { Accusations } from '../e2/run.ts'
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
@@ -14,7 +14,7 @@ import type { Configuration, Members } from './members.ts'
 type Result = CellResult<Cell, Accusations>
 type Load = 'packets' | 'bytes'
 
-/** The page of all cells. */
+/** Builds the page from the results of all cells. */
 export function report(swept: readonly Result[], options: ExperimentOptions): Evidence {
   const found = new Found(swept)
   return {
@@ -65,7 +65,7 @@ class Found {
     return this.runs(members, profile).reduce((sum, run) => sum + run.falsePositives, 0)
   }
 
-  /** Of each member, a second. */
+  /** Load per member and second. */
   rate(load: Load, members: Members, profile: Configuration, durationMs?: number): number {
     const runs = this.runs(members, profile, durationMs)
     return runs.reduce((sum, run) => sum + run[load], 0) / runs.reduce((sum, run) => sum + run.seconds, 0) / 128
@@ -146,13 +146,13 @@ function notes(found: Found): readonly string[] {
   ]
 }
 
-/** What a run differs from the next by: the standard deviation of its load, as a share of that; 24 runs of the smoke cell each. */
+/** Relative standard deviation of the load between runs, measured over 24 runs of the smoke cell. */
 const VARIATION = { packets: 0.034, bytes: 0.014 } as const
 
-/** The bands of E2, around what memberlist does instead of what was published. `repetitions` are those of a single cell. */
+/** Applies the tolerances of E2 around memberlist's results instead of the published ones. `repetitions` is set for a single cell. */
 function checks(found: Found, repetitions: number | undefined): readonly Check[] {
   const others = found.names.filter((name) => name !== 'SWIM')
-  /** A figure that comes from so many loads, memberlist’s included. */
+  /** A figure with its confidence interval. `loads` is the number of measured loads that it derives from, including memberlist’s. */
   const around = (figure: number, load: Load, loads: number): Pick<Check, 'found' | 'interval'> => {
     if (repetitions === undefined) return { found: figure }
     const margin = figure * Z999 * VARIATION[load] * Math.sqrt(loads / repetitions)

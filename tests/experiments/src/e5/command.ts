@@ -1,4 +1,4 @@
-/** E5, detection by size: the time until a crashed member is probed, suspected and given up. */
+/** E5, detection by cluster size: the time until a crashed member is probed, suspected and declared dead. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'
@@ -7,12 +7,12 @@ import { byteCheck, sweep } from '../evidence/sweep.ts'
 import { report } from './report.ts'
 import { type Crashes, crash } from './run.ts'
 
-/** What is the same in all repetitions. */
+/** The parameters that all repetitions of a cell share. */
 export type Cell = Pick<Crashes, 'size' | 'profile' | 'isSynchronous' | 'crashes' | 'isWaitOnly'>
 
 const run5 = job('e5', crash)
 
-/** Crashes in one cluster, and clusters in full and for every commit. */
+/** Crashes per cluster, and the number of clusters in a full run and in a smoke run. */
 interface Plan {
   readonly size: number
   readonly crashes: number
@@ -22,8 +22,8 @@ interface Plan {
 }
 
 /**
- * Dearest first. What a verdict takes is dear in large clusters, since everybody tells everybody: there few crashes go all the
- * way, with 10,000 members none, and the others end with the wait.
+ * Plans, most expensive first. A death is gossiped to all members, which is expensive in large clusters, so few of their crashes
+ * are followed until the member is declared dead, and none at 10,000 members. The other runs end at the first probe.
  */
 const plans: readonly Plan[] = [
   { size: 10_000, crashes: 20, full: 10, smoke: 0, isWaitOnly: true },
@@ -51,7 +51,7 @@ async function experiment(options: ExperimentOptions): Promise<Evidence> {
   const counts = new Map<Cell, number>()
   for (const { size, crashes, full, smoke: few, isWaitOnly = false } of plans) {
     if ((smoke ? few : full) === 0) continue
-    // Of synchronous clusters only the wait is asked, and large ones have other runs for it.
+    // Synchronous clusters measure only the wait for the first probe, and large clusters have separate runs for that.
     for (const [profile, isSynchronous] of kinds)
       if (!isSynchronous || isWaitOnly || size < 100)
         counts.set({ size, profile, isSynchronous, crashes, isWaitOnly }, seedCount(smoke ? few : full, options))

@@ -1,21 +1,21 @@
-/** The time until a crashed member is first probed, for rings of any size. */
+/** Models of the time until a crashed member is first probed, for any cluster size. */
 
-/** Mean number of synchronous periods when each member draws its target anew: e/(e − 1). */
+/** Mean number of synchronous periods when each member picks a random target in every period: e/(e − 1). */
 export const ENDLESS_PERIODS = Math.E / (Math.E - 1)
 
 const STEPS = 20_000
-/** A chance that changes no digit of a sum. */
+/** A probability too small to affect a sum. */
 const NOTHING = 1e-15
 
 /**
- * Mean wait in probe intervals, phases independent. One member's ring visits the target once in a pass of n − 1, in
- * another order each time: from a random instant it has not been there for x passes with probability 1 − x + x³/6. Nobody
- * of n − 1 has: that to the power of n − 1.
+ * Mean wait in probe intervals, with independent phases. Each member probes the target once per pass of n − 1 probes, reshuffled
+ * for each pass. From a random instant, it does not probe the target for x passes with probability 1 − x + x³/6. The probability that
+ * none of the n − 1 members does is that value to the power of n − 1.
  */
 export function meanWait(size: number): number {
   const others = size - 1
   let sum = 0
-  // Beyond that nothing is left to be added up.
+  // The integrand is negligible beyond this bound.
   const far = Math.min(1, 40 / others)
   for (let step = 0; step < STEPS; step++) {
     const x = ((step + 0.5) / STEPS) * far
@@ -31,13 +31,13 @@ export function meanPeriods(size: number): number {
   for (let periods = 1; periods <= others; periods++) {
     const isOpen = silentFor(periods, others) ** others
     sum += isOpen
-    // Each further one adds less than that, by a constant factor.
+    // The remaining terms decrease geometrically.
     if (isOpen < NOTHING) break
   }
   return sum
 }
 
-/** The chance that one member's ring does not come to the target in so many periods, averaged over its place in it. */
+/** Probability that one member does not probe the target for `periods` periods, averaged over its position in the pass. */
 function silentFor(periods: number, pass: number): number {
   let sum = 0
   for (let left = 0; left < pass; left++)
@@ -45,5 +45,5 @@ function silentFor(periods: number, pass: number): number {
   return sum / pass
 }
 
-/** The p99 of an exponential wait: what random targets come to in large clusters. */
+/** The p99 of an exponential wait, which is the limit for random targets in large clusters. */
 export const EXPONENTIAL_P99 = Math.log(100)

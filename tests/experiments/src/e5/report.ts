@@ -1,4 +1,4 @@
-/** What E5's page says. */
+/** Builds the report page of E5. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -16,7 +16,7 @@ type Kind = 'faithful' | 'improved' | 'synchronous'
 
 const BAND = 0.05
 
-/** The page of all cells. */
+/** Builds the page from the results of all cells. */
 export function report(swept: readonly Result[], options: ExperimentOptions, bytes: readonly ByteCheck[]): Evidence {
   const found = new Found(swept)
   return {
@@ -72,7 +72,7 @@ class Found {
       .flatMap(({ results }) => results.flatMap(({ detections }) => detections))
   }
 
-  /** Those that were waited for to the end. */
+  /** Detections that were followed until the member was declared dead. */
   stages(size: number, kind: Kind): readonly Detection[] {
     return this.of(size, kind).filter(({ dead }) => !Number.isNaN(dead))
   }
@@ -81,7 +81,7 @@ class Found {
     return this.of(size, kind).map(({ probe }) => probe)
   }
 
-  /** Ticks until the wait is over; the first one is the next after the crash. */
+  /** Number of ticks until the first probe, counting from the first tick after the crash. */
   periods(size: number): readonly number[] {
     return this.waits(size, 'synchronous').map((wait) => Math.floor(wait) + 1)
   }
@@ -167,7 +167,7 @@ function checks(found: Found, size: number): Check[] {
   ]
 }
 
-/** The wait in parts of its model must not depend on the size. */
+/** Checks that the ratio of the measured wait to the model does not depend on the cluster size. */
 function slopes(found: Found): Check[] {
   const trend = (what: string, values: (size: number) => readonly number[], model: (size: number) => number): Check => {
     const points = found.sizes.flatMap((size) => {

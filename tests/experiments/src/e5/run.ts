@@ -1,32 +1,32 @@
-/** Crashes in one cluster, and who notices when. */
+/** Crashes members of one cluster, and measures the detection times. */
 import { lan } from '@hearsay/membership'
 import type { Observer, SimNode } from '@hearsay/simulator'
 import { formed } from '../profiles/formed.ts'
 import type { ProfileName } from '../profiles/profile.ts'
 import { seedOf } from '../statistics/random.ts'
 
-/** What to run. */
+/** Parameters of one run. */
 export interface Crashes {
   readonly size: number
   readonly profile: ProfileName
   readonly isSynchronous: boolean
-  /** Members that crash one after the other. */
+  /** Number of members that crash in sequence. */
   readonly crashes: number
-  /** Gossip takes no ticks of its own, and the run ends with the wait: what comes later is dear in large clusters. */
+  /** Disables periodic gossip and ends the run at the first probes, because the later stages are expensive in large clusters. */
   readonly isWaitOnly: boolean
   readonly repetition: number
   readonly bytes?: boolean
 }
 
-/** One crash, in probe intervals after it; `NaN` for what was not waited for. */
+/** Detection times of one crash, in probe intervals. Stages that the run did not wait for are `NaN`. */
 export interface Detection {
-  /** The first ping that gets no answer. */
+  /** Time of the first unanswered ping. */
   readonly probe: number
   readonly suspect: number
   readonly dead: number
 }
 
-/** All of one cluster. */
+/** The detections in one cluster. */
 export interface Detections {
   readonly detections: readonly Detection[]
   readonly trace: string
@@ -34,14 +34,14 @@ export interface Detections {
 
 /** The probe interval. */
 const INTERVAL_MS = 1000
-/** Loops run for a while before the first crash. */
+/** Warm-up time before the first crash. */
 const START_MS = 3000
-/** Mean time from one crash to the next. Short in large clusters: what the first ones lead to is dear, and changes no wait. */
+/** Mean time between crashes. Short in large clusters, where the gossip about earlier crashes is expensive and does not affect the wait. */
 const gapMs = (size: number): number => Math.max(20, Math.min(1000, 2e5 / size))
-/** The longest that a detection may take; α·log10(n) is 16 s at 10,000. */
+/** Time limit for a detection. α·log10(n) is 16 s at 10,000 members. */
 const LIMIT_MS = 120_000
 
-/** Lets random members crash. */
+/** Crashes random members, and returns the detection times. */
 export function crash(options: Crashes): Detections {
   const { size, profile, isSynchronous, crashes, isWaitOnly, repetition, bytes = false } = options
   const tuning = isWaitOnly ? { ...lan, gossip: { ...lan.gossip, intervalMs: 0 } } : lan
@@ -75,7 +75,7 @@ interface Record {
   dead: number
 }
 
-/** Notes the first of everything about those that crashed. */
+/** Records the first probe, suspicion and failure declaration of each crashed member. */
 class Watch implements Observer {
   readonly #records = new Map<string, Record>()
   readonly #isWaitOnly: boolean

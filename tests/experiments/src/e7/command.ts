@@ -1,4 +1,4 @@
-/** E7 Dissemination: how soon one update is everywhere, against size and loss. */
+/** E7 Dissemination: the time until one update reaches all members, by cluster size and packet loss. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'
@@ -7,12 +7,12 @@ import { byteCheck, sweep } from '../evidence/sweep.ts'
 import { report } from './report.ts'
 import { type Dissemination, disseminate } from './run.ts'
 
-/** What is the same in all repetitions. */
+/** The parameters that all repetitions of a cell share. */
 export type Cell = Pick<Dissemination, 'size' | 'profile' | 'loss' | 'isGossipOnly'>
 
 const run7 = job('e7', disseminate)
 
-/** Seeds by size: in full, and for every commit. */
+/** Number of seeds by cluster size, for a full run and a smoke run. */
 const seeds: Readonly<Record<number, readonly [full: number, smoke: number]>> = {
   10000: [10, 0],
   1000: [50, 1],

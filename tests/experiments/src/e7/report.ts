@@ -1,4 +1,4 @@
-/** What E7's page says. */
+/** Builds the report page of E7. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -16,7 +16,7 @@ type Figure = 'p50' | 'p99' | 'last'
 
 const BAND = 0.1
 
-/** The page of all cells. */
+/** Builds the page from the results of all cells. */
 export function report(swept: readonly Result[], options: ExperimentOptions, bytes: readonly ByteCheck[]): Evidence {
   const found = new Found(swept)
   return {
@@ -48,7 +48,7 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
   }
 }
 
-/** Results by what was asked. */
+/** Looks up results by cell parameters. */
 class Found {
   readonly swept: readonly Result[]
   readonly sizes: readonly number[]

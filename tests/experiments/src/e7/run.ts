@@ -1,4 +1,4 @@
-/** One update in one cluster. */
+/** Measures the dissemination of one update in one cluster. */
 import { lan } from '@hearsay/membership'
 import type { Observer, SimNode } from '@hearsay/simulator'
 import { formed } from '../profiles/formed.ts'
@@ -6,41 +6,41 @@ import type { ProfileName } from '../profiles/profile.ts'
 import { seedOf } from '../statistics/random.ts'
 import { percentileOfSorted } from '../statistics/summary.ts'
 
-/** What to run. */
+/** Parameters of one run. */
 export interface Dissemination {
   readonly size: number
   readonly profile: ProfileName
-  /** Share of packets lost, from the update on. */
+  /** Packet loss rate, applied from the time of the update. */
   readonly loss: number
   readonly repetition: number
-  /** No member probes: everything is spread by gossip ticks alone. */
+  /** Disables probes, so that only periodic gossip spreads the update. */
   readonly isGossipOnly?: boolean
   readonly bytes?: boolean
 }
 
-/** When it was where. Times in seconds after the update. */
+/** Results of one run. Times are in seconds after the update. */
 export interface Spread {
   readonly p50: number
   readonly p99: number
   readonly last: number
-  /** Members that did not hear of it. */
+  /** Number of members that did not receive the update. */
   readonly missed: number
-  /** Sent for each member, until all was quiet. */
+  /** Copies sent per member until gossip ceased. */
   readonly copies: number
   readonly trace: string
-  /** When each member heard of it, in order; every so manieth of them. */
+  /** Sorted arrival times of the update, downsampled. */
   readonly curve: readonly number[]
 }
 
-/** Anything up to this after the phases are spread: the update falls anywhere between ticks. */
+/** Maximum random delay of the update after the phases are spread, so that it can fall anywhere between ticks. */
 const START_MS = 2000
-/** Who has not heard of it by then missed it; the next push/pull comes later. */
+/** Time after which a member counts as having missed the update. The next push/pull comes later. */
 const LIMIT_MS = 15_000
-/** Every transmit limit is reached by then. */
+/** Time within which every member reaches its retransmit limit. */
 const QUIET_MS = 3000
 const CURVE_POINTS = 50
 
-/** Lets one member change its metadata, and watches. */
+/** Changes the metadata of one member, and measures how the update spreads. */
 export function disseminate({
   size,
   profile,
@@ -75,13 +75,13 @@ export function disseminate({
   }
 }
 
-/** When a share of the others had it. */
+/** Time at which a fraction `share` of the other members had received the update. */
 const reached = (times: readonly number[], size: number, share: number): number =>
   times.length === size - 1
     ? percentileOfSorted(times, share)
     : (times[Math.ceil(share * (size - 1)) - 1] ?? times.at(-1)!)
 
-/** Notes who hears of the update when, and every copy that is sent. */
+/** Records when each member receives the update, and counts the copies sent. */
 class Watch implements Observer {
   readonly times: number[] = []
   copies = 0

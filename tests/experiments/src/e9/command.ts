@@ -1,4 +1,4 @@
-/** E9 Mass join: a thousand processes at one seed. */
+/** E9 Mass join: a thousand processes join through one seed. */
 import { runExperiment } from '../evidence/experiment.ts'
 import { type ExperimentOptions, seedCount } from '../evidence/options.ts'
 import type { Evidence } from '../evidence/page.ts'
@@ -7,12 +7,12 @@ import { byteCheck, sweep } from '../evidence/sweep.ts'
 import { report } from './report.ts'
 import { type MassJoin, massJoin } from './run.ts'
 
-/** What is the same in all repetitions. */
+/** The parameters that all repetitions of a cell share. */
 export type Cell = Pick<MassJoin, 'size' | 'profile' | 'spreadMs'>
 
 const run9 = job('e9', massJoin)
 
-/** Seeds by size: in full, and for every commit. */
+/** Number of seeds by cluster size, for a full run and a smoke run. */
 const seeds: Readonly<Record<number, readonly [full: number, smoke: number]>> = {
   1000: [4, 0],
   500: [5, 0],

@@ -7,10 +7,10 @@ export const figure5 = [
   { size: 2000, zookeeper: 165.3, memberlist: 97.6, half: 7.7, rapid: 53.5, model: 97.0 },
 ] as const
 
-/** Different view sizes that were seen at N = 1000. */
+/** Number of distinct cluster sizes that members reported at N = 1000. */
 export const table1 = { memberlist: 901, rapid: 4 }
 
-/** Seconds, for ours: at once, and spread over 5 s. */
+/** hearsay's targets in seconds, for joins that are nearly simultaneous and for joins spread over 5 s. */
 export const targets = { 500: 6, 5000: 9 } as const
 
 /** Every node must receive N·66 bytes, and pairwise exchange needs ⌈log2 N⌉ rounds, a few a second: 2 to 4 s at 1000. */

@@ -1,4 +1,4 @@
-/** What E9's page says. */
+/** Builds the report page of E9. */
 import { commandOf, type ExperimentOptions } from '../evidence/options.ts'
 import type { ByteCheck, Evidence, Table } from '../evidence/page.ts'
 import { plot } from '../evidence/plot.ts'
@@ -15,7 +15,7 @@ type Result = CellResult<Cell, JoinResult>
 
 const BAND = 0.25
 
-/** The page of all cells. */
+/** Builds the page from the results of all cells. */
 export function report(swept: readonly Result[], options: ExperimentOptions, bytes: readonly ByteCheck[]): Evidence {
   return {
     id: 'e9',

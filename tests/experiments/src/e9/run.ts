@@ -4,7 +4,7 @@ import { Cluster, type Observer } from '@hearsay/simulator'
 import { type ProfileName, profiles, tuningOf } from '../profiles/profile.ts'
 import { seedOf } from '../statistics/random.ts'
 
-/** What to run. */
+/** Parameters of one run. */
 export interface MassJoin {
   readonly size: number
   readonly profile: ProfileName
@@ -14,19 +14,19 @@ export interface MassJoin {
   readonly bytes?: boolean
 }
 
-/** How it went. Seconds after the joiners began to start. */
+/** Results of one run. Times are in seconds after the first joiners started. */
 export interface JoinResult {
-  /** All see all; `undefined` when not within the limit. */
+  /** Time until membership converged, or `undefined` if the time limit was reached first. */
   readonly complete: number | undefined
-  /** When 50, 90, 99 and 99.9 % of the (observer, member) pairs were there; `undefined` likewise. */
+  /** Times at which 50, 90, 99 and 99.9 % of the (observer, member) pairs were known, or `undefined` if not within the limit. */
   readonly pairs: readonly (number | undefined)[]
-  /** Different sizes that members saw, looking once a second. */
+  /** Number of distinct cluster sizes that members saw, sampled once per second. */
   readonly sizes: number
-  /** Packets’ bytes sent until complete, for each member, and by the seed. */
+  /** Packet bytes sent until convergence, per member and by the seed. */
   readonly bytesEach: number
   readonly seedPackets: number
   readonly streams: number
-  /** Most items that waited in one member’s queue, looking once a second. */
+  /** Peak length of any member’s broadcast queue, sampled once per second. */
   readonly peakQueue: number
   /** [seconds, share of pairs], four times a second. */
   readonly curve: readonly (readonly [number, number])[]
@@ -34,12 +34,12 @@ export interface JoinResult {
 }
 
 const LEAD_MS = 10_000
-/** One scaled push/pull of everybody, and more. */
+/** Time limit, longer than the scaled push/pull interval. */
 const LIMIT_MS = 400_000
 const LOOK_MS = 250
 export const pairShares = [0.5, 0.9, 0.99, 0.999]
 
-/** A seed; ten seconds later everybody else. */
+/** Starts the seed, and all other members ten seconds later. */
 export function massJoin({ size, profile, spreadMs, repetition, bytes = false }: MassJoin): JoinResult {
   const { policy, research } = profiles[profile]
   const cluster = new Cluster({
@@ -71,7 +71,7 @@ export function massJoin({ size, profile, spreadMs, repetition, bytes = false }:
   }
 }
 
-/** Counts who knows how many. */
+/** Counts the members that each member knows. */
 class Watch implements Observer {
   readonly sizes = new Set<number>()
   readonly curve: (readonly [number, number])[] = []
@@ -97,7 +97,7 @@ class Watch implements Observer {
     return pairShares.map((share) => this.curve.find(([, at]) => at >= share)?.[0])
   }
 
-  /** Now, and again and again. */
+  /** Takes a sample now, and schedules the next. */
   look(): void {
     const { world, nodes } = this.#cluster
     this.curve.push([(world.now - LEAD_MS) / 1000, this.#pairs / this.#size ** 2])
@@ -122,7 +122,7 @@ class Watch implements Observer {
       if (type === 'join' || type === 'fail' || type === 'leave')
         return this.#count(node.index, node.machine.memberCount())
     }
-    // The member itself is no event.
+    // A member gets no join event for itself.
     if (this.#known[node.index] === undefined) this.#count(node.index, 1)
   }
 

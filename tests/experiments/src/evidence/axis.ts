@@ -1,20 +1,20 @@
-/** One axis of a plot: where a value goes, and which values are written at it. */
+/** One axis of a plot: its scale and tick values. */
 import { figure } from './table.ts'
 
-/** What an axis shows. Ends that are not given are taken from the values. */
+/** Options of an axis. Omitted bounds are derived from the values. */
 export interface AxisOptions {
   readonly label: string
-  /** Values at or below 0 have no place on it then. */
+  /** Uses a logarithmic scale, on which values at or below 0 cannot be plotted. */
   readonly logarithmic?: boolean
   readonly min?: number
   readonly max?: number
 }
 
-/** An axis laid out between two ends of the picture. */
+/** An axis mapped to image coordinates. */
 export interface Axis {
   readonly label: string
   readonly ticks: readonly { readonly at: number; readonly label: string }[]
-  /** `NaN` for a value that has no place. */
+  /** Returns the coordinate of a value, or `NaN` if it cannot be plotted. */
   place(value: number): number
 }
 
@@ -33,7 +33,7 @@ export function axis(options: AxisOptions, values: readonly number[], from: numb
   return { label, place, ticks: marked.map((value) => ({ at: place(value), label: tickText(value) })) }
 }
 
-/** 1, 2 and 5 of each power of ten, or the powers alone when there are many. */
+/** Logarithmic ticks: 1, 2 and 5 times each power of ten, or only the powers if the range is wide. */
 function decades(low: number, high: number): number[] {
   const found: number[] = []
   const digits = Math.log10(high / low) > 4 ? [1] : [1, 2, 5]
@@ -42,7 +42,7 @@ function decades(low: number, high: number): number[] {
   return found.filter((value) => value >= low * 0.999 && value <= high * 1.001)
 }
 
-/** Four to ten round values. */
+/** Linear ticks: four to ten round values. */
 function steps(low: number, high: number): number[] {
   const raw = (high - low) / 6
   const power = 10 ** Math.floor(Math.log10(raw))

@@ -1,7 +1,7 @@
-/** Which sources run. */
+/** Identifies the version of the sources that an experiment runs. */
 import { execFileSync } from 'node:child_process'
 
-/** What the runs of experiments are made of: not how they are counted, judged and told. */
+/** Sources that affect the runs of experiments, excluding statistics, checks and reports. */
 const machinery = [
   ...['encoding', 'wire', 'transport', 'membership', 'simulator'].map((name) => `packages/${name}/src`),
   'tests/experiments/src/profiles',
@@ -12,17 +12,17 @@ const machinery = [
   ':(exclude,glob)tests/experiments/src/*/report.ts',
 ]
 
-/** What only some experiments run besides. */
+/** Additional sources of individual experiments. */
 const besides: { readonly [id: string]: readonly string[] } = {
   e14: ['packages/kv/src', 'packages/ring/src'],
 }
 
-/** Where the sources are that an experiment runs, as git takes it. */
+/** Returns the git pathspecs of the sources that an experiment runs. */
 export const sourcesOf = (id: string): readonly string[] => [...machinery, ...(besides[id] ?? [])]
 
 /**
- * The last commit that changed what an experiment runs, with `+` when something of that is not committed; `unknown` outside of a
- * checkout. The same one gives the same traces.
+ * Returns the last commit that changed an experiment's sources, with `+` if they have uncommitted changes, or `unknown` outside a
+ * checkout. The same commit produces the same traces.
  */
 export function machineryCommit(id: string): string {
   const git = (...args: readonly string[]): string =>

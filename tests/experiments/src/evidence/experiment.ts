@@ -1,10 +1,10 @@
-/** From a command line to a page and an exit status. */
+/** Runs an experiment from its command line, writes its page and returns an exit status. */
 import { type ExperimentOptions, readOptions } from './options.ts'
 import { type Evidence, holds, writeEvidence } from './page.ts'
 import { figure } from './table.ts'
 import { range, standing } from './verdict.ts'
 
-/** Runs an experiment: 0 when every band holds, 1 when one does not or bytes give another trace. */
+/** Runs an experiment. Returns 0 if all figures are within tolerance, and 1 if one is not or if encoding messages changes a trace. */
 export async function runExperiment(
   args: readonly string[],
   experiment: (options: ExperimentOptions) => Promise<Evidence>,

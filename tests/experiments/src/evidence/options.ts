@@ -1,4 +1,4 @@
-/** What every experiment's command line understands. */
+/** Command-line options that all experiments share. */
 import { existsSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -6,15 +6,15 @@ import { UsageError } from '../command-line/usage-error.ts'
 
 /** How an experiment is run. */
 export interface ExperimentOptions {
-  /** A size for every commit: same cells where possible, fewer seeds. */
+  /** Runs a reduced size for CI: the same cells where possible, with fewer seeds. */
   readonly smoke: boolean
-  /** Part of the experiment's own number of seeds; 1 is the experiment as planned. */
+  /** Multiplier for the experiment's number of seeds. 1 is the full experiment. */
   readonly share: number
-  /** Processes; 0 runs everything in this one. Default: as many as there are cores, at most 4. */
+  /** Number of worker processes; 0 runs everything in this process. Default: the number of cores, at most 4. */
   readonly workers: number
-  /** Takes pages and plots: `docs/reference/evidence` for whole runs only, else where single runs go. */
+  /** Folder for pages and plots: `docs/reference/evidence` for full runs, otherwise the same as `runs`. */
   readonly pages: string
-  /** Takes the lines of single runs. */
+  /** Folder for the logs of individual runs. */
   readonly runs: string
 }
 
@@ -35,7 +35,7 @@ export function readOptions(args: readonly string[]): ExperimentOptions {
   const root = checkout()
   const out = join(root, 'tests', 'experiments', 'out')
   const runs = smoke ? join(out, 'smoke') : out
-  // What is published is never replaced by less.
+  // A partial run must never overwrite the published page.
   const isWhole = !smoke && share >= 1
   return {
     smoke,
@@ -53,15 +53,15 @@ function number(flag: string, text: string | undefined, wanted: string, isGood: 
   return value
 }
 
-/** How many seeds to run of a planned number: at least one. */
+/** Scales a planned number of seeds by `--share`, to at least one. */
 export const seedCount = (planned: number, { share }: ExperimentOptions): number =>
   Math.max(1, Math.round(planned * share))
 
-/** The command that does the same again. */
+/** Returns the command that reproduces the experiment. */
 export const commandOf = (id: string, { smoke, share }: ExperimentOptions): string =>
   `npm run simulate -- ${id}${smoke ? ' --smoke' : ''}${share === 1 ? '' : ` --share ${share}`}`
 
-/** The folder of the checkout, from a source file as from what is built of it. */
+/** Returns the root of the checkout, whether called from source or from a bundle. */
 export function checkout(): string {
   let folder = import.meta.dirname
   while (!existsSync(join(folder, 'pnpm-workspace.yaml'))) {

@@ -1,4 +1,4 @@
-/** An experiment's page: what was asked, with what, what came out, how it is judged, and how to do it again. */
+/** Renders an experiment's page: its purpose, parameters, results, checks, and the command that reproduces it. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { machineryCommit } from './commit.ts'
@@ -8,18 +8,18 @@ import { allHold, type Check, range, standing } from './verdict.ts'
 
 /** One experiment's result. Nothing in it may depend on the machine or the day. */
 export interface Evidence {
-  /** `e7`: the name of the files. */
+  /** Base name of the files, such as `e7`. */
   readonly id: string
   readonly title: string
   /** What is measured and how, in Markdown. */
   readonly about: string
-  /** How to make it again. */
+  /** The command that reproduces the result. */
   readonly command: string
-  /** What was fixed, and seeds. */
+  /** Fixed parameters and seeds. */
   readonly parameters: readonly (readonly [name: string, value: string])[]
   readonly tables: readonly Table[]
   readonly plots: readonly { readonly name: string; readonly caption: string; readonly svg: string }[]
-  /** Bands of faithful profiles. */
+  /** Tolerance checks for the profiles that reproduce memberlist or a paper. */
   readonly checks: readonly Check[]
   /** Key figures of hearsay. The command prints them with their targets; the page has only the figures. */
   readonly targets: readonly {
@@ -28,13 +28,13 @@ export interface Evidence {
     readonly target: string
     readonly met: boolean
   }[]
-  /** Reasoning: what explains a difference. Paragraphs of Markdown. */
+  /** Markdown paragraphs that explain differences from the reference figures. */
   readonly notes: readonly string[]
   /** Digests over the traces of all runs of a cell. */
   readonly traces: readonly (readonly [cell: string, digest: string])[]
-  /** What the digests are over, where it is not traces. */
+  /** Description of the data that the digests cover, if it is not traces. */
   readonly tracesOf?: string
-  /** Cells run again with every message encoded, and what came of it. */
+  /** Results of the cells that were run again with every message encoded. */
   readonly bytes?: readonly ByteCheck[]
 }
 
@@ -46,14 +46,14 @@ export interface Table {
   readonly note?: string
 }
 
-/** One run with messages by reference and the same with every message as bytes. */
+/** Compares a run that passes messages by reference with the same run using encoded messages. */
 export interface ByteCheck {
   readonly cell: string
   readonly byReference: string
   readonly asBytes: string
 }
 
-/** Whether every band holds and bytes made no difference. */
+/** Whether all figures are within tolerance, and encoding messages changed no trace. */
 export const holds = ({ checks, bytes = [] }: Evidence): boolean =>
   allHold(checks) && bytes.every(({ byReference, asBytes }) => byReference === asBytes)
 
@@ -62,7 +62,7 @@ const BANDS =
 
 const TRACES_OF = 'Each digest is the SHA-256 of the trace hashes of one configuration’s runs, in seed order.'
 
-/** Writes `<id>.md` and its plots into a folder, and renews the folder's list. */
+/** Writes `<id>.md` and its plots into a folder, and regenerates the folder's index. */
 export function writeEvidence(folder: string, evidence: Evidence): void {
   mkdirSync(folder, { recursive: true })
   for (const { name, svg } of evidence.plots) writeFileSync(join(folder, `${evidence.id}-${name}.svg`), svg)
@@ -101,7 +101,7 @@ function page(evidence: Evidence): string {
   ])
 }
 
-/** One line, which the list repeats. */
+/** Returns the one-line summary, which the index repeats. */
 function summary(evidence: Evidence): string {
   const { checks, bytes = [] } = evidence
   const parts: string[] = []

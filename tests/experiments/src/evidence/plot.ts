@@ -1,15 +1,15 @@
 /** Plots as SVG text: lines, points, steps and models over linear or logarithmic axes. Readable on light and dark pages. */
 import { type Axis, type AxisOptions, axis } from './axis.ts'
 
-/** One thing drawn. `points` in ascending order of x for anything but points. */
+/** One data series. `points` must be in ascending order of x, unless the style is `points`. */
 export interface Series {
   readonly name: string
   readonly points: readonly (readonly [x: number, y: number])[]
-  /** `line` (default) joins, `points` does not, `step` goes up at each point, `model` is dashed. */
+  /** `line` (default) connects the points, `points` does not, `step` draws a step function, and `model` is dashed. */
   readonly style?: 'line' | 'points' | 'step' | 'model'
 }
 
-/** What a plot shows. */
+/** The title, axes and series of a plot. */
 export interface PlotOptions {
   readonly title: string
   readonly x: AxisOptions
@@ -20,10 +20,10 @@ export interface PlotOptions {
 const WIDTH = 760
 const HEIGHT = 440
 const frame = { left: 70, right: 740, top: 40, bottom: 330 }
-/** Told apart by people who see few colours, too (Okabe and Ito). */
+/** A palette that is safe for colour-blind readers (Okabe and Ito). */
 const colours = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9', '#000000', '#7f7f7f']
 
-/** Draws it. */
+/** Renders a plot as SVG. */
 export function plot({ title, x, y, series }: PlotOptions): string {
   const all = series.flatMap(({ points }) => points)
   const across = axis(
@@ -87,7 +87,7 @@ function draw({ points, style = 'line' }: Series, colour: string, across: Axis, 
   return `<path d="${path}" fill="none" stroke="${colour}" stroke-width="1.7"${dashes}/>${dots.join('')}`
 }
 
-/** Three to a row below the plot. */
+/** Renders the legend below the plot, with three entries per row. */
 function legend(series: readonly Series[]): string[] {
   return series.map(({ name, style = 'line' }, index) => {
     const x = frame.left + (index % 3) * 225

@@ -1,6 +1,6 @@
 /**
- * Runs over seeds in a few processes. An experiment names its job when it is loaded; a worker is the same file, loaded
- * again, waiting for parameters. Which process does a run makes no difference: a run is a function of its parameters.
+ * A process pool for experiments. An experiment registers its job at load time, and each worker loads the same file and waits for
+ * parameters. A run is a pure function of its parameters, so the choice of process does not matter.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -12,13 +12,13 @@ const WORKER = 'HEARSAY_EXPERIMENT_WORKER'
 type AnyJob = (parameters: never) => unknown
 const jobs = new Map<string, AnyJob>()
 
-/** A run that any process can do. */
+/** A job that any worker process can run. */
 export interface Job<Parameters, Result> {
   readonly name: string
   readonly run: (parameters: Parameters) => Result
 }
 
-/** Names a job. Parameters and results must survive a structured clone. */
+/** Registers a job by name. Parameters and results must survive a structured clone. */
 export function job<Parameters, Result>(
   name: string,
   run: (parameters: Parameters) => Result,
@@ -27,7 +27,9 @@ export function job<Parameters, Result>(
   return { name, run }
 }
 
-/** Does a job for all of these, results in their order. `workers` 0: in this process. `done` is told of each as it ends. */
+/**
+ * Runs a job for each parameter set, and returns the results in order. With 0 `workers` it runs in-process. Calls `done` after each run.
+ */
 export async function runAll<Parameters, Result>(
   { name, run }: Job<Parameters, Result>,
   all: readonly Parameters[],
@@ -63,7 +65,7 @@ interface Task {
   readonly parameters: unknown
 }
 
-/** One worker, from its start until nothing is left to do. */
+/** Starts one worker, and feeds it until no work is left. */
 function lead(
   name: string,
   next: () => Task | undefined,

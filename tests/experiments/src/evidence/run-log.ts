@@ -1,4 +1,4 @@
-/** One JSON line for each run, in a file of the experiment, and digests over the traces of many. */
+/** Logs one JSON line per run to the experiment's file, and computes digests of traces. */
 import { createHash } from 'node:crypto'
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,12 +13,12 @@ export class RunLog {
     writeFileSync(this.#path, '')
   }
 
-  /** Parameters, seed, metrics and trace hash of one run. */
+  /** Appends the parameters, seed, metrics and trace hash of one run. */
   add(run: object): void {
     appendFileSync(this.#path, `${JSON.stringify(run)}\n`)
   }
 }
 
-/** 16 hex digits for many trace hashes, in their order. */
+/** Returns an order-dependent digest of trace hashes, as 16 hex digits. */
 export const digest = (hashes: readonly string[]): string =>
   createHash('sha256').update(hashes.join('\n')).digest('hex').slice(0, 16)

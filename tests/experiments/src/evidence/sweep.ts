@@ -6,13 +6,13 @@ import type { ByteCheck } from './page.ts'
 import { type Job, runAll } from './pool.ts'
 import { digest, RunLog } from './run-log.ts'
 
-/** One cell and what its runs gave, in the order of repetitions. */
+/** One cell and the results of its runs, in the order of repetitions. */
 export interface CellResult<Cell, Result> {
   readonly cell: Cell
   readonly results: readonly Result[]
 }
 
-/** What every run gives beside its figures. */
+/** The field that every result has in addition to its measurements. */
 export interface Traced {
   /** Hash of the run's trace. */
   readonly trace: string
@@ -21,8 +21,8 @@ export interface Traced {
 const PROGRESS_INTERVAL_MS = 15_000
 
 /**
- * Runs all repetitions of all cells, dearest cells first in the list, and logs each run as a line of `<id>.jsonl`. In full,
- * what was done at the same commit is not done again.
+ * Runs all repetitions of all cells, and logs each run as a line of `<id>.jsonl`. List the most expensive cells first. A full run
+ * reuses results that were cached at the same commit.
  */
 export async function sweep<Cell extends object, Result extends Traced>(
   id: string,
@@ -71,14 +71,14 @@ export async function sweep<Cell extends object, Result extends Traced>(
   })
 }
 
-/** The traces of a sweep for its page. */
+/** Returns the trace digest of each cell, for the page. */
 export const traceDigests = <Cell>(
   swept: readonly CellResult<Cell, Traced>[],
   name: (cell: Cell) => string,
 ): readonly (readonly [string, string])[] =>
   swept.map(({ cell, results }) => [name(cell), digest(results.map(({ trace }) => trace))] as const)
 
-/** Runs one cell by reference and as bytes. */
+/** Runs one cell twice: with messages passed by reference, and with encoded messages. */
 export async function byteCheck<Parameters extends object>(
   name: string,
   run: Job<Parameters & { readonly bytes?: boolean }, Traced>,
@@ -90,7 +90,7 @@ export async function byteCheck<Parameters extends object>(
       { ...parameters, bytes: false },
       { ...parameters, bytes: true },
     ],
-    // Two short runs: not worth two processes.
+    // Two short runs do not justify starting workers.
     0,
   )
   return { cell: name, byReference: byReference!.trace, asBytes: asBytes!.trace }

@@ -1,12 +1,12 @@
 /** Tables in Markdown. */
 
-/** What may stand in a cell. A missing figure is a dash. */
+/** The content of a table cell. A missing value is rendered as a dash. */
 export type Cell = string | number | undefined
 
-/** A heading and how its column is aligned. Default: right, as figures are. */
+/** A column heading and its alignment. Default: right-aligned, for numbers. */
 export type Column = string | { readonly heading: string; readonly align: 'left' | 'right' }
 
-/** A table; every row has as many cells as there are columns. */
+/** Renders a table. Every row must have one cell per column. */
 export function table(columns: readonly Column[], rows: readonly (readonly Cell[])[]): string {
   const headings = columns.map((column) => (typeof column === 'string' ? column : column.heading))
   const left = columns.map((column) => typeof column !== 'string' && column.align === 'left')
@@ -18,7 +18,7 @@ export function table(columns: readonly Column[], rows: readonly (readonly Cell[
   return [line(texts[0]!), line(rule), ...texts.slice(1).map(line)].join('\n')
 }
 
-/** A figure with so many significant digits, never in powers of ten where that can be helped. */
+/** Formats a number with `digits` significant digits, avoiding exponent notation where possible. */
 export function figure(value: number, digits = 3): string {
   if (!Number.isFinite(value)) return '–'
   if (value === 0) return '0'
@@ -28,7 +28,7 @@ export function figure(value: number, digits = 3): string {
   return value.toFixed(Math.min(decimals, 8))
 }
 
-/** Counts with thousands set apart. */
+/** Formats an integer with thousands separators. */
 export const grouped = (value: number): string => Math.round(value).toLocaleString('en-US')
 
 function cellText(cell: Cell): string {

@@ -1,22 +1,22 @@
-/** Whether a figure is where it must be. */
+/** Checks measured figures against their tolerance bands. */
 import { figure } from './table.ts'
 
-/** One figure of a faithful profile held against a published or computed one. */
+/** Compares one figure of a faithful profile with a published or computed value. */
 export interface Check {
   readonly what: string
   readonly found: number
-  /** The sample's own uncertainty, 99.9 %; without it the figure itself must lie in the band. */
+  /** The sample's 99.9 % confidence interval. Without one, the figure itself must lie in the band. */
   readonly interval?: { readonly low: number; readonly high: number }
   readonly low: number
   readonly high: number
 }
 
-/** Within the band; or outside of it by no more than the size of the sample explains; or not. */
+/** The outcome of a check: inside the band, outside by no more than the sampling error, or outside. */
 export type Standing = 'inside' | 'within its interval' | 'OUTSIDE'
 
 /**
- * A figure holds unless its whole 99.9 % interval lies outside of the band: a small sample widens the band by that alone.
- * Not 95 %: there are some hundred checks, and none may fail by chance when a change of the machine draws other numbers.
+ * A figure passes unless its whole 99.9 % confidence interval lies outside the band, which allows for small samples.
+ * 95 % would be too narrow: there are hundreds of checks, and none should fail by chance when a change alters the random sequence.
  */
 export function standing({ found, interval, low, high }: Check): Standing {
   if (found >= low && found <= high) return 'inside'
@@ -24,13 +24,13 @@ export function standing({ found, interval, low, high }: Check): Standing {
   return 'OUTSIDE'
 }
 
-/** Whether none is outside. */
+/** Whether all checks pass. */
 export const allHold = (checks: readonly Check[]): boolean => checks.every((check) => standing(check) !== 'OUTSIDE')
 
-/** What must not be above (or below) a target, for ours: reported, never a reason to fail. */
+/** Compares a figure of hearsay with its target. A missed target is reported, but does not fail the experiment. */
 export const reaches = (found: number, limit: number, comparison: 'atMost' | 'atLeast' = 'atMost'): string =>
   (comparison === 'atMost' ? found <= limit : found >= limit) ? 'reached' : 'missed'
 
-/** `low – high` in three digits. */
+/** Formats an interval as `low – high`, with three significant digits. */
 export const range = ({ low, high }: { readonly low: number; readonly high: number }): string =>
   `${figure(low)} – ${figure(high)}`

@@ -1,4 +1,4 @@
-/** What a case of the stores must look like. */
+/** Schema of a case of the store simulation. */
 import { among, atLeast, type Form, flag, whole } from '../command-line/form.ts'
 import { planField } from '../command-line/plan-form.ts'
 import type { KvCase } from './case.ts'

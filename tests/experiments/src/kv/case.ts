@@ -1,4 +1,4 @@
-/** One run of stores, drawn from its seed: plain data, so that it can be printed and run again. */
+/** Generates a case of the store simulation from a seed. A case is plain data, so that it can be printed and replayed. */
 import { lan, local, type Tuning } from '@hearsay/membership'
 import {
   disseminationBoundMs,
@@ -14,56 +14,56 @@ import {
 export interface KvCase {
   readonly seed: number
   readonly nodes: number
-  /** All know each other at the start; or else they join one after the other. */
+  /** Whether the cluster starts fully joined. Otherwise members join in sequence. */
   readonly formed: boolean
-  /** Members send the very bytes of production. */
+  /** Whether messages are encoded in the production wire format. */
   readonly bytes: boolean
   readonly preset: 'lan' | 'local'
-  /** Without it, changes travel with probes, and by push/pull. */
+  /** Whether periodic gossip is enabled. Otherwise changes spread only with probes and by push/pull. */
   readonly gossips: boolean
   readonly pushPullMs: number
-  /** How long removed entries, and deleted keys, are remembered. */
+  /** Retention time of tombstones and deleted keys. */
   readonly keptMs: number
-  /** Wall clocks are wrong by up to so much, each by its own. */
+  /** Maximum offset of each member's wall clock. */
   readonly skewMs: number
-  /** Between two snapshots of a store. */
+  /** Interval between snapshots of a store. */
   readonly snapshotMs: number
-  /** Share of the restarts that find the last snapshot; the others begin with nothing. */
+  /** Fraction of restarts that restore the last snapshot. The others start with an empty store. */
   readonly restored: number
   /** See `KvStoreOptions`. */
   readonly inboxPairsPerKey: number
   readonly mergeSliceMs: number
   /** Share of the members whose stores have connections to each other. */
   readonly connected: number
-  /** Edits while things go wrong, and when all is well again. */
+  /** Number of edits during the faults, and after recovery. */
   readonly edits: number
   readonly calmEdits: number
   readonly plan: FaultPlan
 }
 
-/** What cases are drawn from. */
+/** Options for generating cases. */
 export interface KvCaseOptions {
-  /** Members at most, of those that are there from the beginning. */
+  /** Maximum number of initial members. */
   readonly maxNodes: number
 }
 
-/** When everybody has joined, of a cluster that grows. */
+/** Time by which all members have joined, if they join in sequence. */
 export const GROWN_MS = 5000
-/** For edits when all is well again. */
+/** Duration of the edit phase after recovery. */
 const CALM_MS = 15_000
-/** At the end, so that the last proofs are in. */
+/** Final wait for outstanding propagation confirmations. */
 const LAST_MS = 5000
 const REJOIN_MS = 5000
-/** Longer than any run: nothing that was removed is forgotten in it. */
+/** A retention time longer than any run, so that no tombstone is purged. */
 const LONG_MS = 3_600_000
 
-/** What can go wrong. False claims, pings and metadata have nothing to do with stores. */
+/** Fault kinds to inject. False accusations, pings and metadata changes do not affect stores. */
 const kinds = faultKinds.filter((kind) => kind !== 'slander' && kind !== 'ping' && kind !== 'meta')
-/** Share of them in one run; crashes are in most. */
+/** Probability that a run includes a given fault kind. Crashes have a higher one. */
 const KIND_SHARE = 0.4
 const CRASH_SHARE = 0.7
 
-/** Draws a case. */
+/** Generates the case for a seed. */
 export function drawKvCase(seed: number, { maxNodes }: KvCaseOptions): KvCase {
   const random = new World({ seed }).random('kv case')
   const one = <T>(choices: readonly T[]): T => choices[Math.floor(random() * choices.length)]!
@@ -103,25 +103,25 @@ export function tuningOf({ preset, gossips, pushPullMs }: KvCase): Tuning {
   }
 }
 
-/** The stretches of a run. World time. */
+/** The phases of a run, in virtual time. */
 export interface KvTimes {
-  /** The last fault is over. */
+  /** Time at which the last fault ends. */
   readonly healedAtMs: number
-  /** Everybody has found everybody again. */
+  /** Time by which membership has converged again. */
   readonly calmAtMs: number
-  /** The last edit. */
+  /** Time of the last edit. */
   readonly editedAtMs: number
   readonly endsAtMs: number
 }
 
-/** When what happens in a case. */
+/** Computes the phases of a case. */
 export function timesOf(each: KvCase): KvTimes {
   const tuning = tuningOf(each)
   const most = each.nodes + each.plan.filter(({ kind }) => kind === 'newcomer').length
   const healedAtMs = Math.max(healedAt(each.plan), GROWN_MS)
   const calmAtMs = healedAtMs + reunionBoundMs(tuning, most)
   const editedAtMs = calmAtMs + CALM_MS
-  // Deleted keys are purged after one to two times; a store that had one until then must still learn of the deletion.
+  // Deleted keys are purged after one to two retention times. A store that still had the key must then have time to learn of the deletion.
   const forgettingMs = each.keptMs < LONG_MS ? 2 * (each.keptMs + each.skewMs) : 0
   const endsAtMs = editedAtMs + forgettingMs + 2 * disseminationBoundMs(tuning, most) + LAST_MS
   return { healedAtMs, calmAtMs, editedAtMs, endsAtMs }

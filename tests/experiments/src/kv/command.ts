@@ -1,4 +1,4 @@
-/** `npm run simulate -- kv`: key-value stores in clusters with random faults, under laws of their own. */
+/** `npm run simulate -- kv`: checks the invariants of key-value stores in clusters with random faults. */
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import type { Violation } from '@hearsay/simulator'
@@ -22,12 +22,12 @@ and one of them again:
   --case JSON   instead: a case as it was printed; @FILE for a file that holds it
   --about TEXT  write down what stores did, as far as it mentions this; "" for all of it`
 
-/** Seeds from which on everything must have occurred. */
+/** Number of seeds from which every fault and invariant must have been exercised. */
 const ENOUGH_SEEDS = 300
-/** A sign of life after so many. */
+/** Number of seeds between progress reports. */
 const SEEDS_A_SIGN = 50
 
-/** 0: no break, and nothing that never occurred. */
+/** Returns 0 if no invariant was violated and coverage is complete. */
 export async function run(args: readonly string[]): Promise<number> {
   if (isWorker()) return serve<KvCaseOptions, KvResult>(({ seed, options }) => runKvSeed(seed, options))
   const { values } = parseArgs({
@@ -73,7 +73,7 @@ async function many(from: number, count: number, workers: number, options: KvCas
   return total.breaks.length > 0 || (count >= ENOUGH_SEEDS && missing.length > 0) ? 1 : 0
 }
 
-/** One run, with all that it broke. */
+/** Replays one case, and prints all of its violations. */
 async function again(each: KvCase, about: string | undefined): Promise<number> {
   const result = await runKvCase(each, about === undefined ? {} : { observer: storeLog(about) })
   for (const { checker, atMs, node, what } of result.violations)

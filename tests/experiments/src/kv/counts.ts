@@ -1,8 +1,8 @@
-/** How often what happened to stores in a run, and the most that ever waited. */
+/** Event counts and peak queue depths of the stores in a run. */
 import type { Depths } from './observer.ts'
 import type { Stores } from './stores.ts'
 
-/** What is counted, and as what it is reported. */
+/** The counted events, by the label used in reports. */
 export const countLabels = [
   'entry written',
   'entry removed',
@@ -31,16 +31,16 @@ export const countLabels = [
   'value sent after a comparison',
 ] as const
 
-/** What shows where promises end; it need not occur. */
+/** Events that show the limits of the guarantees. They are not required to occur. */
 export const limitLabels = [
   'confirmed by a store that is lost since',
   'deletion confirmed by a store in which the key is alive',
 ] as const
 
-/** One of them. */
+/** The label of a counted event. */
 export type CountLabel = (typeof countLabels)[number] | (typeof limitLabels)[number]
 
-/** Numbers of which the greatest counts. */
+/** Labels of the metrics whose maximum is reported. */
 export const mostLabels = [
   'changes waiting',
   'bytes waiting',
@@ -48,10 +48,10 @@ export const mostLabels = [
   'tombstones in one key',
 ] as const
 
-/** One of them. */
+/** The label of a metric whose maximum is reported. */
 export type Most = (typeof mostLabels)[number]
 
-/** Counts. */
+/** Accumulates the counts and maxima of one run. */
 export class KvCounts {
   readonly counts: Record<CountLabel, number> = zeros([...countLabels, ...limitLabels])
   readonly most: Record<Most, number> = zeros(mostLabels)
@@ -60,14 +60,14 @@ export class KvCounts {
     this.counts[what] += by
   }
 
-  /** A look at a store. */
+  /** Samples the queue depths of a store. */
   look({ local, relayed, queuedBytes, inboxPairs }: Depths): void {
     this.#note('changes waiting', local + relayed)
     this.#note('bytes waiting', queuedBytes)
     this.#note('pairs waiting to be merged', inboxPairs)
   }
 
-  /** What the stores themselves have counted, at the end. */
+  /** Adds the stores' own counters at the end of a run. */
   sum(stores: Stores): void {
     this.count('store lost with its process', stores.emptyCount)
     this.count('store restored from a snapshot', stores.restoredCount)

@@ -1,4 +1,4 @@
-/** Those who write to the stores of a run, at random, and wait now and then until it has got around. */
+/** The workload: makes random edits to the stores of a run, and sometimes waits for them to propagate. */
 import { DEFAULT_CAS_ATTEMPTS, type UpdateResult } from '@hearsay/kv'
 import { type EditWish, edited, entryNames, namesOf, type Subject, subjects } from './keys.ts'
 import type { KvObserver } from './observer.ts'
@@ -6,16 +6,16 @@ import { type Contents, readState } from './reading.ts'
 import type { SimStore } from './stores.ts'
 import { codeOf, type Patience, Waits, type WaitsOptions } from './waits.ts'
 
-/** What editors need. */
+/** Options of {@link Editors}. */
 export interface EditorsOptions extends WaitsOptions {
-  /** Is told what was done. */
+  /** Notified of edits, deletions and confirmations. */
   readonly observer: Required<Pick<KvObserver, 'edited' | 'deleted' | 'confirmed'>>
 }
 
 const DELETION_SHARE = 0.3
 const REMOVAL_SHARE = 0.3
 const SLOW_SHARE = 0.12
-/** So that some are given up. */
+/** Attempt limit of slow edits. It is low, so that some of them exhaust their retries. */
 const SLOW_ATTEMPTS = 2
 const TTL_SHARE = 0.1
 const ALL_SHARE = 0.08
@@ -23,7 +23,7 @@ const BURST_SHARE = 0.1
 const BURST_EDITS = 12
 const WAIT_SHARE = 0.6
 
-/** Writes. Draws are of the world, by the number of the edit. */
+/** Makes random edits. Each edit has its own random stream, derived from the world's seed and its serial number. */
 export class Editors {
   readonly #options: EditorsOptions
   readonly #waits: Waits
@@ -34,7 +34,7 @@ export class Editors {
     this.#waits = new Waits(options)
   }
 
-  /** So many edits between two times, or bursts of them. */
+  /** Schedules `count` edits or bursts of edits at random times between `fromMs` and `toMs`. */
   schedule(count: number, fromMs: number, toMs: number): void {
     const { world } = this.#options.cluster
     const random = world.random('edits', fromMs)
@@ -47,7 +47,7 @@ export class Editors {
     }
   }
 
-  /** A random member that is up does something. */
+  /** Makes one random edit or deletion on a random running member. */
   #one(): void {
     const serial = ++this.#serial
     const random = this.#options.cluster.world.random('edit', serial)
@@ -127,7 +127,7 @@ export class Editors {
   }
 }
 
-/** The function of an edit, which may take its time; time is of the process. */
+/** Wraps an update function so that it takes `slowMs` on the process's clock, if that is set. */
 function patiently(store: SimStore, slowMs: number | undefined, make: (state: unknown) => unknown) {
   if (slowMs === undefined) return make
   return async (state: unknown) => {

@@ -1,22 +1,22 @@
-/** What was done to the stores of a run, as far as laws need to remember it in common. */
+/** The history of a run that the store invariants share. */
 import type { Change, Confirmation, Edit, KvObserver, StoreView } from './observer.ts'
 import { type Contents, lineOf, type Mark, type Reading, type Tally } from './reading.ts'
 
-/** What laws about stores depend on. Times in milliseconds. */
+/** Parameters that the store invariants depend on. Times in milliseconds. */
 export interface KvSetting {
-  /** How long what is removed from a value is remembered. */
+  /** Retention time of entry tombstones. */
   readonly tombstoneMs: number
-  /** How long a deleted key is kept at least. */
+  /** Minimum retention time of a deleted key. */
   readonly obsoleteMs: number
-  /** How far wall clocks are from the right time, at most. */
+  /** Maximum offset of a wall clock from the true time. */
   readonly skewMs: number
-  /** Keys that there are, and names in each. */
+  /** Number of keys, and of entry names per key. */
   readonly keys: number
   readonly names: number
-  /** Stores that there may be, one after the other: a counter has a name for each. */
+  /** Maximum number of store instances during the run. A counter has one entry for each. */
   readonly writers: number
   readonly inboxPairsPerKey: number
-  /** Keys of which a deletion takes along what is written later, too. */
+  /** Keys whose deletion also suppresses later writes. */
   readonly stickyKeys: ReadonlySet<string>
 }
 
@@ -26,26 +26,26 @@ const isReplacedIn =
   ({ name }: Mark): boolean =>
     marks.some((mark) => mark.name === name)
 
-/** The memory of a run. It observes before any law. */
+/** Records the history of a run. It observes each event before the invariants do. */
 export class RunHistory implements KvObserver {
   readonly setting: KvSetting
-  /** World time, set by the trial. */
+  /** Virtual time, set by the trial. */
   nowMs = 0
-  /** The right wall clock. */
+  /** Wall-clock time without skew. */
   wallMs = 0
   /** Sticky keys that were ever deleted. */
   readonly deletedKeys = new Set<string>()
-  /** By key, when others were deleted last. */
+  /** Time of the last deletion of each non-sticky key. */
   readonly #deletedAt = new Map<string, number>()
-  /** Keys that some store has forgotten after they were deleted. */
+  /** Deleted keys that at least one store has purged. */
   readonly purgedKeys = new Set<string>()
-  /** When a store got to know a key that it did not have. */
+  /** Time at which each store acquired each key that it did not have. */
   readonly #known = new Map<StoreView, Map<string, number>>()
-  /** By line, the highest rank that was removed on purpose. */
+  /** The highest explicitly removed rank of each line. */
   readonly #removed = new Map<string, number>()
-  /** By line, what was written to disappear of itself. */
+  /** The writes with a TTL on each line. */
   readonly #expiring = new Map<string, Mark[]>()
-  /** By key and writer, what it had counted after each edit. */
+  /** The counter totals after each edit, by key and writer. */
   readonly #tallies = new Map<string, Map<string, Tally[]>>()
 
   constructor(setting: KvSetting) {
@@ -73,7 +73,7 @@ export class RunHistory implements KvObserver {
   changed({ store, key, origin, change, reading }: Change): void {
     if (reading.deletedAtMs !== undefined && !this.setting.stickyKeys.has(key)) {
       this.#deletedAt.set(key, Math.max(reading.deletedAtMs, this.#deletedAt.get(key) ?? 0))
-      // It takes along what others have written by faster clocks, as far as it has seen that.
+      // A deletion also removes the writes with later timestamps that the deleting store had seen.
       if (origin === 'local') this.#remove(key, change)
     }
     if (reading.version > 1) return
@@ -85,7 +85,7 @@ export class RunHistory implements KvObserver {
     this.purgedKeys.add(key)
   }
 
-  /** Whether a mark may be gone: it, or what came later in its place, was removed on purpose, or its time is over. */
+  /** Whether a mark may be absent, because it or a later write on its line was explicitly removed or has expired. */
   mayBeGone(key: string, mark: Mark): boolean {
     if (mark.rank <= (this.#deletedAt.get(key) ?? 0)) return true
     const line = lineOf(key, mark)
@@ -95,7 +95,7 @@ export class RunHistory implements KvObserver {
     return later.some(({ expiresAtMs = Number.POSITIVE_INFINITY }) => this.wallMs + skewMs >= expiresAtMs)
   }
 
-  /** Whether a store still shows what a deletion has taken away. */
+  /** Whether a store still shows data that a deletion should have removed. */
   outlives(reading: Reading | undefined, { key, deletedAtMs = 0 }: Pick<Confirmation, 'key' | 'deletedAtMs'>): boolean {
     if (reading === undefined || reading.deletedAtMs !== undefined) return false
     return this.setting.stickyKeys.has(key) || reading.marks.some(({ rank }) => rank <= deletedAtMs)
@@ -108,22 +108,22 @@ export class RunHistory implements KvObserver {
     }
   }
 
-  /** Whether a store has a key without a gap since some time. */
+  /** Whether a store has had a key continuously since `sinceMs`. */
   hasSince(store: StoreView, key: string, sinceMs: number): boolean {
     return (this.#known.get(store)?.get(key) ?? Number.POSITIVE_INFINITY) < sinceMs
   }
 
-  /** What a writer had counted after each of its edits. */
+  /** Returns a writer's counter totals after each of its edits. */
   tallies(key: string, writer: string): readonly Tally[] {
     return this.#tallies.get(key)?.get(writer) ?? []
   }
 
-  /** Keys that something was counted in, and their writers. */
+  /** Yields the counter keys that were updated, with their writers. */
   *counted(): IterableIterator<[key: string, writers: IterableIterator<string>]> {
     for (const [key, byWriter] of this.#tallies) yield [key, byWriter.keys()]
   }
 
-  /** Whether a tombstone of that time is still young enough to be kept everywhere, however wrong the clocks are. */
+  /** Whether a tombstone is recent enough that every store must still retain it, allowing for clock skew. */
   isKept(buriedAtMs: number, forMs: number): boolean {
     return this.wallMs + 2 * this.setting.skewMs < buriedAtMs + forMs
   }

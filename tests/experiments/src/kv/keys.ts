@@ -1,4 +1,4 @@
-/** The keys of a run, and what may be done to each. */
+/** The keys of a run, and the edits that apply to each. */
 import {
   type AnyValueType,
   type Counter,
@@ -17,11 +17,11 @@ import { InstanceDesc, type RingDesc, ringDesc } from '@hearsay/ring'
 export interface Subject {
   readonly key: string
   readonly type: AnyValueType
-  /** It is deleted now and then. */
+  /** Whether the workload occasionally deletes the key. */
   readonly deletable: boolean
 }
 
-/** All keys. Few, so that everybody meets everybody. */
+/** All keys of a run. There are few, so that edits conflict often. */
 export const subjects: readonly Subject[] = [
   { key: 'map/a', type: lastWriterMap, deletable: false },
   { key: 'map/b', type: lastWriterMap, deletable: false },
@@ -35,28 +35,28 @@ export const subjects: readonly Subject[] = [
   { key: 'gone/ring', type: ringDesc, deletable: true },
 ]
 
-/** Keys of which a deletion also removes what is written later, until it is forgotten. */
+/** Keys whose deletion also suppresses later writes, until the key is purged. */
 export const stickyKeys: ReadonlySet<string> = new Set(
   subjects.filter(({ type, deletable }) => deletable && !type.writtenAfter).map(({ key }) => key),
 )
 
-/** Names of entries, in each key that has such. */
+/** Entry names used in maps, sets and rings. */
 export const entryNames: readonly string[] = ['a', 'b', 'c', 'd', 'e', 'f']
 
-/** What an edit does. */
+/** Parameters of an edit. */
 export interface EditWish {
   readonly subject: Subject
   readonly name: string
-  /** Of a map: all names at once. */
+  /** Whether the edit affects all entry names at once. */
   readonly all: boolean
   readonly removes: boolean
-  /** Wall clock of the writer, where the value itself says when. */
+  /** The writer's wall clock, for values that carry their own timestamp. */
   readonly wallMs: number
-  /** Makes new values. */
+  /** Serial number that makes the written value unique. */
   readonly serial: number
-  /** Of the value, about. */
+  /** Approximate size of the value. */
   readonly sizeBytes: number
-  /** It is to disappear of itself. */
+  /** Time to live of the written entry, if any. */
   readonly ttlMs: number | undefined
 }
 
@@ -75,7 +75,7 @@ export function namesOf(
   }
 }
 
-/** The state as an edit wants it. */
+/** Applies an edit to a state, and returns the new state. */
 export function edited(wish: EditWish, state: unknown, writer: string): unknown {
   const { subject, name, removes, serial, sizeBytes, ttlMs } = wish
   const options = ttlMs === undefined ? {} : { ttlMs }
@@ -102,7 +102,7 @@ export function edited(wish: EditWish, state: unknown, writer: string): unknown 
   }
 }
 
-/** Heartbeats, which count whole seconds, and instances that are gone. */
+/** Applies an edit to a ring: writes heartbeats, whose timestamps are whole seconds, or removes instances. */
 function editedRing(wish: EditWish, ring: RingDesc, writer: string): RingDesc {
   const { removes, serial, wallMs } = wish
   const entry = (id: string): InstanceDesc | undefined =>

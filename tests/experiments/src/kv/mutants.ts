@@ -1,4 +1,4 @@
-/** Stores with one thing wrong. The laws about stores must catch each of them within a bounded number of seeds. */
+/** Mutants of the store. The store invariants must catch each of them within a bounded number of seeds. */
 import type { LastWriterMap, UnixMs } from '@hearsay/kv'
 import type { Entry, KvBroadcast, KvPair } from '@hearsay/kv/internal'
 import { argument, condition, leftOf, type Mutant, operator, value } from '../mutants/mutant.ts'
@@ -67,7 +67,7 @@ export const storeMutants: readonly Mutant[] = [
     change: operator('>', '- 1000 >'),
   },
   {
-    // The deletion log repairs this before a run ends, so it is caught only by what a store shows meanwhile (`no-key-resurrection`).
+    // The deletion log repairs this before a run ends, so only the intermediate checks of `no-key-resurrection` catch it.
     name: 'deletion kept to oneself',
     wrong: 'the time of a deletion is lost when the key is written again',
     at: 'read-deletion',

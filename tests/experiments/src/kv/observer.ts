@@ -1,16 +1,16 @@
-/** What laws about stores are told. */
+/** The events that store invariants observe. */
 import type { Contents, Mark, Reading, Removal } from './reading.ts'
 
 /** One store, in one process of one member. */
 export interface StoreView {
   readonly member: string
-  /** Counts the restarts of its member. */
+  /** Number of times that the member has restarted. */
   readonly life: number
-  /** The name that it counts under. */
+  /** The writer id that the store uses in counters. */
   readonly writer: string
-  /** Its process runs, is not stalled, and is a member like others. */
+  /** Whether the process is running, not stalled, and a regular cluster member. */
   readonly isUp: boolean
-  /** Its own monotonic clock. */
+  /** The process's monotonic clock. */
   readonly clockMs: number
   /** Whether some member has to get the changes of this store by gossip. */
   isGossiping(): boolean
@@ -19,13 +19,13 @@ export interface StoreView {
   depths(): Depths
 }
 
-/** What waits in a store, and what it keeps. */
+/** The queue depths of a store. */
 export interface Depths {
-  /** Changes that wait to be gossiped. */
+  /** Number of changes queued for gossip. */
   readonly local: number
   readonly relayed: number
   readonly queuedBytes: number
-  /** Pairs that wait to be merged. */
+  /** Number of key-value pairs queued for merging. */
   readonly inboxPairs: number
   readonly inboxBytes: number
 }
@@ -34,16 +34,16 @@ export interface Depths {
 export interface Edit {
   readonly store: StoreView
   readonly key: string
-  /** What its writer saw before. */
+  /** The contents that the writer saw before the edit. */
   readonly seen: Contents
-  /** What differs since. */
+  /** The delta that the edit produced. */
   readonly change: Contents
-  /** Names that it was asked to write, and to remove. */
+  /** The entry names that the edit was meant to write or remove. */
   readonly names: ReadonlySet<string>
   readonly removes: boolean
 }
 
-/** A value of a store is another. */
+/** A change of a key's value in one store. */
 export interface Change {
   readonly store: StoreView
   readonly key: string
@@ -52,46 +52,46 @@ export interface Change {
   readonly reading: Reading
 }
 
-/** Something that a store wants to be gossiped. */
+/** A change that a store has queued for gossip. */
 export interface Queued {
   readonly store: StoreView
   readonly key: string
   readonly version: number
   readonly class: 'local' | 'relayed'
-  /** What newer ones must have to take its place. */
+  /** The entry names that a newer change must cover to supersede this one. */
   readonly names: readonly string[]
 }
 
-/** `whenPropagated` said that something got around. */
+/** A successful result of `whenPropagated`. */
 export interface Confirmation {
   readonly store: StoreView
   readonly key: string
   readonly fraction: number
-  /** What was to get around; the deletion of the key, if it is none of that. */
+  /** The writes and removals whose propagation was awaited. `isDeletion` is set if the key's deletion was awaited. */
   readonly marks: readonly Mark[]
   readonly removals: readonly Removal[]
   readonly isDeletion: boolean
-  /** When the key was deleted, if that is what was to get around. */
+  /** Time of the key's deletion, if that was awaited. */
   readonly deletedAtMs?: number | undefined
-  /** World time at which the wait began. */
+  /** Virtual time at which the wait began. */
   readonly sinceMs: number
-  /** Members that are said to have it, each by its store of now; `isKnown`: who waited has heard of the process that it is in. */
+  /** The current stores of the members reported to have the change. `isKnown`: the waiting member knows that store's process. */
   readonly proven: readonly { readonly store: StoreView; readonly isKnown: boolean }[]
   readonly unprovenCount: number
 }
 
-/** Is told everything, in order. */
+/** Receives all events of a run, in order. */
 export interface KvObserver {
   edited?(edit: Edit): void
-  /** A store was told to delete a key. */
+  /** Called when the workload has deleted a key in a store. */
   deleted?(store: StoreView, key: string): void
   queued?(queued: Queued): void
   changed?(change: Change): void
-  /** A store has forgotten a deleted key, with all that was removed from it. */
+  /** Called when a store has purged a deleted key, together with its tombstones. */
   purged?(store: StoreView, key: string): void
   confirmed?(confirmation: Confirmation): void
-  /** Now and then: a store to be looked at. */
+  /** Called periodically to inspect a store. */
   looked?(store: StoreView): void
-  /** The run is over. These are the stores of those who are up. */
+  /** Called at the end of the run, with the stores of the running members. */
   end?(stores: readonly StoreView[]): void
 }

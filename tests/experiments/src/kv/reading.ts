@@ -1,52 +1,52 @@
 /**
- * What a store shows of a key, in a form that fits every type of value: marks that were set, and removals that it knows of.
- * It is read from the state itself and shares no code with the merging.
+ * A representation of a key's contents that fits every value type: its writes (marks) and its known removals.
+ * It is read directly from the state, and shares no code with the merge functions.
  */
 import type { AnyValueType, Counter, KvEntry, LastWriterMap, OrSet, Register, Written } from '@hearsay/kv'
 import type { RingDesc } from '@hearsay/ring'
 
-/** Something that was written. Of two on one line of one name, the higher rank is the later. */
+/** A write. Of two marks with the same name and line, the one with the higher rank is later. */
 export interface Mark {
   readonly name: string
-  /** What of a name is counted apart: in a set, each writer. */
+  /** Identifies an independently ordered sequence of writes to a name. A set has one line per writer. */
   readonly line: string
   readonly rank: number
-  /** When it disappears of itself, if it does. */
+  /** Expiry time, if the write has a TTL. */
   readonly expiresAtMs?: number | undefined
 }
 
-/** Something that was removed: whatever is on that line up to that rank. */
+/** A removal of all writes on a line up to a rank. */
 export interface Removal extends Mark {
-  /** Wall clock of the store that removed it. */
+  /** Wall-clock time of the removal, on the store that made it. */
   readonly buriedAtMs: number
 }
 
-/** What one writer has counted. */
+/** One writer's totals in a counter. */
 export interface Tally {
   readonly added: number
   readonly subtracted: number
 }
 
-/** A state, taken apart. */
+/** A state, decomposed into writes and removals. */
 export interface Contents {
   readonly marks: readonly Mark[]
   readonly removals: readonly Removal[]
-  /** Of a counter, by writer. */
+  /** For a counter, the totals of each writer. */
   readonly tallies?: ReadonlyMap<string, Tally> | undefined
-  /** Of a counter, what it shows. */
+  /** For a counter, its visible value. */
   readonly value?: number | undefined
 }
 
-/** A key as a store has it. */
+/** The contents and metadata of a key in one store. */
 export interface Reading extends Contents {
   readonly version: number
-  /** When it was deleted; `undefined`: it was not. */
+  /** Deletion time, or `undefined` if the key is not deleted. */
   readonly deletedAtMs: number | undefined
-  /** What readers see, as text that is equal where values are. */
+  /** The visible value as canonical text, for equality comparisons. */
   readonly shown: string
 }
 
-/** An entry of a store, decoded when it is read. */
+/** A store entry that is decoded on access. */
 export class EntryReading implements Reading {
   readonly version: number
   readonly deletedAtMs: number | undefined
@@ -88,7 +88,7 @@ export class EntryReading implements Reading {
   }
 }
 
-/** A state of one of the types that the runs use. */
+/** Decomposes a state of one of the value types that the runs use. */
 export function readState(type: AnyValueType, state: unknown): Contents {
   switch (type.codecId) {
     case 'hearsay.lastWriterMap':
@@ -108,11 +108,11 @@ export function readState(type: AnyValueType, state: unknown): Contents {
   }
 }
 
-/** Whether a mark, or something later in its place, is among these. */
+/** Whether the contents include the mark, or a later write on the same line. */
 export const holds = ({ marks }: Contents, { name, line, rank }: Mark): boolean =>
   marks.some((each) => each.name === name && each.line === line && each.rank >= rank)
 
-/** A line of a key, as one text. */
+/** Returns a string that identifies a line of a key. */
 export const lineOf = (key: string, { name, line }: Mark): string => `${key}\u0000${name}\u0000${line}`
 
 function written(entries: readonly [string, Written<unknown>][]): Contents {
@@ -124,7 +124,7 @@ function written(entries: readonly [string, Written<unknown>][]): Contents {
   return { marks, removals }
 }
 
-/** Of a ring the clock of each entry is in seconds. */
+/** Decomposes a ring, whose entry timestamps are in seconds. */
 function ring(state: RingDesc): Contents {
   const marks: Mark[] = []
   const removals: Removal[] = []
@@ -158,7 +158,7 @@ function counter({ counts, value }: Counter): Contents {
   return { marks, removals: [], tallies, value }
 }
 
-/** JSON with its names in order. */
+/** Serializes a value as JSON with sorted keys. */
 const sorted = (value: unknown): string =>
   JSON.stringify(value, (_, each: unknown) =>
     typeof each === 'object' && each !== null && !Array.isArray(each)

@@ -1,17 +1,17 @@
-/** What runs of stores came to, as tables. */
+/** Formats the results of store runs as tables. */
 import type { FaultLabel, Violation } from '@hearsay/simulator'
 import { grouped } from '../swarm/report.ts'
 import { countLabels, limitLabels, mostLabels } from './counts.ts'
 import { kvLaws } from './laws/index.ts'
 import type { KvResult } from './trial.ts'
 
-/** A seed that broke a law, and the first that it broke. */
+/** A failing seed and its first violation. */
 export interface KvBreak {
   readonly seed: number
   readonly violation: Violation
 }
 
-/** Runs, added up. */
+/** Totals over several runs. */
 export interface KvTotal {
   readonly seeds: number
   readonly nodeHours: number
@@ -23,7 +23,7 @@ export interface KvTotal {
   readonly breaks: readonly KvBreak[]
 }
 
-/** What can happen to members that has to do with stores. */
+/** The faults that are relevant to stores. */
 const faultRows: readonly FaultLabel[] = [
   'packet lost',
   'packet duplicated',
@@ -52,7 +52,7 @@ const faultRows: readonly FaultLabel[] = [
 
 const lawNames: readonly string[] = [...kvLaws.map(({ about }) => about.name), 'determinism']
 
-/** Nothing yet. */
+/** The totals of zero runs. */
 export const nothing: KvTotal = {
   seeds: 0,
   nodeHours: 0,
@@ -64,7 +64,7 @@ export const nothing: KvTotal = {
   breaks: [],
 }
 
-/** One run more. */
+/** Adds one run to the totals. */
 export function plusRun(total: KvTotal, seed: number, run: KvResult): KvTotal {
   const [violation] = run.violations
   return {
@@ -79,7 +79,7 @@ export function plusRun(total: KvTotal, seed: number, run: KvResult): KvTotal {
   }
 }
 
-/** What never happened, and laws that were never put to the test. */
+/** Lists the events that never occurred, and the invariants that were never evaluated. */
 export function vacantRows({ faults, counts, evaluations }: KvTotal): string[] {
   const never = (labels: readonly string[], counts: Readonly<Record<string, number>>): string[] =>
     labels.filter((label) => (counts[label] ?? 0) === 0)
@@ -89,7 +89,7 @@ export function vacantRows({ faults, counts, evaluations }: KvTotal): string[] {
   ]
 }
 
-/** Three tables and the sums. */
+/** Formats the report: three tables and the totals. */
 export function kvReport({ seeds, nodeHours, events, faults, counts, most, evaluations, breaks }: KvTotal): string {
   const lines = ['', 'What happened to members and packets:']
   for (const label of faultRows) lines.push(row(label, faults[label] ?? 0))

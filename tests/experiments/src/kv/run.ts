@@ -1,16 +1,16 @@
-/** Runs one seed, for a worker or to repeat it. */
+/** Runs one seed, in a worker or for a replay. */
 import { determinism } from '@hearsay/simulator'
 import { drawKvCase, type KvCase, type KvCaseOptions } from './case.ts'
 import { type KvResult, type KvTrialOptions, kvTrial } from './trial.ts'
 
-/** Every so many seeds, one is run twice. */
+/** One seed in this many runs twice, to check determinism. */
 const TWICE_EVERY = 16
 
-/** The run of a seed. */
+/** Runs the case for a seed. */
 export const runKvSeed = (seed: number, options: KvCaseOptions): Promise<KvResult> =>
   runKvCase(drawKvCase(seed, options))
 
-/** The run of a case: twice, if it is its seed's turn. `options` are for the first time. */
+/** Runs a case, twice if its seed is due for a determinism check. `options` apply to the first run. */
 export async function runKvCase(each: KvCase, options?: KvTrialOptions): Promise<KvResult> {
   const result = await guardedTrial(each, options)
   if (each.seed % TWICE_EVERY !== 0 || result.violations.length > 0) return result
@@ -23,7 +23,7 @@ export async function runKvCase(each: KvCase, options?: KvTrialOptions): Promise
   }
 }
 
-/** A run in which anything throws, also in a promise that is not awaited, breaks the law that nothing does. */
+/** Runs a case, and reports any exception or unhandled rejection as a violation. */
 export async function guardedTrial(each: KvCase, options: KvTrialOptions = {}): Promise<KvResult> {
   let fail: (error: unknown) => void = () => {}
   const failed = new Promise<never>((_, reject) => {
@@ -47,14 +47,14 @@ export async function guardedTrial(each: KvCase, options: KvTrialOptions = {}): 
       violations: [{ checker: 'no-exception', atMs: 0, node: undefined, what }],
     }
   } finally {
-    // What is left of it must not run into the next.
+    // Waits for the failed run to finish, so that it cannot affect the next one.
     await trial.catch(() => {})
     process.off('uncaughtException', fail)
     process.off('unhandledRejection', fail)
   }
 }
 
-/** All that an error says, and what lies beneath it. */
+/** Formats an error together with its causes. */
 const textOf = (error: unknown): string =>
   error instanceof Error
     ? `${error.stack ?? error.message}${error.cause === undefined ? '' : `\nbecause of ${textOf(error.cause)}`}`

@@ -1,8 +1,8 @@
-/** What stores did, line by line, for a person who looks for a cause. */
+/** A line-by-line log of store events, for debugging. */
 import type { KvObserver, StoreView } from './observer.ts'
 import type { Mark } from './reading.ts'
 
-/** Writes down what mentions a text. Times are of the store that it is about. */
+/** Logs the events that contain the text `about`. Times are by the clock of the store concerned. */
 export function storeLog(about: string): KvObserver {
   const write = (store: StoreView, line: string): void => {
     const text = `${store.clockMs.toFixed(3)} ${store.writer} ${line}`

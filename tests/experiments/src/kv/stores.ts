@@ -1,4 +1,4 @@
-/** The stores of a run: one for each process, the driver of production on the virtual time of that process. */
+/** The stores of a run: one production store per process, running on that process's virtual time. */
 import { setMaxListeners } from 'node:events'
 import { asUnixMs, type KvPeers, KvStore, type KvSystem } from '@hearsay/kv'
 import { storedEntry } from '@hearsay/kv/internal'
@@ -11,7 +11,7 @@ import { subjects } from './keys.ts'
 import type { Depths, KvObserver, StoreView } from './observer.ts'
 import { EntryReading, type Reading, readState } from './reading.ts'
 
-/** How the stores of a run are made. */
+/** Options for creating the stores of a run. */
 export interface ShelfOptions {
   readonly cluster: Cluster
   /** Whether a member has connections. Others behave as members of memberlist. */
@@ -19,15 +19,15 @@ export interface ShelfOptions {
   readonly keptMs: number
   readonly inboxPairsPerKey: number
   readonly mergeSliceMs: number
-  /** By how much the wall clock of a member is wrong. */
+  /** Returns the offset of a member's wall clock. */
   readonly skewMs: (node: SimNode) => number
-  /** Whether a process finds the last snapshot of the one before. */
+  /** Whether a process restores the last snapshot of its predecessor. */
   readonly isRestored: (process: SimProcess) => boolean
-  /** Is told of what stores do. */
+  /** Notified of store events. */
   readonly observer: Required<Pick<KvObserver, 'queued' | 'changed' | 'purged'>>
 }
 
-/** The store only logs the error of a listener. In a law it has to fail the run, as an unhandled rejection does. */
+/** The store only logs a listener's error. This makes an error in an invariant fail the run, as an unhandled rejection does. */
 function loudly(observe: () => void): void {
   try {
     observe()
@@ -36,15 +36,15 @@ function loudly(observe: () => void): void {
   }
 }
 
-/** A store in its process. */
+/** The store of one simulated process. */
 export class SimStore implements StoreView {
   readonly store: KvStore
   readonly node: SimNode
   readonly life: number
-  /** The last incarnation of the process before: a member that knows a later one knows this process. */
+  /** The last incarnation of the previous process. A member that knows a later incarnation knows this process. */
   readonly formerIncarnation: number
   readonly writer: string
-  /** Time and chance of its process. */
+  /** The clocks, timers and random source of the process. */
   readonly system: SimProcess['system']
   readonly wallNow: () => number
   /** Messages on connections that were acknowledged, and those that failed. */
@@ -71,7 +71,7 @@ export class SimStore implements StoreView {
       inboxPairsPerKey,
       mergeSliceMs,
     })
-    // Each wait listens for the end of the store; there are many here.
+    // Each pending wait listens for the store to close, and a run has many of them.
     setMaxListeners(0, this.store.closing)
     this.store.on('purged', (key) => loudly(() => observer.purged(this, key)))
     this.store.on('change', ({ key, codecId, change, origin }) =>
@@ -105,7 +105,7 @@ export class SimStore implements StoreView {
   }
 
   isGossiping(): boolean {
-    // Among members with connections, gossip is only the fallback, which has laws of its own.
+    // Among members with connections, gossip is only the fallback, which has separate invariants.
     return this.#gossipOnly().length > 0
   }
 
@@ -115,7 +115,7 @@ export class SimStore implements StoreView {
     return { local, relayed: gossip, queuedBytes: messagesInBroadcastQueueBytes, inboxPairs, inboxBytes }
   }
 
-  /** The delegates of its process: the store, and one that sees what it gossips. */
+  /** Returns the delegates of the process: the store's own, and one that observes its gossip. */
   delegate({ observer: { queued }, isConnected }: ShelfOptions, connections: StoreConnections): Delegate {
     const own = this.store.delegate()
     return {
@@ -164,10 +164,10 @@ export class SimStore implements StoreView {
   }
 }
 
-/** All stores that there ever were, and what of them is on disk. */
+/** All stores created during a run, and their snapshots. */
 export class Stores {
   readonly all: SimStore[] = []
-  /** Processes that began with the last snapshot of the one before; and those that began with nothing. */
+  /** Numbers of processes that restored their predecessor's snapshot, and that started empty. */
   restoredCount = 0
   emptyCount = 0
   readonly #connections: StoreConnections
@@ -185,7 +185,7 @@ export class Stores {
     })
   }
 
-  /** What rides on a new process. */
+  /** Creates the store of a new process, and returns its delegates. */
   open(process: SimProcess): readonly Delegate[] {
     const store = new SimStore(process, this.#options)
     const snapshot = this.#snapshots.get(process.node.index)
@@ -205,16 +205,16 @@ export class Stores {
     return this.#current.get(member)
   }
 
-  /** The stores of those who are up. */
+  /** The stores of the running members. */
   get up(): SimStore[] {
     return this.all.filter((store) => store.isUp)
   }
 
-  /** Writes every store that can be written to disk. */
+  /** Takes a snapshot of every store that can be saved. */
   save(): void {
     for (const { node, store } of this.up) this.#snapshots.set(node.index, store.snapshot())
   }
 }
 
-/** Keys that a run has. */
+/** Number of keys in a run. */
 export const keyCount = subjects.length

@@ -1,4 +1,4 @@
-/** Runs one case under every law about stores. */
+/** Runs one case and checks all store invariants. */
 import {
   Acquaintances,
   apply,
@@ -21,11 +21,11 @@ import type { KvLaw } from './laws/law.ts'
 import type { KvObserver } from './observer.ts'
 import { Stores } from './stores.ts'
 
-/** What a run came to. */
+/** The result of a run. */
 export interface KvResult {
   readonly hash: string
   readonly events: number
-  /** Hours of members that ran, added up. */
+  /** Total running time of all members, in hours. */
   readonly nodeHours: number
   readonly faults: Readonly<Record<string, number>>
   readonly counts: Readonly<Record<string, number>>
@@ -34,21 +34,21 @@ export interface KvResult {
   readonly violations: readonly Violation[]
 }
 
-/** What else to do in a run. */
+/** Options of a run. */
 export interface KvTrialOptions {
-  /** Default: all. */
+  /** The invariants to check. Default: all. */
   readonly laws?: readonly KvLaw[]
-  /** Is told after the laws. */
+  /** An additional observer, notified after the invariants. */
   readonly observer?: KvObserver
 }
 
-/** Between two arrivals, of a cluster that grows. */
+/** Interval between joins, if members join in sequence. */
 const ARRIVAL_MS = 40
 const INTRODUCTION_MS = 1000
 const LOOK_MS = 2500
 const SEEDS = 3
 
-/** Runs a case. The same case gives the same result, always and everywhere. */
+/** Runs a case. The result is deterministic on every platform. */
 export async function kvTrial(each: KvCase, { laws = kvLaws, observer = {} }: KvTrialOptions = {}): Promise<KvResult> {
   const history = new RunHistory({
     tombstoneMs: each.keptMs,
@@ -100,7 +100,7 @@ export async function kvTrial(each: KvCase, { laws = kvLaws, observer = {} }: Kv
   }
 }
 
-/** A cluster with a store in each process, and everybody who watches. */
+/** Creates a cluster with a store in each process, and attaches the observers. */
 function setUp(each: KvCase, all: readonly KvObserver[], history: RunHistory) {
   const cluster: Cluster = new Cluster({
     seed: each.seed,
@@ -152,7 +152,7 @@ function every(world: World, intervalMs: number, run: () => void): void {
   })
 }
 
-/** All of them as one; `before` is called first. */
+/** Combines observers into one. `before` is called ahead of each event. */
 function together(all: readonly KvObserver[], before: () => void): Required<KvObserver> {
   const tell = <Name extends keyof KvObserver>(name: Name) => {
     const told = all.filter((each) => each[name])
@@ -173,7 +173,7 @@ function together(all: readonly KvObserver[], before: () => void): Required<KvOb
   }
 }
 
-/** Puts what stores do into a trace. */
+/** Returns an observer that adds store events to a trace. */
 function tracing(trace: Trace): KvObserver {
   return {
     changed({ store, key, change, reading }) {

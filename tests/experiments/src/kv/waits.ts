@@ -1,4 +1,4 @@
-/** Those who wait until what they wrote has got around. */
+/** Waits for edits to propagate, with `whenPropagated`. */
 import { KvError, type Propagation } from '@hearsay/kv'
 import type { Cluster } from '@hearsay/simulator'
 import type { KvCounts } from './counts.ts'
@@ -7,29 +7,29 @@ import type { Confirmation, KvObserver } from './observer.ts'
 import { type Contents, holds } from './reading.ts'
 import type { SimStore, Stores } from './stores.ts'
 
-/** How something is waited for. */
+/** Parameters of one wait. */
 export interface Patience {
   readonly fraction: number
   readonly patienceMs: number
   readonly exchange: boolean
-  /** For the edit alone, not for all that the key holds. */
+  /** Whether to wait only for the edit, rather than for the key's whole value. */
   readonly changeOnly: boolean
 }
 
-/** What waits need. */
+/** Options of {@link Waits}. */
 export interface WaitsOptions {
   readonly cluster: Cluster
   readonly stores: Stores
   readonly counts: KvCounts
   readonly history: RunHistory
-  /** Is told what came of them. */
+  /** Notified of each confirmation. */
   readonly observer: Required<Pick<KvObserver, 'confirmed'>>
 }
 
-/** What is known before a confirmation is there. */
+/** The fields of a confirmation that are known before the wait ends. */
 type Expected = Omit<Confirmation, 'proven' | 'unprovenCount'>
 
-/** The waits of a run. */
+/** Performs the propagation waits of a run. */
 export class Waits {
   readonly #options: WaitsOptions
 
@@ -37,7 +37,7 @@ export class Waits {
     this.#options = options
   }
 
-  /** For an edit, or for all that its key holds with it. */
+  /** Waits until an edit, or the key's whole value including the edit, has propagated. */
   forEdit(
     store: SimStore,
     key: string,
@@ -49,10 +49,10 @@ export class Waits {
     return this.#wait(store, this.#expected(store, key, store.read(key) ?? contents, patience), patience)
   }
 
-  /** For a key to be deleted with others. */
+  /** Waits until the deletion of a key has propagated. */
   forDeletion(store: SimStore, key: string, patience: Patience): Promise<void> {
     const reading = store.read(key)
-    // Another store has written to it since.
+    // Another store has written to the key since the deletion.
     if (reading?.deletedAtMs === undefined) return Promise.resolve()
     const expected = this.#expected(store, key, reading, patience)
     return this.#wait(store, { ...expected, isDeletion: true, deletedAtMs: reading.deletedAtMs }, patience)
@@ -89,7 +89,7 @@ export class Waits {
     observer.confirmed({ ...expected, proven: holders, unprovenCount: unproven.length })
   }
 
-  /** Counts what was true when it was reported, and no longer is. */
+  /** Counts confirmations that were true when a peer reported them, but no longer are. */
   #countLimits(confirmation: Confirmation): void {
     const { key, marks, isDeletion, proven } = confirmation
     const { counts, history } = this.#options

@@ -1,63 +1,63 @@
-/** One history of a lease, drawn from its seed: plain data, so that it can be printed, made smaller, and run again. */
+/** Generates a case of the lease simulation from a seed. A case is plain data, so that it can be printed, shrunk and replayed. */
 import { among, atLeast, type Field, type Form, flag, listOf, maybe, misfit, whole } from '../command-line/form.ts'
 import { randomFrom, seedOf } from '../statistics/random.ts'
 
 /** A fault. Times in milliseconds, members by number. */
 export type Step = { readonly atMs: number; readonly forMs: number } & (
   | {
-      /** `stall`: the process stands still. `crash`: it ends, and another one starts afterwards. */
+      /** `stall`: the process is paused. `crash`: the process exits, and a new one starts afterwards. */
       readonly kind: 'stall' | 'crash'
       readonly member: number
     }
-  /** What a member sends to the store, or hears from it, is lost. */
+  /** Drops a member's messages to or from the store. */
   | { readonly kind: 'cut'; readonly member: number; readonly way: 'requests' | 'answers' | 'news' | 'all' }
-  /** Everything between a member and the store takes up to `delayMs` longer, so that it is overtaken. */
+  /** Delays messages between a member and the store by up to `delayMs`, which reorders them. */
   | { readonly kind: 'lag'; readonly member: number; readonly delayMs: number }
   /** Each request of a member arrives twice, the second time up to `delayMs` later. */
   | { readonly kind: 'repeat'; readonly member: number; readonly delayMs: number }
-  /** The store does not answer, refuses connections, or says that it cannot keep leases. */
+  /** The store does not respond, refuses connections, or reports that it cannot hold leases. */
   | { readonly kind: 'away'; readonly how: 'silent' | 'refuses' | 'unusable' }
 )
 
-/** One process that wants the lease again and again. */
+/** One process that repeatedly contends for the lease. */
 export interface MemberCase {
-  /** Its clock, against the true time: from 0.9 to 1.1. */
+  /** The process's clock rate relative to true time, from 0.9 to 1.1. */
   readonly rate: number
-  /** Whether it is to try first; left out: nobody is. */
+  /** Whether the process is the preferred holder. Omitted if the case has no preference. */
   readonly isPreferred?: boolean | undefined
-  /** Its work takes about so long. */
+  /** Approximate duration of the work done under the lease. */
   readonly workMs: number
-  /** Its work goes on when the signal aborts. */
+  /** Whether the work ignores the abort signal. */
   readonly isDeaf: boolean
-  /** It waits for the lease at most so long; 0: for ever. */
+  /** Timeout for acquiring the lease, or 0 for none. */
   readonly patienceMs: number
 }
 
 export interface LeaseCase {
   readonly seed: number
   readonly durationMs: number
-  /** One way between a member and the store. */
+  /** One-way latency between a member and the store. */
   readonly latencyMs: number
   readonly members: readonly MemberCase[]
   readonly store: {
     readonly rate: number
-    /** It tells of changes. */
+    /** Whether the store sends change notifications. */
     readonly tells: boolean
-    /** It forgets the holder of a lease that has run out. */
+    /** Whether the store forgets the holder of an expired lease. */
     readonly forgets: boolean
-    /** A holder that asks again gets a greater fence. */
+    /** Whether a holder that acquires the lease again gets a higher fencing token. */
     readonly renumbers: boolean
   }
-  /** Afterwards there are no faults. */
+  /** Time at which all faults end. */
   readonly troubleMs: number
   readonly steps: readonly Step[]
 }
 
-/** Clocks are wrong by at most a tenth. */
+/** Bounds of the clock rate: clocks drift by at most 10 %. */
 export const SLOWEST = 0.9
 const FASTEST = 1.1
 
-/** Draws a case. */
+/** Generates the case for a seed. */
 export function drawLeaseCase(seed: number, maxMembers: number): LeaseCase {
   const random = randomFrom(seedOf('lease', seed))
   const one = <T>(choices: readonly T[]): T => choices[Math.floor(random() * choices.length)]!
@@ -77,7 +77,7 @@ export function drawLeaseCase(seed: number, maxMembers: number): LeaseCase {
     }),
   )
   const troubleMs = upTo(4 * durationMs)
-  // Some things happen only to a process that is hit several times in a row.
+  // Some bugs appear only when one process suffers several faults in a row.
   const victim = random() < 0.5 ? Math.floor(random() * count) : undefined
   const [fromMs, spanMs] = victim === undefined ? [0, troubleMs] : [random() * troubleMs, durationMs]
   const steps = Array.from({ length: random() < 0.1 ? 0 : upTo(8) }, (): Step => {
@@ -93,7 +93,7 @@ export function drawLeaseCase(seed: number, maxMembers: number): LeaseCase {
   return {
     seed,
     durationMs,
-    // Slow networks show what happens while a request is under way.
+    // Slow networks expose races while a request is in flight.
     latencyMs: one([0.2, 2, 20, durationMs / 12]),
     members,
     store: { rate: rate(), tells: random() < 0.8, forgets: random() < 0.5, renumbers: random() < 0.3 },
@@ -117,7 +117,7 @@ const stepForms: Readonly<Record<Step['kind'], Readonly<Record<string, Field>>>>
   away: { how: among('silent', 'refuses', 'unusable') },
 }
 
-/** What a case must look like. */
+/** Schema of a case. */
 export const leaseCaseForm: Form<LeaseCase> = {
   seed: whole(),
   durationMs: atLeast(1000),

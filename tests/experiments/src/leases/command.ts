@@ -1,4 +1,4 @@
-/** `npm run simulate -- leases`: processes that want one lease, with clocks that are wrong, stalls, and messages that are lost, late or doubled. */
+/** `npm run simulate -- leases`: processes contend for one lease under clock drift, pauses, and lost, delayed or duplicated messages. */
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import type { Violation } from '@hearsay/simulator'
@@ -20,11 +20,11 @@ and one of them again, as small as it can be made:
   --seed S      the seed that was named, with the same --members
   --case JSON   instead: a case as it was printed; @FILE for a file that holds it`
 
-/** Histories that a worker runs before it answers. */
+/** Number of histories that a worker runs per request. */
 const BLOCK = 1000
-/** Seeds from which on every law must have been put to the test. */
+/** Number of seeds from which every invariant must have been evaluated. */
 const ENOUGH_SEEDS = 100
-/** Breaks that are printed. */
+/** Maximum number of violations to print. */
 const MAX_PRINTED = 10
 
 interface Block {
@@ -36,7 +36,7 @@ interface BlockResult extends LeaseCounts {
   readonly breaks: readonly { readonly seed: number; readonly violation: Violation }[]
 }
 
-/** 0: no break, and no law that was never put to the test. */
+/** Returns 0 if no invariant was violated and all were evaluated. */
 export async function run(args: readonly string[]): Promise<number> {
   if (isWorker()) return serve<Block, BlockResult>(runBlock)
   const { values } = parseArgs({
@@ -100,7 +100,7 @@ async function many(from: number, seeds: number, workers: number, maxMembers: nu
   return breaks > 0 || (seeds >= ENOUGH_SEEDS && isIdle) ? 1 : 0
 }
 
-/** One history, with what it broke. */
+/** Replays one history, and prints its violation. */
 async function again(each: LeaseCase): Promise<number> {
   const [first] = leaseTrial(each)
   const breaksTheSame = (candidate: LeaseCase): boolean => leaseTrial(candidate)[0]?.checker === first?.checker

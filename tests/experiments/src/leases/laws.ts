@@ -1,7 +1,7 @@
-/** What must hold in every history of a lease, and how often it was checked. */
+/** The invariants of the lease simulation, and counts of their evaluations. */
 import type { Violation } from '@hearsay/simulator'
 
-/** By the name of the law. */
+/** The description of each invariant, by name. */
 export const leaseLaws = {
   'fences-grow': 'Each holder has a greater fence than every holder before',
   'one-holder': 'When the store gives the lease to a process, no other one has it by its own clock',
@@ -16,14 +16,14 @@ export const leaseLaws = {
 } as const
 export type LeaseLaw = keyof typeof leaseLaws
 
-/** Sums by name. */
+/** Counts by name. */
 export type Counts = Record<string, number>
 
-/** The sums of many histories. */
+/** Totals over many histories. */
 export interface LeaseCounts {
-  /** What happened. */
+  /** Number of occurrences of each event. */
   readonly seen: Counts
-  /** How often each law was put to the test. */
+  /** Number of evaluations of each invariant. */
   readonly evaluations: Counts
 }
 
@@ -32,7 +32,7 @@ export const noCounts = (): LeaseCounts => ({
   evaluations: Object.fromEntries(Object.keys(leaseLaws).map((law) => [law, 0])),
 })
 
-/** Holds one history to the laws. */
+/** Checks one history against the invariants. */
 export class LeaseJournal {
   readonly violations: Violation[] = []
   readonly #counts: LeaseCounts
@@ -45,7 +45,7 @@ export class LeaseJournal {
     this.#counts.seen[what] = (this.#counts.seen[what] ?? 0) + 1
   }
 
-  /** The first violation is what counts: others follow from it. */
+  /** Evaluates an invariant. Only the first violation matters, because later ones follow from it. */
   check(law: LeaseLaw, holds: boolean, atMs: number, member: number | undefined, what: string): void {
     this.#counts.evaluations[law]!++
     if (holds || this.violations.length > 0) return

@@ -2,32 +2,32 @@
 import type { Contender } from '../../../../packages/lease/src/contender.ts'
 import type { MemberCase } from './case.ts'
 
-/** A process. It has one contender after the other, each with a name of its own. */
+/** A simulated process. It runs a sequence of contenders, each with a unique holder name. */
 export interface Member {
   readonly index: number
   readonly traits: MemberCase
   contender: Contender | undefined
   holder: string
   terms: number
-  /** Its own clock. */
+  /** The process's local clock. */
   clock: number
   /** The contender's next deadline, in true time. */
   deadlineAt: number
-  /** What reaches it while it stands still. */
+  /** Events queued while the process is paused. */
   readonly inbox: (() => void)[]
   stalledUntil: number
   isDown: boolean
   isWorking: boolean
-  /** It works, and its signal has not aborted. */
+  /** Whether the process is working and its signal has not aborted. */
   isOpen: boolean
   isEnding: boolean
-  /** How often the store had given the lease when it last answered. */
+  /** The store's grant count at the time of its last response to this process. */
   answeredGrant: number
   wantsNews: boolean
-  /** The store tells it of changes. */
+  /** Whether the process receives change notifications from the store. */
   isListening: boolean
   readonly cutUntil: { requests: number; answers: number; news: number }
-  /** When the last news reaches it: news come in order, unless there is a lag. */
+  /** Arrival time of the last notification. Notifications arrive in order, except during a `lag` fault. */
   newsAt: number
   lagUntil: number
   lagMs: number

@@ -1,24 +1,24 @@
-/** One lease as a store has to keep it, without shared code: see `lease-store.ts` of `@hearsay/lease`. Also a resource that checks fences. */
+/** An independent model of the store contract in `lease-store.ts` of `@hearsay/lease`, and of a resource that checks fencing tokens. */
 import type { LeaseState } from '../../../../packages/lease/src/lease-store.ts'
 import type { LeaseCase } from './case.ts'
 
-/** Times are true milliseconds; the store measures them by its own clock. */
+/** A store for one lease. Arguments are in true milliseconds, which the store converts to its own clock. */
 export class ModelStore {
   readonly #options: LeaseCase['store']
   readonly #onGrant: (holder: string) => void
   #holder: string | undefined
   #fence = 0
   #until = 0
-  /** How often the lease went to another holder: who came later, whatever the fences say. */
+  /** Number of times that the lease changed holder. It orders holders independently of fencing tokens. */
   grants = 0
 
-  /** `onGrant` is called when a holder gets the lease, before it has it. */
+  /** `onGrant` is called just before the lease is granted to a new holder. */
   constructor(options: LeaseCase['store'], onGrant: (holder: string) => void) {
     this.#options = options
     this.#onGrant = onGrant
   }
 
-  /** Each of the three says whether something changed. */
+  /** `acquire`, `renew` and `release` return whether the state changed. */
   acquire(now: number, holder: string, durationMs: number): boolean {
     const isHeld = this.#isHeld(now)
     if (isHeld && this.#holder !== holder) return false
@@ -60,11 +60,11 @@ export class ModelStore {
   }
 }
 
-/** What is written to under the lease. It refuses a smaller fence than it has seen. */
+/** A resource protected by the lease. It rejects a fencing token lower than the highest that it has seen. */
 export class ModelResource {
   #fence = 0
 
-  /** Whether the write is accepted. */
+  /** Returns whether the write is accepted. */
   write(fence: number): boolean {
     if (fence < this.#fence) return false
     this.#fence = fence

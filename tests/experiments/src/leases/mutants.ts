@@ -1,4 +1,4 @@
-/** Contenders with one thing wrong. The laws about leases must catch each of them within a bounded number of seeds. */
+/** Mutants of the contender. The lease invariants must catch each of them within a bounded number of seeds. */
 import { code, condition, drop, type Mutant, value } from '../mutants/mutant.ts'
 
 export const leaseMutants: readonly Mutant[] = [

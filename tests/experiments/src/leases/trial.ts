@@ -1,4 +1,4 @@
-/** Runs one history: the contenders of production on virtual time, a model of a store, and all that can go wrong between them. */
+/** Runs one history: production contenders on virtual time, a model of the store, and faults between them. */
 import type { Violation } from '@hearsay/simulator'
 import { Contender, type ContenderEffect, type ContenderInput } from '../../../../packages/lease/src/contender.ts'
 import { randomFrom } from '../statistics/random.ts'
@@ -7,20 +7,20 @@ import { type LeaseCounts, LeaseJournal, noCounts } from './laws.ts'
 import { type Member, newMember } from './member.ts'
 import { ModelResource, ModelStore } from './model-store.ts'
 
-/** A history that takes more events goes round in circles. */
+/** Event limit beyond which a history is considered to be in an infinite loop. */
 const MAX_EVENTS = 100_000
-/** `watch.ts` listens again after this time. */
+/** Delay after which `watch.ts` re-establishes a watch. */
 const LISTEN_AGAIN_MS = 1000
-/** Allowed to the next holder, besides the time of the lease. */
+/** Time allowed for the next holder to take over, in addition to the lease duration. */
 const GRACE_MS = 1000
 const HANDOVER_MS = 100
-/** So many leases long nothing happens. */
+/** Length of the steady-state phase, in lease durations. */
 const STEADY_LEASES = 2
-/** Renewals in that time by the fastest clock, and one that began before. */
+/** Maximum renewals in the steady-state phase: those of the fastest clock, plus one already in flight. */
 const MOST_RENEWALS = 8
-/** Requests of another contender in that time, if the store does not tell of changes: one each time that the lease would have ended. */
+/** Maximum requests per waiting contender in the steady-state phase, without change notifications: one per expected expiry. */
 const MOST_ATTEMPTS = 5
-/** The work of those that hand the lease on at the end. */
+/** Maximum duration of the work in the final handover phase. */
 const MOST_WORK_MS = 20
 const NEVER = Number.POSITIVE_INFINITY
 
@@ -29,7 +29,7 @@ interface Event {
   readonly run: () => void
 }
 
-/** The first law that a case breaks, if it breaks one. Adds to `counts` what happened. */
+/** Runs a case and returns its first violation, if any. Adds event counts to `counts`. */
 export function leaseTrial(each: LeaseCase, counts: LeaseCounts = noCounts()): readonly Violation[] {
   counts.evaluations['no-exception']!++
   try {
@@ -47,13 +47,13 @@ class History {
   readonly #members: readonly Member[]
   readonly #store: ModelStore
   readonly #resource = new ModelResource()
-  /** The next event last. There are few at any time. */
+  /** Pending events, latest first. An array suffices, because there are few at any time. */
   readonly #events: Event[] = []
   #now = 0
   #awayUntil = 0
   #away: Extract<Step, { kind: 'away' }>['how'] = 'silent'
   #isCalm = false
-  /** Each holder gives the lease back at once, and does not begin anew. */
+  /** Whether the final handover phase has begun, in which each holder releases the lease at once and stops contending. */
   #isLeaving = false
   #freedAt = 0
   #requests = 0
@@ -114,7 +114,7 @@ class History {
 
   // Processes
 
-  /** Something reaches a process. One that stands still takes it later. */
+  /** Delivers an event to a process, or queues it while the process is paused. */
   #reach(member: Member, run: () => void): void {
     if (this.#now < member.stalledUntil) member.inbox.push(run)
     else run()
@@ -123,7 +123,7 @@ class History {
   #wake(member: Member): void {
     if (this.#now < member.stalledUntil) return
     this.#arm(member)
-    // Timers or sockets may come first.
+    // After a pause, either timers or I/O may run first.
     if (this.#random() < 0.5 && member.deadlineAt <= this.#now) this.#fire(member)
     for (const run of member.inbox.splice(0)) run()
   }
@@ -147,7 +147,7 @@ class History {
       })
   }
 
-  /** For as long as the contender is that of the process. */
+  /** Schedules `run`, which is skipped if the process has replaced the contender by then. */
   #later(member: Member, contender: Contender, delayMs: number, run: () => void): void {
     this.#after(delayMs, () =>
       this.#reach(member, () => {
@@ -156,7 +156,7 @@ class History {
     )
   }
 
-  /** The signal aborts, the work ends, and the lease is given back. */
+  /** Aborts the signal, ends the work and releases the lease. */
   #end(member: Member): void {
     member.isWorking = member.isOpen = false
     member.isEnding = true
@@ -198,7 +198,7 @@ class History {
         this.#work(member, effect.fence)
         break
       case 'refused':
-        // As `hold.ts` does it: who has the lease, or was never refused it, does not listen.
+        // As in `hold.ts`, a contender watches the lease only after it has been refused.
         if (this.#case.store.tells && !member.wantsNews) this.#listen(member, contender)
         member.wantsNews = true
         break
@@ -207,11 +207,11 @@ class History {
         member.isOpen = false
         if (member.traits.isDeaf && !this.#isCalm) break
         member.isWorking = false
-        // `run` gives back what may still be there, and `leader` waits until that has ended.
+        // `run` releases the lease in case it is still held, and `leader` waits for that release.
         if (this.#random() < 0.5) this.#later(member, contender, 1, () => this.#end(member))
         break
       case 'store-failed':
-        // As `hold.ts` does it.
+        // Mirrors the handling of a final store failure in `hold.ts`.
         if (effect.isFinal && !member.isOpen) this.#later(member, contender, 0, () => this.#end(member))
         break
       case 'ended':
@@ -255,7 +255,7 @@ class History {
     write()
   }
 
-  // The store, and the way to it
+  // The store and the network
 
   #granted(holder: string): void {
     for (const member of this.#members) {
@@ -269,7 +269,7 @@ class History {
     }
   }
 
-  /** The time of one message. None is under way when the faults are over. */
+  /** Returns the latency of one message. Extra lag never extends past the end of the faults. */
   #delay(member: Member): number {
     const { latencyMs, troubleMs } = this.#case
     const delayMs = latencyMs * (0.3 + 0.7 * this.#random())
@@ -341,7 +341,7 @@ class History {
     })
   }
 
-  // What goes wrong, and what must follow
+  // Faults, and the checks after recovery
 
   #fault(step: Step): void {
     const until = Math.min(this.#now + step.forMs, this.#case.troubleMs)
@@ -395,7 +395,7 @@ class History {
     })
   }
 
-  /** The faults are over, and everybody wants to hold the lease for ever. */
+  /** Starts the fault-free phase, in which every process tries to hold the lease indefinitely. */
   #calm(): void {
     const { durationMs, members } = this.#case
     this.#isCalm = true
@@ -418,7 +418,7 @@ class History {
     })
   }
 
-  /** Its work ends a moment later. */
+  /** Ends the holder's work after a short random delay. */
   #leave(member: Member): void {
     this.#after(this.#random() * MOST_WORK_MS, () => {
       this.#freedAt = this.#now

@@ -1,8 +1,8 @@
-/** One run of messaging, drawn from its seed: plain data, so that it can be printed, made smaller, and run again. */
+/** Generates a case of the messaging simulation from a seed. A case is plain data, so that it can be printed, shrunk and replayed. */
 import { World } from '@hearsay/simulator'
 import { among, atLeast, type Field, type Form, flag, listOf, misfit, whole } from '../command-line/form.ts'
 
-/** What happens at a time. Members by number. Times in milliseconds. */
+/** A scheduled action or fault. Members are identified by index, and times are in milliseconds. */
 export type Step = { readonly atMs: number } & (
   | {
       readonly kind: 'send'
@@ -10,9 +10,9 @@ export type Step = { readonly atMs: number } & (
       readonly to: number
       readonly count: number
       readonly sizeBytes: number
-      /** Some are notifications, and some are for the store. */
+      /** Whether some of the messages are sent as notifications or store frames. */
       readonly mixed: boolean
-      /** The other side answers each with a message of its own, from inside its listener. */
+      /** Whether the receiver replies to each message from inside its listener. */
       readonly replies: boolean
     }
   | {
@@ -23,25 +23,25 @@ export type Step = { readonly atMs: number } & (
       readonly sizeBytes: number
       readonly name: RequestName
       readonly timeoutMs: number
-      /** 0: they are not cancelled. */
+      /** Delay after which the requests are aborted, or 0 for never. */
       readonly abortMs: number
     }
   | { readonly kind: 'broadcast'; readonly node: number; readonly count: number; readonly sizeBytes: number }
-  /** The application of a member takes no messages. */
+  /** A member's application stops consuming messages. */
   | { readonly kind: 'busy'; readonly node: number; readonly forMs: number }
-  /** The open connections of a pair carry nothing any more, and neither side is told. New ones work. */
+  /** The open connections of a pair silently drop all traffic. New connections work. */
   | { readonly kind: 'drop'; readonly from: number; readonly to: number }
-  /** A process ends, and starts again under the same name. `silent`: the network is gone, too, and nobody is told. */
+  /** A process crashes and restarts under the same name. With `silent`, its host vanishes too, so peers get no reset. */
   | { readonly kind: 'crash'; readonly node: number; readonly downMs: number; readonly silent: boolean }
-  /** Nothing gets through in either direction. */
+  /** All traffic between a pair is blocked in both directions. */
   | { readonly kind: 'cut'; readonly from: number; readonly to: number; readonly forMs: number }
   /** All connections of a pair break. */
   | { readonly kind: 'break'; readonly from: number; readonly to: number }
-  /** One member reads nothing of what another one sends. */
+  /** One member stops reading from another. */
   | { readonly kind: 'slow'; readonly from: number; readonly to: number; readonly forMs: number }
-  /** A process stands still. */
+  /** A process is paused. */
   | { readonly kind: 'stall'; readonly node: number; readonly forMs: number }
-  /** A member is taken for dead for a while, and lives. */
+  /** A live member is temporarily declared dead. */
   | { readonly kind: 'doubt'; readonly from: number; readonly to: number; readonly forMs: number }
 )
 
@@ -53,7 +53,7 @@ export interface MessagingCase {
   readonly nodes: number
   /** Members that speak only memberlist's protocol. */
   readonly others: readonly number[]
-  /** Members that offer no sessions, as older releases. */
+  /** Members that do not support sessions, like older releases. */
   readonly older: readonly number[]
   readonly latencyMs: number
   readonly pieceBytes: number
@@ -63,7 +63,7 @@ export interface MessagingCase {
 
 /** A connection without traffic is closed after a minute. */
 const IDLE_MS = 60_000
-/** If the other side does not say that it agrees, after this time, too. */
+/** Additional time after which an idle connection closes even if the peer has not agreed. */
 const CLOSING_MS = 30_000
 const small = { count: 2, sizeBytes: 100 }
 const plain = { kind: 'send', mixed: false, replies: false } as const
@@ -76,7 +76,7 @@ const interrupted = (kind: 'break' | 'drop', atMs: number): Pick<MessagingCase, 
   steps: [greeting, { ...greeting, atMs }, { atMs: atMs + 1, kind, ...forth }],
 })
 
-/** Among several faults most outcomes are excused, so a few of every twenty seeds have exactly one. */
+/** With several faults most outcomes are excused, so a few of every twenty seeds have exactly one fault. */
 const SINGLE_FAULT_SEEDS = 20
 const singleFaults: Readonly<Record<number, (atMs: number) => Pick<MessagingCase, 'steps'> & Partial<MessagingCase>>> =
   {
@@ -97,7 +97,7 @@ const singleFaults: Readonly<Record<number, (atMs: number) => Pick<MessagingCase
     }),
   }
 
-/** Draws a case. */
+/** Generates the case for a seed. */
 export function drawMessagingCase(seed: number, maxNodes: number): MessagingCase {
   const random = new World({ seed }).random('messaging case')
   const one = <T>(choices: readonly T[]): T => choices[Math.floor(random() * choices.length)]!
@@ -122,7 +122,7 @@ export function drawMessagingCase(seed: number, maxNodes: number): MessagingCase
     const [timeoutMs, abortMs] = [one([200, 5000, 30_000]), one([0, 0, 1, between(1, 3000)])]
     return { atMs, kind: 'request', ...pair(), count, sizeBytes, name: one(requestNames), timeoutMs, abortMs }
   }
-  // Some runs are about the moment in which a connection that seemed idle is used again.
+  // Some runs target the race in which a connection is reused just as it becomes idle.
   const isSparse = random() < 0.4
   let atMs = 0
   if (isSparse)
@@ -135,11 +135,11 @@ export function drawMessagingCase(seed: number, maxNodes: number): MessagingCase
     atMs = one([5000, 30_000, 100_000])
     for (let count = between(5, 40); count > 0; count--) steps.push(traffic(between(0, atMs), one([20, 200, 1500])))
   }
-  // To several members in the same turn.
+  // Some sends go to several members in the same turn.
   for (const { atMs, ...step } of steps.slice())
     if (step.kind === 'send' && random() < 0.1)
       steps.push({ atMs, ...small, ...plain, from: step.from, to: (step.to + 1) % nodes })
-  // A small request behind a large body.
+  // Queues a small request after a large body.
   if (random() < 0.1) {
     const both = { atMs: between(0, atMs), ...pair() }
     steps.push({ ...both, ...plain, count: 1, sizeBytes: 6_000_000 }, { ...both, ...small, ...endless, name: 'echo' })
@@ -152,7 +152,7 @@ export function drawMessagingCase(seed: number, maxNodes: number): MessagingCase
       if (kind === 'crash') {
         const both = pair()
         steps.push({ ...at, kind, node: both.from, downMs: forMs, silent: random() < 0.5 })
-        // Somebody is just answering it.
+        // Adds a request that is being handled at the time of the crash.
         if (random() < 0.5) steps.push({ ...both, ...small, ...endless, atMs: Math.max(0, at.atMs - 1000) })
       } else if (kind === 'stall') steps.push({ ...at, kind, node: between(0, nodes - 1), forMs })
       else if (kind === 'busy') {
@@ -161,13 +161,13 @@ export function drawMessagingCase(seed: number, maxNodes: number): MessagingCase
         if (random() < 0.3) steps.push({ ...at, ...both, ...plain, count: 400, sizeBytes: 20_000 })
       } else if (kind === 'break' || kind === 'drop') {
         const both = pair()
-        // Something is in flight.
+        // Adds traffic that is in flight when the fault begins.
         if (random() < 0.7) steps.push({ ...both, ...small, ...plain, atMs: Math.max(0, at.atMs - between(0, 150)) })
         steps.push({ ...at, kind, ...both })
       } else {
         const both = pair()
         steps.push({ ...at, kind, ...both, forMs })
-        // The pair goes on meanwhile and afterwards.
+        // The pair keeps sending during and after the fault.
         for (let more = one([0, 10, 30]); more > 0; more--)
           steps.push({
             ...(random() < 0.3 ? { kind: 'broadcast', node: both.from } : { ...both, ...plain }),
@@ -212,7 +212,7 @@ const stepForms: Readonly<Record<Step['kind'], Readonly<Record<string, Field>>>>
   doubt: spell,
 }
 
-/** What a case must look like. */
+/** Schema of a case. */
 export const messagingCaseForm: Form<MessagingCase> = {
   seed: whole(),
   nodes: whole(2),

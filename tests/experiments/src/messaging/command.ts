@@ -1,4 +1,4 @@
-/** `npm run simulate -- messaging`: members that send and ask over connections that stay open, with random faults. */
+/** `npm run simulate -- messaging`: members exchange messages and requests over persistent connections, under random faults. */
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { readCaseText } from '../command-line/case-text.ts'
@@ -18,10 +18,10 @@ and one of them again, as small as it can be made:
   --seed S      the seed that was named, with the same --nodes
   --case JSON   instead: a case as it was printed; @FILE for a file that holds it`
 
-/** Seeds from which on every law must have been put to the test. */
+/** Number of seeds from which every invariant must have been evaluated. */
 const ENOUGH_SEEDS = 100
 
-/** 0: no break, and no law that was never put to the test. */
+/** Returns 0 if no invariant was violated and all were evaluated. */
 export async function run(args: readonly string[]): Promise<number> {
   if (isWorker())
     return serve<number, MessagingResult>(({ seed, options }) =>
@@ -87,7 +87,7 @@ async function many(from: number, count: number, workers: number, maxNodes: numb
   return broken.length > 0 || (count >= ENOUGH_SEEDS && idle.length > 0) ? 1 : 0
 }
 
-/** One run, with all that it broke. */
+/** Replays one case, and prints all of its violations. */
 async function again(each: MessagingCase): Promise<number> {
   const [first] = (await guardedMessagingTrial(each)).violations
   const small = first ? await smallerCase(each, first.checker) : each

@@ -1,8 +1,8 @@
-/** What was sent, delivered and answered in one run, and the laws about it. */
+/** Records the sends, deliveries and responses of one run, and checks the messaging invariants. */
 import { MAX_VIOLATIONS, type Violation, type World } from '@hearsay/simulator'
 import { DIAL_MS, type Process } from './network.ts'
 
-/** What must hold, by the name of the law. */
+/** The description of each invariant, by name. */
 export const messagingLaws = {
   order: 'The messages of one member to another arrive in the order of sending, and so do the frames of its store',
   settled: 'Every send and every request comes to an end, a request within its time',
@@ -21,28 +21,28 @@ export const messagingLaws = {
 } as const
 export type MessagingLaw = keyof typeof messagingLaws
 
-/** Codes that say that nothing was sent. */
+/** Error codes that guarantee that nothing was sent. */
 const unsent = ['UNKNOWN_MEMBER', 'UNREACHABLE', 'NOT_SUPPORTED']
-/** Codes of a fault of the other member or of the network. */
+/** Error codes that indicate a fault of the peer or the network. */
 const faulty = [...unsent, 'MEMBER_GONE', 'CONNECTION_LOST', 'MEMBER_SLOW', 'RETAINED']
-/** After a fault so much can still go wrong: a stall is noticed after 30 s, later if much is under way. */
+/** Time for which calls may still fail after a fault. A stall is detected after 30 s, or later if much data is in flight. */
 const AFTERMATH_MS = 60_000
-/** Delays that together are shorter end no connection. */
+/** Total delay below which no connection is closed. */
 const HARMLESS_MS = 20_000
 /** Silence after which a broadcast stops waiting for a member. */
 const UNRESPONSIVE_MS = 3000
-/** Round trips that something may take besides those for what is ahead of it. */
+/** Round trips allowed for a call, in addition to those for the data queued before it. */
 const ROUNDS = 8
-/** So many bytes go out in one round trip at least, if so many wait. */
+/** Minimum throughput per round trip while data is queued. */
 const BYTES_PER_ROUND = 200_000
-/** A body of more than this is large. */
+/** Size above which a body counts as large. */
 const LARGE_BYTES = 64 * 1024
 /** A dropped connection is replaced within this time, which is less than it takes to detect a crash. */
 export const RECONNECT_MS = 5000
-/** Broadcasts are retained for at least this long, if they are no more than this. */
+/** Minimum time for which broadcasts are retained, provided that they total at most `RETAINED_BYTES`. */
 const RETAINED_MS = 50_000
 const RETAINED_BYTES = 4_000_000
-/** The inbox of a member, and what may be in flight from each sender when it is paused. */
+/** Capacity of a member's inbox, and the bytes that each sender may have in flight when it is paused. */
 const INBOX_BYTES = 4 * 1024 * 1024
 const IN_FLIGHT_BYTES = 1024 * 1024
 
@@ -53,18 +53,18 @@ export interface Sent {
   readonly to: string
   readonly atMs: number
   readonly sizeBytes: number
-  /** Bytes to the same member that were not confirmed then, its own among them. */
+  /** Unacknowledged bytes to the same member at the time of sending, including this message. */
   readonly aheadBytes: number
-  /** Set for a request: its last moment. */
+  /** The deadline, if this is a request. */
   readonly untilMs: number | undefined
-  /** Codes besides those of faults that it may end with. `undefined`: success. */
+  /** Permitted outcomes other than fault codes. `undefined` stands for success. */
   readonly mayEnd: readonly (string | undefined)[]
-  /** Among {@link aheadBytes}, those of small bodies. */
+  /** The part of {@link aheadBytes} that belongs to small bodies. */
   readonly smallAheadBytes: number
-  /** What keeps its order. */
+  /** The lane within which order is preserved. */
   lane: 'messages' | 'store'
   isBroadcast: boolean
-  /** Set for a broadcast: the process that has to get it, or a gap. */
+  /** For a broadcast, the process that must receive either the message or a gap. */
   owedTo: Process | undefined
   code: string | undefined
   isSettled: boolean
@@ -76,13 +76,13 @@ interface Trouble {
   readonly fromMs: number
   readonly untilMs: number
   readonly isHard: boolean
-  /** A connection was broken or dropped, and nothing else is wrong. */
+  /** Whether the fault only reset or silently dropped a connection. */
   readonly isDrop: boolean
 }
 
 export class Journal {
   readonly violations: Violation[] = []
-  /** How often each law was put to the test. */
+  /** Number of evaluations of each invariant. */
   readonly evaluations: Record<string, number> = {}
   readonly counts: Record<string, number> = {}
   readonly sent: Sent[] = []
@@ -92,11 +92,11 @@ export class Journal {
   readonly #unconfirmedBytes = new Map<string, number>()
   /** Members without sessions. */
   readonly older = new Set<string>()
-  /** Processes whose application takes nothing now, with what they have acknowledged meanwhile. */
+  /** Processes whose application is not consuming messages, with the messages that they have acknowledged meanwhile. */
   readonly #busy = new Map<Process, Sent[]>()
-  /** By receiver and sender, the time of the last gap. */
+  /** Time of the last gap, by receiver and sender. */
   readonly #gaps = new Map<Process, Map<string, number>>()
-  /** The last that each process has got of each member. */
+  /** The last message that each process has received, by sender and lane. */
   readonly #last = new Map<Process, Map<string, Sent>>()
 
   constructor(world: World, latencyMs: number) {
@@ -114,10 +114,10 @@ export class Journal {
     this.violations.push({ checker: law, atMs: this.#world.now, node, what: what() })
   }
 
-  /** A fault of one member, or of a pair. A hard one ends connections; others delay. */
+  /** Records a fault of one member or of a pair. A hard fault closes connections, and others only delay traffic. */
   trouble(members: readonly string[], forMs: number, isHard: boolean, isDrop = false): void {
     const { now } = this.#world
-    // What waits is late for as long again.
+    // The backlog may take as long to drain as the fault lasted.
     this.#troubles.push({
       members,
       fromMs: now,
@@ -143,12 +143,12 @@ export class Journal {
     return sent
   }
 
-  /** A broadcast did not include a member. */
+  /** Records that a broadcast did not include a member. */
   excluded(sent: Sent): void {
     this.settled(sent, this.#isSlow(sent) ? 'UNKNOWN_MEMBER' : 'EXCLUDED', false)
   }
 
-  /** `soon`: it does not wait for a handler that takes its time. */
+  /** Records the outcome of a call. `soon` is set if the call does not wait for a slow handler. */
   settled(sent: Sent, code: string | undefined, soon: boolean): void {
     const { from, to, atMs, mayEnd, untilMs, aheadBytes, number } = sent
     const { now } = this.#world
@@ -174,7 +174,7 @@ export class Journal {
     if (troubles.length > 1 || troubles.some(({ isDrop }) => !isDrop)) return
     const isRequest = untilMs !== undefined
     if (isRequest && (sent.sizeBytes > LARGE_BYTES || this.older.has(to) || this.older.has(from.member))) return
-    // An answer shares the connection with what the other side sends, which is not counted here.
+    // A response shares the connection with the peer's own traffic, which is not counted here.
     if (isRequest && this.sent.some((other) => this.#isSmallFlood(other, sent))) return
     const rounds = ROUNDS + (isRequest ? 3 * sent.smallAheadBytes : 2 * aheadBytes) / BYTES_PER_ROUND
     this.check(
@@ -185,7 +185,7 @@ export class Journal {
     )
   }
 
-  /** A message, a notification or a request was handed to the application. */
+  /** Records that a message, notification or request was delivered to the application. */
   delivered(number: number, sizeBytes: number, from: string, to: Process): void {
     // A broadcast has the number of its first recipient.
     let sent = this.sent[number]
@@ -197,7 +197,7 @@ export class Journal {
     const isUnsent = sent.code !== undefined && unsent.includes(sent.code)
     this.check('confirmed', !isUnsent, to.member, () => `${number} arrived, though ${from} was told ${sent.code}`)
     this.check('handled-once', sent.timesDelivered === 1, to.member, () => `${number} of ${from} arrived again`)
-    // Requests may wait for their turn.
+    // Requests may be queued, so their order is not checked.
     if (sent.untilMs !== undefined) return
     const own = this.#last.get(to) ?? new Map<string, Sent>()
     this.#last.set(to, own)
@@ -217,7 +217,7 @@ export class Journal {
     }
   }
 
-  /** `connectedAtMs`: when the two processes first had a connection. */
+  /** Records a gap. `connectedAtMs` is the time of the first connection between the two processes. */
   gap(from: Process, to: Process, connectedAtMs: number): void {
     const { now } = this.#world
     this.count('gap')
@@ -235,12 +235,12 @@ export class Journal {
     this.check('retained', isExplained, to.member, () => `a gap of ${from.member} after ${awayMs} ms at most`)
   }
 
-  /** The application of a process takes nothing from now on. */
+  /** Records that a process's application has stopped consuming messages. */
   busy(process: Process): void {
     if (!this.#busy.has(process)) this.#busy.set(process, [])
   }
 
-  /** It has been offered everything again. */
+  /** Records that a process's application has resumed, and checks that all acknowledged messages were delivered. */
   ready(process: Process): void {
     for (const { number, timesDelivered } of this.#busy.get(process) ?? [])
       this.check('confirmed', timesDelivered > 0, process.member, () => `${number} was acknowledged, and then lost`)
@@ -248,14 +248,14 @@ export class Journal {
   }
 
   #acknowledgedWhileBusy(process: Process, waiting: Sent[], sent: Sent): void {
-    // A process that has crashed meanwhile has taken its inbox with it.
+    // A process that has crashed meanwhile has lost its inbox.
     if (!process.isUp) return
     waiting.push(sent)
     const sizeBytes = waiting.reduce((sum, each) => sum + each.sizeBytes, 0)
     const senders = new Set(waiting.map(({ from }) => from)).size
     const largest = waiting.reduce((most, each) => Math.max(most, each.sizeBytes), 0)
     const limit = INBOX_BYTES + senders * (IN_FLIGHT_BYTES + largest)
-    // Two members that pause each other take more, and a new connection brings another window.
+    // Two members that pause each other accept more data, and a new connection adds another flow-control window.
     const isExcused = this.#busy.size > 1 || this.#of(sent, 0).length > 1
     this.check('backpressure', isExcused || sizeBytes <= limit, process.member, () => `${sizeBytes} bytes wait`)
   }
@@ -287,21 +287,21 @@ export class Journal {
     )
   }
 
-  /** Whether a connection may have been lost while it was under way. */
+  /** Whether a connection may have been lost while the message was in flight. */
   #isTroubled(sent: Sent): boolean {
     const all = this.#of(sent, sent.atMs - AFTERMATH_MS)
     const delayMs = all.reduce((sum, { fromMs, untilMs }) => sum + untilMs - fromMs, 0)
     return delayMs >= HARMLESS_MS || all.some(({ isHard, untilMs }) => isHard && untilMs >= sent.atMs)
   }
 
-  /** Whether the receiver may have been silent for so long that a broadcast no longer waits. The law `broadcasts` still requires its delivery. */
+  /** Whether the receiver may have been silent so long that a broadcast stopped waiting. The `broadcasts` invariant still applies. */
   #mayBeSilent(sent: Sent): boolean {
     const troubles = this.#of(sent, sent.atMs - AFTERMATH_MS)
     const delayMs = troubles.reduce((sum, { fromMs, untilMs }) => sum + untilMs - fromMs, 0)
     return delayMs + 2 * this.#latencyMs >= UNRESPONSIVE_MS
   }
 
-  /** Whether there was any fault. */
+  /** Whether any fault may have delayed the message. */
   #isSlow(sent: Sent): boolean {
     return this.#of(sent, sent.atMs - AFTERMATH_MS).length > 0
   }

@@ -1,4 +1,4 @@
-/** Messaging with one thing wrong. The laws about messages must catch each of them within a bounded number of seeds. */
+/** Mutants of messaging. The messaging invariants must catch each of them within a bounded number of seeds. */
 import { condition, drop, leftOf, type Mutant, value } from '../mutants/mutant.ts'
 
 export const messagingMutants: readonly Mutant[] = [

@@ -1,26 +1,26 @@
-/** Processes that are connected by streams in virtual time. What was written may still arrive after its connection was given up, as with TCP. */
+/** Processes connected by streams on virtual time. As with TCP, written data may still arrive after the connection was abandoned. */
 import type { MemberConnection, MessagingHost, MessagingSystem } from '@hearsay/messaging'
 import type { World } from '@hearsay/simulator'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 
 export const DIAL_MS = 10_000
-/** The place of the features in a hello, and the flag for sessions. */
+/** Offset of the feature flags in a hello, and the flag for sessions. */
 const FEATURES_AT = 25
 const HAS_SESSIONS = 2
 
 type Acceptor = Parameters<MessagingHost['acceptConnections']>[0]
 
-/** One run of a program. */
+/** A simulated process. */
 export class Process {
   readonly member: string
   readonly life: number
   readonly system: MessagingSystem
-  /** `undefined` for a member that speaks only memberlist's protocol. */
+  /** Accepts incoming connections. It is `undefined` for a member that speaks only memberlist's protocol. */
   acceptor: Acceptor | undefined
   isUp = true
-  /** False for an older release. */
+  /** Whether the process supports sessions. Older releases do not. */
   hasSessions = true
-  /** Whom it takes for alive. */
+  /** The members that this process considers alive. */
   readonly view = new Set<string>()
   readonly ends = new Set<End>()
   #isStalled = false
@@ -45,14 +45,14 @@ export class Process {
     }
   }
 
-  /** Has the process do something: later, while it stands still, and never, after it has ended. */
+  /** Runs a task in the process. The task is deferred while the process is paused, and dropped once it has exited. */
   run(task: () => unknown): void {
     if (!this.isUp) return
     if (this.#isStalled) this.#held.push(() => task())
     else task()
   }
 
-  /** What this process says in a handshake. */
+  /** Returns the hello that this process sends in a handshake. */
   greeting(hello: Uint8Array): Uint8Array {
     return this.hasSessions ? hello : hello.map((byte, at) => (at === FEATURES_AT ? byte & ~HAS_SESSIONS : byte))
   }
@@ -76,7 +76,7 @@ export class Network {
   readonly options: NetworkOptions
   readonly random: () => number
   readonly processes = new Map<string, Process>()
-  /** The most bytes that were under way at once in one direction of one stream. */
+  /** Peak number of bytes in flight in one direction of one stream. */
   mostUnread = 0
   readonly #blocked = new Map<string, number>()
   readonly #cut = new Map<string, number>()
@@ -87,7 +87,7 @@ export class Network {
     this.random = world.random('messaging network')
   }
 
-  /** Nothing of what `from` sends is read by `to`. */
+  /** Stops `to` from reading data sent by `from`, for `forMs`. */
   block(from: string, to: string, forMs: number): void {
     const key = `${from}>${to}`
     this.#blocked.set(key, Math.max(this.#blocked.get(key) ?? 0, this.world.now + forMs))
@@ -107,7 +107,7 @@ export class Network {
     return this.#blocked.get(`${from}>${to}`) ?? 0
   }
 
-  /** Ends a process, and its connections as its machine would. `silent`: the machine is gone, too. */
+  /** Kills a process and closes its connections, as the OS would. With `silent`, the host vanishes too. */
   kill(process: Process, silent: boolean): void {
     process.isUp = false
     for (const end of process.ends) if (!silent) end.destroy()
@@ -189,7 +189,7 @@ export class Network {
     })
   }
 
-  /** A part of a handshake. On a cut link it gets lost. */
+  /** Delivers one handshake message, unless the link is cut. */
   #carry(from: string, to: string, run: () => void): void {
     if ((this.#cut.get(`${from}>${to}`) ?? 0) <= this.world.now) this.world.schedule(this.latencyMs(), run)
   }
@@ -208,7 +208,7 @@ class End implements TransportStream {
   #hasEnded = false
   #sawEnd = false
   #isDropped = false
-  /** What is under way to this end. */
+  /** Data in flight to this end. */
   #coming: { readonly item: Item; readonly atMs: number }[] = []
   #unread = 0
 
@@ -236,7 +236,7 @@ class End implements TransportStream {
     if (this.#sawEnd) this.#close()
   }
 
-  /** What was written is still on its way, or the first part of it. */
+  /** Closes this end. Data already written, or a prefix of it, may still arrive. */
   destroy(): void {
     if (this.#isClosed) return
     this.other.#lose()
@@ -244,7 +244,7 @@ class End implements TransportStream {
     this.#close(new Error('destroyed'))
   }
 
-  /** The connection breaks for both sides. */
+  /** Resets the connection at both ends. */
   reset(): void {
     for (const end of [this, this.other]) {
       end.#lose()
@@ -252,7 +252,7 @@ class End implements TransportStream {
     }
   }
 
-  /** Nothing arrives at either end any more, not even a reset. */
+  /** Silently drops all further traffic in both directions, including resets. */
   drop(): void {
     for (const end of [this, this.other]) {
       end.#isDropped = true
@@ -260,7 +260,7 @@ class End implements TransportStream {
     }
   }
 
-  /** Loses what comes last, if chance wants it. */
+  /** Randomly discards the tail of the data in flight. */
   #lose(): void {
     if (this.#network.random() < 0.5) return
     this.#coming.length = Math.floor(this.#coming.length * this.#network.random())
@@ -279,7 +279,7 @@ class End implements TransportStream {
 
   #pump(): void {
     const { world, options } = this.#network
-    // What has waited longer is tried again less often, as by TCP. So a later connection may be faster.
+    // Retransmissions back off as in TCP, so a newer connection may deliver sooner.
     const waitMs = this.#network.blockedUntil(this.remote, this.#process.member) - world.now
     if (waitMs > 0) return void world.schedule(waitMs * (1 + this.#network.random()), () => this.#pump())
     while (this.#handler && !this.#isClosed && (this.#coming[0]?.atMs ?? Number.POSITIVE_INFINITY) <= world.now) {
@@ -307,7 +307,7 @@ class End implements TransportStream {
     this.#soon(() => this.#handler?.onClose(error))
   }
 
-  /** Nothing is called from inside a method. */
+  /** Defers a callback, so that handlers are never called synchronously from a stream method. */
   #soon(run: () => void): void {
     this.#network.world.schedule(0, () => this.#process.run(run))
   }

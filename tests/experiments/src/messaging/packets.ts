@@ -7,7 +7,7 @@ type Carrier = Parameters<NonNullable<MessagingHost['carryPackets']>>[0]
 
 type PacketKind = 'ping' | 'ack' | 'gossip'
 
-/** A packet that a connection took. */
+/** A packet that was sent over a connection. */
 interface CarriedPacket {
   readonly sender: Process
   readonly to: string
@@ -54,7 +54,7 @@ export class Packets {
     else this.#packets.delete(number)
   }
 
-  /** To be called when everything is over. */
+  /** Checks the packet invariant. Call it at the end of the run. */
   judge(): void {
     for (const { sender, to, kind, arrivals, resends } of this.#packets.values()) {
       const isRight = kind === 'gossip' ? resends === 0 : resends <= 1 && (arrivals + resends > 0 || !sender.isUp)

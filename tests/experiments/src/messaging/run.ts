@@ -1,9 +1,9 @@
-/** Runs one case so that nothing that it throws gets lost, and makes failing cases smaller. */
+/** Runs one case while capturing all exceptions, and shrinks failing cases. */
 import { withFewerSteps } from '../command-line/fewer-steps.ts'
 import type { MessagingCase } from './case.ts'
 import { type MessagingResult, messagingTrial } from './trial.ts'
 
-/** A run in which anything throws, also in a promise that is not awaited, breaks the law that nothing does. */
+/** Runs a case, and reports any exception or unhandled rejection as a violation. */
 export async function guardedMessagingTrial(each: MessagingCase): Promise<MessagingResult> {
   const errors: unknown[] = []
   const note = (error: unknown): void => void errors.push(error)
@@ -25,7 +25,7 @@ export async function guardedMessagingTrial(each: MessagingCase): Promise<Messag
   return { ...result, violations: [...thrown, ...result.violations] }
 }
 
-/** The case with as few steps as break the same law. */
+/** Shrinks a case to the fewest steps that violate the same invariant. */
 export const smallerCase = (each: MessagingCase, law: string): Promise<MessagingCase> =>
   withFewerSteps(each, async (candidate) =>
     (await guardedMessagingTrial(candidate)).violations.some(({ checker }) => checker === law),

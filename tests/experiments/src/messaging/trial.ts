@@ -1,4 +1,4 @@
-/** Runs one case of messaging: real members on virtual time, under every law. */
+/** Runs one messaging case with production code on virtual time, and checks all invariants. */
 import { type Body, Messaging, type MessagingHost, type RetainedCall } from '@hearsay/messaging'
 import { type Violation, World } from '@hearsay/simulator'
 import { Keyring } from '@hearsay/wire'
@@ -14,22 +14,22 @@ export interface MessagingResult {
   readonly violations: readonly Violation[]
 }
 
-/** How long others take to notice that a member is there, or gone. */
+/** Time that other members take to detect a join or a departure. */
 const NOTICE_MS = 1000
 const LATE_MS = 20_000
-/** At the end everything must be over: what still waits, the idle time, and what is closed after it. */
+/** Final wait, long enough for pending calls to settle and for idle connections to close. */
 const QUIET_MS = 240_000
-/** Written and not confirmed, with room for headers and confirmations. */
+/** Limit on unacknowledged bytes, including an allowance for headers and acknowledgements. */
 const MOST_UNREAD_BYTES = 512 * 1024 + 64 * 1024
 const HEADER_BYTES = 40
 const WORK_MS = 300
-/** In such a time every request is answered, if the network is no slower than that. */
+/** A timeout within which every request is answered, provided that the latency is at most `SHORT_LATENCY_MS`. */
 const ENOUGH_MS = 30_000
 const SHORT_LATENCY_MS = 100
 /** One seed in this many also carries packets of membership, as with the TCP transport. */
 const PACKET_SEEDS = 4
 
-/** Runs a case. The same case gives the same result. */
+/** Runs a case. The result is deterministic. */
 export async function messagingTrial(each: MessagingCase): Promise<MessagingResult> {
   const cluster = new Members(each)
   const { world, journal } = cluster
@@ -47,17 +47,17 @@ export async function messagingTrial(each: MessagingCase): Promise<MessagingResu
   }
 }
 
-/** What keeps its order, whichever way it is sent. */
+/** The kinds of send whose order is preserved. */
 const ways = ['message', 'notification', 'store'] as const
 type Way = (typeof ways)[number]
 
 interface Member {
   readonly process: Process
   readonly messaging: Messaging | undefined
-  /** Everything is sent from here, and then written over. */
+  /** Buffer from which every body is sent, and which is then overwritten. */
   readonly scratch: Buffer
   readonly running: Set<number>
-  /** Its application takes no messages until then. */
+  /** Time until which the application consumes no messages. */
   busyUntilMs: number
 }
 
@@ -69,9 +69,9 @@ class Members {
   readonly #packets: Packets | undefined
   readonly #members = new Map<string, Member>()
   readonly #random: () => number
-  /** By sending and receiving process, when the first had a connection to the second for the first time. */
+  /** Time of the first connection, by sending and receiving process. */
   readonly #connectedAtMs = new Map<string, number>()
-  /** The processes that each process has counted among the members. */
+  /** The processes that each process has seen as members. */
   readonly #known = new Map<Process, Set<Process>>()
   #mostBytes = 0
 
@@ -124,7 +124,7 @@ class Members {
         journal.trouble([from, to], 1000, !this.#resumes(from, to), this.#resumes(from, to))
         return this.#network.breakAll(from, to)
       case 'slow':
-        // An older release loses what is in flight when its silent connection is replaced.
+        // An older release loses the data in flight when its unresponsive connection is replaced.
         journal.trouble([from, to], step.forMs, !this.#resumes(from, to))
         return this.#network.block(from, to, step.forMs)
       case 'stall':
@@ -137,7 +137,7 @@ class Members {
     }
   }
 
-  /** Judges the packets. Their connections stay open while idle, so all members then lose each other. */
+  /** Checks the packet invariant. Connections that carry packets stay open while idle, so all members then remove each other. */
   async endPackets(): Promise<void> {
     if (!this.#packets) return
     this.#packets.judge()
@@ -287,7 +287,7 @@ class Members {
       })
   }
 
-  /** The bytes belong to the sender again when the call returns. */
+  /** Passes a borrowed buffer to `use`. The sender reuses the buffer as soon as the call returns. */
   #lend<T>({ scratch }: Member, number: number, sizeBytes: number, replies: boolean, use: (body: Body) => T): T {
     scratch.writeUInt32BE(number, 0)
     scratch[4] = replies ? 1 : 0
@@ -335,7 +335,7 @@ class Members {
     this.#settles(sent, checked, name === 'echo')
   }
 
-  /** How everything to a member ends that speaks another protocol. */
+  /** Returns the error code expected for calls to a member that speaks only memberlist's protocol. */
   #fate(to: string): 'NOT_SUPPORTED' | undefined {
     return this.#case.others.map(nameOf).includes(to) ? 'NOT_SUPPORTED' : undefined
   }
@@ -374,7 +374,7 @@ class Members {
     })
   }
 
-  /** A restart that was quick enough is not noticed. */
+  /** Adds a member to a process's view. A sufficiently fast restart goes unnoticed, and causes no event. */
   #find(process: Process, member: string): void {
     process.run(() => {
       if (process.view.has(member) || !this.#process(member).isUp) return
@@ -394,7 +394,7 @@ const headerOf = (bytes: Uint8Array): { readonly number: number; readonly replie
   replies: bytes[4] === 1,
 })
 
-/** How requests end if nothing goes wrong. */
+/** The expected outcome of each request type in the absence of faults. */
 const outcomes: Readonly<Record<RequestName, string | undefined>> = {
   echo: undefined,
   work: undefined,

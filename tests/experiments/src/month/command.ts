@@ -13,7 +13,7 @@ const usage = `npm run simulate -- month [options]
 /** An idle node wakes ten times a second, which is most of the work of a simulated day. */
 const TIMER_SLACK_MS = 20_000
 
-/** The first days fill the ban list. */
+/** The day used as the baseline. The days before it fill the ban list. */
 const BASELINE_DAY = 3
 /**
  * How much each figure may exceed that of the baseline day. Two things grow by design, and are therefore not in `valueBytes`: the deletion log,

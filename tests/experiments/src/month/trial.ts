@@ -1,4 +1,4 @@
-/** Three replicas under one workload, day after day, with the operations that such a service meets. */
+/** Runs three replicas under a daily workload, with routine operations such as deploys. */
 import { getHeapCodeStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { World } from '@hearsay/simulator'
@@ -21,27 +21,27 @@ export interface MonthCase {
   /** `stateful`: fixed names and a `dataDir`. `stateless`: new names and hosts, and one replica that is never restarted. */
   readonly kind: 'stateful' | 'stateless'
   readonly hitIntervalMs: number
-  /** Between operations, timers of half a second or more wait at least so long. 0: all fire on time. */
+  /** Between operations, timers of 500 ms or more are delayed to at least this duration. With 0, all timers fire on time. */
   readonly timerSlackMs: number
 }
 
-/** What the cluster holds at the end of a day. */
+/** Resource use of the cluster at the end of a day. */
 export interface DayReport {
   readonly day: number
   readonly hits: number
-  /** Of the largest store, deleted and expired keys included. */
+  /** Number of keys in the largest store, including deleted and expired ones. */
   readonly keys: number
-  /** The encoded values of the largest store, without the counter of bans. */
+  /** Size of the encoded values in the largest store, excluding the ban counter. */
   readonly valueBytes: number
-  /** The size of that counter, divided by the number of processes that have added to it. */
+  /** Size of the ban counter, divided by the number of processes that have incremented it. */
   readonly bytesPerCount: number
-  /** With the deletion log, which grows up to its bound. */
+  /** Size of a snapshot, including the deletion log, which grows up to its bound. */
   readonly snapshotBytes: number
-  /** Of this process after a garbage collection: all nodes and the simulator, without compiled code. */
+  /** Heap use of this process after a garbage collection: all nodes and the simulator, excluding compiled code. */
   readonly heapBytes: number
 }
 
-/** Yields a report for each day. Throws at the first entry that is lost or has returned, and at the first key without one owner. */
+/** Yields a report for each day. Throws if an entry is lost or resurrected, or if a key does not have exactly one owner. */
 export async function* monthTrial({
   seed,
   days,
@@ -82,7 +82,7 @@ export async function* monthTrial({
   /** The operation that begins an hour, if any. */
   function operationAt(day: number, hour: number): (() => Promise<void>) | undefined {
     const replica = restartable[day % restartable.length]!
-    // Scaled down overnight, for far longer than tombstones are kept.
+    // Scales down overnight, for far longer than tombstones are retained.
     if (day % 3 === 0 && hour === 1) return () => deployment.stop(replica)
     if (day % 3 === 0 && hour === 7) return () => deployment.start(replica)
     if (hour === 10)

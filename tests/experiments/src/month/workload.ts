@@ -3,7 +3,7 @@ import { counter, type HearsayNode, lastWriterMap, orSet, register } from '@hear
 
 const HIT_TTL_MS = 2000
 const TEMPORARY_BAN_MS = 30 * 60_000
-/** Bans that are in force at a time. Each new one lifts the oldest. */
+/** Number of simultaneous bans. Each new ban lifts the oldest. */
 const BANS = 40
 
 /** A counter that never expires, so it keeps a count for each process that has added to it. */
@@ -20,9 +20,9 @@ export class Workload {
   banCount = 0
   /** The boot ids of the processes that have added to {@link BAN_COUNTER}. */
   readonly counting = new Set<string>()
-  /** Oldest first. Each is stored in three ways: as a map entry, as an element of a set, and as a key. */
+  /** Banned addresses, oldest first. Each is stored three ways: as a map entry, a set element and a key. */
   readonly #banned: string[] = []
-  /** With the time at which each ends. */
+  /** Temporary bans, with their expiry times. */
   readonly #temporary = new Map<string, number>()
 
   /** A request from a client that was never seen before: the worst case for a rate limiter. */
@@ -30,7 +30,7 @@ export class Workload {
     await kv.update(`hits/${addressOf(this.hitCount++)}`, counter, (hits) => hits.add(1, { ttlMs: HIT_TTL_MS }))
   }
 
-  /** Bans one address until further notice and another for a while, and lifts the oldest ban. */
+  /** Bans one address indefinitely and another temporarily, and lifts the oldest ban. */
   async ban({ kv, bootId }: HearsayNode, nowMs: number): Promise<void> {
     const address = addressOf(this.banCount++)
     const visitor = `${address} (temporary)`

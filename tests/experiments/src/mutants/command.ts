@@ -1,4 +1,4 @@
-/** `npm run simulate -- mutants`: members and stores broken on purpose, each of which the laws must catch. */
+/** `npm run simulate -- mutants`: mutation testing. The invariants must catch each deliberately injected bug. */
 import { fork } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { normalize } from 'node:path'
@@ -30,14 +30,14 @@ const usage = `npm run simulate -- mutants [options]
   --only TEXT   those whose name contains this
   --workers W   at the same time (2)`
 
-/** The longest real time for one mutant. One that never ends counts as caught. */
+/** Real-time limit for one mutant. A mutant that times out counts as caught. */
 const PATIENCE_MS = 600_000
 
 interface Target {
   readonly mutants: readonly Mutant[]
-  /** Folders of the sources, from the root of the checkout. */
+  /** Source folders, relative to the root of the checkout. */
   readonly sources: readonly string[]
-  /** The program that searches, from the sources of the experiments. */
+  /** Path of the search program, relative to the sources of the experiments. */
   readonly search: string
 }
 
@@ -67,7 +67,7 @@ const targets = {
   clocks: { mutants: clockMutants, sources: ['packages/kv/src'], search: 'clocks/mutant-search.ts' },
 } as const satisfies Readonly<Record<string, Target>>
 
-/** Programs built so far. */
+/** Number of programs built so far. */
 let built = 0
 
 interface Row {
@@ -75,7 +75,7 @@ interface Row {
   readonly result: SearchResult
 }
 
-/** 0: each was caught, and the machine as it is was not. */
+/** Returns 0 if every mutant was caught and the unmodified code passed. */
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
@@ -102,9 +102,9 @@ export async function run(args: readonly string[]): Promise<number> {
   const target: Target = targets[oneOf('of', values.of, Object.keys(targets) as (keyof typeof targets)[])]
   const wanted = target.mutants.filter(({ name }) => name.includes(values.only))
   if (wanted.length === 0) throw new UsageError(`--only: no mutant of the ${values.of} is called so`)
-  // What is not broken must get through what they are caught by.
+  // The unmodified code must pass the same search that catches the mutants.
   const queue: (Mutant | undefined)[] = [undefined, ...wanted]
-  // This is bundled into a folder of the experiments.
+  // This file runs from a bundle in a subfolder of the experiments.
   const files = target.sources.flatMap((folder) =>
     markedFiles(fileURLToPath(new URL(`../../../${folder}`, import.meta.url))),
   )
@@ -156,7 +156,7 @@ async function searchFor(target: Target, file: MutatedFile | undefined, request:
   }
 }
 
-/** Has the changed file read in the place of the one on disk. */
+/** An esbuild plugin that substitutes the mutated source for the file on disk. */
 const inPlaceOf = ({ path: changed, source }: MutatedFile): Plugin => ({
   name: 'mutation',
   setup(build) {

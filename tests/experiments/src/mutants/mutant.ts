@@ -1,6 +1,6 @@
 /**
- * Mutants: members and stores with one thing wrong. A comment `// mutant: NAME` marks the line of production code that a mutant
- * changes, at its end or on the line above. What is changed is found by its syntax, so the line may be reworded and moved.
+ * A mutant is production code with one injected bug. A comment `// mutant: NAME` marks the line of production code that a mutant
+ * changes, at its end or on the line above. The target is located by syntax, so the line may be edited and moved.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import ts from 'typescript'
 
 export interface Mutant {
   readonly name: string
-  /** What is wrong with it, for a person. */
+  /** A human-readable description of the injected bug. */
   readonly wrong: string
   /** The name in the comment that marks the line. */
   readonly at: string
@@ -17,7 +17,7 @@ export interface Mutant {
   readonly invariant?: string
 }
 
-/** Finds what to replace among the syntax that begins on the marked line, the outermost first. */
+/** Selects a replacement from the syntax nodes that begin on the marked line, which are passed outermost first. */
 export type Change = (nodes: readonly ts.Node[]) => Replacement | undefined
 
 interface Replacement {
@@ -25,7 +25,7 @@ interface Replacement {
   readonly text: string
 }
 
-/** A file of production code with a change made. */
+/** A production source file with a mutation applied. */
 export interface MutatedFile {
   readonly path: string
   readonly source: string
@@ -47,7 +47,7 @@ export const markedFiles = (folder: string): readonly MarkedFile[] =>
     })
     .filter(({ marks }) => marks.length > 0)
 
-/** The file that a mutant changes, with the change made. Throws when its line is not marked exactly once. */
+/** Applies a mutant and returns the changed file. Throws unless its marker occurs exactly once. */
 export function mutate(files: readonly MarkedFile[], { name, at, change }: Mutant): MutatedFile {
   const places = files.flatMap((file) => file.marks.filter((mark) => mark === at).map(() => file))
   const [file] = places
@@ -79,13 +79,13 @@ const isOperation =
   (node: ts.Node): node is ts.BinaryExpression =>
     ts.isBinaryExpression(node) && node.operatorToken.getText() === sign
 
-/** Leaves the statement out. */
+/** Removes the statement. */
 export const drop: Change = (nodes) => replace(nodes.find(ts.isStatement), () => ';')
 
 /** Runs the statement twice. */
 export const repeat: Change = (nodes) => replace(nodes.find(ts.isStatement), (text) => `${text}\n${text}`)
 
-/** Takes the condition of an `if`, a `while` or a `? :` for given. */
+/** Replaces the condition of an `if`, a `while` or a `? :` with a constant. */
 export const condition =
   (value: boolean): Change =>
   (nodes) => {
@@ -96,13 +96,13 @@ export const condition =
     return undefined
   }
 
-/** Puts another operator in the place of one. */
+/** Replaces an operator with another. */
 export const operator =
   (from: string, to: string): Change =>
   (nodes) =>
     replace(nodes.find(isOperation(from))?.operatorToken, () => to)
 
-/** Leaves out an operator and what is to its right. */
+/** Removes an operator and its right operand. */
 export const leftOf =
   (sign: string): Change =>
   (nodes) => {
@@ -110,7 +110,7 @@ export const leftOf =
     return replace(operation, () => operation!.left.getText())
   }
 
-/** Takes an argument of the last call in the line for what the call returns. */
+/** Replaces the last call on the line with one of its arguments. */
 export const argument =
   (index: number): Change =>
   (nodes) => {
@@ -119,8 +119,8 @@ export const argument =
   }
 
 /**
- * Changes the value that the line returns, assigns, iterates over, or passes to a call as the last argument; in a line that goes on with an
- * expression, that part of it. `alter` becomes code of the mutant: it sees the value and nothing around it. Without a parameter it replaces
+ * Changes the value that the line returns, assigns, iterates over, or passes as the last argument. On a continuation line, it changes
+ * that part of the expression. `alter` is inlined into the mutant: it cannot capture variables. Without a parameter it replaces
  * the expression, which is then not evaluated.
  */
 export const value =
@@ -131,7 +131,7 @@ export const value =
       (text) => `(${alter})(${alter.length > 0 ? text : ''})`,
     )
 
-/** Puts other code in the place of that value. It sees what the line sees. */
+/** Replaces the expression that {@link value} would select with source code, which can use the variables in scope on that line. */
 export const code =
   (text: string): Change =>
   (nodes) =>

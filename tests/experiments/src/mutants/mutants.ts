@@ -1,4 +1,4 @@
-/** Members with one thing wrong. The swarm must catch each of them within a bounded number of seeds. */
+/** Mutants of membership. The swarm must catch each of them within a bounded number of seeds. */
 import { argument, code, condition, drop, leftOf, type Mutant, operator, repeat, value } from './mutant.ts'
 
 export const mutants: readonly Mutant[] = [

@@ -1,4 +1,4 @@
-/** The search for the first seed that catches a mutant. It is a program of its own, built with the mutant in it. */
+/** Searches for the first seed that catches a mutant. The search is a separate program, bundled with the mutated source. */
 import type { Violation } from '@hearsay/simulator'
 import { answer } from '../command-line/answer.ts'
 
@@ -6,17 +6,17 @@ export interface SearchRequest {
   readonly from: number
   readonly seeds: number
   readonly maxNodes: number
-  /** Violations of other invariants do not count. */
+  /** The invariant that must catch the mutant. Violations of other invariants are ignored. */
   readonly invariant?: string | undefined
 }
 
-/** After how many seeds the mutant was caught, and by which law. */
+/** The number of seeds needed to catch the mutant, and the invariant that caught it. */
 export interface SearchResult {
   readonly seeds: number
   readonly caught: { readonly seed: number; readonly checker: string; readonly what: string } | undefined
 }
 
-/** Answers the one request that comes, and ends. `run` gives what one seed violates. */
+/** Serves a single search request from the parent process. `run` returns the violations of one seed. */
 export function answerSearch(
   run: (seed: number, maxNodes: number) => readonly Violation[] | Promise<readonly Violation[]>,
 ): void {

@@ -1,14 +1,14 @@
-/** What a seed decides: the size and kind of a deployment, and what happens to it. */
+/** Generates a case from a seed: the size and kind of a deployment, and its operations. */
 import { randomFrom, seedOf } from '../statistics/random.ts'
 
-/** How long after the end of each operation the laws must hold again. All are well below the heartbeat timeout of a ring. */
+/** Time after each operation within which the invariants must hold again. All are well below a ring's heartbeat timeout. */
 export const settleMs = {
   /** A node that found no seed tries again within 10 s. */
   'simultaneous-start': 20_000,
   'rolling-deploy': 5000,
-  /** The time to detect a crash, with a suspicion that nobody confirms. */
+  /** The time to detect a crash when no other member confirms the suspicion. */
   crash: 35_000,
-  /** Follows each `crash`, once the laws were checked. */
+  /** A replacement follows each `crash`, after the invariants have been checked. */
   replacement: 5000,
   'restart-same-name': 35_000,
   'restart-new-name': 35_000,
@@ -25,9 +25,9 @@ export type Operation = keyof typeof settleMs
 
 export interface Step {
   readonly operation: Operation
-  /** Index of the replica that it affects, if it affects one. */
+  /** Index of the affected replica, if the operation affects one. */
   readonly replica: number
-  /** From 0 to below 1. It scales the duration or the amount. */
+  /** A number in [0, 1) that scales the duration or amount of the operation. */
   readonly share: number
 }
 
@@ -35,13 +35,13 @@ export interface NodesCase {
   readonly seed: number
   readonly size: number
   readonly hasDataDir: boolean
-  /** As in a StatefulSet. Otherwise each process has a new name, and a deploy moves it to a new host. */
+  /** Whether names are stable, as in a StatefulSet. Otherwise each process has a new name, and a deploy moves it to a new host. */
   readonly hasFixedNames: boolean
-  /** Seeds come from a function of the application. Otherwise from DNS. */
+  /** Whether seeds come from an application callback rather than from DNS. */
   readonly hasSeedProvider: boolean
   readonly maxDelayMs: number
   readonly steps: readonly Step[]
-  /** Whether the cluster idles at the end until it must have forgotten everything. That takes most of the time of a run. */
+  /** Whether the cluster idles at the end until all retention times have passed. That takes most of the time of a run. */
   readonly idlesAtEnd: boolean
 }
 

@@ -11,7 +11,7 @@ const usage = `npm run simulate -- nodes [options]
   --from S      the first seed (1)
   --seed S      instead: one run, with its case and every law that it breaks`
 
-/** 0: no law was broken. */
+/** Returns 0 if no invariant was violated. */
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],

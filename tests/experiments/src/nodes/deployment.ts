@@ -11,14 +11,14 @@ const PORT = 7946
 
 export interface Layout
   extends Pick<NodesCase, 'size' | 'hasDataDir' | 'hasFixedNames' | 'hasSeedProvider' | 'maxDelayMs'> {
-  /** When a timer that is set for `delayMs` fires. Default: on time. */
+  /** Maps a timer's requested delay to its actual delay. Default: timers fire on time. */
   readonly timerDelayMs?: (delayMs: number) => number
   /** The services join the ring and publish their state, but neither write keys nor send messages. */
   readonly isIdle?: boolean
 }
 
 export class Deployment {
-  /** By replica. */
+  /** The host of each replica, by index. */
   readonly hosts: Host[]
   readonly #services: (Service | undefined)[] = []
   readonly #world: World
@@ -30,7 +30,7 @@ export class Deployment {
   #processCount = 0
   #clockOffsetMs = 0
 
-  /** `onLeak` is called when a process holds something after its node has left. */
+  /** `onLeak` is called when a process still holds a resource after its node has left. */
   constructor(world: World, each: Layout, ledger: Ledger, onLeak: (what: string) => void) {
     const random = world.random('delays')
     this.#world = world
@@ -94,7 +94,7 @@ export class Deployment {
     this.#updateDns()
   }
 
-  /** For all hosts, later ones included. */
+  /** Steps the wall clocks of all hosts, including hosts created later. */
   jumpClocks(byMs: number): void {
     this.#clockOffsetMs += byMs
     for (const host of this.hosts) host.jumpClock(byMs)

@@ -1,4 +1,4 @@
-/** The laws of whole nodes. Each check compares what the nodes say with what really runs, and returns the first difference. */
+/** The invariants of whole nodes. Each check compares the nodes' view with the running processes, and returns the first difference. */
 import type { Violation } from '@hearsay/simulator'
 import type { Operation } from './case.ts'
 import type { Ledger } from './ledger.ts'
@@ -20,7 +20,7 @@ export const laws = [
 
 export type Law = (typeof laws)[number]
 
-/** `recovery`: a while after a law was broken. `shutdown`: the idle time at the end, and the last leave. */
+/** The event that precedes a check. `recovery`: the wait after a violation. `shutdown`: the final idle period and leave. */
 export type Trigger = Operation | 'recovery' | 'shutdown'
 
 export interface NodesViolation extends Violation {
@@ -33,7 +33,7 @@ type Check = (services: readonly Service[], ledger: Ledger) => string | undefine
 const RING_KEYS = Array.from({ length: 64 }, (_, index) => `job-${index}`)
 const listed = (items: Iterable<string>): string => `[${[...items].sort().join(', ')}]`
 
-/** What must hold whenever the cluster has had time to settle. */
+/** Invariants that must hold whenever the cluster has had time to settle. */
 export const settledLaws = {
   membership(services) {
     const expected = listed(services.map(({ node }) => node.name))

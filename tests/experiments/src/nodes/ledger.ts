@@ -1,8 +1,8 @@
-/** What the applications of a run wrote, sent and received, recorded outside the nodes. */
+/** Records the writes, sends and deliveries of the applications in a run, outside the nodes. */
 import { createHash } from 'node:crypto'
 import type { World } from '@hearsay/simulator'
 
-/** A change of the store must be everywhere after this time. */
+/** Time within which a store change must reach all members. */
 const SPREAD_MS = 5000
 
 /** A numbered message of a process. */
@@ -15,10 +15,10 @@ export class Ledger {
   readonly #world: World
   readonly #hash = createHash('sha256')
   readonly #writes = new Map<string, { readonly writer: number; readonly atMs: number }>()
-  /** By sending process, number and name of the receiver. */
+  /** Received messages, keyed by sending process, message number and receiver name. */
   readonly #received = new Set<string>()
   #acknowledged: string[] = []
-  /** By sending and receiving process. */
+  /** The last message number received, by sending and receiving process. */
   readonly #lastNumbers = new Map<string, number>()
   #deliveryProblem: string | undefined
 
@@ -40,7 +40,7 @@ export class Ledger {
     this.#writes.set(key, { writer, atMs: this.#world.now })
   }
 
-  /** The last writes of a process may be lost with it. */
+  /** Records a crash, in which the last writes of the process may be lost. */
   crashed(process: number): void {
     for (const [key, { writer, atMs }] of this.#writes)
       if (writer === process && atMs > this.#world.now - SPREAD_MS) this.#writes.delete(key)
@@ -72,7 +72,7 @@ export class Ledger {
     this.#acknowledged.push(`message ${number} of process ${from} to ${name}`)
   }
 
-  /** The first message since the last call that came twice, out of order, or not at all although it was acknowledged. */
+  /** Returns the first message since the last call that was duplicated, reordered, or lost despite being acknowledged. */
   takeDeliveryProblem(): string | undefined {
     const lost = this.#acknowledged.find((id) => !this.#received.has(id))
     const problem = this.#deliveryProblem ?? (lost && `${lost} was acknowledged, but did not arrive`)

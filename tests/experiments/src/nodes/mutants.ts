@@ -1,4 +1,4 @@
-/** Parts of a node with one thing wrong. The laws of whole nodes must catch each of them. */
+/** Mutants of node components. The whole-node invariants must catch each of them. */
 import { code, condition, drop, type Mutant } from '../mutants/mutant.ts'
 
 export const publishingMutants: readonly Mutant[] = [

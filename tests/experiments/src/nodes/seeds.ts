@@ -2,11 +2,11 @@
 import type { Violation } from '@hearsay/simulator'
 import { grouped } from '../swarm/report.ts'
 
-/** Every so many seeds, one runs twice. */
+/** One seed in this many runs twice, to check determinism. */
 const TWICE_EVERY = 16
 
 export interface Simulation<Found extends Violation> {
-  /** Its name for `npm run simulate`. */
+  /** The name of the simulation's `npm run simulate` command. */
   readonly command: string
   trial(seed: number): Promise<{
     readonly violations: readonly Found[]

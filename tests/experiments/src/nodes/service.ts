@@ -3,7 +3,7 @@ import { createNode, type HearsayNode, type NodeOptions, type Ring, register } f
 import type { HostProcess } from '@hearsay/simulator'
 import type { Ledger, Letter } from './ledger.ts'
 
-/** Every process publishes the first. Only every other one publishes the second, so a restart has to withdraw it. */
+/** Keys of published state. All processes publish the first, and every other process the second, so a restart must withdraw it. */
 export const PUBLISHED_KEYS = ['worker', 'canary'] as const
 export const ITEM_PREFIX = 'item/'
 export const EXPIRING_PREFIX = 'expiring/'
@@ -15,7 +15,7 @@ const text = register<string>()
 const silent = { debug() {}, info() {}, warn() {}, error() {} }
 
 export class Service {
-  /** Unique in a run. */
+  /** Process identifier, unique within a run. */
   readonly id: number
   readonly process: HostProcess
   readonly node: HearsayNode
@@ -75,7 +75,7 @@ export class Service {
     this.#ledger.wrote(this.id, key)
   }
 
-  /** A send may fail. The laws are about those that do not, and about what arrives. */
+  /** Sends a message, ignoring failures. The invariants cover only successful sends and delivered messages. */
   #send(): void {
     const { random } = this.process.options.system
     const peers = this.node.members().filter(({ isSelf, status }) => !isSelf && status === 'alive')

@@ -1,8 +1,8 @@
-/** Lets virtual time pass for whole nodes, faster than `World.advance`. */
+/** Advances virtual time for whole nodes, faster than `World.advance`. */
 import { setImmediate } from 'node:timers/promises'
 import type { World } from '@hearsay/simulator'
 
-/** A tick that a microtask asks for runs when no microtask is left. It needs no turn of the real event loop. */
+/** A `nextTick` scheduled from a microtask runs after the microtask queue drains, without a turn of the real event loop. */
 const afterMicrotasks = (): Promise<void> => new Promise((resolve) => process.nextTick(resolve))
 
 /** Runs one event at a time until `isDone`, or for `limitMs`. Returns whether it is done. */
@@ -25,7 +25,7 @@ export async function advance(world: World, durationMs: number): Promise<void> {
   await runUntil(world, () => false, durationMs)
 }
 
-/** Lets time pass until a promise settles. Rejects when that takes longer than `limitMs`. */
+/** Advances time until a promise settles. Rejects if that takes longer than `limitMs`. */
 export async function finish<T>(world: World, what: string, promise: Promise<T>, limitMs = 60_000): Promise<T> {
   let isSettled = false
   const settle = (): void => {

@@ -1,4 +1,4 @@
-/** One run: each operation of a case, the laws after each, and at the end the resources. */
+/** One run: performs the operations of a case, checks the invariants after each, and checks for resource leaks at the end. */
 import { World } from '@hearsay/simulator'
 import { type NodesCase, type Step, settleMs } from './case.ts'
 import { Deployment } from './deployment.ts'
@@ -8,20 +8,20 @@ import { EXPIRING_PREFIX, ITEM_PREFIX, PUBLISHED_KEYS, type Service } from './se
 import { advance, finish } from './time.ts'
 
 const MINUTE_MS = 60_000
-/** Once settled, the laws are checked so often, a second apart. */
+/** Number of times that the invariants are checked after settling, one second apart. */
 const CHECKS = 5
 const ANSWER_MS = 2000
-/** After a broken law the run waits so long, so that the next operation is not blamed for it. */
+/** Wait after a violation, so that it is not attributed to the next operation. */
 const RECOVERY_MS = MINUTE_MS
-/** A jump of the clock can take effect late, until all that has a time to live was renewed. The laws are watched so long. */
+/** Observation period after a clock jump, whose effects can appear until everything with a TTL has been renewed. */
 const AFTERMATH_MS = 5 * MINUTE_MS
-/** Longer than dead members, silent instances of a ring and deleted keys are remembered. */
+/** A wait longer than the retention of dead members, silent ring instances and deleted keys. */
 const FORGETTING_MS = 17 * MINUTE_MS
 
 export interface NodesResult {
-  /** The first of each law after each kind of operation. */
+  /** The first violation of each invariant after each kind of operation. */
   readonly violations: readonly NodesViolation[]
-  /** Of all member events, store changes and messages, with their times. */
+  /** Digest of all member events, store changes and messages, with their times. */
   readonly digest: string
   readonly counts: Readonly<Record<string, number>>
 }
@@ -37,7 +37,7 @@ class Trial {
   readonly #counts: Record<string, number> = {}
   #after: Trigger = 'simultaneous-start'
   #breakCount = 0
-  /** The most timers that a process had in the newly formed cluster. */
+  /** The highest timer count of any process in the newly formed cluster. */
   #baselineTimers = 0
 
   constructor(each: NodesCase) {
@@ -153,14 +153,14 @@ class Trial {
   async #watch(durationMs: number): Promise<void> {
     const intervalMs = 20_000
     for (let watchedMs = 0; watchedMs < durationMs; watchedMs += intervalMs) {
-      // Mostly without traffic, which is cheaper.
+      // Most of the period runs without traffic, which is cheaper to simulate.
       await advance(this.#world, 2000)
       await this.#idle(intervalMs - 2000)
       this.#checkOnce()
     }
   }
 
-  /** Deletes again what came back, as an operator would. Everything else must heal by itself. */
+  /** Deletes resurrected keys again, as an operator would. Everything else must recover automatically. */
   async #recover(): Promise<void> {
     this.#after = 'recovery'
     for (const service of this.#deployment.running) {
@@ -197,9 +197,9 @@ class Trial {
         ['members', node.members().length, running.length],
         ['ring instances', ring.instances().length, running.length],
         ['keys', node.metrics().kv.storeCount - expired, 1 + PUBLISHED_KEYS.length],
-        // One that stays open to each peer, and one for an exchange of states.
+        // Allows one persistent connection per peer, and one for a push/pull.
         ['connections', connections, 2 * (running.length - 1)],
-        // A probe or an exchange of states may be under way.
+        // A probe or a push/pull may be in flight.
         ['timers', timers, this.#baselineTimers + 4],
       ]
       for (const [what, count, limit] of limits)
@@ -215,7 +215,7 @@ class Trial {
     await advance(this.#world, 1000)
   }
 
-  /** Lets time pass without the traffic of the application. */
+  /** Advances time without application traffic. */
   async #idle(durationMs: number): Promise<void> {
     for (const service of this.#deployment.running) service.rest()
     await advance(this.#world, durationMs)

@@ -7,7 +7,7 @@ import { advance, finish, runUntil } from '../nodes/time.ts'
 export interface Member {
   readonly node: HearsayNode
   readonly process: HostProcess
-  /** The codes of its warnings and errors. */
+  /** The codes of the warnings and errors that the member has logged. */
   readonly warnings: string[]
 }
 
@@ -24,7 +24,7 @@ export class Cluster {
     this.network = this.world.network({ delayMs: () => 0.2 + random() })
   }
 
-  /** A name that was used before gets the same address again. */
+  /** Starts a member. A name that was used before gets the same address again. */
   async start(name: string, seeds: readonly Member[] = [], options: NodeOptions = {}): Promise<Member> {
     const host = this.#hosts.get(name) ?? new Host(this.world, this.network, `10.0.0.${this.#hosts.size + 1}:7946`)
     this.#hosts.set(name, host)
@@ -47,7 +47,7 @@ export class Cluster {
     return advance(this.world, ms)
   }
 
-  /** Checks after every event of the simulation. Rejects if the condition does not hold within `limitMs`. */
+  /** Waits for a condition, checking after every simulated event. Rejects if it does not hold within `limitMs`. */
   async until(condition: () => boolean, limitMs: number): Promise<void> {
     if (!(await runUntil(this.world, condition, limitMs))) throw new Error(`not within ${limitMs} ms: ${condition}`)
   }

@@ -1,38 +1,38 @@
 /**
  * The anomaly of the Lifeguard paper: some members block right before each send and right after each receive, over UDP
- * and TCP alike, all in lock-step; then whatever is blocked goes on at once.
+ * and TCP alike, all in lock-step. All blocked operations then resume at once.
  *
- * How it is modelled. During an anomaly, what such a member sends leaves at its end, and what reaches it arrives at its
- * end. Its timers run until its probe loop sends something: there the loop of a Go process is stuck until the end, with
- * its deadlines running; from then on the whole member is stalled here. At the end it finds its probe overdue, exactly
- * as a Go process does that was blocked in a send, and suspicions that ran out meanwhile; then it reads what waits.
+ * In this model, packets to and from an anomalous member are held until the anomaly ends. The member's timers run until its
+ * probe loop sends a packet. A Go process would block in that send while its deadlines keep running, so from then on the whole
+ * member is stalled. When the anomaly ends, the member finds its probe overdue and some suspicions expired, exactly
+ * as a blocked Go process does, and then reads the queued packets.
  */
 import { type Cluster, type DelayModel, logNormal, type Observer, type SimNode } from '@hearsay/simulator'
 
-/** When. */
+/** The timing of the anomalies. */
 export interface AnomalySchedule {
   readonly startMs: number
-  /** D of the paper. */
+  /** Duration of each anomaly (D in the paper). */
   readonly durationMs: number
-  /** I of the paper: normal running between two anomalies. Default: there is only one. */
+  /** Interval of normal operation between anomalies (I in the paper). Default: a single anomaly. */
   readonly pauseMs?: number
-  /** What an anomalous member takes for each packet that it reads. Default {@link READING_MS}. */
+  /** Time that an anomalous member needs to read one packet. Default {@link READING_MS}. */
   readonly readingMs?: number
 }
 
 /** The one-way delay of all experiments. */
 const delay = logNormal({ medianMs: 0.25, p99Ms: 1 })
 
-/** What a packet takes an agent of the paper is not published. memberlist takes 0.047 ms for a full one in docs/reference/speed.md. */
+/** Assumed time to read one packet, which the paper does not give. memberlist takes 0.047 ms for a full one in docs/reference/speed.md. */
 export const READING_MS = 0.05
 
-/** Where a member is with what waits for it. */
+/** A member's progress through its queued packets. */
 interface Reader {
-  /** When it is done with the last packet that has come so far. */
+  /** Time at which the member finishes reading the packets received so far. */
   freeAt: number
 }
 
-/** An anomaly that is going to happen. Made before it starts. */
+/** A scheduled anomaly. It must be created before its start time. */
 export class Anomaly implements Observer {
   readonly members: ReadonlySet<SimNode>
   readonly #cluster: Cluster
@@ -53,7 +53,7 @@ export class Anomaly implements Observer {
     cluster.observe(this)
   }
 
-  /** The end of the anomaly that holds at this time; `undefined` between two. */
+  /** Returns the end time of the anomaly that is active at `atMs`, or `undefined` if none is. */
   endAfter(atMs: number): number | undefined {
     const { startMs, durationMs, pauseMs } = this.#schedule
     if (atMs < startMs) return undefined
@@ -68,7 +68,7 @@ export class Anomaly implements Observer {
     const { type } = parts[0]!.message
     if (type !== 'ping' && type !== 'indirect-ping') return
     const end = this.endAfter(now)
-    // The turn that sends is finished first.
+    // The stall begins only after the current turn has finished.
     if (end !== undefined) this.#cluster.world.schedule(0, () => from.state === 'up' && from.stall(end - now))
   }
 
@@ -87,7 +87,7 @@ export class Anomaly implements Observer {
   }
 }
 
-/** So many members at random. */
+/** Chooses `count` distinct members at random. */
 export function choose(nodes: readonly SimNode[], count: number, random: () => number): readonly SimNode[] {
   const left = nodes.slice()
   return Array.from({ length: count }, () => left.splice(Math.floor(random() * left.length), 1)[0]!)

@@ -1,9 +1,9 @@
-/** Clusters whose members have known each other for a while. */
+/** Creates clusters whose members have already joined. */
 import { lan } from '@hearsay/membership'
 import { Cluster, type ClusterOptions } from '@hearsay/simulator'
 import { type ProfileName, profiles, tuningOf } from './profile.ts'
 
-/** What such a cluster is made from. */
+/** Options of a formed cluster. */
 export interface FormedOptions
   extends Pick<ClusterOptions, 'tuning' | 'network' | 'bytes' | 'envelope' | 'delegates' | 'packetBudgetBytes'> {
   readonly seed: number
@@ -13,9 +13,9 @@ export interface FormedOptions
   readonly isSynchronous?: boolean
 }
 
-/** When phases are spread: what is measured begins later. */
+/** Time by which the probe phases have been spread. Measurements start later. */
 export const SETTLED_MS = 1000
-/** Phases come in so many steps: sums of them are exact. */
+/** Number of discrete phase offsets. A power of two keeps their sums exact. */
 const STEPS = 1024
 
 /** A cluster at time {@link SETTLED_MS}, all alive, loops in random phases. */
@@ -42,8 +42,8 @@ export function formed({
 }
 
 /**
- * Members of one cluster are started at one instant here, and Go's loops tick an interval after the start: real
- * processes start at different times. So each one's clock runs ahead by anything up to one second.
+ * Randomizes the phases of the members' loops. Simulated members start at the same instant and would tick together, unlike real
+ * processes, so each member's clock is advanced by up to one second.
  */
 function spreadPhases({ nodes, world }: Cluster): void {
   const random = world.random('phases')

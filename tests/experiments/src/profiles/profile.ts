@@ -1,4 +1,4 @@
-/** The detectors that are compared: one machine with different policies. */
+/** The failure detectors under comparison: one state machine with different policies. */
 import { faithful, improved, type Policy, type Tuning } from '@hearsay/membership'
 import type { Research } from '@hearsay/membership/internal'
 
@@ -25,9 +25,9 @@ export const profiles = {
   improved: { policy: improved, research: {} },
 } as const satisfies Readonly<Record<string, Profile>>
 
-/** One of them. */
+/** The name of a profile. */
 export type ProfileName = keyof typeof profiles
 
-/** The numbers that a profile runs with: memberlist does not look for lost members. */
+/** Returns the tuning of a profile. Unlike hearsay, memberlist does not try to rejoin lost members. */
 export const tuningOf = (profile: ProfileName, tuning: Tuning): Tuning =>
   profiles[profile].policy === improved ? tuning : { ...tuning, rejoin: { ...tuning.rejoin, intervalMs: 0 } }

@@ -18,7 +18,7 @@ export interface Member {
   readonly dials: string[]
   /** Addresses to which dials fail at once. */
   readonly refused: Set<string>
-  /** Addresses to which dials connect, but whose streams lose all that is written. */
+  /** Addresses to which dials succeed, but whose streams drop all written data. */
   readonly muted: Set<string>
   readonly streams: { readonly to: string; readonly stream: TransportStream }[]
 }

@@ -1,4 +1,4 @@
-/** Relaying with one thing wrong. The scenarios must catch each of them. */
+/** Mutants of relaying. The scenarios must catch each of them. */
 import { code, condition, drop, type Mutant } from '../mutants/mutant.ts'
 
 export const relayMutants: readonly Mutant[] = [

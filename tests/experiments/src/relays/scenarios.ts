@@ -1,10 +1,10 @@
-/** What the manual promises about a broken link. Each scenario throws if a promise does not hold. */
+/** Scenarios for the documented guarantees on broken links. Each throws if a guarantee is violated. */
 import assert from 'node:assert/strict'
 import type { NodeOptions } from '@hearsay/node'
 import type { Violation } from '@hearsay/simulator'
 import { Cluster, type Member, RECOVERY_MS } from './cluster.ts'
 
-/** The longest delay between direct dials, and a margin. */
+/** The longest delay between direct dials, plus a margin. */
 const HEAL_MS = 4500
 
 export interface Scenario {
@@ -108,7 +108,7 @@ const stopsTarget = (what: string, stop: (target: Member, cluster: Cluster) => v
     stop(b, cluster)
     for (const { dials } of cluster.members) dials.length = 0
     for (const step of upTo(80)) {
-      // In its first second, each member dials the target once for itself, and once for all that ask it to relay.
+      // In its first second, each member dials the target once for itself, and once for all relay requests.
       if (step === 10 && what !== 'crashed')
         for (const from of callers) assert.ok(dialCount(from, b) <= 3, 'too many dials')
       for (const { node } of callers) node.request('b', 'echo', 1).catch(() => {})
@@ -121,7 +121,7 @@ const stopsTarget = (what: string, stop: (target: Member, cluster: Cluster) => v
   },
 })
 
-/** Members that begin to call each other while their processes hardly run. */
+/** A scenario in which members start calling each other while their processes are starved of CPU. */
 const starves = (what: string, isStarved: (index: number) => boolean, pauseMs: number): Scenario => ({
   name: `overload of ${what} causes neither a search for a relay nor a report of a broken link`,
   async run(cluster) {

@@ -1,4 +1,4 @@
-/** `npm run simulate -- replay`: one run of the swarm again, from its seed or from a case that was printed. */
+/** `npm run simulate -- replay`: repeats one swarm run, from its seed or from a printed case. */
 import { parseArgs } from 'node:util'
 import { readCaseText } from '../command-line/case-text.ts'
 import { oneOf, wholeNumber, worldTime } from '../command-line/values.ts'
@@ -19,7 +19,7 @@ const usage = `npm run simulate -- replay [options]
   --to MS          … until this one
   --about TEXT     … of what mentions this`
 
-/** 0: no law was broken. */
+/** Returns 0 if no invariant was violated. */
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],
@@ -65,7 +65,7 @@ function tellSmaller(each: Case, checker: string, trials: number): void {
   tell(smaller, runCase(smaller))
 }
 
-/** What a case broke, the case, and what belongs to this run of it. */
+/** Prints a case with the violations and statistics of its run. */
 function tell(each: Case, { violations, events, nodeHours, hash }: TrialResult): void {
   for (const { checker, atMs, node, what } of violations)
     console.log(`${atMs.toFixed(3)} ms  ${checker}  ${node ?? ''}  ${what}`)

@@ -1,9 +1,9 @@
-/** Everything that happened, line by line, for a person who looks for a cause. */
+/** A line-by-line transcript of a run, for debugging. */
 import type { Effect, Input } from '@hearsay/membership/internal'
 import type { LifecycleStep, Observer, SimNode } from '@hearsay/simulator'
 import type { PacketMessage, StreamMessage } from '@hearsay/wire'
 
-/** Writes a stretch of a run to stdout. */
+/** Writes the events within a time range to stdout. */
 export class Transcript implements Observer {
   readonly #fromMs: number
   readonly #toMs: number

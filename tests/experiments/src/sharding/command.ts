@@ -12,7 +12,7 @@ const usage = `npm run simulate -- sharding [options]
 
 const described = ({ checker, atMs, what }: Violation): string => `${checker} at ${atMs.toFixed(1)} ms: ${what}`
 
-/** 0: no invariant was violated. */
+/** Returns 0 if no invariant was violated. */
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],

@@ -1,9 +1,12 @@
-/** A ring whose lookups are wrong for a while after each change, and differently on each member. Safety must not depend on views that agree. */
+/**
+ * A ring whose lookups are incorrect for a while after each change, differently on each member. Safety must not depend on consistent
+ * views.
+ */
 import type { Ring } from '@hearsay/node'
 import type { HostSystem } from '@hearsay/simulator'
 
 const MAX_CONFUSION_MS = 400
-/** Wrong views that follow each other. */
+/** Number of consecutive incorrect views. */
 const VIEWS = 3
 
 export function confusedRing(ring: Ring, system: HostSystem): Ring {

@@ -1,4 +1,4 @@
-/** What must be true of each key, checked at every method, from outside the members. */
+/** The invariants of each key, checked from outside the members at every method call. */
 import type { Violation, World } from '@hearsay/simulator'
 
 export interface Room {
@@ -19,7 +19,7 @@ export interface Replica {
 export type Mode = 'deploys' | 'crashes' | 'splits'
 
 interface Truth {
-  /** What the one live copy must contain. */
+  /** The operations that the single live copy must contain. */
   ops: number[]
   /** The members that have had the copy since its last method. */
   readonly keepers: Set<Replica>
@@ -75,7 +75,7 @@ export class Model {
     return this.#truthOf(key).ops
   }
 
-  /** The receiver of a handover has acknowledged the key. */
+  /** Records that the receiver of a handover has acknowledged the key. */
   delivered(key: string, to: Replica): void {
     this.#truthOf(key).keepers.add(to)
   }
@@ -102,7 +102,7 @@ export class Model {
     keepers.add(on)
   }
 
-  /** A method has finished, after appending `op` if there is one. */
+  /** Records that a method has finished, after appending `op` if there is one. */
   end(key: string, room: Room, op?: number): void {
     const truth = this.#truthOf(key)
     truth.runningOn = undefined

@@ -1,4 +1,4 @@
-/** The sharded state with one thing wrong, for each step of a call, a claim and a handover. */
+/** Mutants of the sharded state, covering each step of a call, a claim and a handover. */
 import { code, condition, drop, type Mutant, value } from '../mutants/mutant.ts'
 
 export const shardingMutants: readonly Mutant[] = [

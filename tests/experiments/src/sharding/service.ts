@@ -8,19 +8,19 @@ import type { Model, Replica, Room } from './model.ts'
 export const KEYS = Array.from({ length: 16 }, (_, index) => `room ${index}`)
 
 const FIRST_START_MS = 300
-/** Without this backpressure, many clients on a slow network ask more of a key than it can run one at a time. */
+/** Limit on concurrent calls. Without it, many clients on a slow network would send calls faster than a key can run them serially. */
 const MAX_CALLS_IN_FLIGHT = 16
 
 export interface Environment {
   readonly model: Model
-  /** `undefined`: the state is never saved. */
+  /** The backing database, or `undefined` if the state is never saved. */
   readonly database: Map<string, number[]> | undefined
   readonly minMembers: number
   /** The longest extra delay of a request. Delays reorder requests, as large bodies do. */
   readonly maxLagMs: number
   /** Whether the members' views of the ring differ at random after each change. */
   readonly isConfused: boolean
-  /** The running process with a name. */
+  /** Returns the running process with the given name. */
   replica(name: string): Replica | undefined
   /** Called before a request of a handover is sent. */
   handingOver(from: Service, to: string): void
@@ -41,7 +41,7 @@ export class Service implements Replica {
   readonly #calls = new Set<Promise<void>>()
   hasCrashed = false
   isStopping = false
-  /** When its last method began. */
+  /** Start time of the last method that this process ran. */
   servedAtMs = 0
   node!: HearsayNode
   rooms: ShardedState<RoomMethods> | undefined
@@ -66,7 +66,7 @@ export class Service implements Replica {
     model.note(`${this.label} starts${isHost ? '' : ' without hosting'}`)
     this.node = await createNode({ ...this.process.options, name: this.name, join: [seeds], logger })
     this.node.on('member', ({ type, member }) => model.note(`${this.label} sees ${type} of ${member.name}`))
-    // So that the first hosts claim their shards at the same time.
+    // Waits, so that the first hosts claim their shards at the same time.
     await this.sleep(Math.max(0, FIRST_START_MS - model.now))
     const save = async (key: string, { ops }: Room): Promise<void> => {
       await this.sleep(this.#random() * 30)
@@ -107,7 +107,7 @@ export class Service implements Replica {
     })
   }
 
-  /** Resolves when its calls have settled. */
+  /** Stops making calls, and resolves when the pending ones have settled. */
   async stopCalling(): Promise<void> {
     this.#stopCalling?.()
     await Promise.all(this.#calls)
@@ -168,7 +168,7 @@ export class Service implements Replica {
     const key = KEYS[index]!
     const room = this.rooms!.for(key)
     const kind = this.#random()
-    // A crash would hold up the outer method for longer than it may take.
+    // Nested calls are made only without crashes, which would block the outer method beyond its time limit.
     const nested = kind < 0.15 && model.mode === 'deploys' ? KEYS[index + 1] : undefined
     if (kind < 0.1 || kind > 0.2)
       return this.#append(key, this, (op) =>
@@ -191,7 +191,7 @@ export class Service implements Replica {
     )
   }
 
-  /** The node, with requests that are delayed, are not sent, or lose their answer. Calls lose no answers, since they would then fail. */
+  /** Wraps the node to delay requests, fail them unsent, or drop their responses. Method calls keep their responses, or they would fail. */
   #unreliable(): HearsayNode {
     const { model, maxLagMs, replica, handingOver } = this.#environment
     const { node } = this

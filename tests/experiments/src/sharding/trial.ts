@@ -1,4 +1,4 @@
-/** One run: a seed decides the mode, the network and a few changes of the cluster, which happen while clients make calls. */
+/** One run: a seed determines the mode, the network and a few cluster changes, which happen while clients make calls. */
 import { createHash } from 'node:crypto'
 import { inspect } from 'node:util'
 import { Host, type Violation, World } from '@hearsay/simulator'
@@ -13,9 +13,9 @@ const MAX_HOSTS = 6
 const BUSY_MS = 40
 const QUIET_MS = 1000
 const SPLIT_MS = 45_000
-/** By then, every member has declared the other side of a partition dead. */
+/** Time within which every member declares the other side of a partition dead. */
 const DETECTION_MS = 40_000
-/** Far below the 30 s after which a leaving member saves instead of handing over. */
+/** Time limit for a leave, far below the 30 s after which a leaving member saves instead of handing over. */
 const MAX_LEAVE_MS = 15_000
 
 export interface ShardingResult {
@@ -25,7 +25,7 @@ export interface ShardingResult {
   readonly counts: Readonly<Record<string, number>>
 }
 
-/** Runs must not overlap, since each takes every unhandled rejection of the process for its own. */
+/** Runs one seed. Runs must not overlap, because each attributes every unhandled rejection in the process to itself. */
 export const shardingTrial = (seed: number): Promise<ShardingResult> => new Trial(seed).run()
 
 class Trial {
@@ -209,7 +209,7 @@ class Trial {
     const service = new Service(this.#environment, host, name, `${name}#${number}`)
     this.#services.push(service)
     if (isHost) this.#hosts.push(service)
-    // One seed, so that members which start together learn of each other late.
+    // Uses a single seed, so that members which start together discover each other late.
     const seeds = (): string[] => [this.#running(this.#services)[0]!.host.address]
     await service.start(seeds, isHost)
     service.call(BUSY_MS)

@@ -1,8 +1,8 @@
-/** How far a figure may be from what was drawn. */
+/** Confidence intervals. */
 import { randomFrom, seedOf } from './random.ts'
 import { mean, percentileOfSorted, variance } from './summary.ts'
 
-/** Both ends belong to it. */
+/** A closed interval. */
 export interface Interval {
   readonly low: number
   readonly high: number
@@ -10,7 +10,7 @@ export interface Interval {
 
 const RESAMPLES = 1000
 
-/** 95 % bootstrap interval of a statistic, by default the mean: percentiles of 1000 resamples, always the same ones. */
+/** 95 % bootstrap interval of a statistic, by default the mean: the percentiles of 1000 deterministic resamples. */
 export function bootstrap(
   values: readonly number[],
   statistic: (sample: readonly number[]) => number = mean,
@@ -28,15 +28,15 @@ export function bootstrap(
   return { low: percentileOfSorted(found, 0.025), high: percentileOfSorted(found, 0.975) }
 }
 
-/** Student's t for 99.9 %, by degrees of freedom from 1 on. */
+/** Critical values of Student's t for 99.9 %, by degrees of freedom starting at 1. */
 const STUDENT = [
   636.6, 31.6, 12.92, 8.61, 6.869, 5.959, 5.408, 5.041, 4.781, 4.587, 4.437, 4.318, 4.221, 4.14, 4.073, 4.015, 3.965,
   3.922, 3.883, 3.85, 3.819, 3.792, 3.768, 3.745, 3.725, 3.707, 3.69, 3.674, 3.659,
 ]
-/** The same for the normal distribution. */
+/** Critical value of the normal distribution for 99.9 %. */
 export const Z999 = 3.291
 
-/** 99.9 % interval of a mean by Student. One value says nothing: everything is possible. */
+/** 99.9 % Student's t interval of a mean. It is unbounded for a single value. */
 export function meanInterval(values: readonly number[]): Interval {
   if (values.length < 2) return { low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY }
   const half = (STUDENT[values.length - 2] ?? Z999) * Math.sqrt(variance(values) / values.length)
@@ -44,8 +44,8 @@ export function meanInterval(values: readonly number[]): Interval {
 }
 
 /**
- * 99.9 % interval of a percentile, for whatever distribution: the values whose ranks the binomial distribution leaves
- * possible. Open at the end where there are too few values.
+ * Distribution-free 99.9 % interval of a percentile, from the order statistics that the binomial distribution
+ * permits. An end is unbounded if there are too few values.
  */
 export function percentileInterval(values: readonly number[], q: number): Interval {
   const sorted = values.slice().sort((a, b) => a - b)
@@ -58,8 +58,8 @@ export function percentileInterval(values: readonly number[], q: number): Interv
 }
 
 /**
- * Interval of the mean of a Poisson count, exact (Garwood 1936): the means for which this many events or more, or this
- * many or fewer, come with a chance of half of what is left of `confidence`.
+ * Exact confidence interval for the mean of a Poisson count (Garwood 1936). Each tail has a probability of
+ * (1 − `confidence`) / 2.
  */
 export function poissonInterval(events: number, confidence = 0.95): Interval {
   const tail = (1 - confidence) / 2
@@ -72,7 +72,7 @@ export function poissonInterval(events: number, confidence = 0.95): Interval {
   }
 }
 
-/** The chance of `events` or fewer where `rate` are expected. */
+/** Probability of at most `events` events in a Poisson distribution with mean `rate`. */
 export function poissonCumulative(events: number, rate: number): number {
   let logTerm = -rate
   let sum = 0
@@ -83,7 +83,7 @@ export function poissonCumulative(events: number, rate: number): number {
   return Math.min(1, sum)
 }
 
-/** Where a growing function crosses zero. */
+/** Finds the root of an increasing function by bisection. */
 function bisect(of: (at: number) => number, from: number, to: number): number {
   let [low, high] = [from, to]
   for (let step = 0; step < 60; step++) {
@@ -94,7 +94,7 @@ function bisect(of: (at: number) => number, from: number, to: number): number {
   return (low + high) / 2
 }
 
-/** A straight line through points, least squares; the interval is that of the slope, 99.9 %, normal approximation. */
+/** Slope of a least-squares line, with its 99.9 % interval by normal approximation. */
 export function slope(points: readonly (readonly [x: number, y: number])[]): Interval & { readonly slope: number } {
   const meanX = mean(points.map(([x]) => x))
   const meanY = mean(points.map(([, y]) => y))

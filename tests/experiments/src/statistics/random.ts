@@ -1,6 +1,6 @@
-/** Chance for what is not a cluster: resampling, kernels in rounds. Same labels, same draws, on every machine. */
+/** Seeded random numbers for use outside the simulator, such as resampling. The same labels give the same sequence on every machine. */
 
-/** 32 bits that belong to these labels (FNV-1a, finished by an avalanche). */
+/** Derives a 32-bit seed from labels (FNV-1a with an avalanche finalizer). */
 export function seedOf(...labels: readonly (string | number)[]): number {
   let hash = 0x811c9dc5
   for (const label of labels) {
@@ -11,7 +11,7 @@ export function seedOf(...labels: readonly (string | number)[]): number {
   return (hash ^ (hash >>> 16)) >>> 0
 }
 
-/** Uniform in [0, 1), 32 bits a draw, period 2^32 (mulberry32). */
+/** Returns a generator of uniform numbers in [0, 1), with 32 bits per draw and period 2^32 (mulberry32). */
 export function randomFrom(seed: number): () => number {
   let state = seed | 0
   return () => {

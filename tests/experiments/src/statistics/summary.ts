@@ -1,13 +1,13 @@
-/** Figures that stand for many. */
+/** Summary statistics. */
 
-/** The arithmetic mean; `NaN` of nothing. */
+/** The arithmetic mean, or `NaN` for an empty array. */
 export function mean(values: readonly number[]): number {
   let sum = 0
   for (const value of values) sum += value
   return sum / values.length
 }
 
-/** The value below which a share `q` (0 to 1) lies, interpolated between neighbours; `NaN` of nothing. */
+/** The `q` quantile (0 to 1) with interpolation, or `NaN` for an empty array. */
 export const percentile = (values: readonly number[], q: number): number =>
   percentileOfSorted(
     values.slice().sort((a, b) => a - b),
@@ -26,7 +26,7 @@ export function percentileOfSorted(sorted: readonly number[], q: number): number
 /** The middle value. */
 export const median = (values: readonly number[]): number => percentile(values, 0.5)
 
-/** The sum of squares about the mean over n − 1; `NaN` below two values. */
+/** The sample variance, or `NaN` for fewer than two values. */
 export function variance(values: readonly number[]): number {
   const middle = mean(values)
   let sum = 0

@@ -21,7 +21,7 @@ interface Endpoint {
   readonly listeners: ((event: MemberEvent) => void)[]
   acceptor?: Parameters<MessagingHost['acceptConnections']>[0]
   messaging?: Messaging
-  /** Until then the node has no machine to list its members. */
+  /** Whether the node has started. Before that, it has no state machine from which to list members. */
   isStarted?: boolean
 }
 
@@ -33,7 +33,7 @@ export class StoreConnections {
   readonly #hasRelays: boolean
   readonly #streams: StreamOptions
   readonly #endpoints = new Map<SimNode, Endpoint>()
-  /** Messaging may have settled a promise since {@link advance} last waited. */
+  /** Whether messaging may have settled a promise since {@link advance} last waited. */
   #hasRun = false
 
   constructor({ cluster, faultOf, hasRelays }: StoreConnectionsOptions) {

@@ -23,11 +23,11 @@ export class SimStream implements TransportStream {
   #peer!: SimStream
   /** Segments in flight to the peer, as the callbacks that read them. */
   readonly #segments: (() => void)[] = []
-  /** How many of them have been in flight for their latency. */
+  /** Number of in-flight segments whose latency has elapsed. */
   #dueCount = 0
   #isRetransmitting = false
   #handler: StreamHandler | undefined
-  /** Events from before {@link receive}. */
+  /** Events buffered before {@link receive} was called. */
   readonly #unread: ((handler: StreamHandler) => void)[] = []
   #hasEnded = false
   #hasPeerEnded = false

@@ -1,4 +1,4 @@
-/** What a case of the swarm must look like. */
+/** Schema of a swarm case. */
 import { among, atLeast, type Form, flag, misfit, whole } from '../command-line/form.ts'
 import { planField } from '../command-line/plan-form.ts'
 import { type Case, profiles, type TuningChoice } from './case.ts'

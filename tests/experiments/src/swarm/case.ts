@@ -1,4 +1,4 @@
-/** One run of the swarm, drawn from its seed: plain data, so that it can be printed, kept, cut down and run again. */
+/** Generates a swarm case from a seed. A case is plain data, so that it can be printed, stored, shrunk and replayed. */
 import { lan, local, type Tuning, wan } from '@hearsay/membership'
 import {
   detectionBoundMs,
@@ -11,24 +11,24 @@ import {
   World,
 } from '@hearsay/simulator'
 
-/** Whose rules the members follow: ours, memberlist's, or some of each. */
+/** The policies that members can follow: hearsay's, memberlist's, or a mix of both. */
 export const profiles = ['improved', 'faithful', 'mixed'] as const
 /** See {@link profiles}. */
 export type Profile = (typeof profiles)[number]
 
-/** What a run is about. */
+/** The kind of faults in a run. */
 export type Shape =
-  /** Anything, at any time. */
+  /** Any fault at any time. */
   | 'storm'
-  /** Members come, go, crash and talk; the network is well. */
+  /** Members join, leave, crash and send messages on a healthy network. */
   | 'fair'
-  /** Nothing that could be held against anybody. */
+  /** No fault that could justify a suspicion. */
   | 'calm'
-  /** Two members do not reach each other. */
+  /** The link between two members is broken. */
   | 'one-link'
   /** One member receives nothing. */
   | 'deaf'
-  /** False claims, on a network that loses nothing. */
+  /** False accusations on a lossless network. */
   | 'slander'
 
 /** Everything that a run depends on. */
@@ -37,13 +37,13 @@ export interface Case {
   readonly shape: Shape
   readonly profile: Profile
   readonly nodes: number
-  /** All know each other at the start; or else they join one after the other. */
+  /** Whether the cluster starts fully joined. Otherwise members join in sequence. */
   readonly formed: boolean
   readonly tuning: TuningChoice
   readonly plan: FaultPlan
 }
 
-/** Tuning by what was changed of a preset. */
+/** A tuning, expressed as a preset with overrides. */
 export interface TuningChoice {
   readonly preset: 'lan' | 'local' | 'wan'
   readonly indirectChecks: number
@@ -52,21 +52,21 @@ export interface TuningChoice {
   readonly rejoinMs: number
 }
 
-/** What cases are drawn from. */
+/** Options for generating cases. */
 export interface CaseOptions {
   readonly profile: Profile
-  /** Members at most. */
+  /** Maximum number of members. */
   readonly maxNodes: number
 }
 
-/** When everybody has joined, of a cluster that grows. */
+/** Time by which all members have joined, if they join in sequence. */
 const GROWN_MS = 5000
-/** At the end, for what is measured there. */
+/** Extra time at the end of a run, for the final measurements. */
 const LAST_MS = 35_000
 
 const presets = { lan, local, wan }
 
-/** Draws a case. */
+/** Generates the case for a seed. */
 export function drawCase(seed: number, { profile, maxNodes }: CaseOptions): Case {
   const random = new World({ seed }).random('case')
   const one = <T>(choices: readonly T[]): T => choices[Math.floor(random() * choices.length)]!
@@ -85,7 +85,7 @@ export function drawCase(seed: number, { profile, maxNodes }: CaseOptions): Case
   return { seed, shape, profile, nodes, formed: random() < 0.6, tuning, plan }
 }
 
-/** The tuning that a choice stands for. */
+/** Expands a choice into a full tuning. */
 export function tuningOf({ preset, indirectChecks, streamFallback, reclaimMs, rejoinMs }: TuningChoice): Tuning {
   const base = presets[preset]
   return {
@@ -96,7 +96,7 @@ export function tuningOf({ preset, indirectChecks, streamFallback, reclaimMs, re
   }
 }
 
-/** When a run may end: everything that is promised for a time after the last fault must have come true. */
+/** Returns the earliest end of a run, by which every deadline that follows the last fault has passed. */
 export function endOfCase({ plan, nodes, tuning: choice }: Case): number {
   const tuning = tuningOf(choice)
   const most = nodes + plan.filter(({ kind }) => kind === 'newcomer').length
@@ -112,7 +112,7 @@ function drawShape(chance: number): Shape {
   return chance < 0.93 ? 'deaf' : 'slander'
 }
 
-/** Mostly small: that is where everything meets everything. */
+/** Picks a cluster size. Most are small, because faults interact most often in small clusters. */
 function drawSize(random: () => number, shape: Shape): number {
   const between = (least: number, most: number): number => least + Math.floor(random() * (most - least + 1))
   const chance = random()

@@ -1,4 +1,4 @@
-/** `npm run simulate -- swarm`: random clusters with random faults under all laws. */
+/** `npm run simulate -- swarm`: checks all membership invariants in random clusters with random faults. */
 import { fileURLToPath } from 'node:url'
 import { type CaseOptions, drawCase } from './case.ts'
 import { disjoint, gaps, type Span, spansText } from './coverage.ts'
@@ -20,14 +20,14 @@ import {
 import { runSeed } from './run.ts'
 import type { TrialResult } from './trial.ts'
 
-/** Seeds of one line of the results. */
+/** Number of seeds per line of the results file. */
 const SEEDS_A_LINE = 50
-/** Node-hours from which on everything must have occurred. */
+/** Node-hours from which every fault and invariant must have been exercised. */
 const ENOUGH_HOURS = 250
-/** Breaks that are shrunk. */
+/** Maximum number of failing cases to shrink. */
 const SHRUNK = 3
 
-/** Runs the swarm. 0: no break, nothing that never occurred. */
+/** Runs the swarm. Returns 0 if no invariant was violated and coverage is complete. */
 export async function run(args: readonly string[]): Promise<number> {
   if (isWorker()) return serve<CaseOptions, TrialResult>(({ seed, options }) => runSeed(seed, options))
   const options = readSwarmOptions(args)
@@ -49,7 +49,7 @@ export async function run(args: readonly string[]): Promise<number> {
   return all.breaks.length > 0 || (isLong && missing.length > 0) ? 1 : 0
 }
 
-/** Runs all seeds of these, and writes each line of the results as soon as it is done. */
+/** Runs all seeds in the given ranges, and writes each line of results as soon as it is complete. */
 async function runLines(lines: readonly Span[], options: SwarmOptions, key: SwarmKey): Promise<SwarmResults[]> {
   const { minutes, workers, results } = options
   const caseOptions: CaseOptions = { profile: options.profile, maxNodes: options.maxNodes }
@@ -81,12 +81,12 @@ async function runLines(lines: readonly Span[], options: SwarmOptions, key: Swar
     open.delete(span)
     close(line.entry)
   })
-  // Time ran out within a line: seeds are begun in order, so what was done of it is all that comes before what was not.
+  // Saves the lines that the time limit interrupted. Seeds start in order, so the finished ones form a prefix of each range.
   for (const { entry } of open.values()) if (entry.seeds[0] <= entry.seeds[1]) close(entry)
   return done
 }
 
-/** All breaks that are known, those of earlier starts included. */
+/** Prints all known violations, including those from earlier invocations. */
 function tellBreaks(breaks: readonly Break[], { profile, maxNodes, shrink }: SwarmOptions): void {
   for (const [index, { seed, violation }] of breaks.entries()) {
     const each = drawCase(seed, { profile, maxNodes })

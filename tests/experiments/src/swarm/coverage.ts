@@ -1,16 +1,16 @@
 /** Which seeds a file of results covers, and which are still to be run. */
 
-/** First and last. */
+/** An inclusive range of seeds. */
 export type Span = readonly [first: number, last: number]
 
-/** Something about some seeds. */
+/** A record that covers a range of seeds. */
 interface Spanning {
   readonly seeds: Span
 }
 
 /**
- * Those of which no two have a seed in common, so that each counts once: the sums of a line cannot be taken apart. Longer ones go first;
- * what is added later to fill the gaps leaves the choice as it is.
+ * Selects non-overlapping lines, so that each seed counts once: the totals of a line cannot be split. Longer lines take precedence,
+ * and lines added later to fill the gaps do not change the selection.
  */
 export function disjoint<Line extends Spanning>(lines: readonly Line[]): Line[] {
   const chosen: Line[] = []
@@ -19,7 +19,7 @@ export function disjoint<Line extends Spanning>(lines: readonly Line[]): Line[] 
   return chosen.sort((a, b) => a.seeds[0] - b.seeds[0])
 }
 
-/** What is left of some seeds, in pieces of at most `longest`. */
+/** Returns the ranges of seeds that `known` does not cover, each of at most `longest` seeds. */
 export function gaps([from, to]: Span, known: readonly Spanning[], longest: number): Span[] {
   const pieces: Span[] = []
   for (let first = from; first <= to; ) {
@@ -36,7 +36,7 @@ export function gaps([from, to]: Span, known: readonly Spanning[], longest: numb
   return pieces
 }
 
-/** For people: `1 to 60, 101 to 150`. */
+/** Formats the covered ranges for display, such as `1 to 60, 101 to 150`. */
 export function spansText(lines: readonly Spanning[]): string {
   const spans: [number, number][] = []
   for (const { seeds } of lines.toSorted((a, b) => a.seeds[0] - b.seeds[0])) {

@@ -1,18 +1,18 @@
-/** A seed that broke a law: how to see it again, and the smallest plan that still does it. */
+/** Shrinks a failing seed's fault plan, and describes how to reproduce the failure. */
 import { shrink, type Violation } from '@hearsay/simulator'
 import type { Case } from './case.ts'
 import { guarded, runCase } from './run.ts'
 import { trial } from './trial.ts'
 
-/** Makes a case smaller that breaks a law, as long as it breaks the same; `undefined` when no smaller one did. */
+/** Shrinks a failing case while it violates the same invariant. Returns `undefined` if no smaller case does. */
 export function shrinkCase(each: Case, checker: string, trials: number): Case | undefined {
   const start = { nodes: each.nodes, plan: each.plan }
   const least = shrink(
     start,
     (scenario) => {
-      // A smaller plan ends sooner; nothing else of a case follows from it.
+      // A smaller plan ends sooner, but no other field of the case depends on it.
       const smaller = { ...each, ...scenario }
-      // One run has nothing to differ from; any other law shows in one.
+      // A determinism violation needs two runs to compare. Any other violation shows in a single run.
       const { violations } = checker === 'determinism' ? runCase(smaller) : guarded(() => trial(smaller))
       return violations.some((violation) => violation.checker === checker)
     },
@@ -21,7 +21,7 @@ export function shrinkCase(each: Case, checker: string, trials: number): Case | 
   return least === start ? undefined : { ...each, ...least }
 }
 
-/** What is printed of a break. */
+/** Formats a violation for printing. */
 export function describeBreak(each: Case, violation: Violation, maxNodes: number): string {
   const { checker, atMs, node, what } = violation
   const { seed, profile } = each

@@ -3,22 +3,22 @@ import { parseArgs } from 'node:util'
 import { oneOf, wholeNumber } from '../command-line/values.ts'
 import { type Profile, profiles } from './case.ts'
 
-/** What was asked for. */
+/** The parsed command-line options. */
 export interface SwarmOptions {
   readonly from: number
   readonly seeds: number
   readonly maxNodes: number
   readonly profile: Profile
   readonly workers: number
-  /** Lines are added to it, and runs of the same sources that it has are not repeated; `undefined`: none. */
+  /** File to which results are appended, if any. Runs that it already contains for the same sources are skipped. */
   readonly results: string | undefined
-  /** Stop beginning new runs after so many minutes. */
+  /** Number of minutes after which no new runs start. */
   readonly minutes: number | undefined
-  /** Trials of shrinking at most; 0: none. */
+  /** Maximum number of shrinking attempts. 0 disables shrinking. */
   readonly shrink: number
 }
 
-/** What `--help` says. */
+/** The text of `--help`. */
 export const swarmUsage = `npm run simulate -- swarm [options]
   --seeds N        runs, one a seed (200)
   --from S         the first seed (1)
@@ -29,7 +29,7 @@ export const swarmUsage = `npm run simulate -- swarm [options]
   --minutes T      begin no further runs after so many minutes
   --shrink N       trials to make a failing plan smaller, 0 for none (150)`
 
-/** Throws a `UsageError` that says what is wrong. */
+/** Parses the command line. Throws a `UsageError` if it is invalid. */
 export function readSwarmOptions(args: readonly string[]): SwarmOptions | 'help' {
   const { values } = parseArgs({
     args: [...args],
@@ -40,7 +40,7 @@ export function readSwarmOptions(args: readonly string[]): SwarmOptions | 'help'
       profile: { type: 'string', default: 'improved' },
       workers: { type: 'string', default: '2' },
       results: { type: 'string' },
-      // The former name.
+      // Former name of `--results`.
       ledger: { type: 'string' },
       minutes: { type: 'string' },
       shrink: { type: 'string', default: '150' },

@@ -1,27 +1,27 @@
-/** Work for several processors: child processes that run the very program that this is, one seed after the other. */
+/** A worker pool: child processes run this same program, and process one seed at a time. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { answer } from '../command-line/answer.ts'
 import { dismiss } from '../command-line/dismiss.ts'
 
-/** What a worker is asked: plain data. */
+/** A request to a worker, as plain data. */
 export interface SeedRequest<Options> {
   readonly seed: number
   readonly options: Options
 }
 
-/** What it answers: plain data. */
+/** A worker's response, as plain data. */
 export interface SeedResponse<Result> {
   readonly seed: number
   readonly result: Result
 }
 
-/** In the environment of a worker. */
+/** The environment variable that marks a process as a worker. */
 const WORKER = 'HEARSAY_SWARM_WORKER'
 
 /** Whether this process is a worker. */
 export const isWorker = (): boolean => process.env[WORKER] === '1' && process.send !== undefined
 
-/** Answers requests until the other side is gone. */
+/** Serves requests until the parent disconnects. */
 export function serve<Options, Result>(
   run: (request: SeedRequest<Options>) => Result | Promise<Result>,
 ): Promise<number> {
@@ -36,8 +36,8 @@ export function serve<Options, Result>(
 }
 
 /**
- * Has `requests` done by `workers` processes of `program`; tells of each result as it comes. A worker that dies takes the
- * run down with it.
+ * Distributes `requests` over `workers` processes of `program`, and reports each result as it arrives. The whole run fails if a
+ * worker dies.
  */
 export async function runPool<Options, Result>(
   program: { readonly file: string; readonly args: readonly string[] },

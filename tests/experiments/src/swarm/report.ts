@@ -1,8 +1,8 @@
-/** What a swarm came to, as tables. */
+/** Formats the results of a swarm as tables. */
 import { allLaws, faultLabels } from '@hearsay/simulator'
 import type { SwarmResults } from './results.ts'
 
-/** Things that never happened, and laws that were never put to the test. */
+/** Lists the faults that never occurred, and the invariants that were never evaluated. */
 export function vacant({ faults, evaluations }: SwarmResults): string[] {
   return [
     ...faultLabels.filter((label) => (faults[label] ?? 0) === 0).map((label) => `fault "${label}" never occurred`),
@@ -12,7 +12,7 @@ export function vacant({ faults, evaluations }: SwarmResults): string[] {
   ]
 }
 
-/** Faults and laws side by side with how often each was seen, then the sums. `seeds` says of which. */
+/** Formats the counts of faults and invariant evaluations, followed by the totals. `seeds` describes the seeds covered. */
 export function report(entry: SwarmResults, seeds: string): string {
   const { faults, evaluations, breaks, nodeHours, events, sources, profile } = entry
   const lines = ['', 'What happened, as members and packets went through it:']
@@ -34,6 +34,6 @@ export function report(entry: SwarmResults, seeds: string): string {
 
 const row = (name: string, count: number): string => `  ${name.padEnd(34)} ${grouped(count).padStart(15)}`
 
-/** With commas. */
+/** Formats a number with thousands separators. */
 export const grouped = (value: number, digits = 0): string =>
   value.toLocaleString('en-US', { minimumFractionDigits: digits, maximumFractionDigits: digits })

@@ -1,4 +1,4 @@
-/** The results of a swarm, added up, and the file that they are kept in: one JSON object a line, only ever added to. */
+/** Aggregated swarm results, and the append-only JSON Lines file that stores them. */
 import { createHash } from 'node:crypto'
 import { appendFileSync, mkdirSync, readFileSync, truncateSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -11,35 +11,35 @@ import type { TrialResult } from './trial.ts'
 /** Counts by name. */
 export type Counts = Readonly<Record<string, number>>
 
-/** A seed that broke a law. */
+/** A seed that violated an invariant. */
 export interface Break {
   readonly seed: number
-  /** The first that was broken. */
+  /** The seed's first violation. */
   readonly violation: Violation
 }
 
-/** Runs of some seeds by the same sources. */
+/** Aggregated results for a range of seeds, all run with the same sources. */
 export interface SwarmResults {
-  /** Their {@link fingerprint}. */
+  /** The {@link fingerprint} of the sources. */
   readonly sources: string
   readonly profile: string
   readonly maxNodes: number
   readonly seeds: Span
   readonly nodeHours: number
   readonly events: number
-  /** How often each happened. */
+  /** Number of occurrences of each fault. */
   readonly faults: Counts
-  /** How often each law was put to the test. */
+  /** Number of evaluations of each invariant. */
   readonly evaluations: Counts
   readonly breaks: readonly Break[]
 }
 
-/** What distinguishes runs that are the same but for their seeds. */
+/** The parameters that identify a series of runs, which differ only in their seeds. */
 export type SwarmKey = Pick<SwarmResults, 'sources' | 'profile' | 'maxNodes'>
 
 const NO_SEEDS: Span = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]
 
-/** An entry of nothing yet. */
+/** Creates an entry with no runs. */
 export const emptyEntry = (key: SwarmKey, seeds: Span = NO_SEEDS): SwarmResults => ({
   ...key,
   seeds,
@@ -58,7 +58,7 @@ export function withTrial(entry: SwarmResults, seed: number, result: TrialResult
   return plus(entry, { ...entry, seeds: [seed, seed], nodeHours, events, faults, evaluations, breaks })
 }
 
-/** All of them as one. */
+/** Sums several entries into one. */
 export function total(entries: readonly SwarmResults[], key: SwarmKey): SwarmResults {
   return entries.reduce(plus, emptyEntry(key))
 }
@@ -74,8 +74,8 @@ const plus = (a: SwarmResults, b: SwarmResults): SwarmResults => ({
 })
 
 /**
- * Of all that a run is made of: the program as it was built from the machine, the simulator and the swarm, without comments. So
- * other changes leave the results valid.
+ * Hashes the bundled program (state machine, simulator and swarm) without its line comments, so that
+ * unrelated changes leave the results valid.
  */
 export function fingerprint(program = readFileSync(fileURLToPath(import.meta.url), 'utf8')): string {
   const code = program.split('\n').filter((line) => !line.trimStart().startsWith('//'))
@@ -88,12 +88,12 @@ function sum(a: Counts, b: Counts): Counts {
   return counts
 }
 
-/** How each line begins. */
+/** The prefix of every line in a results file. */
 const OPENING = '{"sources":'
 
 /**
- * The entries of a file that are of the same runs. It is made ready to be added to; when that cannot be, this throws a
- * `UsageError`: before hours of work, not after them.
+ * Returns the file's entries that match `key`, and prepares the file for appending. Throws a `UsageError` if that is
+ * not possible, so that the problem is reported before hours of work.
  */
 export function readResults(file: string | undefined, key: SwarmKey): SwarmResults[] {
   if (file === undefined) return []
@@ -129,8 +129,8 @@ function prepare(file: string): string {
 }
 
 /**
- * Whether a process ended while it wrote this: it would spoil the next line, and its seeds are run again. What does not even begin
- * like a line of ours is somebody's own file, and is left alone.
+ * Whether the text is a partially written line, which would corrupt the next one and whose seeds must run again. Text that does not
+ * begin like a results line belongs to an unrelated file, and is left untouched.
  */
 const isCutOff = (rest: string): boolean =>
   rest !== '' && OPENING.startsWith(rest.slice(0, OPENING.length)) && entryOf(rest) === undefined

@@ -1,15 +1,15 @@
-/** Runs one seed of the swarm, for a worker or to repeat it. */
+/** Runs one seed of the swarm, in a worker or for a replay. */
 import { determinism } from '@hearsay/simulator'
 import { type Case, type CaseOptions, drawCase } from './case.ts'
 import { type TrialOptions, type TrialResult, trial } from './trial.ts'
 
-/** Every so many seeds, one is run twice. */
+/** One seed in this many runs twice, to check determinism. */
 const TWICE_EVERY = 16
 
-/** The run of a seed. */
+/** Runs the case for a seed. */
 export const runSeed = (seed: number, options: CaseOptions): TrialResult => runCase(drawCase(seed, options))
 
-/** The run of a case: twice, if it is its seed's turn. `options` are for the first time. */
+/** Runs a case, twice if its seed is due for a determinism check. `options` apply to the first run. */
 export function runCase(each: Case, options?: TrialOptions): TrialResult {
   const result = guarded(() => trial(each, options))
   if (each.seed % TWICE_EVERY !== 0 || result.violations.length > 0) return result
@@ -22,7 +22,7 @@ export function runCase(each: Case, options?: TrialOptions): TrialResult {
   }
 }
 
-/** A run that throws breaks the law that nothing throws. */
+/** Calls `run`, and reports an exception as a violation. */
 export function guarded(run: () => TrialResult): TrialResult {
   try {
     return run()

@@ -1,4 +1,4 @@
-/** Runs one case under every law. */
+/** Runs one case and checks all invariants. */
 import { faithful, improved } from '@hearsay/membership'
 import {
   Acquaintances,
@@ -17,33 +17,33 @@ import {
 } from '@hearsay/simulator'
 import { type Case, endOfCase, type Profile, tuningOf } from './case.ts'
 
-/** What a run came to. */
+/** The result of a run. */
 export interface TrialResult {
   readonly hash: string
   readonly events: number
-  /** Hours of members that ran, added up. */
+  /** Total running time of all members, in hours. */
   readonly nodeHours: number
   readonly faults: Readonly<Record<string, number>>
   readonly evaluations: Readonly<Record<string, number>>
   readonly violations: readonly Violation[]
 }
 
-/** What else to do in a run. */
+/** Options of a run. */
 export interface TrialOptions {
-  /** Default: all. */
+  /** The invariants to check. Default: all. */
   readonly laws?: readonly CheckerFactory[]
   readonly observers?: readonly Observer[]
 }
 
-/** Between two arrivals, of a cluster that grows. */
+/** Interval between joins, if members join in sequence. */
 const ARRIVAL_MS = 40
-/** After the last fault, for those to be introduced who cannot find each other. */
+/** Delay after the last fault before members that cannot discover each other are joined explicitly. */
 const INTRODUCTION_MS = 1000
 const SEEDS = 3
-/** Everybody tells of its round trips, so that there is something to be held to. */
+/** All members report their round-trip times, so that the invariants can check them. */
 const hooks = { tellsPings: true }
 
-/** Runs a case. The same case gives the same result, always and everywhere. */
+/** Runs a case. The result is deterministic on every platform. */
 export function trial(each: Case, { laws = allLaws, observers = [] }: TrialOptions = {}): TrialResult {
   const tuning = tuningOf(each.tuning)
   const endsAtMs = endOfCase(each)
@@ -77,7 +77,7 @@ export function trial(each: Case, { laws = allLaws, observers = [] }: TrialOptio
   }
 }
 
-/** In a mixed cluster every other member, by chance of its seed, is as memberlist; newcomers are as ours. */
+/** Selects the members that follow memberlist's policy. In a mixed cluster the seed picks about half, and newcomers follow hearsay's. */
 function faithfulNodes({ profile, seed, nodes }: Case): (index: number) => boolean {
   if (profile !== 'mixed') return () => profile === 'faithful'
   return (index) => index < nodes && Math.imul(seed + index * 7919, 0x9e3779b1) >>> 31 === 1
@@ -88,10 +88,10 @@ function populate(
   { seed, nodes, formed, profile }: Case,
   isFaithful: (index: number) => boolean,
 ): void {
-  // Formed members are alike: those of a mixed cluster join one after the other.
+  // All members of a formed cluster share one policy, so those of a mixed cluster join in sequence.
   if (formed && profile !== 'mixed') {
     cluster.form(nodes, { hooks })
-    // Members that look for their seeds would hide a fault in how they look for lost members.
+    // Only half of the runs configure seeds, because rejoining seeds would mask a bug in reconnecting to lost members.
     if (seed % 2 === 0) for (const node of cluster.nodes) tellSeeds(node, cluster.nodes.slice(0, SEEDS))
     return
   }
@@ -106,8 +106,8 @@ function populate(
 }
 
 /**
- * What nobody could find is introduced: members of circles that never heard of each other. memberlist looks for nobody;
- * whoever uses it has a loop that joins again, so all of its members are told one.
+ * Joins groups of members that have never known each other, and so cannot reconnect by themselves. memberlist never reconnects and
+ * relies on the application's rejoin loop, so under its policy every member is made to join again.
  */
 export function introduce(cluster: Cluster, acquaintances: Acquaintances, profile: Profile): void {
   const [first, ...others] = acquaintances.circles(cluster.nodes)

@@ -10,7 +10,7 @@ const usage = `npm run simulate -- ticks [options]
   --from S       the first seed (1)
   --replicas MAX replicas at most, besides one with a wrong clock (5)`
 
-/** 0: no law was broken. */
+/** Returns 0 if no invariant was violated. */
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
     args: [...args],

@@ -1,4 +1,4 @@
-/** Versions of `runOnce` with one thing wrong. The laws about ticks must catch each of them within a bounded number of seeds. */
+/** Mutants of `runOnce`. The tick invariants must catch each of them within a bounded number of seeds. */
 import { code, condition, drop, leftOf, type Mutant } from '../mutants/mutant.ts'
 
 export const tickMutants: readonly Mutant[] = [

@@ -3,16 +3,16 @@ import { createLeases, type LeaseStore, type Leases } from '../../../../packages
 import type { Timeline } from './timeline.ts'
 
 export const DURATION_MS = 3000
-/** Longest time of a message on a healthy network. */
+/** Maximum message latency on a healthy network. */
 const LATENCY_MS = 5
 
 export interface ReplicaSettings {
   readonly timeline: Timeline
   readonly store: LeaseStore
   readonly random: () => number
-  /** Its wall clock at the true time 0. */
+  /** The process's wall-clock time at true time 0. */
   readonly wallStartMs: number
-  /** The speed of its monotonic clock. */
+  /** The rate of the process's monotonic clock. */
   readonly rate: number
   readonly onWarning: (code: string) => void
 }
@@ -22,7 +22,7 @@ export class Replica {
   readonly #settings: ReplicaSettings
   isDead = false
   stalledUntil = 0
-  /** Until this time, requests and answers are lost, late or doubled. */
+  /** Time until which requests and responses are dropped, delayed or duplicated. */
   unreliableUntil = 0
 
   constructor(settings: ReplicaSettings) {
@@ -34,7 +34,7 @@ export class Replica {
       system: {
         now: () => timeline.now * rate,
         wallNow: () => wallStartMs + timeline.now,
-        // A little later than asked for, so that rounding never makes a timer early.
+        // Fires slightly late, so that rounding never makes a timer early.
         arm: (delayMs, run) => this.after(delayMs / rate + 0.001, run),
         random,
       },

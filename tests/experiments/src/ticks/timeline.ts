@@ -9,7 +9,7 @@ interface Event {
 export class Timeline {
   /** True milliseconds since the start. */
   now = 0
-  /** The next event last. */
+  /** Pending events, latest first. */
   readonly #events: Event[] = []
 
   /** Returns a function that cancels the event. */

@@ -1,6 +1,6 @@
 /**
- * One history of a scheduled job: replicas call the production `runOnce` for a thousand ticks. Stretches with faults alternate with calm ones, in
- * which every tick has to be completed.
+ * One history of a scheduled job: replicas call the production `runOnce` for a thousand ticks. Faulty periods alternate with
+ * fault-free ones, in which every tick must complete.
  */
 import type { Violation } from '@hearsay/simulator'
 import { memoryLeases, type RunOnceOptions, type TickLease } from '../../../../packages/lease/src/index.ts'
@@ -24,16 +24,16 @@ type TickLaw = keyof typeof tickLaws
 export const TICKS = 1000
 const PERIOD_MS = 10_000
 const START_MS = Date.UTC(2030, 0, 1)
-/** Of each cycle of ticks, the first have faults, the next let them wear off, and the last are checked. One of those has a single crash. */
+/** Phases of each cycle of ticks: faults, recovery, then checked ticks. One checked tick has a single crash. */
 const CYCLE = { length: 50, faultyUntil: 30, checkedFrom: 38, checkedUntil: 47, crashAt: 42 } as const
 const jobError = new Error('the job failed')
 
-/** The first law that a seed breaks. Adds to `counts` what happened, and how often each law was checked. */
+/** Runs a seed and returns its first violation. Adds the counts of events and invariant evaluations to `counts`. */
 export const tickTrial = (seed: number, maxReplicas: number, counts: Counts = {}): Promise<readonly Violation[]> =>
   new History(seed, maxReplicas, counts).run()
 
 interface Host {
-  /** Its wall clock is ahead of the true time by this much. */
+  /** Offset of the host's wall clock from true time. */
   readonly skewMs: number
   replica: Replica
 }
@@ -63,7 +63,7 @@ class History {
       onOverlap: seed % 4 < 2 ? 'skip' : 'wait',
       storeTimeoutMs: 2 * DURATION_MS,
     }
-    // Clocks differ by up to two periods. One that is far off is also out of phase, so that its runs do not overlap the others in calm times.
+    // Clocks differ by up to two periods. A clock that is far off is also out of phase, so that its runs overlap no others without faults.
     const length = 3 + Math.floor(random() * Math.max(1, maxReplicas - 2))
     const skews = Array.from({ length }, () => (Math.floor(random() * 3) - 1 + 0.2 * random()) * PERIOD_MS)
     const wrongPeriods = [undefined, 3_000_000, -40][seed % 3]
@@ -130,7 +130,7 @@ class History {
     }
   }
 
-  /** Ignores its signal, as the worst job does. */
+  /** The job. It ignores its abort signal, which is the worst case. */
   async #job(host: Host, replica: Replica, lease: TickLease): Promise<void> {
     const tick = lease.tick.getTime()
     const starts = (this.#starts.get(tick) ?? 0) + 1
@@ -143,7 +143,7 @@ class History {
     const isFaulty = this.#isFaulty
     const workMs = this.#random() * PERIOD_MS * (isFaulty && this.#random() < 0.15 ? 2.5 : 0.1)
     if (isFaulty && this.#random() < 0.3) replica.after(this.#random() * workMs, () => this.#fault(host))
-    // It stays down past the checked ticks. A fast clock that returns would rightly supersede the ticks that slower ones have not reached.
+    // The host stays down past the checked ticks, since a returning fast clock would supersede ticks that slower ones have not reached.
     if (starts === 1 && this.#isCrashTick(tick)) replica.after(workMs / 2, () => this.#crash(host, 7 * PERIOD_MS))
     this.#running.set(lease, replica)
     await new Promise<void>((resolve) => replica.after(workMs, resolve))
@@ -151,7 +151,7 @@ class History {
     if (isFaulty && this.#random() < 0.05) throw jobError
   }
 
-  /** A replica with a wrong clock would claim a tick of its own before the retry, which ends the retries. */
+  /** Whether to crash in this tick. A replica with a skewed clock would claim another tick before the retry, which ends the retries. */
   #isCrashTick(tick: number): boolean {
     return !this.#hasWrongClock && ((tick - START_MS) / PERIOD_MS) % CYCLE.length === CYCLE.crashAt
   }

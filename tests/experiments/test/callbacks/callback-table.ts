@@ -18,7 +18,7 @@ export interface Scene {
   readonly stage: Stage
   readonly a: HearsayNode
   readonly b: HearsayNode
-  /** Differs between the runs of a row, which share their stage. */
+  /** A name that is unique to each run of a row, because the runs share their nodes. */
   readonly name: string
   /** The callback under test. It throws, rejects or returns something hostile. */
   readonly bad: () => never
@@ -26,13 +26,13 @@ export interface Scene {
 
 export interface CallbackRow {
   readonly title: string
-  /** It may reject: an error that reaches a caller who awaits it ends no process. */
+  /** Triggers the callback. The promise may reject, since an error that reaches an awaiting caller does not terminate the process. */
   readonly run: (scene: Scene) => Promise<unknown>
   /** `empty` for a registered callback, `caller` for the body of one call, and `any` for a pure function or an injected dependency. */
   readonly context: 'empty' | 'caller' | 'any'
-  /** Its type forbids a promise, so it only throws. */
+  /** Whether the callback's type forbids a promise, so that it is tested only with throws. */
   readonly isSynchronous?: boolean
-  /** It takes a long partition to trigger, so it fails in only some of the ways. */
+  /** Whether triggering the callback takes a long partition, so that only some failure modes are tested. */
   readonly isExpensive?: boolean
 }
 

@@ -1,4 +1,4 @@
-/** Two whole nodes on virtual time, and whatever a row of the tables adds to them. */
+/** The test fixture: two whole nodes on virtual time, plus any components that a table row adds. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { Host, World } from '@hearsay/simulator'
@@ -12,7 +12,7 @@ export class Stage {
   readonly network = this.world.network({ delayMs: () => 1 })
   a!: HearsayNode
   b!: HearsayNode
-  /** Not a node's, for components that are used on their own. */
+  /** The system of a separate process, for components that are used without a node. */
   readonly system = this.process().system
   readonly #owned: { close(): unknown }[] = []
   #hostCount: number | undefined
@@ -26,7 +26,7 @@ export class Stage {
     return stage
   }
 
-  /** An address on the simulated network that nobody listens on yet. */
+  /** Returns an unused address on the simulated network. */
   address(): string {
     this.#hostCount = (this.#hostCount ?? 0) + 1
     return `10.0.${this.#hostCount >> 8}.${this.#hostCount & 255}:7946`
@@ -63,5 +63,5 @@ export class Stage {
   }
 }
 
-/** Not `false`, so that the code that formats errors runs. */
+/** A no-op logger rather than `false`, so that the code that formats errors runs. */
 export const logger = { debug() {}, info() {}, warn() {}, error() {} }

@@ -1,4 +1,4 @@
-/** Histories by hand: stores that say what the test wants them to say. */
+/** Helpers for scripted histories, with fake stores whose contents the test controls. */
 import type { Violation } from '@hearsay/simulator'
 import { type KvSetting, RunHistory } from '../../src/kv/history.ts'
 import type { KvChecker, KvLaw } from '../../src/kv/laws/law.ts'
@@ -10,7 +10,7 @@ const START_MS = 1_000_000
 
 export const nothing: Contents = { marks: [], removals: [] }
 
-/** A store of glass. */
+/** A fake store whose state the test sets directly. */
 export class FakeStore implements StoreView {
   readonly member: string
   readonly life: number
@@ -48,7 +48,7 @@ export const removal = (rank: number, name = 'x', line = '', buriedAtMs = START_
   buriedAtMs,
 })
 
-/** A key with these marks, and what else is said of it. */
+/** Creates a reading with the given marks and optional overrides. */
 export const reading = (marks: readonly Mark[], more: Partial<Reading> = {}): Reading => ({
   marks,
   removals: [],
@@ -58,7 +58,7 @@ export const reading = (marks: readonly Mark[], more: Partial<Reading> = {}): Re
   ...more,
 })
 
-/** Stores `a`, `b` and `c`, and one law that watches them. */
+/** The fake stores `a`, `b` and `c`, observed by one invariant. */
 export class KvHistory {
   readonly a = new FakeStore('a')
   readonly b = new FakeStore('b')
@@ -82,14 +82,14 @@ export class KvHistory {
     this.at(0)
   }
 
-  /** Time goes by. */
+  /** Advances the time to `nowMs`. */
   at(nowMs: number): this {
     this.history.nowMs = nowMs
     this.history.wallMs = START_MS + nowMs
     return this
   }
 
-  /** A store has another value, and tells. */
+  /** Sets a store's value, and notifies the invariant. */
   changed(store: FakeStore, next: Reading, more: Partial<Change> = {}): this {
     store.entries.set('k', next)
     this.history.changed({ store, key: 'k', origin: 'remote', change: next, reading: next })
@@ -97,7 +97,7 @@ export class KvHistory {
     return this
   }
 
-  /** All stores have the same, from the beginning. */
+  /** Gives all stores the same initial value. */
   everywhere(next: Reading): this {
     for (const store of [this.a, this.b, this.c]) store.entries.set('k', next)
     return this
@@ -110,7 +110,7 @@ export class KvHistory {
     return this
   }
 
-  /** `a` is told that `b` has it. */
+  /** Reports to `a` that the marks have propagated to `b`. */
   confirmed(marks: readonly Mark[], more: Partial<Confirmation> = {}): this {
     this.law.confirmed?.({
       store: this.a,
@@ -132,7 +132,7 @@ export class KvHistory {
     return this
   }
 
-  /** What the law has to say; it must have been put to the test. */
+  /** Ends the run and returns the violations. The invariant must have been evaluated at least once. */
   end(stores: readonly FakeStore[] = [this.a, this.b, this.c]): readonly Violation[] {
     this.law.end?.(stores)
     if (this.law.evaluations === 0) throw new Error(`${this.law.name} was never put to the test`)

@@ -1,4 +1,4 @@
-// Goal: the laws about stores find errors. Method: for each law, written histories that keep it and that break it.
+// Goal: the store invariants detect errors. Method: for each invariant, scripted histories that satisfy it and that violate it.
 
 import { describe, expect, it } from 'vitest'
 import { boundedQueues } from '../../src/kv/laws/bounded-queues.ts'

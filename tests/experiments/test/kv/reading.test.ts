@@ -1,4 +1,4 @@
-// Goal: laws get the content of a store. Method: changes in a real store, which is read afterwards.
+// Goal: the invariants see the true contents of a store. Method: edits in a real store, which is then read.
 
 import { asUnixMs, counter, KvStore, type KvSystem, lastWriterMap, orSet, register } from '@hearsay/kv'
 import { InstanceDesc, ringDesc } from '@hearsay/ring'

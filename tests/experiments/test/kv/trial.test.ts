@@ -5,7 +5,7 @@ import { drawKvCase, timesOf } from '../../src/kv/case.ts'
 import { nothing, plusRun, vacantRows } from '../../src/kv/report.ts'
 import { guardedTrial } from '../../src/kv/run.ts'
 
-/** The seeds below are of short runs. */
+/** Generates a small case. The seeds used below give short runs. */
 const caseOf = (seed: number) => drawKvCase(seed, { maxNodes: 5 })
 
 describe('a run of stores', () => {

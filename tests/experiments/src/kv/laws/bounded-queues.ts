@@ -2,10 +2,10 @@ import { MAX_INBOX_BYTES } from '@hearsay/kv'
 import { MAX_QUEUED_BYTES } from '@hearsay/membership/internal'
 import { kvLaw } from './law.ts'
 
-/** Items of one key that are passed on may wait for each name in it: of sets of names not all cover one another. */
+/** Relayed changes that may be queued per entry name. Changes with overlapping sets of names do not always supersede each other. */
 const RELAYED_PER_NAME = 2
 
-/** States of peers that may arrive before the first of them is merged: each has every key once. A process reads so many things in one go. */
+/** Full states that a process may read in one turn before it merges the first. Each contains every key once. */
 const STATES_AT_ONCE = 32
 
 export const boundedQueues = kvLaw(
@@ -15,7 +15,7 @@ export const boundedQueues = kvLaw(
   },
   (history, check) => {
     const { keys, names, writers, inboxPairsPerKey, tombstoneMs, skewMs } = history.setting
-    // Edits are of one name, or of all of a key.
+    // An edit affects either one entry name or all names of a key.
     const mostLocal = keys * (names + 1)
     const mostRelayed = RELAYED_PER_NAME * keys * (names + writers)
     return {
@@ -33,10 +33,10 @@ export const boundedQueues = kvLaw(
         )
       },
       changed({ store, key, reading, origin }) {
-        // The tombstone has the time of another clock; both show whole milliseconds.
+        // The tombstone's timestamp comes from another clock, and both clocks have millisecond resolution.
         const limit = Math.floor(history.wallMs) - tombstoneMs - 2 * skewMs
         const old = origin === 'local' || origin === 'remote' ? reading.removals : []
-        // A removal of what was added anew is no tombstone.
+        // The removal record of an entry that was added again does not count as a tombstone.
         for (const { name, line, buriedAtMs } of old)
           if (!reading.marks.some((mark) => mark.name === name && mark.line === line))
             check(buriedAtMs >= limit, store, () => `${key}: ${name} was removed ${history.wallMs - buriedAtMs} ms ago`)

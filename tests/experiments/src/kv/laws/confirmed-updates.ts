@@ -2,7 +2,7 @@ import type { Confirmation } from '../observer.ts'
 import { holds } from '../reading.ts'
 import { kvLaw } from './law.ts'
 
-/** What is proven to be elsewhere outlives its writer. */
+/** Invariant: a change that is confirmed to have reached another store survives the loss of its writer. */
 export const confirmedUpdates = kvLaw(
   {
     name: 'confirmed-updates',

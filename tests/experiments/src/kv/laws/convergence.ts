@@ -1,7 +1,7 @@
 import type { Reading } from '../reading.ts'
 import { kvLaw } from './law.ts'
 
-/** What a store shows of a key: nothing of one that is deleted, empty or unknown. */
+/** The visible value of a key. Deleted, empty and unknown keys are treated alike. */
 const shown = (reading: Reading | undefined): string =>
   reading === undefined || reading.deletedAtMs !== undefined || reading.marks.length === 0 ? 'nothing' : reading.shown
 

@@ -1,6 +1,6 @@
 import { kvLaw } from './law.ts'
 
-/** A compare-and-set that was overtaken is tried again. */
+/** Invariant: an edit changes only the requested entries, even if its compare-and-set is retried after a conflict. */
 export const editScope = kvLaw(
   {
     name: 'edit-scope',
@@ -13,7 +13,7 @@ export const editScope = kvLaw(
       const fresh = change.removals.length === 0 || removes || change.marks.length > 0
       check(fresh, store, () => `${key}: something was removed, though it was to be written`)
       for (const { name, line, rank } of removes ? change.removals : []) {
-        // Of a map the last writer wins, whatever it has seen.
+        // In a map the last writer wins, regardless of what it has seen.
         if (line === '') continue
         const known = seen.marks.some((mark) => mark.name === name && mark.line === line && mark.rank >= rank)
         check(known, store, () => `${key}: ${name} was removed up to ${rank}, which the store had not seen`)

@@ -4,14 +4,14 @@ import { kvLaw } from './law.ts'
 
 const same = (a: Tally | undefined, b: Tally): boolean => a?.added === b.added && a.subtracted === b.subtracted
 
-/** README of kv: nothing of a counter is lost. */
+/** Invariant: a counter loses no increments, as the README of kv guarantees. */
 export const exactCounters = kvLaw(
   {
     name: 'exact-counters',
     law: 'Every store sums up what each writer has counted: all of it, if its store is still there; what was confirmed at least; and never more than was counted',
   },
   (history, check) => {
-    /** By key and writer: rank of what must still be there, and who had it. */
+    /** The confirmed rank for each key and writer, and the stores that had it. */
     const confirmed: { key: string; writer: string; rank: number; holders: StoreView[] }[] = []
     return {
       confirmed({ store, key, marks, proven }) {

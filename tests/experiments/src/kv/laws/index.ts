@@ -1,4 +1,4 @@
-/** Every law about stores. */
+/** All invariants of the store simulation. */
 import { boundedQueues } from './bounded-queues.ts'
 import { confirmedUpdates } from './confirmed-updates.ts'
 import { convergence } from './convergence.ts'
@@ -12,7 +12,7 @@ import { noKeyResurrection } from './no-key-resurrection.ts'
 import { noResurrection } from './no-resurrection.ts'
 import { versionOrder } from './version-order.ts'
 
-/** In the order of reports. */
+/** The invariants, in the order in which reports list them. */
 export const kvLaws: readonly KvLaw[] = [
   convergence,
   noResurrection,

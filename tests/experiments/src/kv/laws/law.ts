@@ -1,30 +1,30 @@
-/** What a law about stores is. */
+/** Types and helpers for defining a store invariant. */
 import { MAX_VIOLATIONS, type Violation } from '@hearsay/simulator'
 import type { RunHistory } from '../history.ts'
 import type { KvObserver, StoreView } from '../observer.ts'
 
-/** What a law says of itself. */
+/** The name and description of an invariant. */
 export interface KvAbout {
   readonly name: string
   readonly law: string
 }
 
-/** Watches; counts how often its law was put to the test; remembers when it did not hold. */
+/** Observes a run, counts the evaluations of its invariant, and records violations. */
 export interface KvChecker extends KvObserver, KvAbout {
   readonly evaluations: number
   readonly violations: readonly Violation[]
 }
 
-/** Makes the checker of a law for one run. */
+/** Creates the checker of an invariant for one run. */
 export interface KvLaw {
   (history: RunHistory): KvChecker
   readonly about: KvAbout
 }
 
-/** One test of a law: `what` is asked only where it fails. */
+/** Evaluates an invariant once. `what` builds the message, and is called only on failure. */
 export type KvCheck = (holds: boolean, store: StoreView | undefined, what: () => string) => void
 
-/** A law from what it says and what it does with what it sees. */
+/** Defines an invariant from its description and an observer factory. */
 export function kvLaw(about: KvAbout, watch: (history: RunHistory, check: KvCheck) => KvObserver): KvLaw {
   const make = (history: RunHistory): KvChecker => {
     let evaluations = 0

@@ -2,7 +2,7 @@ import type { StoreView } from '../observer.ts'
 import { lineOf, type Mark } from '../reading.ts'
 import { kvLaw } from './law.ts'
 
-/** Merging only ever adds to what is known. */
+/** Invariant: merging is monotonic, so an entry never reverts to an older write. */
 export const lineOrder = kvLaw(
   {
     name: 'line-order',
@@ -11,7 +11,7 @@ export const lineOrder = kvLaw(
   (history, check) => {
     const shown = new Map<StoreView, Map<string, ReadonlyMap<string, Mark>>>()
     return {
-      // What comes after that may be what was there before.
+      // After a purge, older values of the key may legitimately reappear.
       purged(store, key) {
         shown.get(store)?.delete(key)
       },
@@ -25,7 +25,7 @@ export const lineOrder = kvLaw(
           const is = now.get(line)
           if (is !== undefined)
             check(is.rank >= was.rank, store, () => `${key}: ${was.name} was of ${was.rank}, and is of ${is.rank}`)
-          // What an edit of its own has removed is written down a moment later.
+          // Removals by a local edit are recorded in the history only after this event.
           else if (origin !== 'local')
             check(
               history.mayBeGone(key, was),

@@ -2,7 +2,7 @@ import type { Change, StoreView } from '../observer.ts'
 import { lineOf, type Mark, type Reading, type Removal } from '../reading.ts'
 import { kvLaw } from './law.ts'
 
-/** What one store knows to be removed, also after it has forgotten that itself. */
+/** The removals that one store has seen, including those whose tombstones it has purged. */
 class Graves {
   readonly #removals = new Map<string, Removal>()
 
@@ -14,24 +14,24 @@ class Graves {
     }
   }
 
-  /** The store has forgotten the whole key. */
+  /** Discards the removals of a key that the store has purged. */
   forget(key: string): void {
     for (const line of this.#removals.keys()) if (line.startsWith(`${key}\u0000`)) this.#removals.delete(line)
   }
 
-  /** What lies on the line of a mark that is no later. */
+  /** Returns the removal that covers a mark: one on the same line with an equal or higher rank. */
   over(key: string, mark: Mark): Removal | undefined {
     const removal = this.#removals.get(lineOf(key, mark))
     return removal && removal.rank >= mark.rank ? removal : undefined
   }
 
-  /** Whether it knows of any removal on a line. */
+  /** Whether any removal is known on the mark's line. */
   has(key: string, mark: Mark): boolean {
     return this.#removals.has(lineOf(key, mark))
   }
 }
 
-/** Entries of values. */
+/** Invariant: a removed entry does not reappear while its tombstone is retained. */
 export const noResurrection = kvLaw(
   {
     name: 'no-resurrection',
@@ -64,7 +64,7 @@ export const noResurrection = kvLaw(
         own.learn(key, reading)
         look(own, store, key, reading, 'it')
       },
-      // Tombstones go with their key.
+      // Purging a key also discards its tombstones.
       purged(store, key) {
         graves.get(store)?.forget(key)
       },
