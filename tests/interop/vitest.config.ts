@@ -11,9 +11,9 @@ export default defineConfig({
     name: 'interop',
     include: ['test/**/*.interop.test.ts'],
     maxWorkers: 3,
-    // Compiling dskit for the first time takes minutes: no test is to wait for that.
+    // The first build of dskit takes minutes, so it runs before the tests.
     globalSetup: ['src/build-peers.ts'],
-    // For what hangs: nobody knows how busy the machine is.
+    // This timeout only catches hangs, since the machine's load is unknown.
     testTimeout: 600_000,
     hookTimeout: 1_800_000,
   },

@@ -12,7 +12,7 @@ export default defineConfig({
     include: ['test/**/*.test.ts'],
     globalSetup: 'src/run-folder.ts',
     maxWorkers: 3,
-    // For what hangs: nobody knows how busy the machine is.
+    // This timeout only catches hangs, since the machine's load is unknown.
     testTimeout: 600_000,
     expect: { poll: { timeout: 60_000 } },
     // The first run installs servers, and compiles a Go program.

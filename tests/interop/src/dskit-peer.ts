@@ -13,10 +13,10 @@ const patience = {
   'stream-timeout': '15s',
 }
 
-/** How it is started: dskit's own flags, without their prefix. */
+/** Startup flags of dskit, without their prefix. */
 export type DskitFlags = Readonly<Record<string, string | number | boolean>>
 
-/** One instance as dskit has it. */
+/** A ring instance as dskit reports it. */
 export interface GoInstance {
   readonly addr: string
   readonly timestamp: number
@@ -25,7 +25,7 @@ export interface GoInstance {
   readonly zone: string
 }
 
-/** A change of a partition ring: of an owner, if one is named, else of the partition. */
+/** An edit of a partition ring. It applies to the owner if one is named, otherwise to the partition. */
 export interface PartitionEdit {
   readonly partition?: number
   readonly state?: 'Pending' | 'Active' | 'Inactive'
@@ -34,22 +34,22 @@ export interface PartitionEdit {
   readonly remove?: boolean
 }
 
-/** Where an instance sits in a ring. */
+/** An instance's placement in a ring. */
 export interface RingSeat {
   readonly zone: string
   readonly port: number
   readonly tokens: number
 }
 
-/** What a ring was asked, and what it could not answer. */
+/** Counts of ring lookups and their failures. */
 export interface Lookups {
   readonly asked: number
   readonly failed: number
-  /** The first few. */
+  /** The first few error messages. */
   readonly errors: readonly string[] | null
 }
 
-/** What a metric is, whatever its values. */
+/** Description of a metric family, without its values. */
 export interface MetricFamily {
   readonly kind: string
   readonly labels: readonly string[]
@@ -105,7 +105,7 @@ export class DskitPeer extends GoPeer {
     return this.ask('get', { key })
   }
 
-  /** What a reader of a key gets, in Go's own JSON; `null`: no such key. */
+  /** Reads a key as Go's JSON, or `null` if it does not exist. */
   value(key: string, codec: string): Promise<unknown> {
     return this.ask('value', { key, codec })
   }
@@ -129,8 +129,8 @@ export class DskitPeer extends GoPeer {
   }
 
   /**
-   * Runs an ingester's lifecycler, dskit's classic one, in this process. It is ACTIVE when this resolves. When it ends its entry stays,
-   * LEAVING, unless {@link giveUp} is told to remove it.
+   * Runs dskit's classic ingester lifecycler in the peer, and resolves when the instance is ACTIVE. After it stops, its entry stays
+   * LEAVING unless {@link giveUp} is asked to remove it.
    */
   takePart(key: string, instance: string, { zone, port, tokens }: RingSeat): Promise<void> {
     return this.ask('takePart', { key, instance, zone, port, count: tokens })
@@ -140,22 +140,25 @@ export class DskitPeer extends GoPeer {
     return this.ask('giveUp', { remove })
   }
 
-  /** Runs dskit's lifecycler of a partition: Active with `minOwners`, a second old; others are removed a second after they were Inactive. */
+  /**
+   * Runs dskit's partition lifecycler. The partition becomes Active a second after it has `minOwners` owners. Other partitions are
+   * removed a second after they become Inactive.
+   */
   ownPartition(key: string, instance: string, partition: number, minOwners: number): Promise<void> {
     return this.ask('ownPartition', { key, instance, edit: { partition }, count: minOwners })
   }
 
-  /** Ends it; the owner is removed. */
+  /** Stops the partition lifecycler and removes the owner. */
   disownPartition(): Promise<void> {
     return this.ask('disownPartition')
   }
 
-  /** Starts a ring client, zone-aware with three replicas, and asks it for random keys from then on. */
+  /** Starts a zone-aware ring client with three replicas, which continuously looks up random keys. */
   watch(key: string): Promise<void> {
     return this.ask('watch', { key })
   }
 
-  /** What came of those questions since the last time. */
+  /** Returns the results of the ring client's lookups since the last call. */
   lookups(): Promise<Lookups> {
     return this.ask('lookups')
   }
@@ -170,12 +173,12 @@ export class DskitPeer extends GoPeer {
     return JSON.parse(await this.ask<string>('page'))
   }
 
-  /** Ends its store in good order. */
+  /** Stops the store gracefully. */
   stop(): Promise<void> {
     return this.ask('stop')
   }
 
-  /** All that it would send in a push/pull: tombstones included. */
+  /** Returns the full push/pull state, including tombstones. */
   async pairs(): Promise<readonly KvPair[]> {
     return decodeFullState(Buffer.from((await this.ask<string | null>('state')) ?? '', 'base64')).pairs
   }

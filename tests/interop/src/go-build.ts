@@ -7,15 +7,15 @@ import { dskitMemberlist } from '../../../scripts/dskit-memberlist.mjs'
 
 const here = join(import.meta.dirname, '..')
 
-/** What a program is built with. */
+/** Build options of a Go program. */
 export interface GoBuildOptions {
   /** The module file that pins the library's version. Default `go.mod`. */
   readonly modfile?: string
 }
 
 /**
- * The path of a program under `go/`, built if it is not there yet. Nothing else runs meanwhile: a suite that uses more
- * than one build calls this before it starts anything. Throws when there is no Go, or it will not build.
+ * Returns the path of a program under `go/`, building it if necessary. The build blocks the event loop, so a suite that needs several
+ * builds calls this before it starts any member. Throws if Go is missing or the build fails.
  */
 export function goBinary(name: string, { modfile = 'go.mod' }: GoBuildOptions = {}): string {
   const binary = join(here, 'bin', `${name}-${modfile.replace(/\.?mod$/, '')}-${fingerprint(name, modfile)}`)
@@ -23,7 +23,7 @@ export function goBinary(name: string, { modfile = 'go.mod' }: GoBuildOptions = 
   return binary
 }
 
-/** A hash of all that goes into a binary: its own sources, the shared ones, and what pins the rest. */
+/** Hashes a binary's inputs: its own sources, the shared sources and the module files. */
 function fingerprint(name: string, modfile: string): string {
   const hash = createHash('sha256')
   const add = (folder: string, file: string): void => {
@@ -40,7 +40,7 @@ function fingerprint(name: string, modfile: string): string {
 function build(name: string, modfile: string, binary: string): void {
   mkdirSync(join(here, 'bin'), { recursive: true })
   dskitMemberlist(join(here, '..', '..'))
-  // Another run may be building the same one: each writes its own file, and either may take the name.
+  // Another run may be building the same binary, so each writes a temporary file and renames it.
   const fresh = `${binary}.${randomUUID()}`
   try {
     execFileSync('go', ['build', `-modfile=${modfile}`, '-o', fresh, '.'], {

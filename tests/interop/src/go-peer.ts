@@ -1,11 +1,11 @@
-/** A Go process that is told what to do, one JSON object a line, and says what happens. */
+/** Controls a Go process that reads commands and writes events, one JSON object per line. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { type GoBuildOptions, goBinary } from './go-build.ts'
 import { PATIENCE_MS, waitFor } from './wait-for.ts'
 
-/** Something that happened in the Go process. Byte fields are base64. */
+/** An event from the Go process. Byte fields are base64. */
 export interface GoEvent {
   readonly event: string
   readonly name?: string
@@ -17,7 +17,7 @@ export interface GoEvent {
   readonly sha256?: string
 }
 
-/** A record in a member's table, as it truly is. */
+/** A record in a member's internal table. */
 export interface MemberState {
   readonly name: string
   readonly address: string
@@ -37,7 +37,7 @@ const ended = 'the process has ended'
 export class GoPeer {
   /** `ip:port` that members use. */
   address = ''
-  /** Everything that was said, in order. */
+  /** All events so far, in order. */
   readonly events: GoEvent[] = []
   readonly #process: ChildProcess
   readonly #waiting = new Map<number, (reply: Reply) => void>()
@@ -47,7 +47,7 @@ export class GoPeer {
   protected constructor(process: ChildProcess) {
     this.#process = process
     createInterface({ input: process.stdout! }).on('line', (line) => this.#hear(JSON.parse(line) as GoEvent | Reply))
-    // What is asked of a process that is ending is answered below.
+    // Ignores write errors. Requests to an exiting process are rejected below.
     process.stdin?.on('error', () => {})
     process.once('close', () => {
       this.#hasEnded = true
@@ -55,7 +55,7 @@ export class GoPeer {
     })
   }
 
-  /** Of the process. */
+  /** The process id. */
   get pid(): number {
     return this.#process.pid!
   }
@@ -82,7 +82,7 @@ export class GoPeer {
     return spawn(goBinary(program, options), args, { stdio: ['pipe', 'pipe', 'inherit'], env })
   }
 
-  /** Asks and waits; rejects with what Go calls the error, and when the process ends. */
+  /** Sends a command and awaits its response. Rejects with Go's error, or if the process exits. */
   async ask<T>(command: string, fields: Readonly<Record<string, unknown>> = {}, timeoutMs = PATIENCE_MS): Promise<T> {
     if (this.#hasEnded) throw new Error(`${command}: ${ended}`)
     const id = this.#nextId++
@@ -98,19 +98,19 @@ export class GoPeer {
     return reply.result as T
   }
 
-  /** Lines of the library's own log, those that match. */
+  /** Returns the library's log lines that match `pattern`. */
   logged(pattern: RegExp): string[] {
     return this.events.flatMap(({ event, line }) =>
       event === 'log' && line !== undefined && pattern.test(line) ? [line] : [],
     )
   }
 
-  /** Lines of the library's own log that complain. */
+  /** Returns the warnings and errors in the library's log. */
   complaints(): string[] {
     return this.logged(/\[(WARN|ERR|ERROR)\]|level=(warn|error)/)
   }
 
-  /** As a crash: nothing is said. */
+  /** Kills the process without a leave, to simulate a crash. */
   async kill(): Promise<void> {
     if (this.#process.exitCode !== null || this.#process.signalCode !== null) return
     const gone = once(this.#process, 'exit')

@@ -4,7 +4,7 @@
 export interface Component {
   readonly key: string
   readonly name: string
-  /** One instance runs in each of these. An empty text is no zone. */
+  /** The zone of each instance. An empty string means no zone. */
   readonly zones: readonly string[]
   readonly heartbeatPeriodS: number
   readonly hasTokens?: false
@@ -20,7 +20,7 @@ export interface Deployment {
   /** The component that holds recent data. */
   readonly ingesters: Component
   readonly others: readonly Component[]
-  /** `undefined` where writes need no quorum of ingesters. */
+  /** Replication factor, or `undefined` if writes need no quorum of ingesters. */
   readonly replicas?: 3
   readonly heartbeatTimeoutS: number
   /** The key of the partition ring. The n-th ingester of each zone owns partition n. */

@@ -6,7 +6,7 @@ import { goProbes, seldom } from './patience.ts'
 /** Each has a module file of its own; `grafana` is the fork that dskit used until May 2026, over UDP and TCP as the others. */
 export type MemberlistVersion = 'v0.5.0' | 'v0.5.4' | 'v0.6.0' | 'v0.7.0' | 'grafana'
 
-/** Builds versions that are not built yet: before a test starts what must not be held up by that. */
+/** Builds any missing versions. Call it before a test starts anything that a blocking build would delay. */
 export function buildMemberlistPeers(...versions: readonly MemberlistVersion[]): void {
   for (const version of versions) goBinary('memberlist-peer', buildOf(version))
 }
@@ -14,7 +14,7 @@ export function buildMemberlistPeers(...versions: readonly MemberlistVersion[]):
 const buildOf = (version: MemberlistVersion): GoBuildOptions =>
   version === 'v0.7.0' ? {} : { modfile: `go.${version.replaceAll('.', '')}.mod` }
 
-/** How it is started. Durations in milliseconds. What is absent is as the preset has it, but for probes. */
+/** Startup options, with durations in milliseconds. Omitted options use the preset's values, except for probe timing. */
 export interface MemberlistPeerOptions {
   readonly version?: MemberlistVersion
   readonly name: string
@@ -27,14 +27,14 @@ export interface MemberlistPeerOptions {
   readonly pushPullIntervalMs?: number
   readonly tcpTimeoutMs?: number
   readonly meta?: string
-  /** Where it listens. Default `127.0.0.1` and a free port. */
+  /** Listen address. Default `127.0.0.1` and a free port. */
   readonly bindAddress?: string
   readonly bindPort?: number
   readonly advertiseAddress?: string
   /** Advertise IPv4 in 16 bytes, as a member does that is bound to `0.0.0.0`. Default false. */
   readonly advertiseMapped?: boolean
   readonly protocolVersion?: number
-  /** The first is primary. Default none: encryption is off until a key is added. */
+  /** Encryption keys, with the primary key first. Default none: encryption is off until a key is added. */
   readonly secretKeys?: readonly Uint8Array[]
   readonly verifyIncoming?: boolean
   readonly verifyOutgoing?: boolean
@@ -53,7 +53,7 @@ export interface GoMember {
   readonly meta: string | null
 }
 
-/** What was sent or received, when it is too large to be told. */
+/** Digest of a payload that is too large to report in full. */
 export interface Digest {
   readonly sizeBytes: number
   readonly sha256: string
@@ -83,7 +83,7 @@ export class MemberlistPeer extends GoPeer {
     return this.ask('members')
   }
 
-  /** Its whole table, with those who are gone. */
+  /** Returns the full member table, including dead and departed members. */
   states(): Promise<MemberState[]> {
     return this.ask('states')
   }
@@ -103,7 +103,7 @@ export class MemberlistPeer extends GoPeer {
     await this.ask(how === 'packet' ? 'sendBestEffort' : 'sendReliable', { to, payload: base64(payload) })
   }
 
-  /** Sends bytes that Go makes up, on a stream. */
+  /** Sends a payload of `sizeBytes`, generated in Go, over a stream. */
   sendLarge(to: string, sizeBytes: number): Promise<Digest> {
     return this.ask('sendReliable', { to, sizeBytes })
   }
@@ -126,7 +126,7 @@ export class MemberlistPeer extends GoPeer {
     return this.ask(`keyring${change[0]!.toUpperCase()}${change.slice(1)}`, { key: hex(key) })
   }
 
-  /** Awareness: 0 is healthy. */
+  /** Returns the awareness score, where 0 is healthy. */
   health(): Promise<number> {
     return this.ask('health')
   }
@@ -147,7 +147,7 @@ export class MemberlistPeer extends GoPeer {
     return this.events.some((each) => each.event === event && each.name === name)
   }
 
-  /** Lines of its log that doubt somebody: a failed probe, a suspicion, a refutation of one about itself. */
+  /** Returns the log lines about failed probes, suspicions and refutations. */
   doubts(): string[] {
     return this.logged(/Suspect |Refuting |Marking .* as failed|Failed UDP ping/)
   }

@@ -1,4 +1,4 @@
-/** Our side: a node on loopback that is closed at the end of its scope, and what it was told. */
+/** Helpers for in-process hearsay nodes on loopback, which are closed at the end of their scope. */
 import type { Logger, MemberEvent } from '@hearsay/membership'
 import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { withPatience } from './patience.ts'
@@ -27,13 +27,13 @@ export const aliveIn = (node: HearsayNode): string[] =>
     .map(({ name }) => name)
     .sort()
 
-/** What a node was told, from the moment of the call. Messages are latin1 text. */
+/** Events and messages that a node received since recording began. Messages are latin1 text. */
 export interface Heard {
   readonly messages: string[]
   readonly events: MemberEvent[]
 }
 
-/** Writes down what a node is told. */
+/** Records a node's events and messages. */
 export function hearing(node: HearsayNode): Heard {
   const heard: Heard = { messages: [], events: [] }
   node.on('message', ({ payload }) => heard.messages.push(Buffer.from(payload).toString('latin1')))

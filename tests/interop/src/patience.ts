@@ -1,6 +1,6 @@
 /**
- * How long members wait for each other. On a busy machine an answer may take seconds, and a member that was doubted for that would look like a
- * fault of the other one.
+ * Timeouts for the interop tests. On a busy machine a response may take seconds, and the resulting suspicion would look like an
+ * interoperability bug.
  */
 import type { NodeOptions } from '@hearsay/node'
 
@@ -9,9 +9,9 @@ interface ProbeTimes {
   readonly timeoutMs: number
 }
 
-/** Where no test waits for a probe. */
+/** Slow probe timing, for tests that do not wait for a probe. */
 export const seldom: ProbeTimes = { intervalMs: 5000, timeoutMs: 4500 }
-/** Where a test waits for probes, or for the death of a member. */
+/** Faster probe timing, for tests that wait for probes or for failure detection. */
 export const often: ProbeTimes = { intervalMs: 2000, timeoutMs: 1800 }
 
 /**
@@ -26,7 +26,7 @@ export const goProbes = ({ intervalMs, timeoutMs }: ProbeTimes) => ({
   probeTimeoutMs: timeoutMs,
 })
 
-/** Options of a node with the times that it does not have. Where each packet is a connection, a handshake may take as long. */
+/** Fills in generous timeouts that the options do not set. Where each packet is a connection, a handshake may take equally long. */
 export const withPatience = <Options extends Pick<NodeOptions, 'joinTimeoutMs' | 'tuning' | 'tcp'>>(
   options: Options,
 ): Options => ({

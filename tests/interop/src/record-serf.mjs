@@ -1,5 +1,5 @@
-// Records what a real Serf agent says: node tests/interop/src/record-serf.mjs writes tests/interop/vectors/serf/messages.jsonl.
-// Needs Debian's package serf, or apt-get. What changes from run to run are ports and clocks: review the diff.
+// Records the messages of a real Serf agent: node tests/interop/src/record-serf.mjs writes tests/interop/vectors/serf/messages.jsonl.
+// Needs Debian's package serf, or apt-get. Ports and clocks change between runs, so review the diff.
 
 import { runProgram } from './typescript.mjs'
 

@@ -1,4 +1,4 @@
-/** Metrics of real nodes over hours, for Prometheus' rule tests. The nodes run on a faked clock, with their usual times, in memory. */
+/** Records hours of metrics from real nodes for Prometheus rule tests. The nodes run in memory on a fake clock, with default timing. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,7 +11,7 @@ import { requirePrograms } from './debian-packages.ts'
 const SCRAPE_SECONDS = 15
 const JOB = 'cluster'
 
-/** An expression, when it is asked, and the labels of the samples that it has to give, each with the value 1. */
+/** A PromQL expression, its evaluation time, and the labels of the expected samples, each with the value 1. */
 export interface Question {
   readonly expr: string
   readonly atScrape: number
@@ -34,7 +34,7 @@ export class RecordedCluster {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'] })
   }
 
-  /** Starts a node that joins the first one. One of another cluster is not scraped. */
+  /** Starts a node that joins the first one. Pass `isScraped = false` for a node of another cluster. */
   async start(name: string, options: NodeOptions = {}, isScraped = true): Promise<HearsayNode> {
     const [first] = this.#all
     const node = await this.during(
@@ -61,7 +61,7 @@ export class RecordedCluster {
     for (const { address } of some) for (const other of others) this.network.cut(address, other.address, 'both')
   }
 
-  /** A process ends without a word: nobody hears of it any more, Prometheus neither. */
+  /** Simulates a crash: the node stops without leaving, and is no longer scraped. */
   kill(node: HearsayNode): void {
     this.#running.delete(node.name)
     this.cut(
@@ -70,7 +70,7 @@ export class RecordedCluster {
     )
   }
 
-  /** A process ends as it should. */
+  /** Shuts a node down gracefully. */
   async stop(node: HearsayNode): Promise<void> {
     await this.during(node.leave())
     await this.during(node.close())
@@ -82,7 +82,7 @@ export class RecordedCluster {
       await vi.advanceTimersByTimeAsync(SCRAPE_SECONDS * 1000)
       for (const [name, node] of this.#running) await this.#scrape(name, node)
       this.scrapes++
-      // A series that ends is marked, as Prometheus does when a process is gone.
+      // Marks ended series as stale, as Prometheus does when a target disappears.
       for (const values of this.#series.values())
         if (values.length < this.scrapes)
           values.push(values.at(-1) === '_' || values.at(-1) === 'stale' ? '_' : 'stale')
@@ -105,7 +105,7 @@ export class RecordedCluster {
     vi.useRealTimers()
   }
 
-  /** What `promtool test rules` says; empty when each question has the answer that is expected. */
+  /** Runs `promtool test rules`. Returns its failure output, or an empty string if every expression has the expected result. */
   complaints(rules: string, questions: readonly Question[]): string {
     requirePrograms('a test of alerts', { promtool: 'prometheus' })
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-rules-'))

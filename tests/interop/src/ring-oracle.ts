@@ -1,4 +1,4 @@
-/** What the rings of the real dskit answer. Each topic adds its questions here, beside its file in `go/ring-oracle`. */
+/** Client of the ring oracle, which answers queries with the real dskit. Each query type has a matching file in `go/ring-oracle`. */
 import type { RingDesc } from '@hearsay/ring'
 import { ringDesc } from '@hearsay/ring'
 import { GoPeer } from './go-peer.ts'
@@ -12,12 +12,12 @@ export interface OracleRingOptions {
   readonly ignoreUnhealthy: boolean
 }
 
-/** What a replication set is asked of. */
+/** The operation for which a replication set is requested. */
 interface OfOperation {
   readonly operation: number
 }
 
-/** One question about an instance ring; for a shard or a subring, several about it. */
+/** A query about an instance ring. Shard and subring queries contain nested queries. */
 export type RingQuestion =
   | ({ readonly ask: 'get'; readonly key: number; readonly replicationFactor: number } & OfOperation)
   | ({ readonly ask: 'all-healthy' | 'replication-set' } & OfOperation)
@@ -26,7 +26,7 @@ export type RingQuestion =
       readonly ask: 'shard'
       readonly identifier: string
       readonly size: number
-      /** 0: without look-back. */
+      /** Look-back period, or 0 for none. */
       readonly lookbackMs: number
       readonly nowMs: number
       readonly within: readonly RingQuestion[]
@@ -35,7 +35,7 @@ export type RingQuestion =
   | { readonly ask: 'token-ranges'; readonly instance: string }
   | { readonly ask: 'counts' }
 
-/** A replication set, or why there is none. */
+/** A replication set, or the lookup error. */
 export interface OracleSet {
   readonly instances?: readonly string[]
   readonly maxErrors: number
@@ -44,7 +44,7 @@ export interface OracleSet {
   readonly error?: string
 }
 
-/** An answer, in the form that its question has in `go/ring-oracle/instance_ring.go`. */
+/** A query result, in the format defined in `go/ring-oracle/instance_ring.go`. */
 export type RingAnswer =
   | OracleSet
   | readonly RingAnswer[]
@@ -53,7 +53,7 @@ export type RingAnswer =
   | { readonly error: string }
   | Readonly<Record<string, readonly number[]>>
 
-/** One process; it answers any number of questions at the same time. */
+/** The oracle process, which accepts concurrent queries. */
 export class RingOracle extends GoPeer {
   static async start(): Promise<RingOracle> {
     const oracle = new RingOracle(GoPeer.spawn('ring-oracle', []))
@@ -61,7 +61,7 @@ export class RingOracle extends GoPeer {
     return oracle
   }
 
-  /** Answers to several questions about one ring, in their order. Heartbeats are judged by the clock of the machine. */
+  /** Runs several queries on one ring, and returns the results in order. Heartbeats are evaluated against the system clock. */
   askRing(ring: RingDesc, options: OracleRingOptions, questions: readonly RingQuestion[]): Promise<RingAnswer[]> {
     return this.ask('instance-ring', { ring: base64(ringDesc.encode(ring)), options, questions })
   }

@@ -5,13 +5,13 @@ import { MemberlistPeer, type MemberlistPeerOptions } from './memberlist-peer.ts
 import { aliveIn, type Heard, hearing, ourNode } from './our-node.ts'
 import { waitFor } from './wait-for.ts'
 
-/** Settings of one step, said in the words of both sides. */
+/** Settings of one migration step, as both Go and hearsay options. */
 export interface Settings {
   readonly go: Omit<MemberlistPeerOptions, 'name'>
   readonly ours: NodeOptions
 }
 
-/** A running member, whichever side it is of. */
+/** A running Go or hearsay member. */
 interface Party {
   readonly name: string
   readonly address: string
@@ -19,9 +19,9 @@ interface Party {
   send(to: string, payload: Uint8Array, how: 'packet' | 'stream'): Promise<void>
   messages(): readonly string[]
   join(address: string): Promise<unknown>
-  /** Whom it saw go, or doubted. */
+  /** Returns the departures and suspicions that the member observed. */
   doubted(): string[]
-  /** What it complains of. */
+  /** Returns the member's warnings and errors. */
   complaints(): string[]
   leave(): Promise<void>
   stop(): Promise<void>
@@ -29,12 +29,12 @@ interface Party {
 
 const bytes = (value: string): Uint8Array => new TextEncoder().encode(value)
 
-/** Dispose of it with `await using`. */
+/** A mixed cluster that supports rolling restarts. Dispose of it with `await using`. */
 export class RollingCluster {
   readonly #parties = new Map<string, Party>()
   #exchanges = 0
 
-  /** Two of each side, settled. */
+  /** Starts two Go and two hearsay members, and waits for convergence. */
   static async form(settings: Settings): Promise<RollingCluster> {
     const cluster = new RollingCluster()
     try {
@@ -48,9 +48,9 @@ export class RollingCluster {
   }
 
   /**
-   * Restarts every member in turn, each under its name and on its port. After each restart everybody has everybody, and
-   * messages pass between the restarted one and each of the others. Resolves with what went wrong on the way: members
-   * that were doubted or seen to go though they had not been restarted, and complaints.
+   * Restarts each member in turn with the same name and port. After each restart, checks that the cluster converges and that the
+   * restarted member exchanges messages with all others. Resolves to the problems seen: warnings, and suspicions or departures of
+   * members that were not restarted.
    */
   async roll(settings: Settings): Promise<string[]> {
     const faults: string[] = []
@@ -71,7 +71,7 @@ export class RollingCluster {
     return faults
   }
 
-  /** The address of somebody. */
+  /** The address of one of the members. */
   get address(): string {
     return this.#parties.get('ts-1')!.address
   }
@@ -129,7 +129,7 @@ async function startGo(name: string, bindPort: number, { go }: Settings): Promis
     messages: () => peer.messages(),
     join: (address) => peer.join(address),
     doubted: () => peer.events.flatMap((each) => (each.event === 'leave' && each.name !== name ? [each.name!] : [])),
-    // A restarted member is told of its own departure, and takes it back.
+    // A restarted member receives its own leave message and refutes it.
     complaints: () =>
       peer
         .complaints()

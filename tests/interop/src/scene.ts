@@ -1,17 +1,17 @@
-/** Two Go members and two of ours, through everything a member does, looked at from every side. */
+/** A cluster of two Go and two hearsay members, with checks of each membership feature from every member's side. */
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
 import { MemberlistPeer, type MemberlistPeerOptions } from './memberlist-peer.ts'
 import { aliveIn, type Heard, hearing, metaOf, ourNode, statusOf } from './our-node.ts'
 import { goProbes, often } from './patience.ts'
 import { waitFor } from './wait-for.ts'
 
-/** How the four are started. */
+/** Startup options of the four members. */
 export interface SceneOptions {
-  /** Options of both Go members, and of each. */
+  /** Options shared by both Go members, followed by per-member options. */
   readonly go?: Omit<MemberlistPeerOptions, 'name'>
   readonly go1?: Omit<MemberlistPeerOptions, 'name'>
   readonly go2?: Omit<MemberlistPeerOptions, 'name'>
-  /** Options of both of ours, and of each. */
+  /** Options shared by both hearsay members, followed by per-member options. */
   readonly ours?: NodeOptions
   readonly ours1?: NodeOptions
   readonly ours2?: NodeOptions
@@ -21,7 +21,7 @@ const everybody = ['go-1', 'go-2', 'ts-1', 'ts-2']
 const goTimes = { gossipIntervalMs: 50, ...goProbes(often) }
 const ourTimes = { gossip: { intervalMs: 50 }, probe: often }
 const bytes = (value: string): Uint8Array => new TextEncoder().encode(value)
-/** Every byte value: what is not 8-bit clean shows. */
+/** All 256 byte values, to detect paths that are not 8-bit clean. */
 const allBytes = Uint8Array.from({ length: 256 }, (_, index) => index)
 
 /** A cluster of four that has formed. Dispose of it with `await using`. */
@@ -37,8 +37,8 @@ export class Scene {
   }
 
   /**
-   * We join Go, Go joins us, and a second one of ours joins Go: so each way of a push/pull is taken, and each side learns
-   * of somebody by gossip alone.
+   * Forms the cluster: hearsay joins Go, Go joins hearsay, and a second hearsay member joins Go. This covers push/pull in both
+   * directions, and each implementation learns of one member by gossip alone.
    */
   static async form({ go, go1, go2, ours, ours1, ours2 }: SceneOptions): Promise<Scene> {
     const [first, second] = await Promise.all([
@@ -71,7 +71,7 @@ export class Scene {
         await waitFor(`${node.name} lists ${names}`, () => same(aliveIn(node), names), { view: () => node.members() })
   }
 
-  /** New metadata of one of ours and of one of Go's reaches all the others. */
+  /** Checks that metadata updates of a hearsay member and a Go member reach all other members. */
   async metadata(): Promise<void> {
     const [go, otherGo] = this.go
     const [node, otherNode] = this.ours
@@ -103,7 +103,7 @@ export class Scene {
     await waitFor('we have all three', () => wanted.every((each) => heard.includes(each)), { view: () => heard })
   }
 
-  /** Probes were answered, both ways. */
+  /** Checks that probes are acknowledged in both directions. */
   async probes(): Promise<void> {
     await waitFor('probes and answers, both ways', () =>
       this.ours.every((node) => {
@@ -124,12 +124,12 @@ export class Scene {
     await waitFor('Go is told of both', () => ['ts-2', 'go-2'].every((name) => go.heard('leave', name)))
   }
 
-  /** What one of ours was told since the scene was formed. */
+  /** Returns the events and messages that a hearsay node has received since the cluster formed. */
   heardBy(node: HearsayNode): Heard {
     return this.#heard.get(node)!
   }
 
-  /** Whom anybody saw go. */
+  /** Returns the departures that any member observed. */
   departed(): string[] {
     const byGo = this.go.flatMap(({ events }) =>
       events.filter(({ event }) => event === 'leave').map(({ name }) => name!),
@@ -142,7 +142,7 @@ export class Scene {
     return [...byGo, ...byUs]
   }
 
-  /** What anybody found wrong: complaints and doubts in Go's logs, what we dropped, and whom we doubted. */
+  /** Returns all observed problems: warnings and suspicions in the Go logs, and hearsay's dropped messages and suspicions. */
   faults(): Record<string, unknown> {
     const found: Record<string, unknown> = {}
     this.go.forEach((go, index) => {

@@ -1,9 +1,9 @@
-/** A member that is no more than a socket for packets: it says and answers what a test has it say and answer. */
+/** A fake member that consists of one UDP socket, and sends and acknowledges messages as the test directs. */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { decodePacket, encodePacket, type PacketMessage, Part, type Ping, parseAddress } from '@hearsay/wire'
 
-/** As of a member that is so old that nobody expects a nack of it. */
+/** Protocol versions of a member too old to support nacks, so that no peer expects one. */
 const versions = {
   protocolMin: 1,
   protocolMax: 3,
@@ -13,14 +13,14 @@ const versions = {
   delegateCurrent: 0,
 } as const
 
-/** On 127.0.0.1 and a free port. Where packets are neither labelled nor encrypted. */
+/** A fake member on a free port of 127.0.0.1. It supports neither labels nor encryption. */
 export class StandIn {
   readonly name: string
   /** `ip:port`. */
   readonly address: string
-  /** Whatever came, in order. */
+  /** All received messages, in order. */
   readonly heard: PacketMessage[] = []
-  /** How long it takes to answer a ping, in milliseconds; `undefined`: for ever. At first it answers none. */
+  /** Returns the delay before a ping is acknowledged, in milliseconds, or `undefined` for no ack. By default no ping is acknowledged. */
   answersAfterMs: (ping: Ping) => number | undefined = () => undefined
   readonly #socket: Socket
   readonly #timers = new Set<NodeJS.Timeout>()
@@ -50,13 +50,13 @@ export class StandIn {
     this.#socket.send(packet, port, host)
   }
 
-  /** Says that a member is here: this one, unless another name is given. */
+  /** Sends an alive message with this socket's address, by default under its own name. */
   announce(to: string, incarnation: number, node = this.name): void {
     const { ip: address, port } = parseAddress(this.address)!
     this.say(to, { type: 'alive', incarnation, node, address, port, meta: null, versions })
   }
 
-  /** Asks for a ping of `target` so many times, in packets of up to a hundred requests; answers come back here. */
+  /** Sends `count` indirect pings for `target`, eight per packet. Responses return to this socket. */
   askForPings(to: string, target: StandIn, count: number): void {
     const { ip: sourceAddress, port: sourcePort } = parseAddress(this.address)!
     const { ip, port } = parseAddress(target.address)!

@@ -21,7 +21,7 @@ export class StorePeer extends GoPeer {
     return peer
   }
 
-  /** Runs an ingester's lifecycler. It is ACTIVE when this resolves. */
+  /** Runs an ingester's lifecycler, and resolves when the instance is ACTIVE. */
   join(key: string, instance: string, { tokens = 16, periodMs = 500, port = 9095 } = {}): Promise<void> {
     return this.ask('join', { key, instance, count: tokens, periodMs, port })
   }
@@ -53,7 +53,7 @@ export class StorePeer extends GoPeer {
     return this.ask('monitor', { key, periodMs: heartbeatTimeoutMs })
   }
 
-  /** The lowest count of that client since the last call. */
+  /** Returns the monitoring client's lowest count of healthy instances since the last call. */
   fewestHealthy(): Promise<number> {
     return this.ask('fewestHealthy')
   }

@@ -1,4 +1,4 @@
-/** A transport that can be listened to, that can lose the packets of single peers, and that can be cut off. */
+/** A transport that records traffic, can drop the packets of individual peers, and can be disconnected. */
 import {
   type Address,
   type DialOptions,
@@ -12,9 +12,9 @@ import {
 } from '@hearsay/transport'
 import { decodePacket, type PacketMessage } from '@hearsay/wire'
 
-/** Real packets and streams, with a tap. Streams are touched only while it is cut off. */
+/** Wraps a real transport and records its packets. Streams are affected only while it is cut off. */
 export class TappedTransport implements Transport {
-  /** Packets as they came and went, lost ones included. */
+  /** Received and sent packets, including dropped ones. */
   readonly received: Uint8Array[] = []
   readonly sent: Uint8Array[] = []
   readonly #inner: Transport
@@ -37,12 +37,12 @@ export class TappedTransport implements Transport {
     this.#mute.add(peer)
   }
 
-  /** Whether nothing gets through any more, neither packets nor new streams, from nobody to nobody. */
+  /** Sets whether all packets and new streams are blocked, in both directions. */
   cutOff(isCutOff: boolean): void {
     this.#isCutOff = isCutOff
   }
 
-  /** What went to an address, message by message, where packets are neither labelled nor encrypted. */
+  /** Returns the messages sent to an address. Works only without labels and encryption. */
   messagesTo(peer: Address): PacketMessage[] {
     return this.sent.flatMap((packet, at) => (this.#receivers[at] === peer ? decodePacket(packet).messages : []))
   }

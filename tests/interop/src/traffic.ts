@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Scene } from './scene.ts'
 import { waitFor } from './wait-for.ts'
 
-/** A member that sends and hears. */
+/** A member that sends and receives test messages. */
 export interface Party {
   readonly name: string
   send(to: string, payload: Uint8Array): Promise<void>
@@ -33,7 +33,7 @@ export class Traffic {
     await this.#running
   }
 
-  /** Waits until everybody has every message that was sent to it on a stream. */
+  /** Waits until every member has received every message that was sent to it over a stream. */
   async arrived(): Promise<void> {
     for (const { name, heard } of this.#parties) {
       const missing = (): string[] => {

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createViteServer } from 'vitest/node'
 
-/** Loads a module, named from `tests/interop/` or by its absolute path, and resolves with what `use` makes of its exports. */
+/** Loads a module by absolute path or relative to `tests/interop/`, and resolves to the result of `use` on its exports. */
 export async function withSourceModule(module, use) {
   const conditions = ['@hearsay/source']
   const server = await createViteServer({
@@ -26,7 +26,7 @@ export async function withSourceModule(module, use) {
   }
 }
 
-/** Calls `main(arguments)` of a module, named from `tests/interop/`, and ends with the status it gives. */
+/** Calls `main(arguments)` of a module relative to `tests/interop/`, and exits with the returned status. */
 export async function runProgram(module) {
   let status = 1
   try {

@@ -1,4 +1,4 @@
-// Sends the same hostile bytes to Go and to us, and compares what they do about them.
+// Sends the same malformed input to memberlist and to hearsay, and compares their behaviour.
 //
 //   node tests/interop/src/verdicts.mjs                        plays every row and writes docs/reference/verdicts.md
 //   node tests/interop/src/verdicts.mjs --check                plays every row; fails when the page says something else

@@ -1,10 +1,10 @@
-/** Waiting for other processes: looked at again and again, with the last view in the error. */
+/** Polls for a condition in other processes, and includes the last observed state in the timeout error. */
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Default limit. No longer than the push/pull interval, so that repair cannot hide a lost change. */
 const CONVERGENCE_MS = 30_000
 
-/** Limit for what is not a check of the cluster: a process starts, or answers a command of the test. */
+/** Timeout for waits that do not test the cluster, such as process startup or the response to a test command. */
 export const PATIENCE_MS = 120_000
 
 /** Resolves with the first result of `look` that is neither undefined nor false. */

@@ -1,5 +1,5 @@
-// Goal: addresses and names in every form that memberlist uses. Method: real processes whose addresses or names have that
-// form, looked at from both sides, and by a third Go member that learned of them from us.
+// Goal: addresses and names work in every form that memberlist uses. Method: real processes with such addresses or names, checked from
+// both sides and from a third Go member that learned of them through hearsay.
 
 import { networkInterfaces } from 'node:os'
 import { udpTcpTransport } from '@hearsay/transport'
@@ -37,7 +37,7 @@ describe('an IPv4 address that is sent in 16 bytes', () => {
     expect(await formIn(other, 'ts-1')).toBe('7f000001')
     expect(await formIn(mapped, 'ts-1')).toBe('7f000001')
 
-    // What changes about it travels on, and its probes and states find it where it is.
+    // Updates of the member still propagate, and probes and push/pulls reach its address.
     await mapped.updateMeta('mapped still')
     await waitFor('we have its metadata', () => metaOf(node, 'go-1') === 'mapped still')
     await waitFor('the third has it', async () => (await other.metaOf('go-1')) === 'mapped still')
@@ -82,7 +82,7 @@ describe.skipIf(!hasIpv6)('members with IPv6 addresses', () => {
 
 describe('members whose names are IP addresses', () => {
   it('send pings with a checksum, which both sides accept', async () => {
-    // Go looks up who is at an address by taking it for a name, and adds a checksum when it finds somebody.
+    // Go looks up a destination address as if it were a member name, and adds a checksum if it finds a member.
     const tap = new TappedTransport(udpTcpTransport({ bindAddress: '127.0.0.22', bindPort: 0 }))
     await using go = await MemberlistPeer.start({
       name: '127.0.0.21',

@@ -1,5 +1,5 @@
-// Goal: a member of ours disturbs no Alertmanager. Method: Debian's own on loopback; what their API says is what counts,
-// and none may log a warning.
+// Goal: a hearsay member does not disturb Alertmanager. Method: Debian's Alertmanager on loopback, checked through its API. No
+// instance may log a warning.
 
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -12,7 +12,7 @@ import { waitFor } from '../src/wait-for.ts'
 
 it('our member is listed as a peer of Alertmanagers, last by name, and silences still spread while it is there and after it left', async () => {
   await using first = await Alertmanager.start()
-  // Its default name, as `hearsayd` and `createNode` give it.
+  // Uses the default name that `hearsayd` and `createNode` assign.
   const node = await ourNode(undefined, { profile: 'alertmanager', join: [first.address] })
   await using second = await Alertmanager.start({ join: node.address })
   const peers = async (of: Alertmanager): Promise<string[]> => (await of.status()).peers.map(({ name }) => name).sort()
@@ -65,7 +65,7 @@ it('two Alertmanagers among four members of ours share every silence, and notify
       async () => (await each.metric('alertmanager_nflog_queries_total')) >= names.length,
     )
   await waitFor('every alert is notified', () => new Set(notified).size === names.length)
-  // An Alertmanager that has ended sends no more.
+  // Stops both Alertmanagers, so that no further notification can arrive.
   await Promise.all([first.kill(), second.kill()])
   expect(notified.toSorted()).toEqual(names.toSorted())
   expect([...first.lines, ...second.lines].filter((line) => /level=(warn|error)/.test(line))).toEqual([])

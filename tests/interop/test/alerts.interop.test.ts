@@ -1,5 +1,5 @@
-// Goal: each alert fires when what it tells of has happened, and no other one does. Method: real nodes suffer the fault, and Prometheus'
-// own rule tests judge what these nodes told at /metrics meanwhile.
+// Goal: each fault fires its alert and no other. Method: real nodes run under the fault, and Prometheus rule tests evaluate the
+// metrics that they exported meanwhile.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { lastWriterMap, register } from '@hearsay/kv'
@@ -15,7 +15,7 @@ const metrics = new RegExp(`^(?:${[...names].join('|')})$`)
 let cluster: RecordedCluster
 afterEach(() => cluster.close())
 
-/** Four members are well for some minutes, then something happens to them. */
+/** Runs four healthy members for some minutes, applies `happens`, and asserts that exactly `alerts` fired. */
 async function alertsAfter(
   alerts: readonly string[],
   happens: (members: readonly HearsayNode[]) => unknown,
@@ -66,7 +66,7 @@ it('a member that dies, and its instance in a ring', () =>
 
 it('a member to which no packets come', () =>
   alertsAfter(
-    // Under this profile others suspect it, too: they have no connections to ask it on.
+    // With this profile the other members also suspect it, because they have no connections to probe it on.
     ['GossipMemberOverloaded', 'GossipMembersFlap'],
     ([a, b, c, d]) => {
       for (const { address } of [a!, b!, c!]) cluster.network.link(address, d!.address, { loss: 1 })

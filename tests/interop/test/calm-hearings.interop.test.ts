@@ -1,5 +1,5 @@
-// Goal: Go members stay calm where ours say to their face what gossip may have missed: that they are suspected, and that we
-// have left. Method: real members of v0.7.0; slander that only our member hears, and an alive of one that has left.
+// Goal: Go members report no problems when hearsay directly notifies them that they are suspected, or that it has left. Method: real
+// v0.7.0 members, a false suspicion that only hearsay receives, and a forged alive message for a member that has left.
 
 import { Memberlist } from '@hearsay/membership'
 import type { HearsayNode } from '@hearsay/node'
@@ -18,7 +18,10 @@ import { waitFor } from '../src/wait-for.ts'
 const REFUTES = /Refuting a (dead|suspect) message/
 const quiet = { gossipIntervalMs: 50, probeIntervalMs: 60_000, probeTimeoutMs: 30_000, pushPullIntervalMs: 60_000 }
 const alive = { status: 'alive' } as const
-/** Members that answer pings and do nothing else: our probes mostly find them, and leave the Go member to its hearing. */
+/**
+ * Number of fake members that only ack pings. They absorb most regular probes, so that the Go member is usually notified directly
+ * first.
+ */
 const CROWD = 8
 
 const incarnationOf = (node: HearsayNode, name: string): number =>
@@ -47,7 +50,7 @@ describe('news that gossip may have missed', () => {
     await using node = await ourNode('ts-1', {
       profile: 'lan',
       kvTraffic: false,
-      // Nothing is gossiped: the Go member hears of a suspicion from us, to its face, or not at all.
+      // Gossip is effectively off, so the Go member can learn of a suspicion only from a direct ping.
       tuning: {
         gossip: { intervalMs: 60_000 },
         probe: { intervalMs: 1000, timeoutMs: 900 },
@@ -62,7 +65,8 @@ describe('news that gossip may have missed', () => {
     const numbers = (): number[] =>
       tap.messagesTo(go.address).flatMap((message) => (message.type === 'ping' ? [message.seqNo] : []))
     let suspicions = 0
-    // All hearings bear one number, and no two probes do. A suspicion that a probe ended first had none.
+    // Direct notifications share one sequence number, while probes never do. A suspicion that a probe resolves first causes no
+    // notification.
     while (new Set(numbers()).size === numbers().length) {
       const incarnation = incarnationOf(node, 'go-1')
       crowd.slanderer.say(node.address, { type: 'suspect', incarnation, node: 'go-1', from: 'in-0' })
@@ -80,7 +84,7 @@ describe('news that gossip may have missed', () => {
     const times = { ...quiet, ...goProbes(often) }
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using other = await MemberlistPeer.start({ name: 'go-2', ...times })
-    // A node closes when it leaves; a member goes on answering.
+    // Uses a bare `Memberlist`, which keeps responding after it leaves, whereas a node closes.
     const transport = udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 })
     await using member = new Memberlist({ name: 'ts-1', transport })
     await member.start()

@@ -1,6 +1,6 @@
-// Goal: Go members stay calm where we do otherwise than memberlist about names and addresses that change hands, and about
-// members that were lost. Method: real members of v0.7.0; claims of a socket where no member would make
-// them. It is looked at what the Go members log, whom they see come and go, and that all tables are the same in the end.
+// Goal: Go members report no problems where hearsay differs from memberlist in handling reused names, reused addresses and lost
+// members. Method: real v0.7.0 members, and a raw socket for forged messages. The tests check the Go members' logs and events, and
+// that all member tables converge.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { HearsayNode } from '@hearsay/node'
@@ -22,16 +22,16 @@ const common = { profile: 'lan', kvTraffic: false, tuning } as const
 const seldomProbing = { ...times, probeIntervalMs: 60_000, probeTimeoutMs: 30_000 }
 const tapped = (): TappedTransport => new TappedTransport(udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 }))
 
-/** What a member logs that hears of its own death or departure. */
+/** Matches the log line of a member that refutes its own suspicion, death or departure. */
 const REFUTES = /Refuting a (dead|suspect) message/
 const alive = { status: 'alive' } as const
-/** What happened to members, as a Go member was told. */
+/** Returns a Go member's join, leave and conflict events. */
 const seen = (events: readonly GoEvent[]): string[] =>
   events.flatMap(({ event, name }) => (/join|leave|conflict/.test(event) ? [`${event} ${name}`] : []))
-/** How often a Go member was told that somebody is gone. */
+/** Counts each Go member's leave events for `name`. */
 const lossesOf = (name: string, ...members: readonly MemberlistPeer[]): number[] =>
   members.map(({ events }) => seen(events).filter((each) => each === `leave ${name}`).length)
-/** Lines of a log that are neither small talk nor a refutation, which is how a member answers what we hold true. */
+/** Returns the log lines about warnings, errors and failed probes, except for refutations, which are expected. */
 const oddLines = (events: readonly GoEvent[]): string[] =>
   events.flatMap(({ line = '' }) =>
     /\[(WARN|ERR|ERROR)\]|Suspect |Marking |Failed UDP ping/.test(line) && !REFUTES.test(line) ? [line] : [],
@@ -58,7 +58,7 @@ describe('the name of a member that left and returns at another address', () => 
     await leaver.leave()
     await waitFor('it has left', () => statusOf(node, 'go-2') === 'left' && go.heard('leave', 'go-2'))
     await leaver.kill()
-    // What is still said of its departure would hit whoever has its name, as it does among Go members only.
+    // Waits for gossip about the leave to end. It would also apply to the name's next owner, as in a Go-only cluster.
     await sleep(1500)
     const eventsBefore = go.events.length
     const saidBefore = tap.messagesTo(leaver.address).length
@@ -70,9 +70,9 @@ describe('the name of a member that left and returns at another address', () => 
     expect(asked).toContainEqual(expect.objectContaining({ type: 'ping', node: 'go-2' }))
     expect(asked).toContainEqual(expect.objectContaining({ type: 'dead', node: 'go-2', from: 'go-2' }))
     expect([...go.complaints(), ...go.doubts()]).toEqual([])
-    // It hears of its own departure, from whomever it joins: so it would in a cluster of Go members only.
+    // The returning member receives its own leave message from whichever member it joins, as in a Go-only cluster.
     expect(oddLines(back.events)).toEqual([])
-    // A push/pull that falls between its arrival and its refutation can say so once more.
+    // A push/pull between the member's return and its refutation can repeat the leave once.
     const moves = seen(go.events.slice(eventsBefore))
     expect([['join go-2'], ['join go-2', 'leave go-2', 'join go-2']]).toContainEqual(moves)
     expect(seen(back.events).filter((each) => !each.startsWith('join '))).toEqual([])
@@ -88,7 +88,7 @@ describe('the name of a member that left and returns at another address', () => 
     const heard = hearing(node)
     await leaver.leave()
     await waitFor('it has left', () => statusOf(node, 'go-2') === 'left' && go.heard('leave', 'go-2'))
-    // Its process goes on, and answers pings.
+    // The departed member's process keeps running and acks pings.
     await using back = await MemberlistPeer.start({ name: 'go-2', ...times, bindAddress: '127.0.0.2' })
     await back.join(go.address)
     await waitFor('we find a conflict', () => heard.events.some(({ type }) => type === 'conflict'))
@@ -113,7 +113,7 @@ describe('the name of a member that left and returns at another address', () => 
     const tap = tapped()
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using owner = await MemberlistPeer.start({ name: 'go-2', ...times })
-    // An owner that answered later than this would lose its name.
+    // Uses a long probe timeout, because an owner that missed it would lose its name.
     const patient = { ...tuning, probe: seldom }
     await using node = await ourNode('ts-1', { ...common, tuning: patient, transport: tap, join: [go.address] })
     await using thief = await StandIn.open('go-2')
@@ -138,7 +138,7 @@ describe('an address that two members claim', () => {
     const tap = tapped()
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using owner = await MemberlistPeer.start({ name: 'go-2', ...times })
-    // So seldom that each ping of ours is one out of turn.
+    // Regular probes are effectively off, so every ping is caused by the conflict.
     const probe = { intervalMs: 60_000, timeoutMs: 30_000 }
     await using node = await ourNode('ts-1', {
       ...common,
@@ -157,7 +157,7 @@ describe('an address that two members claim', () => {
       await sleep(10)
     }
     await waitFor('it was pinged', () => pings() > 0)
-    // And answered: a second one is only sent when the first is over, which without an answer takes the interval.
+    // A second ping proves that the first was acked, since an unanswered one would last the whole interval.
     await waitFor('again', () => pings() > 1)
     expect(pings()).toBeLessThanOrEqual(16)
     expect(heard.events.filter(({ type }) => type !== 'conflict')).toEqual([])
@@ -171,7 +171,7 @@ describe('an address that two members claim', () => {
   })
 
   it('is given to the new name when the Go member is dead, and Go agrees', async () => {
-    // Only we probe: what becomes of the dead one is our doing, and is told to the others.
+    // Only hearsay probes, so it detects the death and gossips it to the others.
     await using go = await MemberlistPeer.start({ name: 'go-1', ...seldomProbing })
     const bindPort = await freePort()
     await using former = await MemberlistPeer.start({ name: 'go-2', ...seldomProbing, bindPort })
@@ -193,12 +193,12 @@ describe('an address that two members claim', () => {
     )
 
     const found = heard.events.find(({ type, member }) => type === 'fail' && member.name === 'go-2')
-    // Nobody confirms, so that in its turn it would have taken six times the shortest timeout: 4 intervals.
+    // Without confirmations, a regular suspicion would last six times the minimum timeout of 4 intervals.
     expect(found?.evidence.suspectedForMs).toBeLessThan(2 * 4 * often.intervalMs)
     expect([...go.complaints(), ...go.doubts()]).toEqual([])
     expect(lossesOf('go-2', go, heir)).toEqual([1, 1])
     expect([...lossesOf('go-3', go, heir), ...lossesOf('ts-1', go, heir)]).toEqual([0, 0, 0, 0])
-    // Whoever pings the former name finds the new one, which says so: that is memberlist's own way.
+    // A ping for the former name reaches the new member, which logs it. That is normal memberlist behaviour.
     const asked = /Got ping for unexpected node .?go-2/
     expect([...heir.complaints(), ...heir.doubts()].filter((line) => !asked.test(line))).toEqual([])
     expect(heard.events.filter(({ type, member }) => /suspect|fail/.test(type) && member.name !== 'go-2')).toEqual([])
@@ -209,7 +209,10 @@ describe.concurrent('members that lost each other', () => {
   const rejoin = { intervalMs: 500 }
   const everybody = { 'go-1': alive, 'go-2': alive, 'ts-1': alive }
 
-  /** Both Go members and ours, which all know one another; what `since` gives is what a Go member told from then on. */
+  /**
+   * Cuts the hearsay node off until both sides have lost each other, then heals the cut. Returns each Go member's events since the
+   * heal.
+   */
   async function healing(
     go: readonly MemberlistPeer[],
     node: HearsayNode,
@@ -238,7 +241,7 @@ describe.concurrent('members that lost each other', () => {
     const held = (name: string): boolean => statusOf(node, name) === 'dead'
     const [first, second] = await healing([go, other], node, tap, () => held('go-1') && held('go-2'))
     expect([...oddLines(first!), ...oddLines(second!)]).toEqual([])
-    // Whom we held dead is told so, and nobody else: its neighbour has never doubted it.
+    // Each Go member learns only of its own supposed death, so it sees no event about the other.
     for (const [events, neighbour] of [
       [first!, 'go-2'],
       [second!, 'go-1'],
@@ -260,7 +263,7 @@ describe.concurrent('members that lost each other', () => {
         gossip: { ...tuning.gossip, toTheDeadMs: 500 },
         rejoin: { ...rejoin, forgetAfterMs: rejoin.intervalMs },
       },
-      // No rounds over the seeds beside those of membership.
+      // Disables the node's periodic rejoin, leaving only the membership layer's.
       rejoinIntervalMs: 0,
       transport: tap,
       join: [go.address],

@@ -1,6 +1,6 @@
-// Goal: Go members that ask us to ping somebody for them stay calm: our nack is there before they judge themselves, an ack
-// after it is still handed on, and when we relay no more, all they miss is a nack. Method: real members of
-// v0.7.0, and a socket in the place of a member that answers late, not everybody, or nobody.
+// Goal: hearsay works as a relay for the indirect pings of Go members. Its nack arrives before their probe ends, a later ack is still
+// forwarded, and at its relay limit they only miss a nack. Method: real v0.7.0 members, and fake targets that ack late, selectively or
+// never.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { lan, Memberlist, type Policy, type Tuning } from '@hearsay/membership'
@@ -14,7 +14,7 @@ import { StandIn } from '../src/stand-in.ts'
 import { waitFor } from '../src/wait-for.ts'
 
 const MAX_RELAYS = 256
-/** Nothing but packets, and states only where somebody joins: a stand-in has no streams. */
+/** Disables TCP pings and periodic push/pull, because a fake member has no streams. */
 const packetsOnly = { disableTcpPings: true, pushPullIntervalMs: 600_000, gossipIntervalMs: 50 }
 const alive = { status: 'alive' } as const
 const common = { profile: 'lan', kvTraffic: false } as const
@@ -24,13 +24,13 @@ const withoutStreams = (probe: Partial<Tuning['probe']>) => ({
   probe: { streamFallback: false, ...probe },
 })
 
-/** So many that some are probed one after the other: a success between two failures would hide what the first one cost. */
+/** Opens several silent members, so that some are probed consecutively. A success between two failures would hide the health penalty. */
 const openQuiet = (count: number): Promise<StandIn[]> =>
   Promise.all(Array.from({ length: count }, (_, index) => StandIn.open(`quiet-${index + 1}`)))
 const closeAll = (standIns: readonly StandIn[]): Promise<unknown> =>
   Promise.all(standIns.map((each) => each[Symbol.asyncDispose]()))
 
-/** The highest of its health score, which is looked at often until something is true. */
+/** Polls a Go member's health score until `isOver`, and returns the highest value. */
 async function worstHealth(go: MemberlistPeer, isOver: (worst: number) => boolean): Promise<number> {
   let worst = 0
   await waitFor(
@@ -45,7 +45,7 @@ async function worstHealth(go: MemberlistPeer, isOver: (worst: number) => boolea
 }
 
 describe.concurrent('our relay of an indirect ping that gets no answer', () => {
-  // The intervals of memberlist's own preset, in which its relays are always too late, five times as long: ours have half a second to spare.
+  // Five times the intervals of memberlist's preset, with which its own nacks are always too late. hearsay's have 500 ms to spare.
   const go = { ...packetsOnly, probeIntervalMs: 5000, probeTimeoutMs: 2500 }
   const probe = { ...lan.probe, intervalMs: 5000, timeoutMs: 2500, streamFallback: false }
   const tuning: Tuning = { ...lan, probe, pushPull: { ...lan.pushPull, intervalMs: 0 } }
@@ -79,7 +79,7 @@ describe.concurrent('our relay of an indirect ping that gets no answer', () => {
   })
 
   it('forwards an ack that comes after its nack, and Go accepts it', async () => {
-    // Ours says that it heard nothing after 3200 ms; the answer is there after 3300; it is looked out for until 4000.
+    // hearsay sends its nack after 3200 ms, the ack arrives after 3300 ms, and the relay times out after 4000 ms.
     const probe = { intervalMs: 60_000, timeoutMs: 4000 }
     await using asker = await MemberlistPeer.start({
       name: 'go-1',
@@ -128,14 +128,14 @@ describe('our relay at its limit of indirect pings', () => {
       await waitFor('we relay as much as we do', () => refused() >= 50)
       expect(node.metrics().membership.relays).toBe(MAX_RELAYS)
 
-      // The other one whom it asks reaches the target: what we do not say is not missed.
+      // The other relay reaches the target, so the missing nack has no effect.
       const asked = failed()
       const worst = await worstHealth(asker, () => failed() >= asked + 2)
       await waitFor('we refused these, too', () => refused() >= 52)
       expect(worst).toBe(0)
       expect([...asker.logged(/Suspect |Marking |Refuting/), ...helper.doubts()]).toEqual([])
 
-      // Nobody reaches it, nor its like: each nack that we do not send costs the one who asked a point of health, for now.
+      // No relay reaches the targets now, so each missing nack temporarily worsens the prober's health score by one.
       targets[0]!.answersAfterMs = () => undefined
       for (const target of targets.slice(1)) announce(target)
       await worstHealth(asker, (worst) => worst > 0)

@@ -1,6 +1,5 @@
-// Goal: a member that crashed and is back at another address is believed within seconds by real Go members, which hold on to the old
-// address for a minute otherwise; and whoever takes somebody's name does not get it while the owner is there. Method: members of
-// v0.7.0, and ours, which stops without a word and starts anew.
+// Goal: Go members accept a crashed member at a new address within seconds, instead of keeping the old address for a minute, but a
+// running member's name cannot be stolen. Method: v0.7.0 members, and a hearsay member that stops without leaving and restarts.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { agreed } from '../src/agreement.ts'
@@ -14,7 +13,7 @@ const common = { profile: 'lan', kvTraffic: false } as const
 const names = ['go-1', 'go-2', 'go-3']
 const allThere = Object.fromEntries(names.map((name) => [name, alive]))
 
-/** Three of them, who know each other, until the end of the scope. */
+/** Starts three joined Go members, which are killed at the end of the scope. */
 async function goMembers(): Promise<AsyncDisposable & { readonly peers: readonly MemberlistPeer[] }> {
   const peers = await Promise.all(names.map((name) => MemberlistPeer.start({ name })))
   for (const peer of peers.slice(1)) await peer.join(peers[0]!.address)
@@ -32,7 +31,7 @@ it('a crashed member that restarts at another address is accepted there within s
   await using node = await ourNode('ts-1', { ...common, join })
   const { address } = node.members().find(({ isSelf }) => isSelf)!
   await agreed(peers, [node], { ...allThere, 'ts-1': { ...alive, address } })
-  // Suspicion alone takes as long in so small a cluster, and memberlist forgets the dead only after half a minute.
+  // Suspicion alone would take this long in a cluster of this size, and memberlist reaps dead members only 30 s later.
   expect(performance.now() - startedAt).toBeLessThan(4 * seldom.intervalMs)
   expect(peers.flatMap((peer) => peer.doubts().filter((line) => !line.includes('ts-1')))).toEqual([])
 })

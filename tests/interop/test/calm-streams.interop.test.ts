@@ -1,6 +1,5 @@
-// Goal: Go members stay calm when an answer by packet overtakes the stream that we had just begun to open: a stream that
-// ends before it says anything is a stranger's to a member with a label. Method: a real member of v0.7.0 whose packets are
-// held back until we dial it.
+// Goal: Go members log no warning when a UDP ack arrives while hearsay is opening a fallback stream. A member with a label treats a
+// stream that closes without data as foreign. Method: a real v0.7.0 member whose packets are delayed until hearsay dials it.
 
 import type { Address, DialOptions, Listening, TransportHandler, TransportStream } from '@hearsay/transport'
 import { udpTcpTransport } from '@hearsay/transport'
@@ -10,10 +9,10 @@ import { ourNode } from '../src/our-node.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
 import { waitFor } from '../src/wait-for.ts'
 
-/** What comes by packet is read when the system has begun to connect a stream, and before it can say that it has. */
+/** Delays incoming packets until the operating system has started to connect a stream, but has not yet reported the connection. */
 class OvertakingTransport extends TappedTransport {
   readonly #late: (() => void)[] = []
-  /** How often something was overtaken. */
+  /** Number of dials that a packet overtook. */
   overtaken = 0
 
   override listen(handler: TransportHandler): Promise<Listening> {

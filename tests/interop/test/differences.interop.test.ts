@@ -1,5 +1,5 @@
-// Goal: members that are set up in different ways do not mix, and an operator is told why. Method: each difference with a
-// real process; it is looked at what we count and what we log.
+// Goal: members with mismatched settings do not form a cluster, and the operator can see why. Method: a real process for each
+// mismatch. The tests check hearsay's counters and log.
 
 import { describe, expect, it } from 'vitest'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
@@ -11,7 +11,7 @@ const theirKey = Uint8Array.from({ length: 32 }, (_, index) => 7 * index + 5)
 
 const warnings = (lines: readonly LogLine[]): LogLine[] => lines.filter(({ level }) => level === 'warn')
 
-/** A key in any form that a log might show. */
+/** Asserts that the log contains no encryption key, in any encoding. */
 function expectNoKeys(lines: readonly LogLine[]): void {
   const text = JSON.stringify(lines)
   for (const key of [ourKey, theirKey])
@@ -98,7 +98,7 @@ describe('a peer that changes its key alone', () => {
     expect(statusOf(node, 'go-1')).toBe('alive')
     await go.keyring('add', theirKey)
     await go.keyring('use', theirKey)
-    // It still reads our pings; we cannot read its answers.
+    // The peer can still decrypt our pings, but we cannot decrypt its acks.
     await waitFor('packets are refused', () => (node.metrics().membership.drops['decrypt-failed'] ?? 0) >= 3)
     await waitFor('it is doubted', () => statusOf(node, 'go-1') !== 'alive')
     expect(warnings(lines).filter(({ message }) => /key/.test(message))).toHaveLength(1)

@@ -1,6 +1,6 @@
 /**
- * The same script for a real member of memberlist and for our machine in its faithful profile, each on virtual time, with
- * the numbers of the preset for a LAN: what is compared happens at the same time.
+ * Runs the same script on a real memberlist member and on hearsay's state machine with the faithful policy, both on virtual time with
+ * the LAN preset. The compared events must occur at the same times.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Chance } from '../hostile/chance.ts'
@@ -35,7 +35,7 @@ for (const kind of Object.keys(kinds))
   })
 
 describe('the comparison finds a difference', () => {
-  // What lasts half as long happens too early; what lasts twice as long, too late.
+  // Halving all durations makes events too early, and doubling them makes events too late.
   test.each(Object.keys(kinds))('in %s', async (kind) => {
     const missed = new Set(scripts(kind).flatMap(({ watches }) => watches.map(({ what }) => what)))
     for (const script of scripts(kind))

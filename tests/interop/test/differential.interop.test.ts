@@ -1,6 +1,6 @@
 /**
- * The same messages, in the same order, for a real member of memberlist and for our machine in its faithful profile:
- * after each step both believe the same of everybody, and have said the same, but for what is listed.
+ * Sends the same messages in the same order to a real memberlist member and to hearsay's state machine with the faithful policy. After
+ * each step, their member tables and output must match, except for the listed differences.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { playSeeds, unused } from '../src/differential/campaign.ts'
@@ -25,7 +25,7 @@ test('random sequences have the same effect on Go and on our member, except for 
   const campaign = await playSeeds(go, 1, DEFAULT_SEEDS)
   console.log(describeCampaign(campaign))
   expect(campaign.faults.map(describeFault)).toEqual([])
-  // What follows a difference that cannot be mended is not compared: that must not become the rule.
+  // A sequence is cut short after an irreconcilable difference. That must remain the exception.
   expect(campaign.cutShort).toBeLessThan(campaign.sequences / 4)
 })
 
@@ -40,7 +40,7 @@ const joins = (node: string, host: number): Step => {
   return { op: 'packet', from, messages: [{ kind: 'alive', ...claim }] }
 }
 
-/** Everything that is compared occurs in it. */
+/** A sequence that exercises every kind of comparison. */
 const everything: Sequence = {
   settings: { ...plainSettings, localState: 'abcd' },
   steps: [
@@ -55,7 +55,7 @@ const everything: Sequence = {
   ],
 }
 
-/** What ours said, with one thing in it changed. */
+/** Functions that each alter one aspect of the hearsay member's output. */
 const tampers: Readonly<Record<Difference['kind'], Tamper>> = {
   record: (said) => ({ ...said, state: said.state.map((node) => ({ ...node, incarnation: node.incarnation + 1 })) }),
   part: changePackets((packet) => ({ ...packet, messages: packet.messages.slice(0, 1) })),
@@ -84,7 +84,7 @@ describe('the comparison', () => {
 })
 
 test('a sequence that fails is shortened, and still fails when it is read from JSON', async () => {
-  // As if no accusation ever got out.
+  // Simulates a member that never sends its suspicions.
   const muted: Tamper = (said) => ({
     ...said,
     packets: said.packets.map((packet) => ({

@@ -1,5 +1,6 @@
-// Goal: `hearsay doctor` names each fault of a cluster of Go members, and none in a healthy one; `hearsay forget` repairs a ring.
-// Method: real dskit processes are brought into each state. Where dskit has an opinion, such as on quorum, it is the judge.
+// Goal: `hearsay doctor` reports each fault in a cluster of Go members and nothing in a healthy one, and `hearsay forget` repairs a
+// ring. Method: real dskit processes are put into each state. dskit is the reference where it has a result of its own, such as for
+// quorum.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -267,7 +268,7 @@ describe.concurrent('hearsay doctor', () => {
       'pullpush-interval': '0s',
       'retransmit-factor': 1,
     })
-    // Each message is gossiped once. When this entry has arrived, no news of a member is left that would introduce the new process.
+    // Each message is gossiped once. After this entry arrives, no membership gossip remains that would introduce the new process.
     await register(first, { a: {} })
     await waitFor('the entry has arrived', () => second.ring(RING))
     await second.kill()

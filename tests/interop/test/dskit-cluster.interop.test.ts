@@ -12,7 +12,7 @@ const [ca] = await authorities()
 const certificate = await member(ca)
 afterAll(() => certificate[Symbol.dispose]())
 
-/** What a peer would send of the ring: the state of one instance, of one that left, too. */
+/** Returns an instance's state from the peer's push/pull state, which includes instances that have left. */
 async function stateIn(go: DskitPeer, id: string): Promise<string | undefined> {
   const found = (await go.pairs()).find((pair) => pair.key === key)
   return found && (ringDesc.toJson(ringDesc.decode(found.value)).ingesters[id]?.state as string | undefined)
@@ -41,12 +41,12 @@ describe('a dskit cluster of three with a label and TLS', () => {
     for (const peer of peers) expect(peer.complaints()).toEqual([])
     await node.leave()
     for (const peer of peers) {
-      // One that it had to find dead would be counted until the suspicion ends, twenty seconds and more.
+      // A member that had to be detected as dead would be counted until its suspicion timed out, after 20 s or more.
       await waitFor('it counts three', async () => (await peer.metric('cluster_members_count')) === 3, {
         timeoutMs: 10_000,
       })
       await waitFor('our instance is LEFT', async () => (await stateIn(peer, 'ingester-ts')) === 'LEFT')
-      // A peer that has not heard of it yet may be talking to us.
+      // A peer that has not yet received the leave may still be connecting to our member.
       expect(peer.complaints().filter((line) => !/connection reset|EOF|connection refused/.test(line))).toEqual([])
     }
   })

@@ -1,4 +1,5 @@
-// Goal: whoever runs dskit's store finds its flags and its metrics here, under the same names. Method: the pinned dskit lists both.
+// Goal: hearsay offers the flags and metrics of dskit's store under the same names. Method: compare with the lists from the pinned
+// dskit.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,7 +11,7 @@ import { DskitPeer, type MetricFamily } from '../src/dskit-peer.ts'
 import { ourNode } from '../src/our-node.ts'
 import { waitFor } from '../src/wait-for.ts'
 
-/** Every family in the text of a scrape; a histogram by its own name. */
+/** Parses the metric families of a scrape. A histogram is listed under its base name. */
 async function familiesOf(node: HearsayNode): Promise<Map<string, MetricFamily>> {
   const admin = createAdmin(() => node)
   const text = await (await admin.fetch(new Request('http://localhost/metrics'))).text()
@@ -72,7 +73,7 @@ describe('everything that dskit has is here:', () => {
     expect(differing).toEqual([
       // Mimir has its own defaults of four flags since 2.17.
       ['memberlist.acquire-writer-timeout', '250ms', 1000],
-      // An empty list is every address there, and here.
+      // An empty list means all addresses in both dskit and hearsay.
       ['memberlist.bind-addr', '[]', ['0.0.0.0']],
       ['memberlist.max-concurrent-writes', '3', 5],
       ['memberlist.packet-dial-timeout', '2s', 500],
@@ -86,7 +87,7 @@ describe('everything that dskit has is here:', () => {
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-keys-'))
     const file = join(folder, 'mimir.yaml')
     const refused = (key: string) => {
-      // What is no value of anything is refused with the flag's own words; a key that is not known, with others.
+      // An invalid value produces the flag's own error message, while an unknown key produces a different one.
       writeFileSync(file, `memberlist:\n  ${key.replace('.', ': { ')}: {}${key.includes('.') ? ' }' : ''}\n`)
       const request = parseConfig([`-config.file=${file}`])
       return request.kind === 'invalid' ? request.problems[0]!.message : request.kind

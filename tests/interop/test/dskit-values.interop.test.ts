@@ -1,6 +1,6 @@
-// Goal: partition rings, the HA tracker's replicas and the delay tracker's beacons live in one cluster with dskit's: merged, removed,
-// deleted, and passed on whole. Method: real dskit stores; compared is all that each side would send, tombstones included. Only the merge
-// rule of replicas is written anew in the Go peer, since dskit leaves that type to Mimir.
+// Goal: partition rings, HA tracker replicas and delay tracker beacons are merged, removed, deleted and forwarded intact in a cluster
+// with dskit. Method: real dskit stores. The tests compare both sides' full states, including tombstones. Only the merge rule for
+// replicas is reimplemented in the Go peer, since dskit leaves that type to Mimir.
 import { isDeepStrictEqual } from 'node:util'
 import { decodePair, encodePair, type KvPair } from '@hearsay/kv/internal'
 import { lan, Memberlist } from '@hearsay/membership'
@@ -21,7 +21,7 @@ import { waitFor } from '../src/wait-for.ts'
 const types = { partitionRingDesc, replicaDesc, propagationDelayTracker } as const
 type Codec = keyof typeof types
 
-/** One of theirs and one of ours, each knowing the other. */
+/** Starts a dskit member and a hearsay member that have joined each other. */
 async function pair(flags: Parameters<typeof DskitPeer.start>[1] = {}, options: Parameters<typeof ourNode>[1] = {}) {
   const go = await DskitPeer.start('go-1', flags)
   const node = await ourNode('ts-1', { profile: 'mimir', join: [go.address], ...options })
@@ -46,13 +46,13 @@ const sorted = (json: unknown): unknown =>
 
 const shown = (codec: Codec, state: unknown): unknown => sorted(types[codec].toJson(state as never))
 
-/** All that dskit holds of a key, tombstones included. */
+/** Returns dskit's full state of a key, including tombstones. */
 async function theirs(go: DskitPeer, codec: Codec, key: string): Promise<unknown> {
   const found = (await go.pairs()).find((each) => each.key === key)
   return found && { deleted: found.deleted, value: shown(codec, types[codec].decode(found.value)) }
 }
 
-/** The same of ours. */
+/** Returns hearsay's full state of a key, including tombstones. */
 function ours(node: HearsayNode, codec: Codec, key: string): unknown {
   const entry = node.kv.entry(key)
   return entry && { deleted: entry.deleted, value: shown(codec, entry.state) }
@@ -162,7 +162,7 @@ type Beacons = Readonly<Record<string, { readonly deleted_at?: number; readonly 
 const beacons = (shown: unknown): Beacons => (shown as { value: { beacons: Beacons } } | undefined)?.value.beacons ?? {}
 
 describe('beacons of the propagation delay tracker', () => {
-  // Whoever sees a recent one publishes none: the one that looks more often is the one that publishes.
+  // A member that sees a recent beacon publishes none, so the member with the shorter interval is the publisher.
   it.each([
     { publisher: 'go-1', theirIntervalMs: 100, ourIntervalMs: 60_000 },
     { publisher: 'ts-1', theirIntervalMs: 60_000, ourIntervalMs: 100 },
@@ -180,7 +180,7 @@ describe('beacons of the propagation delay tracker', () => {
       if (scene.publisher === 'go-1') return node.metrics().propagationDelay!.count > 0
       return (await go.metric('memberlist_propagation_tracker_beacons_received_total')) > 0
     })
-    // New ones are published all the time: what is compared is each beacon, not all at one moment.
+    // Beacons are published continuously, so they are compared individually instead of as one snapshot.
     await waitFor('both hold one that was deleted, in the same words', async () => {
       const mine = beacons(ours(node, 'propagationDelayTracker', DELAY_TRACKER_KEY))
       const their = beacons(await theirs(go, 'propagationDelayTracker', DELAY_TRACKER_KEY))
@@ -225,12 +225,12 @@ describe('unknown fields of later dskit versions', () => {
       join: [go.address],
       propagationDelayTracker: {},
     })
-    // A member of a later version, whose store is only what it hears.
+    // Simulates a member of a later version, which only records the pairs that it receives.
     const heard: KvPair[] = []
     const transport = tcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 })
     await using newer = new Memberlist({ name: 'newer', transport, tuning: lan })
     newer.on('message', ({ payload, from }) => {
-      // dskit drops what it does not know, and may be faster.
+      // Ignores dskit's copy, which lacks the unknown field and may arrive first.
       const found = from === node.address ? decodePair(payload) : undefined
       if (found) heard.push({ ...found, value: found.value.slice() })
     })
@@ -243,7 +243,7 @@ describe('unknown fields of later dskit versions', () => {
     await newer.send('ts-1', encodePair({ key, codecId: codec, value, deleted: false, updateTimeMs: 0 as never }))
     const passedOn = await waitFor('it comes back to whoever sent it', () => heard.find((each) => each.key === key))
     expect(Buffer.from(passedOn.value).includes(Buffer.from(later))).toBe(true)
-    // All of it, too, not only the change.
+    // The field must also be in the full state, not only in the delta.
     expect(Buffer.from(type.encode(node.kv.entry(key)!.state as never)).includes(Buffer.from(later))).toBe(true)
     await waitFor('dskit has it', async () => (await go.value(key, codec)) !== null)
     expect(go.complaints()).toEqual([])

@@ -1,5 +1,5 @@
-// Goal: encrypted, labelled and compressed clusters of real memberlist members and ours are one cluster. Method: a scene
-// of two processes and two nodes goes through all that a member does; then neither side may have found anything wrong.
+// Goal: memberlist and hearsay members form one cluster with encryption, labels and compression. Method: two Go processes and two
+// nodes exercise every membership feature, and neither side may report a problem.
 
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it, vi } from 'vitest'
@@ -27,7 +27,7 @@ interface Cell {
   readonly protocol: number
 }
 
-/** Every combination; the key sizes take turns. */
+/** Every combination of settings, cycling through the key sizes. */
 const cells: Cell[] = [false, true].flatMap((encryption) =>
   ['', 'prod'].flatMap((label) =>
     [false, true].flatMap((compression) =>
@@ -53,7 +53,7 @@ const optionsOf = ({ keySizeBytes, label, compression, protocol }: Omit<Cell, 't
   }
 }
 
-// They wait for probes most of the time.
+// These tests spend most of their time waiting for probes.
 vi.setConfig({ maxConcurrency: 4 })
 describe.concurrent('an encrypted cluster with memberlist v0.7.0', () => {
   it.for(cells.map((cell) => [cell.title, cell] as const))('%s', ([, cell]) => play(optionsOf(cell)))
@@ -68,7 +68,7 @@ describe.concurrent('an encrypted cluster with older versions of memberlist', ()
 })
 
 describe('protocol version 1, which encrypts with padding', () => {
-  // Under protocol 1 a member takes the port of every other for its own: each has another address of loopback.
+  // With protocol 1, a member assumes that all members use its own port, so each gets a different loopback address.
   const hosts = ['127.0.0.11', '127.0.0.12', '127.0.0.13', '127.0.0.14'] as const
 
   it.for([1, 2])('is read when Go uses version 1 and we use %i', async (protocolVersion) => {

@@ -1,5 +1,5 @@
-// Goal: a burst of changes reaches a Go member in a few rounds of gossip, and it drops and loses nothing. Method: two of our members tell one
-// real member each as much at the same time. One of them sends one packet in each round, as Go does.
+// Goal: a burst of changes reaches a Go member in a few gossip rounds, without drops or losses. Method: two hearsay members
+// simultaneously send equal bursts to one Go member each. One of them sends a single packet per round, as Go does.
 import { lan, Memberlist } from '@hearsay/membership'
 import { udpTcpTransport } from '@hearsay/transport'
 import { expect, it } from 'vitest'
@@ -35,7 +35,7 @@ it.each(['v0.7.0', 'v0.5.0'] as const)(
     await using single = await pair(version, false)
     for (let index = 0; index < CHANGES; index++)
       for (const { member } of [bursts, single]) member.broadcast(`${index}`, Buffer.from(`${index} `.padEnd(200, '.')))
-    // Both have their rounds at the same times, since they are in one process.
+    // Both senders run their gossip rounds at the same times, since they share a process.
     await waitFor('the burst is sent', () => bursts.sent() === CHANGES)
     expect(single.sent()).toBeLessThan(CHANGES / 2)
     for (const { arrived } of [bursts, single]) await waitFor('all is there', () => arrived() === CHANGES)

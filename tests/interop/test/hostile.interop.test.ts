@@ -1,6 +1,6 @@
-// Goal: whatever bytes come, our member does what memberlist v0.7.0 does, but for what differs on purpose. Method: each
-// input goes to a real Go process and to a member of ours, configured equally; everything that can be seen of the two
-// is compared. Inputs that crash Go go to ours alone.
+// Goal: hearsay handles any input as memberlist v0.7.0 does, except for intentional differences. Method: each input goes to a real Go
+// process and an identically configured hearsay member, and all observable effects are compared. Inputs that crash Go are sent only to
+// hearsay.
 
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
@@ -40,7 +40,7 @@ describe('generated malformed inputs', () => {
   it('are judged the same by Go and by our member, except for the listed differences', async () => {
     const result = await runCorpus({ seed: SEED, packets: DEFAULT_PACKETS, streams: DEFAULT_STREAMS })
     expect(result.surprises.map(describeSurprise)).toEqual([])
-    // Garbage alone would prove little: of many an input something came.
+    // Rejected garbage alone would prove little, so many inputs must have had an effect.
     expect(result.inputs).toBe(DEFAULT_PACKETS + DEFAULT_STREAMS)
     expect(result.effective).toBeGreaterThan(result.inputs / 5)
   })

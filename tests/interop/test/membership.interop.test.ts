@@ -1,5 +1,5 @@
-// Goal: a cluster of real memberlist members and of ours is one cluster. Method: processes of v0.7.0 on loopback; each
-// behaviour is looked at from both sides, for each way of putting packets together that can be configured.
+// Goal: memberlist and hearsay members form one cluster. Method: v0.7.0 processes on loopback. Each behaviour is checked from both
+// sides, for each configurable packet format.
 
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'

@@ -1,5 +1,5 @@
-// Goal: encryption and a label are switched on in a running cluster without losing anybody. Method: two processes and two
-// nodes, restarted one after the other with the settings of each step; in between, old and new settings live together.
+// Goal: encryption and a label can be enabled in a running cluster without losing a member. Method: rolling restarts of two Go
+// processes and two nodes with each step's settings, during which old and new settings coexist.
 
 import { lan, Memberlist } from '@hearsay/membership'
 import { udpTcpTransport } from '@hearsay/transport'
@@ -37,7 +37,7 @@ describe('a member of ours that is not restarted', () => {
     const encryption = { keyring: new Keyring(), verifyIncoming: false, verifyOutgoing: false }
     const quick = { ...lan, probe: { ...lan.probe, intervalMs: 1000, timeoutMs: 900 } }
     const ours = new Memberlist({ name: 'ts-1', transport: tap, tuning: quick, encryption, compression: 'none' })
-    // It reads everything and sends plaintext throughout.
+    // The Go member accepts encrypted and plaintext messages, and sends plaintext throughout.
     await using go = await MemberlistPeer.start({
       name: 'go-1',
       secretKeys: [key],
@@ -73,7 +73,7 @@ describe('a member of ours that is not restarted', () => {
 })
 
 describe('a label in a running cluster', () => {
-  // memberlist itself cannot: its option to skip the check refuses every label. The fork accepts any.
+  // Needs Grafana's fork, which can accept any label. Upstream memberlist's option to skip the check rejects all labelled messages.
   const step = (label: string, accept: 'any' | 'own'): Settings => ({
     go: { version: 'grafana', label, skipInboundLabelCheck: accept === 'any' },
     ours: { label, labelMode: accept === 'any' ? 'ignore' : 'strict' },

@@ -1,5 +1,5 @@
-// Goal: an operator looks into a cluster of Go members, and no member remembers it. Method: `hearsay observe` asks real
-// members of memberlist, dskit and Serf; before and after, their whole tables and their logs are compared.
+// Goal: an operator can inspect a cluster of Go members without leaving a trace. Method: `hearsay observe` queries real memberlist,
+// dskit and Serf members, whose tables and logs are compared before and after.
 
 import { EventEmitter } from 'node:events'
 import { command } from '@hearsay/daemon'
@@ -11,7 +11,7 @@ import { DskitPeer } from '../src/dskit-peer.ts'
 import { MemberlistPeer, type MemberlistVersion } from '../src/memberlist-peer.ts'
 import { waitFor } from '../src/wait-for.ts'
 
-/** What the command prints; throws what it complains of. */
+/** Runs the command and returns its output. Throws with its error output on failure. */
 async function hearsay(...argv: string[]): Promise<string> {
   const out: string[] = []
   const err: string[] = []

@@ -1,5 +1,5 @@
-// Goal: partitions are looked after by dskit's lifecyclers and ours together: activated once both sides own them, and
-// cleared away by whichever is left. Method: a real dskit store with its lifecycler, and ours.
+// Goal: dskit and hearsay lifecyclers manage partitions together. A partition is activated once both own it, and the remaining
+// lifecycler removes abandoned partitions. Method: a real dskit store with its lifecycler, and a hearsay lifecycler.
 import { PartitionOwner } from '@hearsay/ring'
 import { expect, it } from 'vitest'
 import { DskitPeer } from '../src/dskit-peer.ts'
@@ -42,14 +42,14 @@ it('a partition becomes Active when dskit and we own it, and each side removes w
   await zero.joined
   await waitFor('it is Active for both', async () => partition(0)!.isActive && (await theirs())[0] === 2)
 
-  // Ours, Inactive and without owners: dskit's lifecycler removes it.
+  // dskit's lifecycler removes hearsay's partition once it is Inactive and has no owners.
   const one = own(1, 1)
   await waitFor('partition 1 is Active for dskit', async () => (await theirs())[1] === 2)
   await editor.changeState(1, 'Inactive')
   await one.leave()
   await waitFor('partition 1 is gone for both', async () => (await theirs())[1] === undefined && !partition(1))
 
-  // And the other way round: dskit goes, and ours looks after what it left.
+  // In the reverse case, dskit stops and hearsay removes the partition that it left.
   await zero.leave()
   const two = own(2, 1)
   await editor.changeState(0, 'Inactive')

@@ -1,5 +1,5 @@
-// Goal: messages of unusual number and size arrive, and members that packets cannot reach are judged as memberlist would.
-// Method: real processes; on our side a tap that writes packets down, or loses those of one peer.
+// Goal: very many or very large messages arrive, and members that are unreachable by UDP are treated as memberlist treats them.
+// Method: real processes, and a hearsay transport that records packets or drops those of one peer.
 
 import { createHash } from 'node:crypto'
 import { observe } from '@hearsay/node'
@@ -11,7 +11,7 @@ import { detection, goProbes } from '../src/patience.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
 import { waitFor } from '../src/wait-for.ts'
 
-/** Those who are asked when no packet comes, by stream or through others, have more than a second to answer. */
+/** Leaves more than a second for stream and indirect pings after the direct ping times out. */
 const probe = { intervalMs: 2000, timeoutMs: 700 }
 const times = { gossipIntervalMs: 50, ...goProbes(probe) }
 const tuning = { gossip: { intervalMs: 50 }, probe }
@@ -26,7 +26,7 @@ const CHECKSUM_HEADER_BYTES = 5
 
 describe('300 broadcasts of two bytes in one tick', () => {
   const count = 300
-  /** Room for all of them: what limits a packet is the number of its parts. */
+  /** Packet size that fits all broadcasts, so that only the number of parts limits a packet. */
   const budgetBytes = 4000
   const numbered = Array.from({ length: count }, (_, index) => Buffer.from([index >> 8, index & 255]))
   const asText = numbered.map((payload) => payload.toString('latin1'))
@@ -38,7 +38,7 @@ describe('300 broadcasts of two bytes in one tick', () => {
 
   it('all arrive from Go, 255 of them in one packet', async () => {
     const tap = tapped()
-    // No probes: memberlist counts wrongly what it adds to a ping or an ack when that is more than 255.
+    // Disables probes, because memberlist miscounts the parts when it piggybacks more than 255 on a ping or ack.
     const quiet = { probeIntervalMs: 60_000, compression: false, udpBufferSizeBytes: budgetBytes }
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times, ...quiet })
     await using node = await ourNode('ts-1', {
@@ -78,7 +78,7 @@ describe('300 broadcasts of two bytes in one tick', () => {
       return asText.every((each) => messages.has(each))
     })
     expect(Math.max(...tap.sent.map(partsIn))).toBe(MAX_PARTS)
-    // A packet with a wrong count would be complained of.
+    // Go would log a warning for a packet with an invalid part count.
     expect(go.complaints()).toEqual([])
     expect(go.messages().filter((each) => !asText.includes(each))).toEqual([])
   })
@@ -177,7 +177,7 @@ describe.concurrent('between two members whose packets are lost', () => {
     await waitFor('everybody is there', async () => (await go.members()).length === 3 && node.members().length === 3)
     const heard = hearing(node)
     tap.mute(go.address)
-    // Each failed ping of either side is one that the third was asked about, and answered.
+    // Each failed direct ping, from either side, leads to an indirect ping that the third member relays.
     await waitFor('Go could not ping us', () => go.logged(/Failed UDP ping: ts-1/).length >= 3, {
       ...detection,
       view: () => go.doubts(),

@@ -1,6 +1,6 @@
-// Goal: members of 46ded5b, which have connections and do not relay, and of addca39, which relay, share a store with today's. Method: real
-// processes whose names alternate, so that each is in the range of the other kind. Only changes count, not what
-// a push/pull or anti-entropy repairs.
+// Goal: current members share a store with members of 46ded5b, which have connections but do not relay, and of addca39, which relay.
+// Method: real processes whose names alternate, so that each is in the range of the other kind. Only delivered changes count, not
+// repairs by push/pull or anti-entropy.
 import { expect, it, onTestFinished } from 'vitest'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'

@@ -1,6 +1,6 @@
-// Goal: Go members, nodes of 607bccd, of addca39 and of today form one cluster, in which the last two keep connections open and the others get what they
-// always got. Method: processes of each kind, over memberlist's transport and over dskit's. They write, send, change keys, and are replaced by each
-// other. No Go member may log a warning, and nobody may be doubted.
+// Goal: Go members and nodes of 607bccd, addca39 and the current version form one cluster. The last two keep connections open, and
+// traffic to the others is unchanged. Method: processes of each kind, over memberlist's and dskit's transports, write, send messages,
+// rotate keys and replace each other. No Go member may log a warning, and no member may be suspected.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -32,7 +32,7 @@ const repair = { timeoutMs: 4 * 30_000 }
 
 type Ours = readonly [oldest: NodeProcess, today: NodeProcess, today: NodeProcess, recent: NodeProcess]
 
-/** One of 607bccd, two of today and one of addca39, which have joined a Go member. Dispose of them with `await using`. */
+/** Starts one 607bccd node, two current nodes and one addca39 node, joined to a Go member. Dispose of them with `await using`. */
 async function nodes(seed: string, options: ProcessOptions) {
   const joining = { ...options, join: [seed], requireJoin: true }
   const all: Ours = await Promise.all([
@@ -56,20 +56,20 @@ async function allAlive(ours: readonly NodeProcess[], ...names: readonly string[
 const countIn = async (go: DskitPeer, prefix: string): Promise<number> =>
   (await go.pairs()).filter(({ key }) => key.startsWith(prefix)).length
 
-/** Whom nodes doubted or saw go. */
+/** Returns the suspicions and departures that the nodes observed. */
 const doubts = (ours: readonly NodeProcess[]): string[] =>
   ours.flatMap(({ name: by, events }) =>
     events.flatMap(({ event, name }) => (/suspect|fail|leave|conflict/.test(event) ? [`${by}: ${event} ${name}`] : [])),
   )
 
-/** Thousands of changes of one of today's reach the others of ours. */
+/** Checks that thousands of changes from a current node reach the other hearsay nodes. */
 async function manyChanges([old, first, second, recent]: Ours): Promise<void> {
   await first.write('many', 'by', 'new-1', MANY)
   for (const node of [second, old, recent])
     await waitFor(`${node.name} has all`, async () => (await node.written('many', 'by', 'new-1')) === MANY)
 }
 
-/** Bytes reach every member of ours, plain data and requests all but the oldest. */
+/** Checks that byte messages reach every hearsay node, and that structured data and requests reach all but the oldest. */
 async function messages([old, first, second, recent]: Ours, go: string): Promise<void> {
   for (const to of [old, second, recent]) {
     await first.send(to.name, Buffer.from('bytes'))
@@ -115,7 +115,7 @@ describe("a cluster of Go members, nodes of two releases and two of today's", ()
         await each.keyring(change, key)
         await sleep(100)
       }
-      // What is under way with the old key arrives before that is removed.
+      // Lets in-flight messages with the old key arrive before that key is removed.
       await waitFor('messages go on', () => traffic.rounds >= before + 3)
     }
     await traffic.stop()
@@ -161,7 +161,7 @@ describe("a cluster of Go members, nodes of two releases and two of today's", ()
   })
 
   it('in which members are replaced by others of their name and address, and what was known of them is forgotten', async () => {
-    // So seldom that nobody is found dead before the next one has its place.
+    // Probes are effectively off, so that no member is declared dead before its replacement starts.
     const tuning = { probe: { intervalMs: 600_000 } }
     const options = { profile: 'mimir', allowForeignCodecs: true, tuning } as const
     await using first = await NodeProcess.start('new-1', 'today', options)
@@ -187,7 +187,7 @@ describe("a cluster of Go members, nodes of two releases and two of today's", ()
               return false
             },
           )
-        // Whom a member knows to have no requests it asks again only after ten seconds.
+        // A member caches for ten seconds that a peer does not support requests.
         await waitFor(`requests are ${isToday ? 'answered' : 'refused'}`, async () => (await answered()) === isToday, {
           timeoutMs: 4000,
         })

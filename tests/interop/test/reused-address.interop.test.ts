@@ -46,7 +46,7 @@ it.concurrent('clusters stay apart when one gets the address of a dead member of
   expect(await instancesIn(a1)).toEqual(['a1', 'victim'])
   expect(await instancesIn(b2)).toEqual(['b1', 'b2'])
   expect(await b2.metric('cluster_members_count')).toBe(2)
-  // A probe that a1 began before the verdict goes on for 5 s, and the watcher relays it without gossip.
+  // A probe that a1 started before the death was declared continues for 5 s, and the watcher relays it without gossip.
   expect(b2.complaints().filter((line) => !line.includes("ping for unexpected node 'victim'"))).toEqual([])
 })
 

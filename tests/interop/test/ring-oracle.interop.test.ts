@@ -1,5 +1,5 @@
-// Goal: our rings are those of dskit. Method: a process with the pinned library is asked the same questions about the same
-// random rings. RING_ORACLE_CASES=1000000 asks more of them, of which RING_ORACLE_SEED=7 makes others.
+// Goal: hearsay's rings match dskit's. Method: the pinned library and hearsay run the same queries on the same random rings.
+// RING_ORACLE_CASES=1000000 runs more cases, and RING_ORACLE_SEED=7 selects different ones.
 import { describe, expect, it } from 'vitest'
 import { askAboutRings } from '../src/rings/campaign.ts'
 import { mergeAlike } from '../src/rings/merges.ts'

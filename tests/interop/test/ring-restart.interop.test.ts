@@ -1,6 +1,6 @@
-// Goal: dskit's lifecyclers and ours make one ring: twelve ingesters in three zones, half of them real Go, are restarted one after the
-// other; each comes back to its tokens, nobody is left behind, and no lookup is without a quorum meanwhile. Method: a Go ring client and
-// one of ours are asked for random keys all the time.
+// Goal: dskit and hearsay lifecyclers share one ring. In a rolling restart of twelve ingesters in three zones, half of them Go, each
+// regains its tokens, no stale entry remains, and every lookup has a quorum. Method: a Go and a hearsay ring client continuously look
+// up random keys.
 
 import type { HearsayNode } from '@hearsay/node'
 import { expect, it } from 'vitest'
@@ -17,7 +17,7 @@ const operations = ['write', 'write-no-extend', 'read'] as const
 interface Ingester {
   readonly name: string
   start(seed: string): Promise<void>
-  /** Its entry stays, LEAVING, unless it is to go. */
+  /** Stops the ingester. Its entry stays LEAVING unless `remove` is set. */
   stop(options?: { readonly remove?: boolean }): Promise<void>
   complaints(): readonly string[]
 }
@@ -39,7 +39,7 @@ function goIngester(index: number): Ingester {
       await peer!.stop()
       await peer!.kill()
     },
-    // A restarted member is told of its own departure, and takes it back.
+    // A restarted member receives its own leave message and refutes it.
     complaints: () => peer!.complaints().filter((line) => !line.includes(`Refuting a dead message (from: ${name})`)),
   }
 }
@@ -85,7 +85,7 @@ it('twelve ingesters of Go and ours keep their tokens through a rolling restart,
   const before = await settled('both see twelve ACTIVE ingesters')
   await watcher.watch(key)
 
-  // dskit's client picks ours as we do, and its page lists them.
+  // dskit's client selects the same replicas as hearsay, and its ring page lists hearsay's instances.
   const keys = Array.from({ length: 300 }, (_, index) => Math.imul(index, 2654435761) >>> 0)
   for (const op of operations)
     expect(await watcher.pick(keys, op), op).toEqual(
@@ -120,14 +120,14 @@ it('twelve ingesters of Go and ours keep their tokens through a rolling restart,
   expect(Math.min(asked, theirs.asked)).toBeGreaterThan(300)
   expect(await settled('all are back')).toEqual(before)
 
-  // Gone for good: nobody is left.
+  // After a permanent shutdown, no instance remains in the ring.
   const complaints = ingesters.flatMap((ingester) => ingester.complaints())
   await Promise.all(ingesters.map((ingester) => ingester.stop({ remove: true })))
   await waitFor('both rings are empty', async () => {
     const left = Object.keys((await watcher.ring(key)) ?? {})
     return left.length === 0 && ring.instances().length === 0
   })
-  // memberlist's good-bye misses somebody in three of a hundred restarts, who takes the return for a theft. Ours must not.
+  // In about 3% of restarts, memberlist's leave message misses a peer, which then reports a conflict. hearsay's leave must not.
   const isTheirs = (line: string): boolean => line.includes('Conflicting address for ingester-go-')
   expect([...complaints, ...watcher.complaints()].filter((line) => !isTheirs(line))).toEqual([])
 })

@@ -1,5 +1,5 @@
-// Goal: a key is exchanged in a running cluster and nobody notices. Method: two processes and two nodes send each other
-// numbered messages without pause while the key is added, used and removed, one member after the other.
+// Goal: rotating the key of a running cluster causes no disruption. Method: two Go processes and two nodes continuously exchange
+// numbered messages while the key is added, activated and removed on one member at a time.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
@@ -33,7 +33,7 @@ describe('replacing the encryption key of a running cluster', () => {
         else member.keyring[change](key)
         await sleep(100)
       }
-      // What is under way with the old key arrives before that is removed.
+      // Lets in-flight messages with the old key arrive before that key is removed.
       await waitFor('messages go on', () => traffic.rounds >= before + 3)
     }
     await traffic.stop()

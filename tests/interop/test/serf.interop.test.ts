@@ -1,5 +1,5 @@
-// Goal: a member of ours is one among Serf's agents. Method: Debian's own agents on loopback; what `serf` prints is what
-// counts, and no agent may log a warning.
+// Goal: a hearsay member works in a cluster of Serf agents. Method: Debian's agents on loopback, checked through the output of `serf`.
+// No agent may log a warning.
 
 import { encodeText } from '@hearsay/encoding'
 import type { NodeOptions } from '@hearsay/node'

@@ -131,7 +131,8 @@ describe.concurrent('a slow member among dskit members', () => {
       expect.soft([...deaths, ...slow.accusations().filter(isFailure)]).toEqual([])
       // A TLS handshake with the slow member occupies one of dskit's three writers for two turns, so dskit may drop a probe.
       if (!isTls && (await slow.longestTurnMs()) <= STARVED_TURN_MS) expect.soft(failedProbes).toEqual([])
-      // It lacks the latest changes, and any that dskit dropped. One accept per turn brings 35 to 60 %.
+      // The slow member lacks the latest changes and any that dskit dropped. With one accept per event-loop turn it would get 35 to 60
+      // %.
       expect(known.length).toBeGreaterThanOrEqual(0.75 * count)
     })
 })

@@ -273,7 +273,7 @@ describe("Consul's settings", () => {
     requests.length = 0
     expect(Object.keys(await go.ring('ring'))).toEqual(['a'])
     const config = configOf(all, environment)
-    // Checked first, so that a fault never sends a request to the default address.
+    // Checks the address first, so that a bug never sends a request to the default address.
     expect(config.kvstore?.consul?.address).toContain(address)
     expect([...(await readRings(config.kvstore!)).rings.keys()]).toEqual([KEY])
     expect(requests).toEqual([requests[0], requests[0]])

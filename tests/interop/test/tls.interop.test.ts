@@ -1,5 +1,5 @@
-// Goal: TLS as dskit speaks it, both ways, and every refusal in words on our side. Method: real dskit stores with dskit's
-// own TLS flags, and nodes of ours with certificates of the same and of foreign authorities.
+// Goal: TLS interoperates with dskit in both directions, and hearsay explains every rejection. Method: real dskit stores with dskit's
+// TLS flags, and hearsay nodes with certificates from the same and from foreign authorities.
 
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
 import { tcpTransport } from '@hearsay/transport'
@@ -24,19 +24,19 @@ const ours = (options: NodeOptions): NodeOptions => ({
   tuning: { pushPull: { intervalMs: 1000 } },
   ...options,
 })
-/** Why a node could not join. */
+/** Returns the error message of a failed join. */
 const failure = async (options: NodeOptions): Promise<string> => {
   const outcome = await ourNode('ts-refused', ours({ requireJoin: true, ...options })).catch((error: unknown) => error)
   if (outcome instanceof Error) return outcome.message
   await (outcome as HearsayNode).close()
   throw new Error('it joined')
 }
-/** Tokens that do not compress, sorted and none twice. */
+/** Returns sorted, unique tokens that do not compress. */
 const spread = (count: number): number[] =>
   Array.from({ length: count }, (_, index) => (Math.imul(index + 1, 2_654_435_761) ^ 0x5bd1e995) >>> 0).sort(
     (a, b) => a - b,
   )
-/** What was said of handshakes that failed. */
+/** Returns the log messages about failed handshakes. */
 const refusals = (lines: readonly LogLine[]): string[] =>
   lines.flatMap(({ fields }) => (fields.reason === 'tls-failed' ? [String(fields.detail)] : []))
 
@@ -157,7 +157,7 @@ describe('client certificates that we require', () => {
   it('are named in the error of a member of ours without a certificate', async () => {
     const { logger, lines } = keptLog()
     await using node = await ourNode('ts-1', ours({ tls: demanding, logger }))
-    // A node is not started without a certificate, nor is dskit, so this one has its transport from elsewhere.
+    // Neither a node nor dskit starts without a certificate, so this member gets a separately built transport.
     const transport = tcpTransport({ bindAddress: '127.0.0.1', bindPort: 0, tls: bare.tls })
     expect(await failure({ transport, join: [node.address] })).toContain(
       `${node.address} requires a client certificate: set certPath and keyPath`,

@@ -1,5 +1,6 @@
-// Goal: a key of ours that was deleted is written again while a dskit peer that shares the type keeps it as deleted: ours have it at once and
-// lose nothing, and dskit has it, too, once its purge is over. Method: a real dskit store with a codec for `lastWriterMap`, between two of ours.
+// Goal: a deleted key can be rewritten while a dskit peer that shares its type still holds the deletion. hearsay members see the new
+// value immediately and lose nothing, and dskit sees it after its purge. Method: a real dskit store with a `lastWriterMap` codec,
+// between two hearsay members.
 import { lastWriterMap } from '@hearsay/kv'
 import type { HearsayNode } from '@hearsay/node'
 import { ringDesc } from '@hearsay/ring'
@@ -18,7 +19,7 @@ const same = (actual: unknown, expected: object): boolean =>
 it('a deleted key can be written again at once by our members; dskit shows the old value as well until it purges the deletion', async () => {
   await using go = await DskitPeer.start('go-1', {
     'application-maps': true,
-    // Long enough that the key is written again before.
+    // The timeout is long enough for the key to be rewritten before the purge.
     'obsolete-entries-timeout': '10s',
     'pullpush-interval': '1s',
   })
@@ -39,7 +40,7 @@ it('a deleted key can be written again at once by our members; dskit shows the o
   await waitFor('dskit shows both, and keeps the mark', async () => same(await theirs(), { old: 'x', new: 'y' }))
   expect(await deletedThere()).toBe(true)
 
-  // What dskit writes to a key that it has as deleted, and would lose with it, is not lost.
+  // dskit's write to a key that it holds as deleted survives, although dskit alone would purge it with the key.
   await go.setText(KEY, 'theirs', 'z')
   const all = { new: 'y', theirs: 'z' }
   for (const node of [one, two]) await waitFor('ours have what dskit wrote', () => same(shown(node), all))

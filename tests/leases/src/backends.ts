@@ -1,4 +1,4 @@
-/** The four stores of leases with their servers, for tests that do the same with each. */
+/** The four lease stores and their servers, for tests that run against each of them. */
 import { get } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { etcdLeases, kubernetesLeases, type LeaseStore, postgresLeases, redisLeases } from '@hearsay/lease'
@@ -13,7 +13,7 @@ import { startRedis, untilItGivesLeases } from './servers/redis.ts'
 
 export interface Backend {
   readonly port: number
-  /** What a process needs to know that reaches the server through another port. */
+  /** Returns the extra settings that a process needs to reach the server through another port. */
   targetOf(port: number): Pick<Target, 'kubeConfig'>
   /** A store with a client of its own. */
   open(): LeaseStore
@@ -24,7 +24,7 @@ export interface Backend {
   /** Requests that the server has counted. */
   count(): Promise<number>
   restart(): Promise<void>
-  /** Waits until it gives free leases again after a start. */
+  /** Waits until the server grants free leases again after a restart. */
   settled?(): Promise<void>
   stop(): Promise<void>
 }
@@ -113,7 +113,7 @@ export const backends: Readonly<Record<Target['kind'], (durationMs: number) => P
         return sumOf(metrics, /^apiserver_request_total\{.*resource="leases".*\} (\S+)$/gm)
       },
       async restart() {
-        // With watches open it takes a minute to end in order.
+        // A graceful shutdown takes a minute while watches are open.
         await server.api.stop('SIGKILL')
         await server.start()
       },

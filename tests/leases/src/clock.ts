@@ -7,12 +7,12 @@ import type { LeaseStore } from '@hearsay/lease'
 import { programOf } from './processes.ts'
 
 export interface Clock {
-  /** For the environment of the server. */
+  /** Environment variables for the server process. */
   readonly env: Readonly<Record<string, string>>
   readonly setBy: (hours: number) => void
 }
 
-/** The server reads `folder`. */
+/** Creates a fake clock whose offset file is in `folder`, which the server must be able to read. */
 export function clockIn(folder: string): Clock {
   programOf('faketime', { debian: ['faketime'] })
   const folders = readdirSync('/usr/lib').map((name) => join('/usr/lib', name, 'faketime', 'libfaketime.so.1'))
@@ -30,10 +30,10 @@ export function clockIn(folder: string): Clock {
 }
 
 const DURATION_MS = 1000
-/** On a busy machine a lease may end before it is renewed, which shows nothing. */
+/** Maximum number of attempts. On a busy machine a lease may expire before its renewal, which makes the attempt inconclusive. */
 const MAX_TRIES = 20
 
-/** A living holder keeps its lease, and a silent one loses it, whatever the clock of the store says. */
+/** Asserts that a renewing holder keeps its lease and a silent one loses it, however the store's clock jumps. */
 export async function keepsHolderWhileClockIsSet(
   open: () => LeaseStore,
   setBy: (hours: number) => void,
@@ -44,7 +44,7 @@ export async function keepsHolderWhileClockIsSet(
   const ask = (holder: string) => ({ lease, holder, durationMs: DURATION_MS, signal })
   let last = 0
 
-  /** Resolves with whether everything was asked in time. */
+  /** Resolves to whether all requests completed before the lease expired. */
   const tryWith = async (hours: number): Promise<boolean> => {
     const holder = `${hours}`
     let since = performance.now()

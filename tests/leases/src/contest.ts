@@ -1,4 +1,4 @@
-/** Processes of their own that compete for one lease, each behind a network that can fail, and the resource that they write to. */
+/** Separate processes that compete for one lease, each behind a network that can fail, and the fenced resource that they write to. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'
@@ -17,7 +17,7 @@ export interface Competitor {
 
 const program = fileURLToPath(new URL(`../node_modules/.holder-${process.pid}.mjs`, import.meta.url))
 process.once('exit', () => rmSync(program, { force: true }))
-/** Builds what the processes run. */
+/** Bundles the program that the competing processes run. */
 export const buildHolder = (): Promise<unknown> =>
   build({
     entryPoints: [fileURLToPath(new URL('holder.ts', import.meta.url))],
@@ -44,7 +44,7 @@ export class Contest {
     this.#targetOf = targetOf
   }
 
-  /** Resolves when the process asks for the lease. */
+  /** Starts a competing process, and resolves when it begins to acquire the lease. */
   async add(): Promise<void> {
     const index = ++this.#started
     const network = await startNetwork(this.#serverPort)
@@ -62,7 +62,7 @@ export class Contest {
     await this.find(({ kind, member }) => kind === 'started' && member === index)
   }
 
-  /** Waits for an entry. */
+  /** Waits for a matching log entry. */
   async find(matches: (entry: LogEntry) => boolean): Promise<LogEntry> {
     for (;;) {
       const found = this.log.find(matches)
@@ -71,14 +71,14 @@ export class Contest {
     }
   }
 
-  /** Waits until a process writes under the lease that has it now. */
+  /** Waits until a process writes while it holds the lease, and returns that process. */
   async holder(): Promise<Competitor & { readonly fence: number }> {
     const since = clock()
     const { member, fence } = await this.find(({ kind, at, isHeld }) => kind === 'write' && isHeld && at > since)
     return { ...this.#competitors.get(member)!, fence }
   }
 
-  /** Waits for the next holder; how long after `since` it began. */
+  /** Waits for the next holder, and returns the time from `since` to its start. */
   async waitedForNext(fence: number, since: number): Promise<number> {
     return (await this.find((entry) => entry.kind === 'begin' && entry.fence > fence)).at - since
   }

@@ -1,15 +1,15 @@
-/** Many who wait for one lease, each with a store of its own, as processes have it. */
+/** Measures many waiters for one lease, each with its own store, as separate processes would have. */
 import { createLeases, type LeaseStore } from '@hearsay/lease'
 
 const MEMBERS = 101
-/** So many stay for the second part: all in one process would wait for each other. */
+/** Number of waiters kept for the handover measurement. Keeping all of them in one process would distort the latency. */
 const CANDIDATES = 10
-/** How often the lease changes its holder then. */
+/** Number of handovers that are measured. */
 const HAND_OVERS = 5
 
 const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms))
 
-/** Resolves when the first questions of all members are answered. A store that is asked all the time does not get there. */
+/** Waits until the members' initial requests have subsided. Gives up if the store is polled continuously. */
 async function settled(count: () => Promise<number>): Promise<void> {
   for (let attempts = 0, last = await count(); attempts < 20; attempts++) {
     await pause(500)
@@ -20,8 +20,8 @@ async function settled(count: () => Promise<number>): Promise<void> {
 }
 
 /**
- * Counts requests to the store while a hundred members wait for a lease that another one has; then how long the next one waits after a release, as the
- * median of several handovers. `count`: all requests so far.
+ * Measures the request rate while a hundred members wait for a held lease, then the median latency of several handovers. `count`
+ * returns the total number of requests so far.
  */
 export async function crowd(
   open: () => LeaseStore,

@@ -1,4 +1,4 @@
-/** A network between a client and a server that can be cut: connections stay open, and nothing arrives on them. */
+/** A TCP proxy between a client and a server that can be cut, so that connections stay open but deliver nothing. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { HOST } from './processes.ts'
@@ -6,11 +6,11 @@ import { HOST } from './processes.ts'
 export interface CutNetwork {
   /** Connections to this port go to the server. */
   readonly port: number
-  /** Connections that there have been. */
+  /** Total number of connections so far. */
   readonly connections: number
-  /** Cuts the connections that there are. New ones work. */
+  /** Cuts the existing connections. New ones work. */
   cut(): void
-  /** Cuts all connections, also new ones, until `heal`. `closed`: they end, and new ones are closed at once. */
+  /** Cuts existing and new connections until `heal`. With `closed`, they are closed instead of going silent. */
   fail(how: 'silent' | 'closed'): void
   heal(): void
   /** New connections go to the server at this port, as after a failover. */
@@ -61,7 +61,7 @@ export async function startNetwork(firstPort: number): Promise<CutNetwork> {
       else closeAll()
     },
     heal: () => {
-      // What was under way arrives now, as with TCP.
+      // Data that was in flight arrives now, as with TCP retransmission.
       if (failure === 'silent') for (const [from, to] of links) from.pipe(to)
       failure = undefined
     },

@@ -1,11 +1,11 @@
-/** What can happen to the holder of a lease, one after the other, and how soon the next process has it. */
+/** Injects a series of faults into the lease holder, and measures how soon the next process acquires the lease. */
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Backend } from './backends.ts'
 import type { Contest } from './contest.ts'
 import { clock, type LogEntry } from './holder-log.ts'
 
-/** By name: what was done, and how it is described. */
+/** Descriptions of the faults, by name. */
 export const faultNames = {
   'given back': 'the holder releases the lease',
   killed: 'SIGKILL of the holder',
@@ -20,11 +20,11 @@ export type Fault = keyof typeof faultNames
 /** Times in milliseconds. */
 export type FaultTimes = Readonly<Record<Fault, number>>
 
-/** Needs three processes, and leaves three. */
+/** Injects each fault in turn. Requires three running processes, and leaves three running. */
 export async function causeFaults(contest: Contest, backend: Backend, durationMs: number): Promise<FaultTimes> {
   await backend.settled?.()
   let holder = await contest.holder()
-  // The others hear of changes by now.
+  // Gives the waiters time to start watching the lease.
   await sleep(durationMs / 2)
   holder.process.send('stop')
   const givenBack = await contest.find(({ kind, fence }) => kind === 'given back' && fence === holder.fence)

@@ -28,12 +28,12 @@ export class GoCompetitor {
     })
   }
 
-  /** What it has printed: `leading` and `done`. */
+  /** The program's output lines: `leading` and `done`. */
   get lines(): readonly string[] {
     return this.#output.split('\n').filter((line) => line !== '')
   }
 
-  /** `SIGTERM`: it gives its lease back. */
+  /** Stops the program. On `SIGTERM` it releases its lease first. */
   async end(signal: NodeJS.Signals): Promise<void> {
     if (this.#process.exitCode !== null || this.#process.signalCode !== null) return
     this.#process.kill(signal)

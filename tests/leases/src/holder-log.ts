@@ -1,4 +1,4 @@
-/** What processes say that compete for a lease, and what must hold for all of them together. */
+/** The log of processes that compete for a lease, and the invariants that it must satisfy. */
 
 /** Where a process finds its store. */
 export interface Target {
@@ -9,7 +9,7 @@ export interface Target {
   readonly kubeConfig?: string | undefined
 }
 
-/** What a process says. */
+/** A log entry from a competing process. */
 export interface Entry {
   readonly kind: 'started' | 'begin' | 'write' | 'aborted' | 'given back'
   readonly fence: number
@@ -18,7 +18,7 @@ export interface Entry {
   readonly isHeld: boolean
 }
 
-/** An entry as the resource has it. */
+/** A log entry as recorded by the fenced resource. */
 export interface LogEntry extends Entry {
   readonly member: number
   /** The resource refuses a smaller fence than it has seen. */
@@ -28,7 +28,7 @@ export interface LogEntry extends Entry {
 /** Milliseconds of a clock that all processes of this machine share. */
 export const clock = (): number => Number(process.hrtime.bigint()) / 1e6
 
-/** What must never happen, whatever fails. */
+/** Returns the invariant violations in a log. There must be none under any fault. */
 export function problemsOf(log: readonly LogEntry[]): readonly string[] {
   const begins = log.filter(({ kind }) => kind === 'begin').sort((a, b) => a.at - b.at)
   const problems = begins

@@ -1,4 +1,4 @@
-/** A process that works whenever it has the lease, and says so to the process that started it. */
+/** A process that writes whenever it holds the lease, and reports to its parent. */
 import {
   createLeases,
   etcdLeases,
@@ -9,7 +9,7 @@ import {
 } from '@hearsay/lease'
 import { clock, type Entry, type Target } from './holder-log.ts'
 
-/** Between two writes. */
+/** Interval between writes. */
 const WRITE_AGAIN_MS = 20
 
 const openers: Readonly<Record<Target['kind'], (target: Target) => Promise<LeaseStore>>> = {
@@ -50,7 +50,7 @@ for await (const { isLeader, fence, signal } of leadership) {
   if (!isLeader || signal.aborted) continue
   say({ kind: 'begin', fence, at: clock(), isHeld: true })
   const timer = setInterval(() => {
-    // First the time: a process may stand still in between.
+    // Reads the time before checking the lease, because the process may be paused in between.
     const at = clock()
     say({ kind: 'write', fence, at, isHeld: leadership.fence === fence })
   }, WRITE_AGAIN_MS)

@@ -1,9 +1,9 @@
-/** Writes what was measured into the reference. */
+/** Writes the measurements to the reference page. */
 import { writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { type Fault, type FaultTimes, faultNames } from './faults.ts'
 
-/** What was measured with one store. */
+/** The measurements for one store. */
 export interface Measurement {
   readonly rounds: readonly FaultTimes[]
   readonly requestsPerSecond: number

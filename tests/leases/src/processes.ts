@@ -1,4 +1,4 @@
-/** Servers as processes of a test: on free ports of loopback, in a folder of their own, and gone afterwards. */
+/** Runs test servers as child processes on free loopback ports, each with a temporary folder. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync } from 'node:fs'
@@ -41,7 +41,7 @@ export function programOf(name: string, { debian = [], conda = [] }: Source): st
   const mayInstall = conda.length > 0 || process.getuid?.() === 0
   console.error(`installing ${name} with: ${command}`)
   mkdirSync(programs, { recursive: true })
-  // One test file at a time installs; the next one may find what it needs.
+  // Only one test file installs at a time, so the next may find the program already installed.
   const run = (line: string) => {
     const unlessFound = `command -v ${name} >/dev/null || { ${line}; }`
     return spawnSync('flock', [`${programs}../.programs.lock`, 'sh', '-c', unlessFound], { env, encoding: 'utf8' })
@@ -54,7 +54,7 @@ export function programOf(name: string, { debian = [], conda = [] }: Source): st
   return installed
 }
 
-/** A folder that is gone after the last test. */
+/** Creates a temporary folder, which is removed after the last test. */
 export const temporaryFolder = (): string => mkdtempSync(join(tmpdir(), 'server-'))
 
 /** How a server is started. */
@@ -93,7 +93,7 @@ export class ServerProcess {
     return this
   }
 
-  /** Ends the process; resolves when it is gone. `SIGKILL`: as a crash does. */
+  /** Stops the process, and resolves when it has exited. `SIGKILL` simulates a crash. */
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     const child = this.#process
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return
@@ -102,7 +102,7 @@ export class ServerProcess {
     await ended
   }
 
-  /** `SIGSTOP`, `SIGCONT`. */
+  /** Sends a signal, such as `SIGSTOP` or `SIGCONT`. */
   signal(signal: NodeJS.Signals): void {
     this.#process?.kill(signal)
   }

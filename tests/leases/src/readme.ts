@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 
 const readme = readFileSync(new URL('../../../packages/lease/README.md', import.meta.url), 'utf8')
 
-/** What the README says below a heading. */
+/** Returns the README section under a heading. */
 export function sectionOf(heading: string): string {
   const section = readme.split(/^## /m).find((part) => part.startsWith(`${heading}\n`))
   if (section === undefined) throw new Error(`the README has no heading ${heading}`)

@@ -10,7 +10,7 @@ import {
 } from '@hearsay/lease'
 import { clock, type Target } from './holder-log.ts'
 
-/** When a process worked under a lease. */
+/** The period in which a process worked under a lease. */
 export interface Term {
   readonly fence: number
   readonly from: number
@@ -41,7 +41,7 @@ const commands = {
   },
   isHeld: async (name: string): Promise<boolean> => holds.get(name)!.isHeld,
   release: (name: string): Promise<void> => holds.get(name)!.release(),
-  /** `free`, or the code of the refusal. */
+  /** Resolves to `free` if the lease was acquired, otherwise to the error code. */
   tryRun: (name: string): Promise<string> => leases.run(name, () => 'free', { waitMs: 0 }).catch(({ code }) => code),
   run: (name: string): Promise<Term> =>
     leases.run(name, async ({ fence }) => {
@@ -49,10 +49,10 @@ const commands = {
       await sleep(10)
       return { fence, from, to: clock() }
     }),
-  /** `ran`, or the reason why the tick was skipped. */
+  /** Resolves to `ran`, or to the reason why the tick was skipped. */
   runTick: async (name: string, tickMs: number): Promise<string> =>
     (await leases.runOnce(name, () => {}, { tick: new Date(tickMs) })).reason ?? 'ran',
-  /** Resolves once the job has started. It never ends. */
+  /** Starts a job that never ends, and resolves once it is running. */
   startTick: (name: string, tickMs: number): Promise<void> =>
     new Promise((started, failed) => {
       const job = () => new Promise(() => started())

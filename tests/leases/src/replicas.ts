@@ -4,14 +4,14 @@ import { clock } from './holder-log.ts'
 
 export interface Replica {
   readonly leases: Leases
-  /** The codes of its warnings. */
+  /** The codes of the replica's warnings. */
   readonly warnings: readonly unknown[]
-  /** From now on the store hears nothing from it, as after a crash. */
+  /** Blocks all further requests from the replica to the store, to simulate a crash. */
   disconnect(): void
   reconnect(): void
 }
 
-/** `skewMs`: how far its wall clock is ahead. */
+/** Creates a replica whose wall clock is `skewMs` ahead. */
 export function replicaOn(
   store: LeaseStore,
   { skewMs = 0, ...options }: Omit<LeasesOptions, 'store'> & { readonly skewMs?: number },

@@ -15,7 +15,7 @@ const expressions = new Set([...Object.values(CronExpression), '30 2 * * *', '15
 const TIMES = 6
 const LATE_MS = 500
 
-// `cron` fires this expression twice for the quarter past that occurs twice in autumn. `runOnce` takes a time of day for one tick.
+// `cron` fires this expression twice at the quarter past that repeats in autumn. `runOnce` treats a time of day as one tick.
 const repeated = (at: string): string[] => [`15 1,2,3 * * * at ${at}:00.000Z: false,false`]
 
 it.each([

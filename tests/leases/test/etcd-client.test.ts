@@ -232,7 +232,7 @@ describe.concurrent.each(etcdVersions)('etcd %s', (version) => {
     const client = open({ endpoints: [url, url] })
     const calls = 10
     for (let count = 0; count < calls; count++) await client.range({ key: 'k' })
-    // Each doubt opens a connection to the other endpoint.
+    // Each time the client suspects the member, it opens a connection to the other endpoint.
     expect(connections).toBeLessThan(calls / 2)
   })
 
@@ -243,7 +243,7 @@ describe.concurrent.each(etcdVersions)('etcd %s', (version) => {
     await updates.next()
     const first = updates.next()
     await expect.poll(watchers).toBe(1)
-    // Many times the flow control window of the connection.
+    // Writes many times the size of the connection's flow control window.
     for (let count = 0; count < 20; count++) await client.put('k', Buffer.alloc(500_000))
     const versions: number[] = []
     for (let { value } = await first; value?.type === 'changes'; { value } = await updates.next())

@@ -1,4 +1,5 @@
-// Goal: leases in a real etcd through a client of `etcd3`, also when it restarts, refuses, or does not tell of changes.
+// Goal: leases work in a real etcd through an `etcd3` client, even when the server restarts, rejects requests or sends no change
+// events.
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as lease from '@hearsay/lease'
 import { createLeases, etcdLeases, type LeaseState } from '@hearsay/lease'
@@ -58,7 +59,7 @@ it('costs little while many wait, and hands a lease over at once', async () => {
   expect(handOverMs).toBeLessThan(durationMs / 10)
 })
 
-/** A client that notes each request before it is sent, and may lose the answer. */
+/** Creates a store that records each request before sending it, and can drop the response. */
 const noting = (calls: string[], loses: (call: string) => boolean = () => false) => {
   const noted = <Service extends object>(service: Service): Service =>
     new Proxy(service, {
@@ -193,7 +194,7 @@ it('keeps a lease while etcd restarts, and hears of changes afterwards', async (
   await expect.poll(() => states[0]?.fence).toBe(held.fence)
   stop.abort()
   await watching
-  // It is renewed.
+  // The remaining time must increase, which shows that the lease is still being renewed.
   const lasts = async () => (await etcdLeases(client).read({ ...request, lease: 'restart' })).expiresInMs
   let last = await lasts()
   await expect

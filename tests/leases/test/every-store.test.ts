@@ -1,5 +1,5 @@
-// Goal: what does not depend on the store holds in each of the four, also beside processes of 46ded5b and addca39. Method: one server of each
-// kind, which 46ded5b uses first, so that every test runs on the tables and keys that it wrote.
+// Goal: store-independent guarantees hold in all four stores, including alongside processes of 46ded5b and addca39. Method: one server
+// of each kind, which 46ded5b uses first, so that every test runs on the tables and keys that it created.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LeaseHolder, RunOnceOptions, TickLease } from '@hearsay/lease'
 import { afterAll, beforeAll, describe, it, type TestContext, vi } from 'vitest'
@@ -13,7 +13,7 @@ import { type Replica, replicaOn } from '../src/replicas.ts'
 
 const durationMs = 5000
 const HOUR_MS = 3_600_000
-/** A tick in the past, so that no clock takes it for one from the future. */
+/** Returns a tick in the past, so that no replica's clock considers it to be in the future. */
 const tickAt = (minute: number): Date => new Date(Date.UTC(2020, 0, 1, 0, minute))
 const nothing = (): void => {}
 
@@ -203,7 +203,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       void (async () => {
         for await (const holder of replica(test).leases.watch('watched')) heard.push(holder)
       })()
-      // A living holder is named without a gap, through its renewals.
+      // A live holder is reported continuously across its renewals.
       await sleep(1.2 * durationMs)
       expect(heard).toEqual([{ holder: expect.stringMatching(/^released_/), fence }])
       victim.kill()
@@ -232,7 +232,8 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
     const loop = (async () => {
       while (isLooping) await looper.run('busy', () => sleep(100).then(() => jobs++))
     })()
-    // Counted in the other's jobs and not in time, which a busy machine would stretch. A turn has three or four of them.
+    // Measures the wait in the other process's jobs instead of time, which a busy machine would stretch. A turn has three or four
+    // jobs.
     const overtaken: number[] = []
     for (let round = 0; round < 6; round++) {
       const former = jobs

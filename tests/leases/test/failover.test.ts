@@ -8,7 +8,7 @@ import { HOST, type ServerProcess } from '../src/processes.ts'
 import { answers, poolOf, startPostgres, startStandby } from '../src/servers/postgres.ts'
 import { startRedis } from '../src/servers/redis.ts'
 
-/** What is left of a test, also of one that failed. */
+/** Cleanup functions, which also run after a failed test. */
 const ends: (() => unknown)[] = []
 afterAll(async () => {
   for (const end of ends.reverse()) await end()
@@ -17,15 +17,18 @@ afterAll(async () => {
 interface Pair {
   readonly primary: ServerProcess
   readonly replica: ServerProcess
-  /** The way of the replica to the primary. */
+  /** The network link from the replica to the primary. */
   readonly replication: CutNetwork
   readonly promote: () => Promise<unknown>
-  /** The failover takes less. */
+  /** Lease duration, which is longer than the failover. */
   readonly durationMs: number
   readonly open: (port: number) => LeaseStore
 }
 
-/** Two processes have the lease until the first one renews it. `write` goes to a resource that refuses older fences. */
+/**
+ * Runs a failover, after which two processes hold the lease until the first one renews. `write` goes to a resource that rejects older
+ * fences.
+ */
 async function failOver(
   { primary, replica, replication, promote, durationMs, open }: Pair,
   write: (fence: number, port: number) => Promise<unknown>,
@@ -99,13 +102,13 @@ it.concurrent('PostgreSQL: the next holder has a greater fence, and late writes 
     await fencedTransaction(poolAt(port), { name: 'job', fence }, (client) => client.query(insert, [fence]))
     fences.push(fence)
   })
-  // The write of the first one is lost with the primary.
+  // The first holder's write is lost with the primary.
   const { rows } = await poolAt(replica.port).query('SELECT fence::float8 FROM writes')
   expect([fences.length, rows]).toEqual([2, [{ fence: fences[1] }]])
 })
 
 it.concurrent('Redis: the next holder has a greater fence', async () => {
-  // Without INFO nobody knows that they have just started, and would give no lease yet.
+  // Denies INFO, so that the store cannot detect that the servers have just started and delay its first lease.
   const user = ['--user', 'default', 'on', 'nopass', '~*', '&*', '+@all', '-info']
   const primary = await startRedis(...user)
   const replication = await startNetwork(primary.port)

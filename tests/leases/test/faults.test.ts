@@ -1,5 +1,6 @@
-// Goal: one process at a time works under a lease, whatever is killed, stopped or cut, and the next one begins soon. Method: processes of their own with
-// real servers, and a resource that all of them write to. HEARSAY_LEASES=full measures, and renews docs/reference/leases.md.
+// Goal: only one process at a time works under a lease, and the next takes over quickly, under kills, pauses and network cuts. Method:
+// separate processes with real servers, and a resource that all of them write to. HEARSAY_LEASES=full takes measurements and
+// regenerates docs/reference/leases.md.
 
 import { loadavg } from 'node:os'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -13,7 +14,7 @@ import { HOST } from '../src/processes.ts'
 
 const isFull = process.env.HEARSAY_LEASES === 'full'
 const [durationMs, rounds] = isFull ? [10_000, 2] : [3000, 1]
-/** Far more than the aim, and less than two leases one after the other. */
+/** Upper limits of the takeover times, set well above the targets. */
 const limits: Readonly<Partial<FaultTimes>> = {
   'given back': durationMs / 2,
   'signal after a stop': durationMs / 2,
@@ -36,7 +37,7 @@ afterAll(() => {
   if (isFull && results.size === kinds.length) writePage(results, durationMs, load!)
 })
 
-// Times are measured with one store after the other.
+// For measurements, the stores are tested sequentially.
 const describeStores = isFull ? describe : describe.concurrent
 describeStores.each(kinds)('%s', (kind) => {
   let backend: Backend

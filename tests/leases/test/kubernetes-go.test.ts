@@ -1,4 +1,4 @@
-// Goal: a Go program with leader election of client-go and ours compete for one lease, and never have it both.
+// Goal: hearsay and a Go program that uses client-go leader election compete for one lease, and never hold it at the same time.
 import { existsSync, mkdirSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -8,13 +8,13 @@ import { buildCompetitor, GoCompetitor } from '../src/go-competitor.ts'
 import { temporaryFolder } from '../src/processes.ts'
 import { type Kubernetes, startKubernetes } from '../src/servers/kubernetes.ts'
 
-/** As long as in the Go program. */
+/** Lease duration, the same as in the Go program. */
 const LEASE_MS = 3000
 
 let server: Kubernetes
 const running: GoCompetitor[] = []
 const folder = temporaryFolder()
-/** A folder that is there while somebody leads. */
+/** A folder that exists while either process is the leader. */
 const mark = join(folder, 'leads')
 const compete = (lease: string, more = {}) => {
   const competitor = new GoCompetitor({ kubeconfig: server.fileOf('app'), lease, mark, ...more })
@@ -47,7 +47,7 @@ it('takes turns with a Go program', async () => {
   for (const started = performance.now(); fences.length < 4 || turnsOfGo() < 3; await sleep(500)) {
     if (performance.now() - started > 300_000) throw new Error(`${fences.length} and ${turnsOfGo()} turns`)
     await ours.run('turns', async ({ fence }) => {
-      // Fails while the Go program has it, as its own attempt does while we have it.
+      // Creating the folder fails while the Go program leads, and the Go program's attempt fails while we lead.
       mkdirSync(mark)
       await sleep(50)
       rmdirSync(mark)
@@ -79,7 +79,7 @@ it('follows a Go program that ends, and is followed by one, within a second', as
 it('follows a Go program that was killed, and is followed by one, when the time has run out', async () => {
   const first = compete('killed', { identity: 'first' })
   await until(() => first.lines.includes('leading'))
-  // Cut off from the server at the flip of a switch, as if the process or its network were gone.
+  // This store can be disconnected on demand, to simulate a crash or a network failure.
   const store = kubernetesLeases(server.configOf('app'))
   let isCut = false
   const cut = new Proxy(store, {

@@ -111,7 +111,7 @@ describe('what is wrong', () => {
     const store = open('app', proxy.url)
     proxy.refuse = (request) => (request.endsWith('/readyz') ? 500 : 403)
     await expect(store.acquire(ask('starting', 'a'))).rejects.not.toHaveProperty('code')
-    // It became ready just after it had refused.
+    // Simulates a server that becomes ready just after it rejected the request.
     let refusals = 1
     proxy.refuse = () => (refusals-- > 0 ? 403 : undefined)
     expect((await store.acquire(ask('starting', 'a'))).holder).toBe('a')
@@ -124,7 +124,7 @@ it('has a greater fence after a lease was deleted, which ends it', async () => {
   const first = await one.acquire(ask('deleted', 'a'))
   await two.read({ lease: 'deleted', signal })
   await server.leases.deleteNamespacedLease(inDefault('deleted'))
-  // A late request does not make it again.
+  // A late renewal does not recreate the object.
   expect((await one.renew({ ...ask('deleted', 'a'), fence: first.fence })).holder).toBeUndefined()
   await one.release(ask('deleted', 'a'))
   const again = await one.acquire(ask('deleted', 'a'))
@@ -206,7 +206,8 @@ describe('a watch', () => {
     await until(() => watches() === 2)
     await open().acquire(ask('watched', 'a'))
     await until(() => heard.every((states) => states.at(-1)!.holder === 'a'))
-    // One that ends at once does not lead to a storm. On a busy machine the second one may have lasted long enough.
+    // A watch that closes immediately must not cause a retry storm. On a busy machine the second watch may last long enough for one
+    // retry.
     const before = watches()
     const ending = setInterval(() => proxy.endWatches(), 5)
     await expect(Promise.all(watching)).rejects.toThrow('closed a watch immediately')
@@ -228,7 +229,7 @@ describe('a watch', () => {
     const releasedAt = performance.now()
     await held.release()
     await next
-    // Who does not hear of it asks again when the lease would have ended.
+    // A waiter that missed the event would retry only when the lease would have expired.
     expect(performance.now() - releasedAt).toBeLessThan(1500)
     await Promise.allSettled(members.map((leases) => leases.close()))
   })
@@ -260,7 +261,7 @@ describe('the next holder', () => {
     const counts = () => networks.map(({ connections }) => connections)
     const urls = networks.map(({ port }) => `https://${HOST}:${port}`)
     let before: number[] = []
-    // The second one of who waits is for its watch.
+    // The waiter's second connection is for its watch.
     const isReady = () => counts()[1] === 2
     const leases = await handOver('warm', urls, isReady, () => {
       before = counts()
@@ -297,7 +298,7 @@ it('goes on after a restart of the server', async () => {
 })
 
 it('listens anew when the server has forgotten what came after a version', async () => {
-  // It remembers nothing from before its restart.
+  // The server has no watch history from before its restart.
   proxy.rewrite = (path) => path.replace(/resourceVersion=\d+/, 'resourceVersion=1')
   const store = open('app', proxy.url)
   const states: LeaseState[] = []

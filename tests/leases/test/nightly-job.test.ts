@@ -1,6 +1,6 @@
 // Goal: the nightly job of examples/job-runner never completes a night twice, whatever happens to its processes.
-// Method: four processes, one PostgreSQL, nights of 300 ms. At random times one is killed and started again, or stands still for longer than its
-// lease lasts; half the time it is the one that works.
+// Method: four processes, one PostgreSQL server, and nights of 300 ms. At random times a process is killed and restarted, or paused
+// for longer than its lease. Half the time it is the process that is running the job.
 //
 //   npm run leases -- nightly-job                       60 nights
 //   HEARSAY_NIGHTS=1000 npm run leases -- nightly-job   a thousand
@@ -47,7 +47,7 @@ class Member {
   readonly #args: readonly string[]
   #process: ChildProcess
   isPaused = false
-  /** Each night that it began. */
+  /** The nights that this member started. */
   readonly begun: Entry[] = []
   readonly completed: Entry[] = []
   errors = ''
@@ -107,7 +107,7 @@ it(`completes ${NIGHTS} nights, none of them twice`, { timeout: 60_000 + NIGHTS 
   const retries = (): Entry[] => members.flatMap(({ begun }) => begun.filter(({ attempt }) => attempt > 1))
   const completedRetries = (): number => retries().filter(({ tick }) => completed().includes(tick)).length
   try {
-    // Until something has happened in the middle of the work, too.
+    // Continues until at least one fault has interrupted a running job.
     while (completed().length < NIGHTS || completedRetries() === 0) {
       await sleep(between(300, 3000))
       const running = members.filter(({ isPaused }) => !isPaused)
@@ -119,7 +119,7 @@ it(`completes ${NIGHTS} nights, none of them twice`, { timeout: 60_000 + NIGHTS 
         kills++
       }
     }
-    // Whoever stood still tries to complete its night now.
+    // Paused processes now resume and try to complete their nights.
     await Promise.all(pauses)
     await sleep(1000)
   } finally {

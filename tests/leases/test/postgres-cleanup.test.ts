@@ -59,7 +59,7 @@ describe.concurrent('cleanup', () => {
     const store = postgresLeases(database.open())
     await store.acquire(ask('dead', 'a', 300))
     await store.acquire(ask('alive', 'a', 600_000))
-    // As after a jump of the server's clock.
+    // Simulates a jump of the server's clock.
     await database.admin.query("UPDATE hearsay_leases SET renewed_at = renewed_at - interval '1 day'")
     await useMany(store, 202)
     await sleep(300)

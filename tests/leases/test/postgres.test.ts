@@ -1,4 +1,4 @@
-// Goal: leases in a real PostgreSQL, also when others share its tables, its clock is wrong, or it is away.
+// Goal: leases work in a real PostgreSQL, even when its tables are shared, its clock is wrong, or it is unreachable.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as lease from '@hearsay/lease'
@@ -110,7 +110,7 @@ describe('the table', () => {
     await admin.query("CREATE ROLE locked LOGIN PASSWORD 'right'")
     await admin.query('SELECT pg_reload_conf()')
     const store = (password?: string) => postgresLeases(open({ user: 'locked', password }))
-    // The server reads its file a moment later.
+    // The server reloads its configuration asynchronously.
     const refusal = () => store('wrong').read({ lease: 'nightly', signal }).catch(String)
     await expect.poll(refusal).toMatch(/password authentication failed.*: check the user, password/)
     await expect(run(store())).rejects.toMatchObject(unusable(/: check the user, password and database of the pool$/))
@@ -191,7 +191,7 @@ describe('a fence', () => {
     await pool.query('CREATE TABLE writes (fence bigint)')
     const written = async () =>
       (await pool.query<{ fence: string }>('SELECT fence FROM writes')).rows.map(({ fence }) => Number(fence))
-    /** Writes, and stands still before it commits. */
+    /** Writes in a fenced transaction, and waits for `end` before it commits. */
     const write = (fence: number, end: Promise<unknown>, options = {}) => {
       let begun = () => {}
       const hasBegun = new Promise<void>((resolve) => {
@@ -212,13 +212,13 @@ describe('a fence', () => {
     })
     const writing = write(former.fence, isFinished)
     await writing.begun
-    // The transaction keeps its holder from nothing, and others may ask.
+    // The open transaction blocks neither the holder's renewal nor other acquisition attempts.
     const renewed = await store.renew({ ...ask('fenced', 'a'), fence: former.fence })
     expect(renewed.fence).toBe(former.fence)
     expect((await store.acquire(ask('fenced', 'b'))).holder).toBe('a')
     await store.release({ lease: 'fenced', holder: 'a', signal })
 
-    // The lease was released while the transaction runs. Who gives up waiting does not get the lease later.
+    // The lease is released while the transaction is open. An acquisition that times out must not succeed later.
     await expect(store.acquire(ask('fenced', 'gone', 1000))).rejects.toThrow(
       'a transaction of the former holder is still open',
     )
@@ -234,7 +234,7 @@ describe('a fence', () => {
     expect((await third.read({ lease: 'fenced', signal })).holder).toBe('b')
     await store.renew({ ...ask('fenced', 'b', 1000), fence })
     await third.read({ lease: 'fenced', signal })
-    // A process that stands still in its transaction keeps the lease from others for a while only.
+    // A process that is paused inside its transaction blocks other holders only for a limited time.
     const still = write(fence, sleep(3000), { idleMs: 1500 })
     await still.begun
     await sleep(1100)
@@ -308,14 +308,14 @@ it('costs two requests a second at most while a hundred members wait, and goes t
   })
   const held = await members[0]!.hold('crowd')
   const next = Promise.any(members.slice(1).map((member) => member.hold('crowd')))
-  // All of them listen, each to a test and to the lease.
+  // Waits until all waiters listen on both a test channel and the lease's channel.
   const listening = async () =>
     (await admin.query("SELECT FROM pg_stat_activity WHERE query ~ '^LISTEN hearsay_[0-9a-f]'")).rowCount
   await expect.poll(listening).toBe(99)
   await sleep(500)
   requests = 0
   await sleep(4000)
-  // One member renews the lease. Every two minutes each connection is tried, which is one request a second more.
+  // One member renews the lease. Each connection is also checked every two minutes, which adds one request per second.
   expect(requests).toBeGreaterThan(0)
   expect(requests).toBeLessThanOrEqual(4)
   expect(await Promise.race([next, 'nobody'])).toBe('nobody')
@@ -354,7 +354,7 @@ describe('behind PgBouncer in transaction mode', () => {
     await held.release()
     expect(await next).toBe('next')
 
-    // It is not tried again at once, but after ten minutes.
+    // The store retries listening only after ten minutes.
     listenPool = open()
     await expect(store.watch!('deaf', () => {}, new AbortController().signal)).rejects.toMatchObject(deaf)
     const now = performance.now.bind(performance)
@@ -376,7 +376,7 @@ describe('a server that is away', () => {
     const names = ['one', 'two', 'three']
     const fences = await Promise.all(names.map(async (name) => (await store.acquire(ask(name, 'a'))).fence))
     network.cut()
-    // All places of the pool are taken by connections that are silent for ever.
+    // The pool is now filled with connections that will never respond.
     const short = AbortSignal.timeout(200)
     const renewals = names.map((name, index) =>
       store.renew({ ...ask(name, 'a'), fence: fences[index]!, signal: short }),
@@ -401,7 +401,7 @@ describe('a server that is away', () => {
     const next = two.run('restart', ({ fence }) => fence)
     const holders = two.watch('restart')
     expect((await holders.next()).value.fence).toBe(held.fence)
-    // As a crash does: the server reads its log when it starts.
+    // Simulates a crash, so the server replays its write-ahead log on startup.
     await server.stop('SIGQUIT')
     await server.start()
     await answers(server.port)

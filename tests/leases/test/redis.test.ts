@@ -309,7 +309,7 @@ describe('a Redis that forgets', () => {
     await sleep(500)
     await forgetful.start()
     const held = await waiting
-    // It neither answers nor closes its connections.
+    // The paused server neither responds nor closes its connections.
     forgetful.signal('SIGSTOP')
     await expect(here!.hold('away', { waitMs: 300 })).rejects.toMatchObject({ code: 'STORE_UNREACHABLE' })
     await expect.poll(() => held.signal.aborted, { timeout: 1500 }).toBe(true)

@@ -1,4 +1,4 @@
-/** Makes programs of {@link program.ts}, of today's packages or of a release's. */
+/** Bundles {@link program.ts} with the packages of the working tree or of a release. */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,10 +10,10 @@ const root = join(interop, '..', '..')
 const bin = join(interop, 'bin')
 const source = readFileSync(join(import.meta.dirname, 'program.ts'), 'utf8')
 
-/** Which packages a node is made of. */
+/** The version of the packages that a node is built from. */
 export type Version = 'today' | Release
 
-/** The path of a program, built from what the source is now and named by its content. */
+/** Builds the program from the current source, and returns its content-addressed path. */
 export async function nodeProgram(version: Version): Promise<string> {
   const { outputFiles } = await build({
     stdin: {
@@ -21,7 +21,7 @@ export async function nodeProgram(version: Version): Promise<string> {
       loader: 'ts',
       resolveDir: version === 'today' ? interop : packagesAt(RELEASED_COMMITS[version]),
     },
-    // Of others' packages, a node has only this one's dependencies.
+    // A node's only third-party dependencies are those of the kv package.
     nodePaths: [join(root, 'packages', 'kv', 'node_modules')],
     bundle: true,
     platform: 'node',

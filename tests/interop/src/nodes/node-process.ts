@@ -1,4 +1,4 @@
-/** A node of ours as a process of its own, of today's packages or of the last release's. */
+/** Runs a hearsay node in a separate process, built from the working tree or from a release. */
 import { spawn } from 'node:child_process'
 import type { NodeMetrics, NodeOptions } from '@hearsay/node'
 import { memberPort, type Network } from '../chaos/network.ts'
@@ -6,12 +6,12 @@ import { GoPeer, type MemberState } from '../go-peer.ts'
 import { withPatience } from '../patience.ts'
 import { nodeProgram, type Version } from './build.ts'
 
-/** Keys as hex, and nothing that is no plain data. */
+/** Node options as plain data, with encryption keys as hex. */
 export type ProcessOptions = Omit<NodeOptions, 'encryptionKeys' | 'logger'> & {
   readonly encryptionKeys?: readonly string[]
 }
 
-/** A port of a network of its own. */
+/** A bridge port in an isolated network. */
 export interface Place {
   readonly network: Network
   readonly port: number
@@ -23,7 +23,7 @@ export interface Instance {
   readonly tokens: readonly number[]
 }
 
-/** It speaks the lines of the Go peers. Dispose of it with `await using`. */
+/** A node process, controlled through the Go peers' line protocol. Dispose of it with `await using`. */
 export class NodeProcess extends GoPeer {
   readonly name: string
   readonly version: Version
@@ -34,7 +34,7 @@ export class NodeProcess extends GoPeer {
     this.version = version
   }
 
-  /** Starts one on 127.0.0.1 and a free port, or at a place, and waits until it listens and has tried its seeds. */
+  /** Starts a node on a free port of 127.0.0.1 or in an isolated network, and waits until it is listening and has tried its seeds. */
   static async start(
     name: string,
     version: Version,
@@ -87,12 +87,12 @@ export class NodeProcess extends GoPeer {
     await this.ask('keyring', { change, key: Buffer.from(key).toString('hex') })
   }
 
-  /** Sets a text in so many last-writer maps, of which the names begin with `key`. */
+  /** Sets a text in `count` last-writer maps whose keys start with `key`. */
   write(key: string, name: string, text: string, count = 1): Promise<void> {
     return this.ask('write', { key, name, text, count })
   }
 
-  /** How many of those maps have the text. */
+  /** Counts the maps with the prefix `key` that contain the text. */
   written(key: string, name: string, text: string): Promise<number> {
     return this.ask('written', { key, name, text })
   }
@@ -105,7 +105,7 @@ export class NodeProcess extends GoPeer {
     return this.ask('ring', { key })
   }
 
-  /** The owner of each of so many keys. */
+  /** Returns the ring owner of each of `count` keys. */
   owners(key: string, count: number): Promise<readonly string[]> {
     return this.ask('owners', { key, count })
   }

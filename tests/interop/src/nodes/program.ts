@@ -1,6 +1,6 @@
 /**
- * A node as a process of its own, of today's source or of the last release's. It is told what to do on standard input, one JSON object a line,
- * and ends with it. Only what the release has is imported; what is newer is called by its name.
+ * A node process, built from the working tree or from a release. It reads commands from standard input, one JSON object per line, and
+ * exits when the input closes. It imports only what the release exports, and looks up newer APIs by name.
  */
 import { createInterface } from 'node:readline'
 import { createNode, lastWriterMap, type NodeOptions } from '@hearsay/node'
@@ -33,7 +33,7 @@ const node = await createNode({
 })
 node.on('member', ({ type, member }) => say({ event: type, name: member.name, address: member.address }))
 node.on('message', ({ payload }) => say({ event: 'message', payload: Buffer.from(payload).toString('base64') }))
-// The release has no requests.
+// The oldest release has no request API.
 node.handle?.('echo', (body) => body)
 const texts = lastWriterMap<string>()
 say({ event: 'ready', address: node.address })
@@ -67,7 +67,7 @@ async function answer({ command, ...request }: Request): Promise<unknown> {
     case 'keyring':
       return node.keyring[request.change](Buffer.from(key, 'hex'))
     case 'write':
-      // Each is a change of its own. Not one after the other, since a busy machine lets each wait for its turn.
+      // Each write is a separate change. They run concurrently, because sequential writes are slow on a busy machine.
       for (let from = 0; from < request.count; from += 100)
         await Promise.all(
           Array.from({ length: Math.min(100, request.count - from) }, (_, at) =>

@@ -1,4 +1,4 @@
-/** Random rings, and random questions about each, for dskit and for us. */
+/** Runs random queries on random rings in both dskit and hearsay. */
 import type { UnixMs } from '@hearsay/kv'
 import { ignoreUnhealthyReplication, quorumReplication, RingView } from '@hearsay/ring'
 import { Chance } from '../../hostile/chance.ts'
@@ -7,10 +7,10 @@ import { compare, type Tally } from './compare.ts'
 import { ourAnswer, randomQuestions } from './questions.ts'
 import { randomRing } from './random-ring.ts'
 
-/** Rings that the oracle answers about at the same time. */
+/** Number of rings that are queried concurrently. */
 const AT_ONCE = 16
 
-/** Asks about one ring after the other until so many answers were compared. */
+/** Queries successive rings until the requested number of results has been compared. */
 export async function askAboutRings(
   oracle: RingOracle,
   cases: number,
@@ -23,7 +23,7 @@ export async function askAboutRings(
   return { ...tally, rings: seed - firstSeed }
 }
 
-/** Asks about the ring of one seed. */
+/** Compares the query results for the ring of one seed. */
 export async function askAboutRing(oracle: RingOracle, tally: Tally, seed: number): Promise<void> {
   const chance = new Chance(seed)
   const nowMs = Date.now()

@@ -1,14 +1,14 @@
-/** Whether two answers are the same, but for what ours does on purpose. */
+/** Compares dskit's and hearsay's query results, allowing for intentional differences. */
 import { isDeepStrictEqual } from 'node:util'
 import type { OracleSet, RingAnswer, RingQuestion } from '../ring-oracle.ts'
 
-/** What came out of questions. */
+/** Aggregate results of the comparisons. */
 export interface Tally {
-  /** Answers that were compared and are the same. */
+  /** Number of matching results. */
   equal: number
-  /** Questions that dskit refuses and we answer: token ranges of rings with more or fewer replicas than zones. */
+  /** Number of queries that only dskit rejects: token ranges of rings whose replica count differs from the zone count. */
   declined: number
-  /** Answers that differ. */
+  /** Results that differ. */
   readonly differences: Difference[]
 }
 
@@ -18,7 +18,7 @@ export interface Difference {
   readonly theirs: RingAnswer
 }
 
-/** Compares an answer, and those within it. */
+/** Compares a result, including any nested results. */
 export function compare(tally: Tally, question: RingQuestion, ours: RingAnswer, theirs: RingAnswer): void {
   if ('within' in question) {
     for (const [index, inner] of question.within.entries())
@@ -33,7 +33,7 @@ export function compare(tally: Tally, question: RingQuestion, ours: RingAnswer, 
 const isDeclined = (theirs: RingAnswer): boolean =>
   'error' in theirs && /ring configuration|zone not set|no tokens for zone/.test(String(theirs.error))
 
-/** Errors of lookups by what they say, not by their words: how many are needed and found, and who is unhealthy. */
+/** Normalizes the wording of lookup errors, keeping the required and found counts and the unhealthy instances. */
 function plain(question: RingQuestion, answer: RingAnswer): RingAnswer {
   const { error, ...set } = answer as OracleSet
   if (question.ask !== 'get' || error === undefined) return answer
@@ -45,7 +45,7 @@ function plain(question: RingQuestion, answer: RingAnswer): RingAnswer {
 }
 
 function normal(question: RingQuestion, ours: RingAnswer, theirs: RingAnswer): RingAnswer {
-  // Whole rings come out of a map of Go's: in any order.
+  // Whole rings come from a Go map, in arbitrary order.
   if (question.ask === 'all-healthy' || question.ask === 'replication-set') {
     const { instances, ...set } = theirs as OracleSet
     return instances === undefined ? set : { ...set, instances: instances.toSorted(byBytes) }

@@ -1,4 +1,4 @@
-/** Random merges, where both are bound to end alike: one version for each name and date, positive dates, tokens of one instance only. */
+/** Random merges on which dskit and hearsay must agree: one version per name and timestamp, positive timestamps, and no shared tokens. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Merged, UnixMs } from '@hearsay/kv'
 import { InstanceDesc, InstanceState, RingDesc, ringDesc } from '@hearsay/ring'
@@ -6,14 +6,14 @@ import { mergeRings } from '@hearsay/ring/internal'
 import { Chance } from '../../hostile/chance.ts'
 import type { RingOracle } from '../ring-oracle.ts'
 
-/** What both made of the same rings. */
+/** The differing results of merging the same rings in dskit and hearsay. */
 export interface MergeDifference {
   readonly seed: number
   readonly ours: unknown
   readonly theirs: unknown
 }
 
-/** Merges random rings on both sides, some hundred at a time; what differs. */
+/** Merges random rings in both implementations, in batches, and returns the differences. */
 export async function mergeAlike(oracle: RingOracle, count: number, firstSeed = 1): Promise<MergeDifference[]> {
   const differences: MergeDifference[] = []
   for (let done = 0; done < count; done += 100) {

@@ -1,16 +1,16 @@
-/** One run of the comparison with dskit's rings: how much is asked, and the process that is asked. */
+/** Shared setup of the comparisons with dskit's rings: the number of cases, the seed and the oracle process. */
 import { afterAll, beforeAll } from 'vitest'
 import { RingOracle } from '../ring-oracle.ts'
 
 const cases = Number(process.env.RING_ORACLE_CASES ?? 40_000)
 
-/** A part of `RING_ORACLE_CASES`, 40,000 unless told otherwise. */
+/** Returns a fraction of `RING_ORACLE_CASES`, which defaults to 40,000. */
 export const casesTimes = (part: number): number => Math.ceil(cases * part)
 
-/** Where the random numbers of this run begin: `RING_ORACLE_SEED`. */
+/** First seed of the run, derived from `RING_ORACLE_SEED`. */
 export const firstSeed = 1 + 1_000_000 * Number(process.env.RING_ORACLE_SEED ?? 0)
 
-/** For as many cases as anybody may ask for. */
+/** Test timeout, long enough for a very large `RING_ORACLE_CASES`. */
 export const PATIENCE_MS = 12 * 3_600_000
 
 /** A process with the pinned library for all tests of a file. */

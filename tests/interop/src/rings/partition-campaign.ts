@@ -1,4 +1,4 @@
-/** Random partition rings, and random questions about each, for dskit and for us; and random merges of them. */
+/** Runs random queries and merges on random partition rings in both dskit and hearsay. */
 import { isDeepStrictEqual } from 'node:util'
 import { asUnixMs, type Merged } from '@hearsay/kv'
 import {
@@ -15,7 +15,7 @@ import type { RingOracle } from '../ring-oracle.ts'
 import { normal, ourAnswers, randomQuestions } from './partition-questions.ts'
 import { randomPartitions } from './random-partitions.ts'
 
-/** What differs, and the seed that shows it again. */
+/** A difference, with the seed that reproduces it. */
 export interface PartitionDifference {
   readonly seed: number
   readonly question: unknown
@@ -23,16 +23,16 @@ export interface PartitionDifference {
   readonly theirs: unknown
 }
 
-/** What came out of a campaign. */
+/** Result of a campaign. */
 export interface PartitionTally {
   equal: number
   readonly differences: PartitionDifference[]
 }
 
-/** Rings that the oracle answers about at the same time. */
+/** Number of rings that are queried concurrently. */
 const AT_ONCE = 16
 
-/** Asks about one ring after the other until so many answers were compared. */
+/** Queries successive rings until the requested number of results has been compared. */
 export async function askAboutPartitions(
   oracle: RingOracle,
   cases: number,
@@ -62,7 +62,7 @@ async function askAboutRing(oracle: RingOracle, tally: PartitionTally, seed: num
   }
 }
 
-/** Merges random copies of partition rings on both sides; how many ended alike, and what differs. */
+/** Merges random copies of partition rings in both implementations. Returns the number of matches and the differences. */
 export async function mergePartitionsAlike(
   oracle: RingOracle,
   count: number,
@@ -88,8 +88,8 @@ export async function mergePartitionsAlike(
 }
 
 /**
- * Two to four members' copies of a ring: of each register, the state, the lock and the owner, some version. Both sides
- * end alike where a date says what was written then, dates are not 0, and tokens are those of the id.
+ * Generates two to four copies of a ring, each with a random version of every register (state, lock and owner). The implementations
+ * agree if the timestamp determines the value, timestamps are nonzero, and tokens are derived from the id.
  */
 function randomCopies(chance: Chance): PartitionRingDesc[] {
   const dates = [100, 200, 300]

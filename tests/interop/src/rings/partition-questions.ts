@@ -1,4 +1,4 @@
-/** What is asked about a partition ring, and what we answer, in the form of `go/ring-oracle/partition_ring.go`. */
+/** Partition ring queries and hearsay's results, in the format of `go/ring-oracle/partition_ring.go`. */
 import type { UnixMs } from '@hearsay/kv'
 import {
   multiPartitionReplicationSet,
@@ -12,14 +12,14 @@ import {
 import type { Chance } from '../../hostile/chance.ts'
 import { type RandomPartitions, recently } from './random-partitions.ts'
 
-/** One question. */
+/** A query about a partition ring. */
 export type PartitionQuestion =
   | { readonly ask: 'keys'; readonly keys: readonly number[] }
   | {
       readonly ask: 'shard'
       readonly identifier: string
       readonly size: number
-      /** 0: without look-back. */
+      /** Look-back period, or 0 for none. */
       readonly lookbackMs: number
       readonly nowMs: number
     }
@@ -28,7 +28,7 @@ export type PartitionQuestion =
   | { readonly ask: 'replicas'; readonly operation: number }
   | { readonly ask: 'replicas-of-shared'; readonly partition: number; readonly operation: number }
 
-/** Questions of every kind about one ring. */
+/** Generates queries of every kind for one ring. */
 export function randomQuestions(chance: Chance, { partitions }: RandomPartitions, nowMs: number): PartitionQuestion[] {
   const ids = [...partitions.partitions.keys()]
   const tokens = [...partitions.partitions.values()].flatMap((each) => [...each.tokens.subarray(0, 8)])
@@ -45,7 +45,7 @@ export function randomQuestions(chance: Chance, { partitions }: RandomPartitions
         ask: 'shard',
         identifier: `tenant-${chance.upTo(999)}`,
         size: chance.upTo(ids.length + 2) - 1,
-        // Just at a change, a second before it, and in between.
+        // The look-back window starts exactly at a change, a second before it, or in between.
         lookbackMs: chance.often(0.5)
           ? (recently(chance) + chance.pick([-1, 0, 0, 1])) * 1000 - chance.pick([0, 400])
           : 0,
@@ -66,7 +66,7 @@ export function randomQuestions(chance: Chance, { partitions }: RandomPartitions
   ]
 }
 
-/** Our answers to several questions, in their order. */
+/** Returns hearsay's results for several queries, in order. */
 export function ourAnswers(
   { partitions, instances }: RandomPartitions,
   questions: readonly PartitionQuestion[],
@@ -113,10 +113,7 @@ const shown = ({ instances, maxErrors, maxUnavailableZones }: PartitionReplicati
   zoneAware: true,
 })
 
-/**
- * dskit's answers in our words: its errors by our codes, and sets, which come out of a map of Go's, in the order of
- * partitions.
- */
+/** Normalizes dskit's results: maps its errors to hearsay's codes, and sorts sets by partition, since they come from a Go map. */
 export function normal(question: PartitionQuestion, ours: unknown, theirs: unknown): unknown {
   if (theirs === null) return []
   if (typeof theirs === 'object' && 'error' in theirs) return { error: codeOf(String(theirs.error)) }

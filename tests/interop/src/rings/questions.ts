@@ -1,4 +1,4 @@
-/** What is asked about a ring, and what we answer, in the form in which dskit's answer comes. */
+/** Instance ring queries and hearsay's results, in the same format as dskit's. */
 import type { UnixMs } from '@hearsay/kv'
 import { operations, type ReplicationSet, RingError, type RingView } from '@hearsay/ring'
 import type { Chance } from '../../hostile/chance.ts'
@@ -7,7 +7,7 @@ import { type RandomRing, recently } from './random-ring.ts'
 
 const operationList = Object.values(operations)
 
-/** Some questions about a ring, as many as there are numbers to compare. */
+/** Generates random queries for a ring. */
 export function randomQuestions(chance: Chance, { ring, options }: RandomRing, nowMs: number): RingQuestion[] {
   const names = ring.names()
   const tokens = [...ring].flatMap(([, entry]) => [...entry.tokens.subarray(0, 8)])
@@ -28,7 +28,7 @@ export function randomQuestions(chance: Chance, { ring, options }: RandomRing, n
     ask: 'shard',
     identifier: `tenant-${chance.upTo(999)}`,
     size: chance.often(0.1) ? 0 : chance.upTo(names.length + 2),
-    // Just at a change, a second before it, and in between.
+    // The look-back window starts exactly at a change, a second before it, or in between.
     lookbackMs: chance.often(0.6) ? (recently(chance) + chance.pick([-1, 0, 0, 1])) * 1000 - chance.pick([0, 400]) : 0,
     nowMs,
     within: within(),
@@ -46,7 +46,7 @@ export function randomQuestions(chance: Chance, { ring, options }: RandomRing, n
   ]
 }
 
-/** Our answer. */
+/** Returns hearsay's result for a query. */
 export function ourAnswer(view: RingView, question: RingQuestion): RingAnswer {
   switch (question.ask) {
     case 'get':
@@ -81,7 +81,7 @@ function countsOf(view: RingView, zone?: string): number[] {
   return [instances, withTokens, writable]
 }
 
-/** What dskit calls our errors. */
+/** dskit's error messages, by hearsay error code. */
 const messages: Readonly<Partial<Record<RingError['code'], string>>> = {
   EMPTY_RING: 'empty ring',
   REPLICATION_FACTOR_UNSUPPORTED: 'expanded replication',

@@ -1,4 +1,4 @@
-/** Partition rings of every shape, and instances that own the partitions, or do not exist. */
+/** Generates random partition rings, whose owners may be missing from the instance ring. */
 import {
   InstanceDesc,
   type OwnerDesc,
@@ -22,7 +22,7 @@ export interface RandomPartitions {
 
 const { Active, Pending, Inactive, Deleted } = PartitionState
 
-/** Draws both as of a moment. */
+/** Generates a partition ring and an instance ring as of `nowS`. */
 export function randomPartitions(chance: Chance, nowS: number): RandomPartitions {
   const count = chance.often(0.1) ? 20 + chance.upTo(100) : chance.upTo(12)
   const isCalm = chance.often(0.5)
@@ -53,7 +53,7 @@ export function randomPartitions(chance: Chance, nowS: number): RandomPartitions
   }
 }
 
-/** Few tokens for each, side by side and at both ends of the ring; no two partitions have the same. */
+/** Gives each partition a few unique tokens, which are adjacent or at the ends of the token space. */
 function scatteredTokens(chance: Chance): (id: number) => Uint32Array {
   const taken = new Set<number>()
   return () => {
@@ -64,5 +64,5 @@ function scatteredTokens(chance: Chance): (id: number) => Uint32Array {
   }
 }
 
-/** Seconds ago: often so that it falls near the windows that are asked about. */
+/** Returns a random age in seconds, near the boundaries of the queried look-back windows. */
 export const recently = (chance: Chance): number => chance.pick([10, 20, 30, 40, 50])

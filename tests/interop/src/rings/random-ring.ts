@@ -1,26 +1,26 @@
-/** Rings of every shape: zones, states, silent and read-only members, newcomers, contested tokens, tombstones. */
+/** Generates random rings with zones, all states, unhealthy, read-only and new instances, token conflicts and tombstones. */
 import { InstanceDesc, InstanceState, RingDesc } from '@hearsay/ring'
 import type { Chance } from '../../hostile/chance.ts'
 import type { OracleRingOptions } from '../ring-oracle.ts'
 
-/** A ring, and how it is read. */
+/** A ring and the options for reading it. */
 export interface RandomRing {
   readonly ring: RingDesc
   readonly options: OracleRingOptions
 }
 
 export const HEARTBEAT_TIMEOUT_MS = 3_600_000
-/** Heartbeats are this far from the limit: both sides judge them by a clock that goes on while they work. */
+/** Margin between heartbeat ages and the timeout, because both implementations read a running clock. */
 const MARGIN_S = 600
 
-/** Draws a ring as of a moment. */
+/** Generates a random ring as of `nowS`. */
 export function randomRing(chance: Chance, nowS: number): RandomRing {
   const zones = Array.from({ length: chance.upTo(5) + 1 }, (_, zone) => `zone-${zone}`)
   if (chance.often(0.15)) zones[0] = ''
   const isLarge = chance.often(0.05)
   const count = isLarge ? 40 + chance.upTo(100) : chance.upTo(16)
   const tokensEach = isLarge ? 64 : 1 + chance.upTo(12)
-  // In a small space tokens are contested, and lie side by side.
+  // A small token space produces conflicting and adjacent tokens.
   const space = chance.often(0.3) ? 64 : 2 ** 32
   const calm = chance.often(0.5)
   const entries = Array.from({ length: count }, (_, index): [string, InstanceDesc] => {
@@ -69,5 +69,5 @@ function randomInstance(chance: Chance, { id, zones, tokensEach, space, calm, no
   })
 }
 
-/** Seconds ago: often so that it falls near the windows that are asked about. */
+/** Returns a random age in seconds, near the boundaries of the queried look-back windows. */
 export const recently = (chance: Chance): number => chance.pick([10, 20, 30, 40, 50])

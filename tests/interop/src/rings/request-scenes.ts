@@ -1,6 +1,4 @@
-/**
- * Replicas that answer late, fail, or do not care for being cancelled; asked by dskit and by us, each on virtual time.
- */
+/** Compares how dskit and hearsay call replicas that respond late, fail or ignore cancellation, on virtual time. */
 import { isDeepStrictEqual } from 'node:util'
 import { type CallContext, doBatch, doForReplicas, doUntilQuorum } from '@hearsay/ring'
 import { VirtualSystem } from '../../../../packages/ring/test/virtual-store.ts'
@@ -11,12 +9,12 @@ interface SceneInstance {
   readonly id: string
   readonly zone: string
   readonly afterMs: number
-  /** Empty: it succeeds. */
+  /** The error message, or an empty string if the call succeeds. */
   readonly error: string
   readonly deaf: boolean
 }
 
-/** One scene, in the form of `go/ring-oracle/requests.go`. */
+/** One scenario, in the format of `go/ring-oracle/requests.go`. */
 interface Scene {
   readonly instances: readonly SceneInstance[]
   readonly maxErrors: number
@@ -36,7 +34,7 @@ interface Outcome {
   readonly error: string
 }
 
-/** Plays so many scenes on both sides; those that differ, with what came out. */
+/** Runs `count` scenarios in both implementations, and returns those that differ, with their outcomes. */
 export async function playAlike(oracle: RingOracle, count: number, chance: Chance): Promise<object[]> {
   const different: object[] = []
   for (let done = 0; done < count; done += 200) {
@@ -51,7 +49,7 @@ export async function playAlike(oracle: RingOracle, count: number, chance: Chanc
   return different
 }
 
-/** No two things happen at one moment: each instance has a power of two of its own beyond the full second. */
+/** Generates a scenario without simultaneous events: each instance's delay is whole seconds plus a distinct power of two. */
 function randomScene(chance: Chance): Scene {
   const isBatch = chance.often(0.3)
   const all = !isBatch && chance.often(0.2)
@@ -69,12 +67,11 @@ function randomScene(chance: Chance): Scene {
   const keys = Array.from({ length: 1 + chance.upTo(4) }, replicas).map((some) => (some.length === 0 ? [0] : some))
   return {
     instances,
-    // Where nobody is needed dskit calls somebody all the same, or not, and cancels at once.
-    // And which of several it spares is left to chance.
+    // At least one response is always required. Otherwise dskit may or may not call a random instance before it cancels.
     maxErrors: zoneAware && !isBatch ? 0 : Math.min(chance.upTo(all ? 1 : 3), instances.length - 1),
     maxUnavailableZones: zoneAware ? Math.min(chance.upTo(3), new Set(instances.map(({ zone }) => zone)).size - 1) : 0,
     zoneAware,
-    // Of instances alike dskit asks some at random.
+    // Minimizes requests only with zones, because dskit picks at random among equivalent instances.
     minimize: zoneAware && chance.often(0.7),
     hedgeAfterMs: chance.pick([0, 1000, 2000]),
     cancelAfterMs: chance.often(0.2) ? 1000 * chance.upTo(4) + 777 : 0,
@@ -83,7 +80,7 @@ function randomScene(chance: Chance): Scene {
   }
 }
 
-/** A scene with our own requests. */
+/** Runs a scenario with hearsay's request functions. */
 async function play(scene: Scene): Promise<Outcome> {
   const system = new VirtualSystem()
   const log: string[] = []

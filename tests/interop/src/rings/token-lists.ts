@@ -1,4 +1,4 @@
-/** Lists of tokens that both generators make, of dskit and of ours. */
+/** Compares the token lists from dskit's and hearsay's generators. */
 import { isDeepStrictEqual } from 'node:util'
 import { GoRandom, randomTokens, spreadMinimizingTokens } from '@hearsay/ring'
 import { reduceSeed } from '@hearsay/ring/internal'
@@ -15,10 +15,10 @@ interface TokenList {
   readonly taken: readonly number[]
 }
 
-/** The highest number of an instance at random: both work a list out from the first instance on, which takes long. */
+/** Maximum random instance number. Both generators compute all preceding instances first, which is slow. */
 const HIGHEST_INSTANCE = 120
 
-/** One far up, in the last of eight zones: there tokens cross the top of the ring. */
+/** A high instance number in the last of eight zones, where tokens wrap around the ring. */
 const far: TokenList = {
   generator: 'spread-minimizing',
   seed: '0',
@@ -29,7 +29,7 @@ const far: TokenList = {
   taken: [],
 }
 
-/** Makes so many lists on both sides; those that differ, with what they were to be. */
+/** Generates `count` lists in both implementations, and returns those that differ, with their parameters. */
 export async function generateAlike(oracle: RingOracle, count: number, chance: Chance): Promise<TokenList[]> {
   const different: TokenList[] = []
   for (let done = 0; done < count; done += 50) {
@@ -57,7 +57,7 @@ function randomList(chance: Chance): TokenList {
     ...wanted,
     taken: [],
   }
-  // Some of what it would get is taken.
+  // Marks some of the tokens that would be generated as already in use.
   return { ...list, taken: [...generate(list)].filter(() => chance.often(0.1)) }
 }
 

@@ -11,11 +11,11 @@ export interface KubernetesProxy {
   readonly url: string
   /** Method and path of each request. */
   readonly requests: string[]
-  /** The status of a refusal; `undefined`: the request is passed on. */
+  /** Returns the HTTP status with which to reject a request, or `undefined` to forward it. */
   refuse: (request: string) => number | undefined
-  /** Another path for a request that is passed on. */
+  /** Rewrites the path of a forwarded request. */
   rewrite: (path: string) => string
-  /** As the server does it after some minutes. */
+  /** Closes all watches, as the API server does after some minutes. */
   endWatches(): void
   close(): void
 }

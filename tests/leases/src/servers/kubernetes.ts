@@ -26,20 +26,20 @@ const users = {
   stranger: 'stranger,4',
 }
 
-/** Who asks: `app` has the role of the README, `reader` cannot list and watch, and `stranger` may do nothing. */
+/** A test user. `app` has the role from the README, `reader` cannot list or watch, and `stranger` has no permissions. */
 export type User = keyof typeof users
 
-/** A server of a test. */
+/** A Kubernetes API server for tests. */
 export interface Kubernetes {
   readonly api: ServerProcess
   readonly url: string
-  /** With the certificate of its authority. */
+  /** Path of the server's certificate file, which includes the CA certificate. */
   readonly certificates: string
   configOf(user: User, server?: string): KubeConfig
-  /** For programs that read a file. */
+  /** Returns the path of a kubeconfig file for the user. */
   fileOf(user: User): string
   readonly leases: CoordinationV1Api
-  /** Resolves when it is ready. */
+  /** Starts the API server, and resolves when it is ready. */
   start(): Promise<void>
   stop(): Promise<void>
 }
@@ -63,7 +63,7 @@ export async function startKubernetes(): Promise<Kubernetes> {
       `--bind-address=${HOST}`,
       `--advertise-address=${HOST}`,
       `--secure-port=${port}`,
-      // Makes a certificate here.
+      // The server generates its certificate in this folder.
       `--cert-dir=${folder}`,
       `--token-auth-file=${file('tokens.csv', tokens.join(''))}`,
       '--authorization-mode=RBAC',
@@ -71,7 +71,7 @@ export async function startKubernetes(): Promise<Kubernetes> {
       `--service-account-key-file=${key}`,
       `--service-account-signing-key-file=${key}`,
       '--service-cluster-ip-range=10.0.0.0/24',
-      // It would wait for an account that only a controller makes.
+      // This plugin would wait for a service account that only a controller creates.
       '--disable-admission-plugins=ServiceAccount',
     ],
     port,

@@ -32,7 +32,7 @@ export function poolOf(port: number, options: pg.PoolConfig = {}): pg.Pool {
 const run = promisify(execFile)
 const source = { debian: ['postgresql-15'] }
 
-/** `env` is for the server alone. */
+/** Starts a PostgreSQL server. `env` applies only to the server process. */
 export function startPostgres(
   settings: Readonly<Record<string, string>> = {},
   env: Readonly<Record<string, string>> = {},
@@ -40,11 +40,11 @@ export function startPostgres(
   return startWith('initdb', ['-U', USER, '-A', 'trust', '-E', 'UTF8'], settings, env)
 }
 
-/** A standby that follows the server at this port, without being waited for. */
+/** Starts an asynchronous standby of the server at `primaryPort`. */
 export const startStandby = (primaryPort: number): Promise<ServerProcess> =>
   startWith('pg_basebackup', ['-h', HOST, '-p', `${primaryPort}`, '-U', USER, '-R', '-c', 'fast'])
 
-/** `program` makes the folder of the data. */
+/** Starts a server whose data directory is created by `program`. */
 async function startWith(
   program: string,
   options: readonly string[],
@@ -94,7 +94,7 @@ export async function startPgBouncer(serverPort: number): Promise<ServerProcess>
   return new ServerProcess({ file: server, args, port }).start()
 }
 
-/** Waits until the server takes statements: its port is open a little earlier. */
+/** Waits until the server accepts statements, which is slightly after its port opens. */
 export async function answers(port: number): Promise<void> {
   const pool = poolOf(port, { max: 1 })
   for (;;) {

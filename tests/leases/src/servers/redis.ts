@@ -12,5 +12,5 @@ export async function startRedis(...options: readonly string[]): Promise<ServerP
   return new ServerProcess({ file: redisServer, args, port }).start()
 }
 
-/** A Redis that has just started gives no lease for as long as one lasts. */
+/** Waits one lease duration, for which a freshly started Redis grants no lease. */
 export const untilItGivesLeases = (durationMs: number): Promise<void> => sleep(durationMs + 2000)
