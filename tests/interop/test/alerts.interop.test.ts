@@ -36,14 +36,14 @@ async function alertsAfter(
   expect(cluster.complaints(rules, questions)).toBe('')
 }
 
-it('none while members leave', () =>
+it('no alert fires while members leave gracefully', () =>
   alertsAfter([], async ([, , c, d]) => {
     await cluster.stop(d!)
     await cluster.minutes(2)
     await cluster.stop(c!)
   }))
 
-it('none while one member after the other is replaced, also one that died', () =>
+it('no alert fires while members are replaced one by one, including a crashed one', () =>
   alertsAfter([], async ([, , c, d]) => {
     await cluster.stop(d!)
     await cluster.minutes(2)
@@ -54,17 +54,17 @@ it('none while one member after the other is replaced, also one that died', () =
     await cluster.start('f')
   }))
 
-it('a cluster in two equal halves', () =>
+it('GossipClusterSplit fires when the cluster splits into equal halves', () =>
   alertsAfter(['GossipClusterSplit'], ([a, b, c, d]) => cluster.cut([a!, b!], [c!, d!])))
 
-it('a member that dies, and its instance in a ring', () =>
+it('GossipMembersDead and RingInstancesSilent fire when a ring member crashes', () =>
   alertsAfter(['GossipMembersDead', 'RingInstancesSilent'], async ([a, , , d]) => {
     for (const node of [a!, d!]) await cluster.during(node.ring('workers').join())
     await cluster.minutes(1)
     cluster.kill(d!)
   }))
 
-it('a member to which no packets come', () =>
+it('GossipMemberOverloaded and GossipMembersFlap fire when a member receives no packets', () =>
   alertsAfter(
     // With this profile the other members also suspect it, because they have no connections to probe it on.
     ['GossipMemberOverloaded', 'GossipMembersFlap'],
@@ -74,7 +74,7 @@ it('a member to which no packets come', () =>
     { profile: 'mimir' },
   ))
 
-it('a member that pauses twice a minute', () =>
+it('GossipMembersFlap fires when a member pauses twice a minute', () =>
   alertsAfter(['GossipMembersFlap'], ([a, b, c, d]) => {
     setInterval(() => {
       cluster.cut([a!, b!, c!], [d!])
@@ -89,11 +89,11 @@ it.each<[of: string, stranger: NodeOptions, members: NodeOptions]>([
   ['no key', {}, { encryptionKeys: [key!] }],
   ['a key where members have none', { encryptionKeys: [otherKey!] }, {}],
   ['an address that is not allowed', {}, { allowedCidrs: ['10.0.0.0/30', '10.0.0.4/32'] }],
-])('a stranger with %s', (_of, stranger, members) =>
+])('GossipRefusesPeers fires for a foreign node with %s', (_of, stranger, members) =>
   alertsAfter(['GossipRefusesPeers'], () => cluster.start('stranger', stranger, false), members),
 )
 
-it('a network that takes six seconds, which the members expect', () =>
+it('GossipSlow fires when the network delay is 6 s, within the probe timeout', () =>
   alertsAfter(
     ['GossipSlow'],
     (members) => {
@@ -103,7 +103,7 @@ it('a network that takes six seconds, which the members expect', () =>
     { minutes: 45, propagationDelayTracker: {}, tuning: { probe: { intervalMs: 40_000, timeoutMs: 20_000 } } },
   ))
 
-it('a key that was written with two types on two sides of a cut', () =>
+it('StoresDisagree fires when a key is written with different types on the two sides of a partition', () =>
   alertsAfter(
     ['StoresDisagree'],
     async ([a, b, c, d]) => {

@@ -43,7 +43,7 @@ async function crowdAround(node: HearsayNode): Promise<AsyncDisposable & { reado
   }
 }
 
-describe('news that gossip may have missed', () => {
+describe('direct notifications that supplement gossip', () => {
   it('a suspected Go member that we ping learns of the suspicion and refutes it', async () => {
     const tap = new TappedTransport(udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 }))
     await using go = await MemberlistPeer.start({ name: 'go-1', ...quiet })
@@ -80,7 +80,7 @@ describe('news that gossip may have missed', () => {
     expect(go.events.filter(({ event }) => /leave|conflict/.test(event))).toEqual([])
   })
 
-  it('Go members that list a member after it left are told again that it left', async () => {
+  it('Go members that revive a departed hearsay member receive its leave message again', async () => {
     const times = { ...quiet, ...goProbes(often) }
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using other = await MemberlistPeer.start({ name: 'go-2', ...times })

@@ -79,7 +79,7 @@ describe('the name of a member that left and returns at another address', () => 
     expect(heard.events.map(({ type, member: { name } }) => `${type} ${name}`)).toEqual(['leave go-2', 'join go-2'])
   })
 
-  it('stays at the old address while that answers, without a complaint of Go, and moves afterwards', async () => {
+  it('keeps the old address while that responds, without warnings from Go, and then moves', async () => {
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using leaver = await MemberlistPeer.start({ name: 'go-2', ...times })
     await using node = await ourNode('ts-1', { ...common, join: [go.address] })
@@ -109,7 +109,7 @@ describe('the name of a member that left and returns at another address', () => 
     expect(heard.events.filter(({ type }) => /suspect|fail/.test(type))).toEqual([])
   })
 
-  it('stays when the report that it left was false: the owner refutes it', async () => {
+  it('keeps its address when the leave message was forged and the owner refutes it', async () => {
     const tap = tapped()
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using owner = await MemberlistPeer.start({ name: 'go-2', ...times })

@@ -36,7 +36,7 @@ it('a crashed member that restarts at another address is accepted there within s
   expect(peers.flatMap((peer) => peer.doubts().filter((line) => !line.includes('ts-1')))).toEqual([])
 })
 
-it('a member that uses the name of a running one is refused and told so', async () => {
+it('a member that uses the name of a running member is rejected and emits a conflict event', async () => {
   await using cluster = await goMembers()
   const { peers } = cluster
   const join = [peers[0]!.address]

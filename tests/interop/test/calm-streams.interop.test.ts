@@ -38,7 +38,7 @@ class OvertakingTransport extends TappedTransport {
   }
 }
 
-it('a stream that we open for an answer that then comes by packet causes no warning in Go', async () => {
+it('Go logs no warning when its UDP ack arrives while we are opening a fallback stream', async () => {
   const label = 'prod'
   await using go = await MemberlistPeer.start({ name: 'go-1', label })
   const transport = new OvertakingTransport(udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 }))

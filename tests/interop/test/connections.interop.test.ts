@@ -23,7 +23,7 @@ async function ask(member: Memberlist, name: string): Promise<void> {
   expect(await member.connect(name, hello)).toBeUndefined()
 }
 
-describe('a Go member that is asked for a connection answers with an ordinary ack, and stays calm', () => {
+describe('a Go member answers a connection request with an ordinary ack, and logs no warning', () => {
   const key = new Uint8Array(32).fill(7)
   it.each([
     ['v0.7.0', 'without keys', {}, {}],

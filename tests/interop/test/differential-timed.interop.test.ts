@@ -34,9 +34,9 @@ for (const kind of Object.keys(kinds))
     expect(campaign.instants).toBeGreaterThanOrEqual(SCRIPTS_OF_A_KIND)
   })
 
-describe('the comparison finds a difference', () => {
+describe('the timed comparison detects altered timing', () => {
   // Halving all durations makes events too early, and doubling them makes events too late.
-  test.each(Object.keys(kinds))('in %s', async (kind) => {
+  test.each(Object.keys(kinds))('in scripts of the kind %s', async (kind) => {
     const missed = new Set(scripts(kind).flatMap(({ watches }) => watches.map(({ what }) => what)))
     for (const script of scripts(kind))
       for (const factor of [0.5, 2]) {

@@ -350,7 +350,7 @@ describe.concurrent('hearsay doctor', () => {
   })
 
   // Only the configuration is read, so that a regression cannot contact a Consul on this machine.
-  test("ignores the default Consul that Loki's page lists for blocks that nobody configured", async ({ expect }) => {
+  test("ignores the default Consul that Loki's page lists for unconfigured blocks", async ({ expect }) => {
     const unused = { kvstore: { store: 'consul', consul: { host: 'localhost:8500' } } }
     const written = { ...named('Loki, Helm').page, common: { ring: unused } }
     const memberlist = { gossip_nodes: 3, leave_timeout: '20s', message_history_buffer_bytes: 0 }

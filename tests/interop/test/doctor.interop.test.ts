@@ -145,7 +145,7 @@ describe.concurrent('hearsay doctor', () => {
     expect(await ask()).toMatchObject({ ...healthy, members: { length: 3 } })
   })
 
-  test('tells a crash, and its command removes the instance from every member', async (context) => {
+  test('reports a crash, and the suggested command removes the instance from every member', async (context) => {
     const { expect } = context
     const peers = await cluster(context, ['ingester-0', 'ingester-1', 'ingester-2'])
     await runIngesters(peers)
@@ -175,7 +175,7 @@ describe.concurrent('hearsay doctor', () => {
     expect((await hearsay(...argv)).status).toBe(3)
   })
 
-  test('tells a member that only this machine misses, and does not offer to forget its instance', async (context) => {
+  test('reports a member that is unreachable only from this machine, and does not suggest forgetting its instance', async (context) => {
     const { expect } = context
     const go = await start(context, 'go-1')
     await register(go, { 'go-1': stale }, 'collectors/compactor')
@@ -188,7 +188,7 @@ describe.concurrent('hearsay doctor', () => {
     expect((await hearsay('forget', 'collectors/compactor', 'go-1', node.address)).status).toBe(4)
   })
 
-  test('says whether a live member stands behind an unhealthy instance, and forget respects that', async (context) => {
+  test('reports whether an unhealthy instance belongs to a live member, and forget respects that', async (context) => {
     const { expect } = context
     const go = await start(context, 'stuck-0123abcd')
     await register(
@@ -262,7 +262,7 @@ describe.concurrent('hearsay doctor', () => {
     for (const peer of [near, far]) expect(await peer.metric('cluster_members_count')).toBe(1)
   })
 
-  test('tells a member that restarted without joining from one that is down', async (context) => {
+  test('distinguishes a member that restarted without joining from one that is down', async (context) => {
     const { expect } = context
     const [first, second] = await cluster(context, ['go-1', 'go-2-aaaaaaaa'], {
       'pullpush-interval': '0s',
@@ -276,7 +276,7 @@ describe.concurrent('hearsay doctor', () => {
     expect((await doctor(first.address)).codes).toEqual(['CLUSTER_PARTITIONED'])
   })
 
-  test('finds nothing among Serf agents, whose state is no store', async (context) => {
+  test('reports nothing for Serf agents, whose state is not a KV store', async (context) => {
     const { expect } = context
     await using agent = await SerfAgent.start('serf-1')
     await agent.event('deploy', 'v1')

@@ -25,8 +25,8 @@ async function familiesOf(node: HearsayNode): Promise<Map<string, MetricFamily>>
   )
 }
 
-describe('everything that dskit has is here:', () => {
-  it('its metrics, by name', async () => {
+describe("hearsay supports all of dskit's", () => {
+  it('metrics, under the same names', async () => {
     let last: unknown
     const zone = { 'zone-aware-routing.enabled': true, 'zone-aware-routing.instance-availability-zone': 'a' }
     const beacons = { 'propagation-delay-tracker.enabled': true, 'propagation-delay-tracker.beacon-interval': '300ms' }
@@ -58,7 +58,7 @@ describe('everything that dskit has is here:', () => {
     )
   })
 
-  it('its flags, with its defaults under the profile mimir', () => {
+  it('flags, with the same defaults under the mimir profile', () => {
     const request = parseConfig(['-profile=mimir'])
     if (request.kind !== 'run') throw new Error(JSON.stringify(request))
     const ours: Readonly<Record<string, unknown>> = request.config.values
@@ -81,7 +81,7 @@ describe('everything that dskit has is here:', () => {
     ])
   })
 
-  it('the keys of its block in a configuration file, each of which sets a flag', () => {
+  it('configuration file keys, each of which sets a flag', () => {
     const keys = DskitPeer.yamlKeys()
     expect(keys.length).toBeGreaterThan(50)
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-keys-'))

@@ -94,7 +94,7 @@ describe('a cluster of dskit and our members', () => {
     expect(go.complaints()).toEqual([])
   })
 
-  it('has one value in the end when both sides change it at once', async () => {
+  it('converges when both sides change a value concurrently', async () => {
     await using go = await DskitPeer.start('go-1', { 'pullpush-interval': '1s' })
     await using node = await ourNode('ts-1', ours({ join: [go.address], tuning: { pushPull: { intervalMs: 1000 } } }))
     await waitFor('dskit counts two', async () => (await go.metric('cluster_members_count')) === 2)

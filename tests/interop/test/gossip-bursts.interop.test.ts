@@ -29,7 +29,7 @@ async function pair(version: 'v0.7.0' | 'v0.5.0', gossipBursts: boolean) {
 }
 
 it.each(['v0.7.0', 'v0.5.0'] as const)(
-  'a burst reaches a member of %s long before one packet in each round does',
+  'a burst reaches a memberlist %s member much sooner than with one packet per gossip round',
   async (version) => {
     await using bursts = await pair(version, true)
     await using single = await pair(version, false)

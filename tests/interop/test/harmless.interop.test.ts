@@ -45,7 +45,7 @@ function storedEntry(field: number, name: string, integers: Readonly<Record<numb
 }
 
 describe.each(['etcd', 'consul'] as const)('a ring in %s', (name) => {
-  it("loses hearsay's own silent instances, and those of dskit only on request; each removal is logged", async () => {
+  it("removes hearsay's own stale instances, removes dskit's only on request, and logs each removal", async () => {
     await using server = await ringServers[name]()
     const flags = [`-ingester.ring.store=${name}`, ...server.flags]
     await using go = await StorePeer.start(flags)
@@ -241,18 +241,21 @@ describe("hearsayd with a server's file that fixes the member name", () => {
   it.each([
     ['loki-1', 'node_name: loki-1'],
     [hostname(), ''],
-  ])('takes another name than the server %s before it announces itself, and says so', async (name, nameLine) => {
-    await using server = await DskitPeer.start(name)
-    await using seed = await DskitPeer.start('loki-2')
-    await server.join(seed.address)
-    const daemon = await startWith(seed.address, nameLine)
-    expect(daemon.node.name).toMatch(/^hearsay-/)
-    expect(daemon.log()).toContain('HEARSAY_NAME_REPLACED')
-    for (const go of [server, seed])
-      await waitFor('three members', async () => (await go.metric('memberlist_client_cluster_members_count')) === 3)
-    expect([...server.complaints(), ...seed.complaints()]).toEqual([])
-    await daemon.stop()
-  })
+  ])(
+    'picks a different name from the server %s before it announces itself, and logs the change',
+    async (name, nameLine) => {
+      await using server = await DskitPeer.start(name)
+      await using seed = await DskitPeer.start('loki-2')
+      await server.join(seed.address)
+      const daemon = await startWith(seed.address, nameLine)
+      expect(daemon.node.name).toMatch(/^hearsay-/)
+      expect(daemon.log()).toContain('HEARSAY_NAME_REPLACED')
+      for (const go of [server, seed])
+        await waitFor('three members', async () => (await go.metric('memberlist_client_cluster_members_count')) === 3)
+      expect([...server.complaints(), ...seed.complaints()]).toEqual([])
+      await daemon.stop()
+    },
+  )
 
   it('keeps a name that no member has, unless no seed can confirm that', async () => {
     await using seed = await DskitPeer.start('loki-2')

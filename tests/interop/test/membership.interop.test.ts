@@ -103,7 +103,7 @@ describe.concurrent.each(ways)('a cluster with memberlist v0.7.0, $title', ({ co
     expect(go.events.filter(({ line }) => line?.includes('ts-2') && /suspect|Suspect|failed/.test(line))).toEqual([])
   })
 
-  it('finds a killed Go process dead', async () => {
+  it('declares a killed Go process dead', async () => {
     await using go = await MemberlistPeer.start({ name: 'go-1', ...theirs })
     await using victim = await MemberlistPeer.start({ name: 'go-2', ...theirs })
     await using node = await ourNode('ts-1', { ...ours, join: [go.address, victim.address] })
@@ -117,7 +117,7 @@ describe.concurrent.each(ways)('a cluster with memberlist v0.7.0, $title', ({ co
     expect(statusOf(node, 'go-1')).toBe('alive')
   })
 
-  it('finds our node dead, in Go, when it stops without leaving', async () => {
+  it('has Go declare our node dead when it stops without leaving', async () => {
     await using go = await MemberlistPeer.start({ name: 'go-1', ...theirs })
     await using node = await ourNode('ts-1', { ...ours, join: [go.address] })
     const victim = await ourNode('ts-2', { ...ours, join: [go.address] })

@@ -62,7 +62,7 @@ describe.each<MemberlistVersion>(['v0.5.0', 'v0.7.0'])('members of memberlist %s
   })
 })
 
-it('hearsay observe names a wrong label, and the asked member logs an error', async () => {
+it('hearsay observe reports a label mismatch, and the queried member logs an error', async () => {
   await using go = await MemberlistPeer.start({ name: 'go-1', label: 'prod' })
   await expect(hearsay('observe', go.address)).rejects.toThrow(
     /status 1: .* closed the connection without replying; it may use a different cluster label/,
@@ -78,7 +78,7 @@ afterAll(() => {
 })
 
 describe('hearsay observe in a dskit cluster', () => {
-  it('finds out the transport and shows the ring as dskit does', async () => {
+  it('detects the transport and shows the ring as dskit does', async () => {
     await using first = await DskitPeer.start('go-1')
     await using second = await DskitPeer.start('go-2')
     await second.join(first.address)

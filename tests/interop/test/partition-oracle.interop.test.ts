@@ -11,7 +11,7 @@ const oracle = startedOracle()
 
 describe('a ring of partitions', () => {
   it(
-    'has the owners of keys, shards, token ranges and replicas of dskit',
+    'matches dskit in key owners, shards, token ranges and replicas',
     async () => {
       const { equal, differences } = await askAboutPartitions(oracle(), casesTimes(1 / 4), firstSeed)
       console.log(`${equal} answers about random partition rings are those of dskit`)
@@ -33,7 +33,7 @@ describe('a ring of partitions', () => {
 
 describe('tokens', () => {
   it(
-    'are those of dskit, drawn for a seed or spread for an instance and its zone',
+    "match dskit's, whether seeded random or spread by instance and zone",
     async () => {
       const lists = casesTimes(1 / 100)
       expect(await generateAlike(oracle(), lists, new Chance(firstSeed))).toEqual([])

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { requirePrograms } from '../src/debian-packages.ts'
 
-it('the configuration of the manual is valid, and finds the alerts', () => {
+it('the Prometheus configuration in the manual is valid, and loads the alert rules', () => {
   requirePrograms('the check of a configuration', { promtool: 'prometheus' })
   const docs = join(import.meta.dirname, '..', '..', '..', 'docs')
   const [, config = ''] = /```yaml\n([\s\S]*?)```/.exec(readFileSync(join(docs, 'troubleshooting.md'), 'utf8'))!

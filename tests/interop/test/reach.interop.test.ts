@@ -146,7 +146,7 @@ describe.concurrent('between two members whose packets are lost', () => {
     expect(go.logged(/Suspect ts-1|Marking ts-1/)).toEqual([])
   })
 
-  it('each finds the other dead when pings by stream are off', async () => {
+  it('each declares the other dead when stream pings are off', async () => {
     const tap = tapped()
     const slowExchange = { pushPullIntervalMs: 600_000 }
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times, ...slowExchange, disableTcpPings: true })
@@ -165,7 +165,7 @@ describe.concurrent('between two members whose packets are lost', () => {
   it.each([
     ['Go', true],
     ['ours', false],
-  ] as const)('a third member, %s, answers for both when pings by stream are off', async (_, thirdIsGo) => {
+  ] as const)('a third member, %s, relays indirect pings for both when stream pings are off', async (_, thirdIsGo) => {
     const tap = tapped()
     const noFallback = { ...common, tuning: { ...tuning, probe: { ...tuning.probe, streamFallback: false } } }
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times, disableTcpPings: true })

@@ -86,8 +86,8 @@ async function messages([old, first, second, recent]: Ours, go: string): Promise
   }
 }
 
-describe("a cluster of Go members, nodes of two releases and two of today's", () => {
-  it("over memberlist's transport, with a label, while the key is replaced", async () => {
+describe('a cluster of Go members, nodes of two releases and two current nodes', () => {
+  it("works over memberlist's transport with a label, during a key rotation", async () => {
     const theirs = { label: 'prod', secretKeys: [oldKey] }
     await using go1 = await MemberlistPeer.start({ name: 'go-1', ...theirs })
     await using go2 = await MemberlistPeer.start({ name: 'go-2', ...theirs })
@@ -129,7 +129,7 @@ describe("a cluster of Go members, nodes of two releases and two of today's", ()
     expect(doubts(ours.all)).toEqual([])
   })
 
-  it("over dskit's transport, with a label, TLS and a ring", async () => {
+  it("works over dskit's transport with a label, TLS and a ring", async () => {
     const flags: DskitFlags = {
       ...certificate.flags,
       'cluster-label': 'prod',
@@ -160,7 +160,7 @@ describe("a cluster of Go members, nodes of two releases and two of today's", ()
     for (const go of [go1, go2]) await waitFor('Go has all', async () => (await countIn(go, 'many')) === MANY, repair)
   })
 
-  it('in which members are replaced by others of their name and address, and what was known of them is forgotten', async () => {
+  it('discards what it knew about a member when another version takes over its name and address', async () => {
     // Probes are effectively off, so that no member is declared dead before its replacement starts.
     const tuning = { probe: { intervalMs: 600_000 } }
     const options = { profile: 'mimir', allowForeignCodecs: true, tuning } as const

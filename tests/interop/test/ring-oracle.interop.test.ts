@@ -9,7 +9,7 @@ const oracle = startedOracle()
 
 describe('a ring of instances', () => {
   it(
-    'has the replicas, replication sets, subrings, shards, token ranges and counts of dskit',
+    'matches dskit in replicas, replication sets, subrings, shards, token ranges and counts',
     async () => {
       const { equal, declined, rings, differences } = await askAboutRings(oracle(), casesTimes(1), firstSeed)
       console.log(`${equal} answers about ${rings} random rings are those of dskit; ${declined} more it does not give`)

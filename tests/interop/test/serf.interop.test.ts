@@ -96,7 +96,7 @@ describe('a member among Serf agents', () => {
     expect(await agent.member('ours')).toBeUndefined()
   })
 
-  it('refuses to send messages that agents would take for their own', async () => {
+  it('refuses to send messages that agents would mistake for Serf messages', async () => {
     await using node = await ourNode('ours', options([]))
     expect(() => node.broadcast(encodeText('hello'))).toThrow(/members would parse them as their own protocol/)
   })

@@ -179,28 +179,31 @@ describe.concurrent.each(etcdVersions)('etcd %s', (version) => {
     await expect.poll(() => log.slice(3)).toEqual(['snapshot []'])
   })
 
-  it.for(['silent', 'closed'] as const)('repeats a write on a %s connection only if it may', async (how, context) => {
-    const { expect } = context
-    const { server, network, open, etcd3 } = await setUp(version, context)
-    const [careful, repeating] = [open(), open()]
-    for (const client of [careful, repeating]) await client.range({ key: 'k' })
-    network.cut()
-    const outcomes = Promise.allSettled([
-      careful.put('once', 'v', { timeoutMs: 3000 }),
-      repeating.put('repeated', 'v', { repeatable: true }),
-    ])
-    // A round trip, during which both writes are sent.
-    await metricOf(server, 'etcd_server_has_leader')
-    if (how === 'closed') {
-      network.fail('closed')
-      network.heal()
-    }
-    expect(await outcomes).toMatchObject([{ reason: { code: 'OUTCOME_UNKNOWN' } }, { status: 'fulfilled' }])
-    await careful.put('next', 'v')
-    expect(await etcd3.getAll().keys()).toEqual(['next', 'repeated'])
-  })
+  it.for(['silent', 'closed'] as const)(
+    'retries a write on a %s connection only if retries are allowed',
+    async (how, context) => {
+      const { expect } = context
+      const { server, network, open, etcd3 } = await setUp(version, context)
+      const [careful, repeating] = [open(), open()]
+      for (const client of [careful, repeating]) await client.range({ key: 'k' })
+      network.cut()
+      const outcomes = Promise.allSettled([
+        careful.put('once', 'v', { timeoutMs: 3000 }),
+        repeating.put('repeated', 'v', { repeatable: true }),
+      ])
+      // A round trip, during which both writes are sent.
+      await metricOf(server, 'etcd_server_has_leader')
+      if (how === 'closed') {
+        network.fail('closed')
+        network.heal()
+      }
+      expect(await outcomes).toMatchObject([{ reason: { code: 'OUTCOME_UNKNOWN' } }, { status: 'fulfilled' }])
+      await careful.put('next', 'v')
+      expect(await etcd3.getAll().keys()).toEqual(['next', 'repeated'])
+    },
+  )
 
-  it('fails over although each call is given up early', async (context) => {
+  it('fails over even if each call is aborted early', async (context) => {
     const { expect } = context
     const { server, network, open } = await setUp(version, context)
     const second = await startNetwork(server.port)
@@ -216,7 +219,7 @@ describe.concurrent.each(etcdVersions)('etcd %s', (version) => {
     await expect.poll(read).toMatchObject({ entries: [] })
   })
 
-  it('does not doubt a distant member on every call', async (context) => {
+  it('does not treat a high-latency member as suspect on every call', async (context) => {
     const { expect } = context
     const { server, open } = await setUp(version, context)
     let connections = 0
@@ -251,7 +254,7 @@ describe.concurrent.each(etcdVersions)('etcd %s', (version) => {
     expect(versions).toEqual(Array.from({ length: 20 }, (_, index) => index + 1))
   })
 
-  it('gives each refusal a code', async (context) => {
+  it('reports each kind of rejection with an error code', async (context) => {
     const { expect } = context
     const { client, open } = await setUp(version, context)
     const full = await setUp(version, context, { 'quota-backend-bytes': 500_000 })

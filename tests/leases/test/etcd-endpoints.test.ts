@@ -94,7 +94,7 @@ describe('with any version', async () => {
     expect(await revision()).toBe(before + 2)
   })
 
-  it('lets a script end by itself, but not while it waits for a lease', async () => {
+  it('lets a script exit on its own, but not while it waits for a lease', async () => {
     const outfile = join(temporaryFolder(), 'script.mjs')
     const contents = `
       import { createLeases, etcdLeases } from '@hearsay/lease'
@@ -119,7 +119,7 @@ describe('with any version', async () => {
     })
   })
 
-  it('costs little while many wait, and hands a lease over at once', async () => {
+  it('sends few requests while many members wait, and hands over a released lease immediately', async () => {
     const count = async () => {
       const metrics = await (await fetch(`${endpoints[0]}/metrics`)).text()
       const counters = metrics.matchAll(/^grpc_server_msg_received_total\{.*\} (\d+)$/gm)

@@ -31,7 +31,7 @@ describe.concurrent('a store of leases', () => {
   for (const { name, run } of leaseStoreTests({ open: () => etcdLeases(client) })) it(name, run)
 })
 
-it('works as the README shows', async () => {
+it('the README sample for etcd3 runs', async () => {
   process.env.ETCD_HOSTS = hosts
   const { revision } = (await client.kv.range({ key: Buffer.from('x') })).header
   class Client extends Etcd3 {
@@ -44,7 +44,7 @@ it('works as the README shows', async () => {
   expect(Number((await client.kv.range({ key: Buffer.from('x') })).header.revision)).toBeGreaterThan(Number(revision))
 })
 
-it('costs little while many wait, and hands a lease over at once', async () => {
+it('sends few requests while many members wait, and hands over a released lease immediately', async () => {
   const count = async () => {
     const metrics = await (await fetch(`${hosts}/metrics`)).text()
     const counters = metrics.matchAll(/^grpc_server_msg_received_total\{.*\} (\d+)$/gm)
@@ -75,7 +75,7 @@ const noting = (calls: string[], loses: (call: string) => boolean = () => false)
   return etcdLeases({ prefix, watchClient, kv: noted(kv), leaseClient: noted(leaseClient) })
 }
 
-it('needs one request to give a lease back, and two for the next holder', async () => {
+it('needs one request to release a lease, and two for the next holder to acquire it', async () => {
   const calls: string[] = []
   const [one, two] = [1, 2].map(() => createLeases({ store: noting(calls), durationMs: 60_000 }))
   const held = await one!.hold('counted')
@@ -88,7 +88,7 @@ it('needs one request to give a lease back, and two for the next holder', async 
   await two!.close()
 })
 
-it('renews a lease that it has got by a request whose answer was lost', async () => {
+it('renews the lease when an acquisition is retried after its response was lost', async () => {
   const losing = new Set<string>()
   const store = noting([], (call) => losing.delete(call))
   const asked = { ...request, lease: 'lost', durationMs: 60_000 }
@@ -104,7 +104,7 @@ it('renews a lease that it has got by a request whose answer was lost', async ()
   expect((await etcdLeases(client).read(asked)).holder).toBeUndefined()
 })
 
-it('leaves no lease of etcd behind when it is refused', async () => {
+it('leaks no etcd lease when an acquisition is refused', async () => {
   const store = etcdLeases(client)
   const before = (await client.leaseClient.leaseLeases()).leases.length
   const holders = Array.from({ length: 20 }, (_, index) => `h${index}`)
@@ -115,7 +115,7 @@ it('leaves no lease of etcd behind when it is refused', async () => {
   expect((await client.leaseClient.leaseLeases()).leases).toHaveLength(before)
 })
 
-it('tells the former holder that its key was deleted, and that another one has the lease', async () => {
+it('reports the new holder to a former holder whose key was deleted', async () => {
   const store = etcdLeases(client)
   const { fence } = await store.acquire({ ...request, lease: 'deleted' })
   await client.delete().key('hearsay/leases/deleted')
@@ -124,7 +124,7 @@ it('tells the former holder that its key was deleted, and that another one has t
   expect(await store.renew({ ...request, lease: 'deleted', fence })).toMatchObject({ holder: 'b', fence: next.fence })
 })
 
-it('says what to do about a key that holds something else', async () => {
+it('rejects with advice when the key holds something other than a lease', async () => {
   const store = etcdLeases(client)
   await client.put('hearsay/leases/text').value('x')
   await client.put('hearsay/leases/json').value('{"holder":"a","seconds":10}')
@@ -135,7 +135,7 @@ it('says what to do about a key that holds something else', async () => {
     })
 })
 
-it('says what to do about a client that was closed, and about a password that etcd does not ask for', async () => {
+it('rejects with advice when the client is closed, or has a password while authentication is disabled', async () => {
   const closed = new Etcd3({ hosts })
   closed.close()
   for (const [client, advice] of [
@@ -148,7 +148,7 @@ it('says what to do about a client that was closed, and about a password that et
     })
 })
 
-it('swaps a record for one of many, and keeps it apart from every lease', async () => {
+it('lets one of many concurrent record swaps win, and stores records separately from leases', async () => {
   const store = etcdLeases(client, { prefix: 'recorded/' })
   const asked = { ...request, lease: 'job' }
   expect(await store.readRecord!(asked)).toBeUndefined()
@@ -180,7 +180,7 @@ it('keeps namespaces and prefixes apart', async () => {
   )
 })
 
-it('keeps a lease while etcd restarts, and hears of changes afterwards', async () => {
+it('keeps a lease across an etcd restart, and receives change events afterwards', async () => {
   const [one, two] = [open(), open()].map((client) =>
     createLeases({ store: etcdLeases(client), durationMs: 20_000, logger: false }),
   )
@@ -210,7 +210,7 @@ it('keeps a lease while etcd restarts, and hears of changes afterwards', async (
   await Promise.all([one!.close(), two!.close()])
 })
 
-it('may be away for a second if the client asks it again at once, and otherwise says how that is set', async () => {
+it('keeps a lease through a 1 s outage if the client retries immediately, and otherwise suggests faultHandling', async () => {
   const [first, second] = [{ faultHandling: { host: () => cockatiel.noop } }, {}].map((options) =>
     createLeases({ store: etcdLeases(open(options)), durationMs: 4000, logger: false }),
   )
@@ -227,7 +227,7 @@ it('may be away for a second if the client asks it again at once, and otherwise 
   expect(isHeld).toBe(true)
 })
 
-it('is waited for when it is away', async () => {
+it('waits for an unreachable etcd, and rejects with STORE_UNREACHABLE after waitMs', async () => {
   const lone = createLeases({ store: etcdLeases(open()), durationMs: 1000, logger: false })
   server.signal('SIGSTOP')
   await expect(lone.hold('away', { waitMs: 300 })).rejects.toMatchObject({ code: 'STORE_UNREACHABLE' })
@@ -240,7 +240,7 @@ it('is waited for when it is away', async () => {
   await lone.close()
 })
 
-it('needs a user that may read and write its keys, and says so', async () => {
+it('works for a user with read and write permission on its keys, and rejects others with STORE_UNUSABLE', async () => {
   const reader = client.role('reader')
   await reader.create()
   await reader.grant({ permission: 'Read', range: client.range({ prefix: 'hearsay/leases/' }) })

@@ -194,7 +194,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       expect(await two.run(`loop-${how}`, () => signal?.aborted, { waitMs: 3 * durationMs })).toBe(true)
     })
 
-    it('watch() stops naming a killed holder although nobody waits', async (test) => {
+    it('watch() stops reporting a killed holder even if no process is waiting', async (test) => {
       const { expect } = test
       const victim = await startProcess()
       test.onTestFinished(victim.kill)

@@ -46,7 +46,9 @@ describeStores.each(kinds)('%s', (kind) => {
   })
   afterAll(() => backend.stop())
 
-  it('has one holder at a time, and soon the next one', { timeout: 900_000 }, async () => {
+  it('has one holder at a time under every fault, and hands the lease over promptly', {
+    timeout: 900_000,
+  }, async () => {
     const targetOf = (port: number): Target => ({ kind, host: HOST, port, durationMs, ...backend.targetOf(port) })
     const contest = new Contest(backend.port, targetOf)
     const all: FaultTimes[] = []
@@ -69,7 +71,7 @@ describeStores.each(kinds)('%s', (kind) => {
   })
 })
 
-describe('the log', () => {
+describe('the holder log check', () => {
   const entry = (member: number, kind: LogEntry['kind'], fence: number, at: number, isHeld = true): LogEntry => ({
     member,
     kind,
@@ -79,7 +81,7 @@ describe('the log', () => {
     isAccepted: true,
   })
 
-  it('shows two holders at once, and fences that do not grow', () => {
+  it('detects overlapping holders and non-increasing fences', () => {
     const log = [entry(1, 'begin', 1, 0), entry(1, 'write', 1, 10), entry(2, 'begin', 2, 20)]
     expect(problemsOf([...log, entry(1, 'write', 1, 30, false)])).toEqual([])
     expect(problemsOf([...log, entry(1, 'write', 1, 30)])).toHaveLength(1)

@@ -39,7 +39,7 @@ afterEach(async () => {
 })
 afterAll(() => server?.stop())
 
-it('takes turns with a Go program', async () => {
+it('alternates holding a lease with a Go program, without overlap', async () => {
   const go = compete('turns', { turn: '50ms' })
   const ours = member()
   const fences: number[] = []
@@ -58,7 +58,7 @@ it('takes turns with a Go program', async () => {
   expect(fences).toEqual([...new Set(fences)].sort((a, b) => a - b))
 })
 
-it('follows a Go program that ends, and is followed by one, within a second', async () => {
+it('takes over a released lease from a Go holder within a second, and vice versa', async () => {
   const first = compete('clean', { identity: 'first' })
   await until(() => first.lines.includes('leading'))
   const next = member().hold('clean')
@@ -76,7 +76,7 @@ it('follows a Go program that ends, and is followed by one, within a second', as
   expect(spec).toMatchObject({ holderIdentity: 'second', leaseTransitions: 2 })
 })
 
-it('follows a Go program that was killed, and is followed by one, when the time has run out', async () => {
+it('takes over an expired lease from a killed Go holder, and vice versa', async () => {
   const first = compete('killed', { identity: 'first' })
   await until(() => first.lines.includes('leading'))
   // This store can be disconnected on demand, to simulate a crash or a network failure.

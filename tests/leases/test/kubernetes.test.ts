@@ -38,15 +38,15 @@ describe.concurrent('a store of leases', () => {
   for (const { name, run } of leaseStoreTests({ open })) it(name, run)
 })
 
-it('works as the README shows', async () => {
+it('the README sample for Kubernetes runs', async () => {
   process.env.KUBECONFIG = server.fileOf('app')
   await runSample('Kubernetes', { '@hearsay/lease': lease, '@kubernetes/client-node': client })
   const { spec } = await server.leases.readNamespacedLease(inDefault('nightly-report'))
   expect(spec).toMatchObject({ holderIdentity: '', leaseTransitions: 0 })
 })
 
-describe('what is wrong', () => {
-  it('is said of names, options and the client', () => {
+describe('error handling of the Kubernetes store', () => {
+  it('rejects invalid lease names, namespaces and clients', () => {
     const { problemOf } = open()
     for (const name of ['a', '0', 'nightly-report.v2', 'a'.repeat(200)]) expect(problemOf!(name), name).toBeUndefined()
     for (const name of ['Nightly', 'a_b', '-a', 'a.', 'a..b', 'a/../b', 'é', ' a', 'a\n'])
@@ -57,7 +57,7 @@ describe('what is wrong', () => {
       expect(() => kubernetesLeases(server.configOf('app'), { namespace })).toThrow('namespace must be')
   })
 
-  it('is said with the missing rule when a permission is missing', async () => {
+  it('names the required rule when a permission is missing', async () => {
     const unusable = {
       code: 'STORE_UNUSABLE',
       message: expect.stringMatching(/Role in the namespace default.*"watch"/),
@@ -68,7 +68,7 @@ describe('what is wrong', () => {
     await expect(reader.watch!('read-only', () => {}, signal)).rejects.toMatchObject(unusable)
   })
 
-  it('is said when the namespace does not exist', async () => {
+  it('reports a namespace that does not exist', async () => {
     const store = kubernetesLeases(server.configOf('admin'), { namespace: 'nowhere' })
     await expect(store.acquire(ask('nightly', 'a'))).rejects.toMatchObject({
       code: 'STORE_UNUSABLE',
@@ -76,7 +76,7 @@ describe('what is wrong', () => {
     })
   })
 
-  it('is said of a KubeConfig that is empty, or lacks the certificate or a valid token', async () => {
+  it('reports a KubeConfig that is empty, or lacks the CA certificate or a valid token', async () => {
     const configOf = (user: object, cluster: object) => {
       const config = new client.KubeConfig()
       const all = { name: 'test', server: server.url, skipTLSVerify: false, ...cluster }
@@ -95,7 +95,7 @@ describe('what is wrong', () => {
     }
   })
 
-  it('is said when no server is there, and a request ends with its signal', async () => {
+  it('reports an unreachable server, and aborts a request when its signal fires', async () => {
     const away = createLeases({ store: open('app', `https://${HOST}:${await freePort()}`), logger: false })
     const error = { code: 'STORE_UNREACHABLE', message: expect.stringContaining('ECONNREFUSED') }
     await expect(away.run('nightly', () => {}, { waitMs: 300 })).rejects.toMatchObject(error)
@@ -107,7 +107,7 @@ describe('what is wrong', () => {
     silent.close()
   })
 
-  it('is tried again while a server that has just started refuses everybody', async () => {
+  it('treats a 403 as transient while the server is still starting', async () => {
     const store = open('app', proxy.url)
     proxy.refuse = (request) => (request.endsWith('/readyz') ? 500 : 403)
     await expect(store.acquire(ask('starting', 'a'))).rejects.not.toHaveProperty('code')
@@ -119,7 +119,7 @@ describe('what is wrong', () => {
   })
 })
 
-it('has a greater fence after a lease was deleted, which ends it', async () => {
+it('deleting the Lease object ends the lease, and the next holder gets a greater fence', async () => {
   const [one, two] = [open(), open()]
   const first = await one.acquire(ask('deleted', 'a'))
   await two.read({ lease: 'deleted', signal })
@@ -132,7 +132,7 @@ it('has a greater fence after a lease was deleted, which ends it', async () => {
   expect((await two.read({ lease: 'deleted', signal })).fence).toBe(again.fence)
 })
 
-it('gives a job that does not wait the lease of a process that died before it began', async () => {
+it('a job with waitMs 0 acquires the expired lease of a process that died earlier', async () => {
   await open().acquire(ask('orphaned', 'dead', 1000))
   const job = () => createLeases({ store: open() }).run('orphaned', () => 'done', { waitMs: 0 })
   await expect(job()).rejects.toMatchObject({ code: 'HELD' })
@@ -140,7 +140,7 @@ it('gives a job that does not wait the lease of a process that died before it be
   expect(await job()).toBe('done')
 })
 
-it('keeps the fence through renewals, and what others have written', async () => {
+it('renewals preserve the fence, and labels that other clients added', async () => {
   const store = open()
   const { fence } = await store.acquire(ask('annotated', 'a'))
   const object = await server.leases.readNamespacedLease(inDefault('annotated'))
@@ -180,7 +180,7 @@ describe('the removal of unused names', () => {
     await leases.close()
   })
 
-  it('is reported as impossible without the permission to delete', async () => {
+  it('logs a warning without the permission to delete', async () => {
     const warnings: unknown[] = []
     const logger = { warn: (_message: string, fields?: object) => void warnings.push(fields) }
     const leases = createLeases({ store: kubernetesLeases(server.configOf('reader'), { keepUnusedMs: 1000 }), logger })
@@ -193,7 +193,7 @@ describe('the removal of unused names', () => {
 })
 
 describe('a watch', () => {
-  it('is one for all who listen in a process, and goes on when the server ends it', async () => {
+  it('is shared by all listeners in a process, and resumes when the server closes it', async () => {
     const store = open('app', proxy.url)
     const stop = new AbortController()
     const heard: LeaseState[][] = [[], [], []]
@@ -215,7 +215,7 @@ describe('a watch', () => {
     expect(watches()).toBeLessThanOrEqual(before + 1)
   })
 
-  it('costs the server next to nothing while many wait, and the next holder begins at once', async () => {
+  it('sends almost no requests while many members wait, and lets the next holder start immediately', async () => {
     const members = Array.from({ length: 12 }, () =>
       createLeases({ store: open('app', proxy.url), durationMs: 20_000 }),
     )
@@ -235,7 +235,7 @@ describe('a watch', () => {
   })
 })
 
-describe('the next holder', () => {
+describe('a lease handover', () => {
   const handOver = async (lease: string, urls: readonly string[], isReady: () => boolean, onRelease: () => void) => {
     const [one, two] = urls.map((url) => createLeases({ store: open('app', url), durationMs: 60_000 }))
     const held = await one!.hold(lease)
@@ -247,7 +247,7 @@ describe('the next holder', () => {
     return two!
   }
 
-  it('needs one request, and so does the former one', async () => {
+  it('takes one request from the former holder and one from the next', async () => {
     const from = proxy.requests.length
     const isWatching = () => proxy.requests.slice(from).some((request) => request.includes('watch=true'))
     const leases = await handOver('counted', [proxy.url, proxy.url], isWatching, () => proxy.requests.splice(0))
@@ -256,7 +256,7 @@ describe('the next holder', () => {
     await leases.close()
   })
 
-  it('opens no connection for it', async () => {
+  it('opens no new connection', async () => {
     const networks = await Promise.all([startNetwork(server.api.port), startNetwork(server.api.port)])
     const counts = () => networks.map(({ connections }) => connections)
     const urls = networks.map(({ port }) => `https://${HOST}:${port}`)
@@ -272,7 +272,7 @@ describe('the next holder', () => {
   })
 })
 
-it('loses no more than one request to connections that have become silent', async () => {
+it('fails at most one request when the pooled connections go silent', async () => {
   const network = await startNetwork(server.api.port)
   const store = open('app', `https://${HOST}:${network.port}`)
   const read = (timeoutMs: number) => store.read({ lease: 'silent', signal: AbortSignal.timeout(timeoutMs) })
@@ -283,7 +283,7 @@ it('loses no more than one request to connections that have become silent', asyn
   network.close()
 })
 
-it('goes on after a restart of the server', async () => {
+it('keeps a lease and hands it over across a restart of the API server', async () => {
   const [one, two] = [open(), open()].map((store) => createLeases({ store, durationMs: 60_000, logger: false }))
   const held = await one!.hold('restart')
   const next = two!.hold('restart')
@@ -297,7 +297,7 @@ it('goes on after a restart of the server', async () => {
   await release.call(await next)
 })
 
-it('listens anew when the server has forgotten what came after a version', async () => {
+it('a watch can be restarted after it fails with a resource version that is too old', async () => {
   // The server has no watch history from before its restart.
   proxy.rewrite = (path) => path.replace(/resourceVersion=\d+/, 'resourceVersion=1')
   const store = open('app', proxy.url)

@@ -130,7 +130,7 @@ describe.concurrent('cleanup', () => {
     },
   )
 
-  it('tells a role without the rights once, keeps working, and starts when they are granted', async () => {
+  it('warns once if the role lacks the privileges, keeps leases working, and starts when they are granted', async () => {
     const database = await createDatabase(
       `${postgresLeasesSql()} CREATE ROLE service LOGIN; GRANT SELECT, INSERT, UPDATE ON hearsay_leases TO service`,
     )

@@ -133,7 +133,7 @@ describe.concurrent.each([
     })
   })
 
-  it('says that the server ended an idle transaction', async () => {
+  it('reports that the server terminated an idle transaction', async () => {
     const sql = connect()
     const work = (tx: postgres.TransactionSql) => sleep(600).then(() => tx`SELECT 1`)
     await expect(fencedTransaction(sql, await hold(sql, 'idle'), work, { idleMs: 200 })).rejects.toThrow(

@@ -22,7 +22,7 @@ afterAll(async () => {
   await server.stop('SIGINT')
 })
 
-it('lets one of many concurrent swaps win, and tells all of them the winner', async () => {
+it('lets one of many concurrent swaps win, and returns the winning value to all callers', async () => {
   const stores = Array.from({ length: 8 }, () => postgresLeases(pool))
   const request = { lease: 'contended', signal }
   expect(await stores[0]!.swapRecord!({ ...request, expected: 'absent', value: 'x' })).toBeUndefined()

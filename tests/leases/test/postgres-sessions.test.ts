@@ -60,7 +60,7 @@ describe.concurrent('a busy pool', () => {
     await Promise.all(waiting)
   })
 
-  it('is borrowed from when the server allows no further connection, and named when it is busy', async () => {
+  it('lends the store a connection when the server allows no more, and is named in the error when exhausted', async () => {
     const database = await createDatabase(
       'CREATE ROLE limited LOGIN CONNECTION LIMIT 1; GRANT ALL ON SCHEMA public TO limited',
     )

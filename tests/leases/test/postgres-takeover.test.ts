@@ -123,25 +123,28 @@ describe.concurrent('a takeover', () => {
   })
 })
 
-it.concurrent.each(['direct', 'pooler'])('stops naming a dead holder while nobody waits: %s', async (route) => {
-  const database = await createDatabase()
-  const store = postgresLeases(database.open({ port: route === 'direct' ? database.port : database.poolerPort }))
-  const { fence } = await postgresLeases(database.open()).acquire(ask('job', 'dead', 1000))
-  const states: LeaseState[] = []
-  const stop = new AbortController()
-  const watching = store.watch!('job', (state) => states.push(state), stop.signal).catch(() => {})
-  await vi.waitFor(
-    () =>
-      expect(states).toMatchObject([
-        { holder: 'dead', fence },
-        { holder: undefined, fence },
-      ]),
-    PATIENTLY,
-  )
-  expect((await store.read({ lease: 'job', signal })).holder).toBeUndefined()
-  stop.abort()
-  await watching
-})
+it.concurrent.each(['direct', 'pooler'])(
+  'stops reporting a dead holder even if no process is waiting: %s',
+  async (route) => {
+    const database = await createDatabase()
+    const store = postgresLeases(database.open({ port: route === 'direct' ? database.port : database.poolerPort }))
+    const { fence } = await postgresLeases(database.open()).acquire(ask('job', 'dead', 1000))
+    const states: LeaseState[] = []
+    const stop = new AbortController()
+    const watching = store.watch!('job', (state) => states.push(state), stop.signal).catch(() => {})
+    await vi.waitFor(
+      () =>
+        expect(states).toMatchObject([
+          { holder: 'dead', fence },
+          { holder: undefined, fence },
+        ]),
+      PATIENTLY,
+    )
+    expect((await store.read({ lease: 'job', signal })).holder).toBeUndefined()
+    stop.abort()
+    await watching
+  },
+)
 
 it.concurrent.each(['pg', 'postgres'] as const)('lets a process exit when it ends its pool of %s', async (driver) => {
   const database = await createDatabase()

@@ -44,7 +44,7 @@ describe.concurrent('a store of leases', () => {
   for (const { name, run } of leaseStoreTests({ open: () => postgresLeases(open()), shortestMs: 300 })) it(name, run)
 })
 
-it('works as the README shows', async () => {
+it('the README sample for PostgreSQL runs', async () => {
   process.env.DATABASE_URL = `postgres://${USER}@${HOST}:${server.port}/postgres`
   class Pool extends pg.Pool {
     constructor(options: pg.PoolConfig) {
@@ -56,8 +56,8 @@ it('works as the README shows', async () => {
   expect((await admin.query('SELECT FROM reports')).rowCount).toBe(1)
 })
 
-describe('the table', () => {
-  it('is made once by a hundred processes that begin together', async () => {
+describe('the lease table', () => {
+  it('is created once when a hundred stores start concurrently', async () => {
     const table = 'made_together'
     const stores = Array.from({ length: 100 }, () => postgresLeases(open({ max: 1 }), { table }))
     const states = await Promise.all(stores.map((store, index) => store.acquire(ask('nightly', `holder-${index}`))))
@@ -67,7 +67,7 @@ describe('the table', () => {
     await Promise.all(pools.splice(-100).map((pool) => pool.end()))
   })
 
-  it('may be one in a schema, with any name', async () => {
+  it('can be schema-qualified, and have any name', async () => {
     await admin.query('CREATE SCHEMA "Größe"')
     for (const table of ['Größe.a "b" \'c\' $1', 'select']) {
       const { fence } = await postgresLeases(open(), { table }).acquire(ask('nightly', 'a'))
@@ -79,7 +79,7 @@ describe('the table', () => {
     expect(() => postgresLeases(admin, { table: 'a.b.c' })).toThrow(expect.objectContaining({ code: 'CONFIG_INVALID' }))
   })
 
-  it('keeps schemas apart that have a table of the same name', async () => {
+  it('is independent of a table with the same name in another schema', async () => {
     await admin.query('CREATE SCHEMA one; CREATE SCHEMA two')
     const storeIn = (schema: string) => postgresLeases(open({ options: `-c search_path=${schema}` }), { logger: false })
     const [one, two] = [storeIn('one'), storeIn('two')]
@@ -135,7 +135,7 @@ describe('the table', () => {
     await admin.query(`DROP ${sql.startsWith('CREATE VIEW') ? 'VIEW' : 'TABLE'} misfit`)
   })
 
-  it('can be made beforehand, for a role that may not', async () => {
+  it('can be created in advance for a role that may not create tables', async () => {
     await admin.query('CREATE ROLE service LOGIN; CREATE SCHEMA ops; GRANT USAGE ON SCHEMA ops TO service')
     const store = postgresLeases(open({ user: 'service' }), { table: 'ops.leases' })
     await expect(run(store)).rejects.toMatchObject(unusable(/let the owner of the database run the SQL/))
@@ -147,7 +147,7 @@ describe('the table', () => {
     await expect(run(elsewhere)).rejects.toMatchObject(unusable(/create its schema first/))
   })
 
-  it('refuses names that it cannot keep', async () => {
+  it('rejects lease names that it cannot store', async () => {
     const store = postgresLeases(open())
     for (const name of ['a\0b', 'x'.repeat(201), '', 'half \ud83d'])
       await expect(run(store, name)).rejects.toMatchObject({ code: 'NAME_INVALID' })
@@ -170,7 +170,7 @@ describe('a fence', () => {
     }
   })
 
-  it('grows under any isolation that the database has by default', async () => {
+  it('increases under every default isolation level', async () => {
     for (const level of ['serializable', 'repeatable read']) {
       const options = `-c default_transaction_isolation=${level.replace(' ', '\\ ')}`
       const stores = Array.from({ length: 10 }, () => postgresLeases(open({ options, max: 2 })))
@@ -243,7 +243,7 @@ describe('a fence', () => {
     expect(await written()).toEqual([former.fence])
   })
 
-  it('must be of a lease in the same table', async () => {
+  it('must belong to a lease in the same table', async () => {
     await postgresLeases(open()).acquire(ask('elsewhere', 'a'))
     for (const [lease, message] of [
       [{ name: 'in Redis', fence: 1 }, /^the table hearsay_leases has no lease in Redis: pass/],
@@ -256,7 +256,7 @@ describe('a fence', () => {
       })
   })
 
-  it('says so if the server ended a transaction that did nothing', async () => {
+  it('is reported with a clear error when the server terminates its idle transaction', async () => {
     const { fence } = await postgresLeases(open()).acquire(ask('idle', 'a'))
     const work = async (client: pg.PoolClient) => {
       await sleep(300)
@@ -267,7 +267,7 @@ describe('a fence', () => {
     )
   })
 
-  it('refuses an option that there is not', async () => {
+  it('rejects an unknown transaction option', async () => {
     const ended = fencedTransaction(admin, { name: 'a', fence: 1 }, async () => {}, { idleMS: 5 } as object)
     await expect(ended).rejects.toThrow('fencedTransaction: idleMS: no such option; did you mean idleMs?')
   })
@@ -293,7 +293,7 @@ it('has one holder while the clock of the server is set back and forward by hour
   }
 })
 
-it('costs two requests a second at most while a hundred members wait, and goes to the next one when it is given back', async () => {
+it('sends at most two requests a second while a hundred members wait, and hands over a released lease', async () => {
   let requests = 0
   const members = Array.from({ length: 100 }, (_, index) => {
     const pool = open({ max: 2 })
@@ -334,7 +334,7 @@ describe('behind PgBouncer in transaction mode', () => {
   const through = (): LeaseStore => postgresLeases(open({}, pooler.port), { listenPool: open() })
   for (const { name, run } of leaseStoreTests({ open: through, shortestMs: 300 })) it.concurrent(name, run)
 
-  it('says that notifications do not arrive, and goes on without them', async () => {
+  it('warns that notifications do not arrive, and works without them', async () => {
     const pooled = open({}, pooler.port)
     let listenPool = pooled
     const store = postgresLeases(pooled, { listenPool: { connect: () => listenPool.connect() } })
@@ -369,8 +369,8 @@ describe('behind PgBouncer in transaction mode', () => {
   })
 })
 
-describe('a server that is away', () => {
-  it('keeps nobody waiting longer than the signal says, and works on other connections', async () => {
+describe('an unreachable server', () => {
+  it('blocks a request only until its signal aborts, and later requests use new connections', async () => {
     const network = await startNetwork(server.port)
     const store = postgresLeases(open({ max: 3 }, network.port))
     const names = ['one', 'two', 'three']
@@ -387,7 +387,7 @@ describe('a server that is away', () => {
     network.close()
   })
 
-  it('is waited for at the start, and its restart costs nobody the lease', async () => {
+  it('is awaited at startup, and no holder loses its lease when it restarts', async () => {
     const leasesOf = (holder: string) =>
       createLeases({ store: postgresLeases(open()), holder, durationMs: 20_000, logger: false })
     await server.stop('SIGINT')

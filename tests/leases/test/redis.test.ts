@@ -80,7 +80,7 @@ describe('Redis', () => {
     for (const client of opened) client.disconnect()
   })
 
-  it('costs little while many wait, and hands a lease over at once', async () => {
+  it('sends few requests while many members wait, and hands over a released lease immediately', async () => {
     const count = async () => {
       const stats = await admin.info('commandstats')
       return Number(/cmdstat_eval:calls=(\d+)/.exec(stats)?.[1])
@@ -94,7 +94,7 @@ describe('Redis', () => {
     expect(handOverMs).toBeLessThan(durationMs / 10)
   })
 
-  it('says so if the client was not connected', async () => {
+  it('reports a client that is not connected', async () => {
     for (const client of [createClient4({ url }), createClient5({ url }), createClient({ url })])
       await expect(createLeases({ store: redisLeases(client) }).run('closed', () => 1)).rejects.toMatchObject({
         code: 'STORE_UNUSABLE',
@@ -102,7 +102,7 @@ describe('Redis', () => {
       })
   })
 
-  it('says so if the client was closed', async () => {
+  it('reports a closed client', async () => {
     const client = new Redis(url)
     await client.quit()
     await expect(createLeases({ store: redisLeases(client) }).run('closed', () => 1)).rejects.toMatchObject({
@@ -111,7 +111,7 @@ describe('Redis', () => {
     })
   })
 
-  it('says so if the password is wrong', async () => {
+  it('reports an incorrect password', async () => {
     const client = new Redis(url, { username: 'default', password: 'wrong', lazyConnect: true })
     client.on('error', () => {})
     await admin.call('ACL', 'SETUSER', 'default', '>right')
@@ -123,7 +123,7 @@ describe('Redis', () => {
     client.disconnect()
   })
 
-  it('says what to do about a key that holds something else', async () => {
+  it('rejects with advice when the key holds something other than a lease', async () => {
     const store = redisLeases(admin)
     await admin.set('hearsay:lease:text', 'x')
     await admin.hset('hearsay:lease:hash', 'x', 1)
@@ -135,7 +135,7 @@ describe('Redis', () => {
     expect(await admin.hgetall('hearsay:lease:hash')).toEqual({ x: '1' })
   })
 
-  it('needs no more rights than the README lists, and says which are missing', async () => {
+  it('needs only the permissions that the README lists, and names any that are missing', async () => {
     const rules = [
       'resetchannels',
       'on',
@@ -165,7 +165,7 @@ describe('Redis', () => {
     for (const client of [service, silent]) client!.disconnect()
   })
 
-  it('reports no change to watchers that it refused for lack of memory', async ({ onTestFinished }) => {
+  it('does not notify watchers of a change that was rejected for lack of memory', async ({ onTestFinished }) => {
     const full = await startRedis('--maxmemory-policy', 'noeviction', '--rename-command', 'INFO', '')
     // Without INFO, the store does not wait for holders from before the start.
     const client = new Redis(`redis://${HOST}:${full.port}`, { enableReadyCheck: false })
@@ -219,7 +219,7 @@ describe('Redis', () => {
     for (const client of others) client.disconnect()
   })
 
-  it('rejects when changes cannot be heard any more, and can listen again', async () => {
+  it('rejects a watch when its subscription is lost, and can watch again', async () => {
     for (const client of [admin, await createClient({ url }).connect()]) {
       const store = redisLeases(client)
       for (let round = 0; round < 2; round++) {
@@ -233,13 +233,13 @@ describe('Redis', () => {
   })
 })
 
-describe('a Redis that forgets', () => {
+describe('a Redis without persistence', () => {
   const client = new Redis(forgetful.port, HOST)
   client.on('error', () => {})
   const store = redisLeases(client)
   afterAll(() => client.disconnect())
 
-  it('has one connection more while somebody waits, for all of them', async () => {
+  it('gets one extra connection while leases are watched, shared by all watches', async () => {
     const connections = async () =>
       String(await client.client('LIST'))
         .trim()
@@ -253,7 +253,7 @@ describe('a Redis that forgets', () => {
     await expect.poll(connections).toBe(1)
   })
 
-  it('gives a lease to nobody else while its holder may rely on it', async () => {
+  it('grants no lease to another holder after a restart, while the former holder may still rely on it', async () => {
     const lease = 'restart'
     const { fence } = await store.acquire({ ...request, lease })
     await forgetful.stop('SIGKILL')
@@ -297,7 +297,7 @@ describe('a Redis that forgets', () => {
     await Promise.all([one!.close(), two!.close()])
   })
 
-  it('is waited for when it is away, also at the start', async () => {
+  it('is awaited while it is unreachable, including at startup', async () => {
     await forgetful.stop()
     const late = new Redis(forgetful.port, HOST)
     late.on('error', () => {})
@@ -382,7 +382,7 @@ describe.concurrent('the removal of unused names', () => {
     client.disconnect()
   })
 
-  it('is reported as impossible with the rights of 46ded5b, and leases still work', async ({ expect }) => {
+  it('is reported as denied with the permissions of 46ded5b, and leases still work', async ({ expect }) => {
     const rules = '~* &* +eval +time +hmget +exists +hset +info +publish +subscribe +unsubscribe'.split(' ')
     await admin.call('ACL', 'SETUSER', 'former', 'on', '>secret', ...rules)
     const client = new Redis(url, { username: 'former', password: 'secret' })
