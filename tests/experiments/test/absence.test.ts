@@ -165,7 +165,7 @@ describe('a member that was stopped', () => {
     ['crash', 10 * MINUTE_MS],
     ['leave', 3 * DAY_MS],
     ['crash', 3 * DAY_MS],
-  ] as const)('by a %s, for %i ms, brings nothing back', async (how, absenceMs) => {
+  ] as const)('by a %s for %i ms does not resurrect deleted data', async (how, absenceMs) => {
     const cluster = await clusterWith(['kept', 'gone'])
     await cluster.stop(how, 3)
     await deleteAndForget(cluster, 1, 'gone', absenceMs)
@@ -176,24 +176,27 @@ describe('a member that was stopped', () => {
     expect(withName(seen, 'gone')).toEqual([])
   })
 
-  it.each([true, false])('brings nothing back after all others were replaced (dataDir: %s)', async (hasDataDir) => {
-    const cluster = await clusterWith(['kept', 'gone'])
-    await cluster.stop('leave', 3)
-    await deleteAndForget(cluster, 1, 'gone')
-    const replacements = hasDataDir ? [1, 2] : [4, 5]
-    const seeds = [1, 2, 3, 4, 5]
-    for (const [index, id] of replacements.entries()) {
-      await cluster.stop('leave', index + 1)
-      await cluster.start([id], seeds, hasDataDir)
-    }
-    const seen = cluster.watch()
-    expect(await cluster.start([3], seeds)).toEqual([holding('kept', 'new')])
-    await cluster.wait(2 * MINUTE_MS)
-    expectEverywhere(cluster, holding('kept', 'new'))
-    expect(withName(seen, 'gone')).toEqual([])
-  })
+  it.each([true, false])(
+    'does not resurrect deleted data after all other members were replaced (dataDir: %s)',
+    async (hasDataDir) => {
+      const cluster = await clusterWith(['kept', 'gone'])
+      await cluster.stop('leave', 3)
+      await deleteAndForget(cluster, 1, 'gone')
+      const replacements = hasDataDir ? [1, 2] : [4, 5]
+      const seeds = [1, 2, 3, 4, 5]
+      for (const [index, id] of replacements.entries()) {
+        await cluster.stop('leave', index + 1)
+        await cluster.start([id], seeds, hasDataDir)
+      }
+      const seen = cluster.watch()
+      expect(await cluster.start([3], seeds)).toEqual([holding('kept', 'new')])
+      await cluster.wait(2 * MINUTE_MS)
+      expectEverywhere(cluster, holding('kept', 'new'))
+      expect(withName(seen, 'gone')).toEqual([])
+    },
+  )
 
-  it('brings nothing back when the others were replaced while the deletion was recent', async () => {
+  it('does not resurrect deleted data if the other members were replaced soon after the deletion', async () => {
     const cluster = await clusterWith(['kept', 'gone'])
     await cluster.stop('leave', 3)
     await cluster.finish(remove(cluster.node(1), 'gone'))
@@ -204,19 +207,22 @@ describe('a member that was stopped', () => {
     expectEverywhere(cluster, holding('kept'))
   })
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])('brings nothing back when two return together, seed %i', async (seed) => {
-    const cluster = await clusterWith(['kept', 'gone'], seed)
-    await cluster.stop('leave', 3, 2)
-    await deleteAndForget(cluster, 1, 'gone')
-    const seen = cluster.watch()
-    const seeds = seed % 2 === 0 ? [1, 2, 3] : [3, 2, 1]
-    expect(await cluster.start([2, 3], seeds)).toEqual([holding('kept', 'new'), holding('kept', 'new')])
-    await cluster.wait(2 * MINUTE_MS)
-    expectEverywhere(cluster, holding('kept', 'new'))
-    expect(withName(seen, 'gone')).toEqual([])
-  })
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+    'does not resurrect deleted data when two members return together, seed %i',
+    async (seed) => {
+      const cluster = await clusterWith(['kept', 'gone'], seed)
+      await cluster.stop('leave', 3, 2)
+      await deleteAndForget(cluster, 1, 'gone')
+      const seen = cluster.watch()
+      const seeds = seed % 2 === 0 ? [1, 2, 3] : [3, 2, 1]
+      expect(await cluster.start([2, 3], seeds)).toEqual([holding('kept', 'new'), holding('kept', 'new')])
+      await cluster.wait(2 * MINUTE_MS)
+      expectEverywhere(cluster, holding('kept', 'new'))
+      expect(withName(seen, 'gone')).toEqual([])
+    },
+  )
 
-  it.each([1, 2, 3, 4])('shows nothing deleted to a new member that starts with it, seed %i', async (seed) => {
+  it.each([1, 2, 3, 4])('does not expose deleted data to a new member that starts with it, seed %i', async (seed) => {
     const cluster = await clusterWith(['kept', 'gone'], seed)
     await cluster.stop('leave', 3, 2)
     await deleteAndForget(cluster, 1, 'gone')
@@ -227,7 +233,7 @@ describe('a member that was stopped', () => {
     expect(withName(seen, 'gone')).toEqual([])
   })
 
-  it('brings nothing back when it starts before its seeds are reachable, and keeps what it writes meanwhile', async () => {
+  it('resurrects nothing and keeps its new writes when it starts before its seeds are reachable', async () => {
     const cluster = await clusterWith(['kept', 'gone'])
     await cluster.stop('crash', 3)
     await deleteAndForget(cluster, 1, 'gone')
@@ -330,7 +336,7 @@ describe('an interruption longer than the retention', () => {
   })
 })
 
-describe('nothing is lost', () => {
+describe('no stored data is lost', () => {
   it('when the whole cluster restarts days later', async () => {
     const cluster = await clusterWith(['a', 'b'])
     await cluster.stop('crash', 1, 2, 3)

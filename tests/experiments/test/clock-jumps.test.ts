@@ -23,11 +23,11 @@ function expectWhole(cluster: RingCluster, names = NAMES): void {
   }
 }
 
-describe.each([1, 24, -1, -24])('a jump by %i hours', (hours) => {
+describe.each([1, 24, -1, -24])('a wall-clock jump of %i hours', (hours) => {
   it.each([
     ['all members', [0, 1, 2]],
     ['one member', [1]],
-  ])('on %s, and back, leaves the ring and published state whole', async (_, hosts) => {
+  ])('on %s, and back, leaves the ring and published state intact', async (_, hosts) => {
     const cluster = await started()
     // The first period is longer than silent instances are kept, and the second longer than the heartbeat timeout.
     for (const [byMs, watchedMs] of [

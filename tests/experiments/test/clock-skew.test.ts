@@ -73,13 +73,13 @@ class Cluster {
 
 const all = (count: number, value: string): string[] => Array.from({ length: count }, () => value)
 
-describe('a wrong clock', () => {
+describe('a skewed clock', () => {
   it.each([
     [5000, '5 s ahead of'],
     [-5000, '5 s behind'],
     [10 * MINUTE_MS, '10 minutes ahead of'],
     [-72 * HOUR_MS, '3 days behind'],
-  ])('that is off by %i ms from the start is named on every member, and logged once', async (offsetMs, text) => {
+  ])('that is off by %i ms from the start is reported on every member, and logged once', async (offsetMs, text) => {
     const cluster = await Cluster.of([0, 0, offsetMs])
     // Idle connections close after a minute.
     for (let step = 0; step < 20; step++) {
@@ -95,7 +95,7 @@ describe('a wrong clock', () => {
       expect(node.metrics().messaging.clockSkewsMs!.get('m2')).toBeCloseTo(offsetMs, -1)
   })
 
-  it('is named within 4 s of a step and cleared within 3 s of its correction, although most connections have closed', async () => {
+  it('is reported within 4 s of a step and cleared within 3 s of its correction, with most connections closed', async () => {
     const cluster = await Cluster.of(Array.from({ length: 10 }, () => 0))
     const { host, node } = cluster.members[4]!
     await cluster.advance(3 * MINUTE_MS)
@@ -110,7 +110,7 @@ describe('a wrong clock', () => {
     expect(cluster.logged).toEqual(all(10, 'm4'))
   })
 
-  it('that drifts is named once, and no other member is', async () => {
+  it('that drifts is reported once, and no other member is reported', async () => {
     const cluster = await Cluster.of([0, 0, 0, 0, 0, 0])
     for (let step = 0; step < 60; step++) {
       cluster.members[1]!.host.jumpClock(100)
@@ -119,7 +119,7 @@ describe('a wrong clock', () => {
     expect(cluster.logged).toEqual(all(6, 'm1'))
   })
 
-  it('of two members is reported as a disagreement, until a third one decides it', async () => {
+  it('in a two-member cluster is reported as a disagreement until a third member breaks the tie', async () => {
     const cluster = await Cluster.of([MINUTE_MS, 0])
     expect(cluster.problems).toEqual([
       [expect.stringContaining('the clocks of m1 and m0 disagree: m1 is 60 s behind this member')],
@@ -130,28 +130,31 @@ describe('a wrong clock', () => {
     expect(cluster.named).toEqual(all(3, 'm0'))
   })
 
-  it('is named together with another wrong one', async () => {
+  it('is reported together with a second skewed clock', async () => {
     expect((await Cluster.of([0, 0, 0, HOUR_MS, -MINUTE_MS])).named).toEqual(all(5, 'm3,m4'))
   })
 
-  it('is named over a link with a round trip of 800 ms', async () => {
+  it('is detected over a link with a round trip of 800 ms', async () => {
     expect((await Cluster.of([0, 0, 10_000], 400)).named).toEqual(all(3, 'm2'))
   })
 
-  it.each(['leaves', 'crashes', 'restarts with the right time'])('is forgotten when its member %s', async (how) => {
-    const cluster = await Cluster.of([0, 0, MINUTE_MS])
-    expect(cluster.named).toEqual(all(3, 'm2'))
-    const { host, process, node } = cluster.members.pop()!
-    if (how === 'leaves') await finish(cluster.world, 'a leave', node.leave())
-    else process.crash()
-    host.jumpClock(-MINUTE_MS)
-    if (how.startsWith('restarts')) await cluster.start(2, host)
-    await cluster.advance(how === 'leaves' ? 100 : 20_000)
-    expect(cluster.problems.flat()).toEqual([])
-  })
+  it.each(['leaves', 'crashes', 'restarts with the right time'])(
+    'is no longer reported when its member %s',
+    async (how) => {
+      const cluster = await Cluster.of([0, 0, MINUTE_MS])
+      expect(cluster.named).toEqual(all(3, 'm2'))
+      const { host, process, node } = cluster.members.pop()!
+      if (how === 'leaves') await finish(cluster.world, 'a leave', node.leave())
+      else process.crash()
+      host.jumpClock(-MINUTE_MS)
+      if (how.startsWith('restarts')) await cluster.start(2, host)
+      await cluster.advance(how === 'leaves' ? 100 : 20_000)
+      expect(cluster.problems.flat()).toEqual([])
+    },
+  )
 })
 
-describe('no clock is named', () => {
+describe('no clock skew is reported', () => {
   it('when clocks differ by 2 s', async () => {
     expect((await Cluster.of([0, 0, 2000])).logged).toEqual(all(3, ''))
   })

@@ -81,8 +81,8 @@ describe('anomalies', () => {
   })
 })
 
-describe('runs', () => {
-  it('of `disseminate` reach all members, and each member sends as many copies as the transmit limit says', () => {
+describe('experiment runs', () => {
+  it('of `disseminate` reach all members, and each member sends copies up to the retransmit limit', () => {
     const spread = disseminate({ size: 40, profile: 'faithful', loss: 0, repetition: 0 })
     expect(spread.missed).toBe(0)
     // 4·⌈log10 41⌉
@@ -149,7 +149,7 @@ describe('models of the first probe', () => {
     expect(meanPeriods(2000)).toBeCloseTo(Math.E / (Math.E - 1), 2)
   })
 
-  it('agree with simulated members that take turns in small clusters', () => {
+  it('agree with simulated round-robin probing in small clusters', () => {
     const random = randomFrom(5)
     const waits: number[] = []
     for (let trial = 0; trial < 20_000; trial++) {

@@ -70,7 +70,7 @@ describe('an invalid command line', () => {
   })
 })
 
-describe('a case', () => {
+describe('a simulation case', () => {
   const seeds = Array.from({ length: 200 }, (_, seed) => seed)
   const drawn = [
     { of: 'the swarm', form: caseForm, cases: seeds.map((seed) => drawCase(seed, { profile: 'mixed', maxNodes: 20 })) },
@@ -85,13 +85,13 @@ describe('a case', () => {
     }
   })
 
-  it.each(drawn)('of $of is refused when a field is missing', ({ form, cases }) => {
+  it.each(drawn)('of $of is rejected when a field is missing', ({ form, cases }) => {
     const [each] = cases
     for (const name of Object.keys(each!))
       expect(read(JSON.stringify({ ...each, [name]: undefined }), form)).toThrow(UsageError)
   })
 
-  it('is refused when a field of a fault is missing, except for the optional time of a return', () => {
+  it('is rejected when a fault lacks a field other than the optional restart time', () => {
     const faults = drawn[0]!.cases.flatMap(({ plan }) => plan)
     expect(new Set(faults.map(({ kind }) => kind)).size).toBe(faultKinds.length)
     const [each] = drawn[0]!.cases

@@ -102,7 +102,7 @@ describe('a member that was declared dead', () => {
     expect([events(a), events(b)]).toEqual([['rejoin'], ['rejoin']])
   })
 
-  it('gets a gap in the place of what was discarded after a minute', async () => {
+  it('gets a gap in place of broadcasts discarded after a minute', async () => {
     const { cluster, a, b } = await trio()
     b.process.pause(90_000)
     await cluster.broadcast(a, 110_000)
@@ -115,7 +115,7 @@ describe('a member that was declared dead', () => {
     expect(events(b).sort()).toEqual(['gap of a', 'rejoin'])
   })
 
-  it('gets a gap for a broadcast that was sent only after that minute, and warns if nobody listens', async () => {
+  it('gets a gap for a broadcast sent after the retention time, and warns if there is no gap listener', async () => {
     const { cluster, a, b } = await trio(1, { listens: false })
     b.process.pause(200_000)
     await cluster.wait(150_000)
@@ -156,7 +156,7 @@ describe('a member that was declared dead', () => {
     expect(events(b).sort()).toEqual(['gap of d', 'rejoin'])
   })
 
-  it('fails direct calls at once, and keeps only notifications that ask for it', async () => {
+  it('makes direct calls to it fail at once, except for notifications sent with retain', async () => {
     const { cluster, a, b } = await trio()
     b.node.handle('note', (body) => void b.heard.push(body))
     b.process.pause(20_000)
@@ -223,7 +223,7 @@ describe('a connection that is dropped without a reset', () => {
     expect(await cluster.finish(b.node.request('a', 'echo', 'back'), 100)).toBe('back')
   })
 
-  it('loses no answer that was being worked on', async () => {
+  it('loses no response to a request that was being handled', async () => {
     const { cluster, a, b } = await trio()
     b.node.handle('slow', () => new Promise((resolve) => b.process.options.system.arm(1000, () => resolve('done'))))
     const asked = a.node.request('b', 'slow')
@@ -257,7 +257,7 @@ describe('a consumer that is stuck', () => {
     expect([calls, b.node.problems(), numbers(b)]).toEqual([acknowledged, [], [7]])
   })
 
-  it('is not a reader that is merely slow', async () => {
+  it('is not reported for a reader that is merely slow', async () => {
     const { cluster, a, b } = await trio(1, { listens: false })
     let count = 0
     void (async () => {
@@ -272,7 +272,7 @@ describe('a consumer that is stuck', () => {
     expect([count, b.warnings]).toEqual([20_000, []])
   })
 
-  it('no longer holds other listeners back after 30 s if it is an iterator that nobody reads', async () => {
+  it('stops blocking other listeners after 30 s if it is an unread iterator', async () => {
     const { cluster, a, b } = await trio()
     const abandoned = b.node.messages()
     for (let part = 0; part < 10; part++)
@@ -298,7 +298,7 @@ it.each([1, 2, 3, 4, 5])(
   },
 )
 
-it('leave() says which handlers it cuts off', async () => {
+it('leave() reports the handlers that it interrupts', async () => {
   const { cluster, a, b, c } = await trio()
   b.node.handle('endless', () => new Promise(() => {}))
   const asked = a.node.request('b', 'endless').catch(({ code }) => code)

@@ -55,9 +55,9 @@ describe('tables', () => {
   ])('write %d as %s', (value, text) => expect(figure(value)).toBe(text))
 })
 
-describe('verdicts', () => {
+describe('tolerance checks', () => {
   const band = { what: '', low: 1, high: 2 }
-  it('hold inside the band, or when the interval of the sample reaches it', () => {
+  it('pass if the figure is inside the band, or its confidence interval overlaps the band', () => {
     expect(standing({ ...band, found: 2 })).toBe('inside')
     expect(standing({ ...band, found: 2.1 })).toBe('OUTSIDE')
     expect(standing({ ...band, found: 2.1, interval: { low: 1.9, high: 2.3 } })).toBe('within its interval')
@@ -85,7 +85,7 @@ describe('the commit of a run', () => {
   })
 })
 
-describe('pages', () => {
+describe('evidence pages', () => {
   it('have tables, verdicts and traces, and are in the list with their verdict', () => {
     const folder = mkdtempSync(join(tmpdir(), 'evidence-'))
     folders.push(folder)
@@ -105,7 +105,7 @@ describe('pages', () => {
   })
 })
 
-describe('finished runs', () => {
+describe('cached runs', () => {
   const folder = (): string => {
     folders.push(mkdtempSync(join(tmpdir(), 'evidence-')))
     return folders.at(-1)!
@@ -176,7 +176,7 @@ describe('plots', () => {
   it('have valid coordinates', () => expect(svg).not.toMatch(/NaN|Infinity|undefined/))
 })
 
-describe('runs', () => {
+describe('pooled runs', () => {
   const squares = job('test-squares', (value: number) => {
     if (value < 0) throw new Error('no')
     return value * value
@@ -196,7 +196,7 @@ describe('runs', () => {
   })
 })
 
-describe('pages', () => {
+describe('evidence pages', () => {
   const published = join(import.meta.dirname, '../../../docs/reference/evidence')
 
   it.each([[[]], [['--workers', '1']], [['--share', '10']]])('are published after a complete run: %j', (args) =>
@@ -204,7 +204,7 @@ describe('pages', () => {
   )
 
   it.each([[['--smoke']], [['--share', '0.02']], [['--share', '0.99']], [['--smoke', '--share', '10']]])(
-    'are not published after a part of a run: %j',
+    'are not published after a partial run: %j',
     (args) => expect(readOptions(args).pages).toContain(join('tests', 'experiments', 'out')),
   )
 })

@@ -62,30 +62,33 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
   describe.each(faults)('a member that is $fault from $beforeMs ms before a message to $afterMs ms after', (each) => {
     const { fault, beforeMs, afterMs } = each
 
-    it.each([...endings, 'leaves, unknown', 'crashes, unknown'])('gets it or a gap if the sender %s', async (how) => {
-      const { cluster, a, b, c, d } = await quartet(seed)
-      // Reserves the addresses of later members, so that their links can be cut in advance.
-      const later = ['10.0.0.5:7946', '10.0.0.6:7946']
-      const cutOff = fault === 'cut off' ? [b, c, d] : [b]
-      if (fault === 'paused') a.process.pause(beforeMs + afterMs)
-      else
-        for (const address of [...later, ...cutOff.map(({ node }) => node.address)])
-          cluster.network.cut(address, a.node.address, 'both')
-      await cluster.wait(beforeMs)
-      const sender = how.endsWith('unknown') ? await cluster.start('job', c) : b
-      await send(cluster, sender, 'message')
-      await stop(cluster, sender, how)
-      if (how.endsWith('restarts')) await cluster.start('b', c)
-      if (how.endsWith('successor')) await cluster.start('e', c)
-      await cluster.wait(afterMs)
-      cluster.network.heal()
-      await cluster.wait(40_000)
-      expectMessageOrGap(a, 'message')
-      if (how.startsWith('leaves')) expect([c.broadcasts, d.news]).toEqual([['message'], ['message']])
-    })
+    it.each([...endings, 'leaves, unknown', 'crashes, unknown'])(
+      'gets the message or a gap if the sender %s',
+      async (how) => {
+        const { cluster, a, b, c, d } = await quartet(seed)
+        // Reserves the addresses of later members, so that their links can be cut in advance.
+        const later = ['10.0.0.5:7946', '10.0.0.6:7946']
+        const cutOff = fault === 'cut off' ? [b, c, d] : [b]
+        if (fault === 'paused') a.process.pause(beforeMs + afterMs)
+        else
+          for (const address of [...later, ...cutOff.map(({ node }) => node.address)])
+            cluster.network.cut(address, a.node.address, 'both')
+        await cluster.wait(beforeMs)
+        const sender = how.endsWith('unknown') ? await cluster.start('job', c) : b
+        await send(cluster, sender, 'message')
+        await stop(cluster, sender, how)
+        if (how.endsWith('restarts')) await cluster.start('b', c)
+        if (how.endsWith('successor')) await cluster.start('e', c)
+        await cluster.wait(afterMs)
+        cluster.network.heal()
+        await cluster.wait(40_000)
+        expectMessageOrGap(a, 'message')
+        if (how.startsWith('leaves')) expect([c.broadcasts, d.news]).toEqual([['message'], ['message']])
+      },
+    )
   })
 
-  it('a cache that is cleared on a gap serves no invalidated key after a partition that its writer did not outlive', async () => {
+  it('a cache that is cleared on a gap serves no invalidated key if the writer exits during a partition', async () => {
     const { cluster, a, b, c, d } = await quartet(seed)
     const cache = new Set<unknown>(upTo(60))
     const invalidations = a.node.topic('invalidations')

@@ -9,8 +9,8 @@ import { leaseLaws, noCounts } from '../src/leases/laws.ts'
 import { ModelResource, ModelStore } from '../src/leases/model-store.ts'
 import { leaseTrial } from '../src/leases/trial.ts'
 
-describe('leases', () => {
-  it('keep every law', () => {
+describe('simulated leases', () => {
+  it('satisfy every invariant under random faults', () => {
     const counts = noCounts()
     const broken = []
     for (let seed = 1; seed <= runs(5000); seed++)
@@ -19,7 +19,7 @@ describe('leases', () => {
     expect(Object.keys(leaseLaws).filter((law) => !counts.evaluations[law])).toEqual([])
   })
 
-  it('do the same when a history is repeated', () => {
+  it('behave identically when a history is replayed', () => {
     const each = drawLeaseCase(7, 5)
     expect(misfit(JSON.parse(JSON.stringify(each)), leaseCaseForm)).toBeUndefined()
     const [first, second] = [noCounts(), noCounts()]
@@ -30,11 +30,11 @@ describe('leases', () => {
   })
 })
 
-describe('the model of a store', () => {
+describe('the model lease store', () => {
   const options = { rate: 1, tells: true, forgets: false, renumbers: false }
   const storeOf = (more = {}) => new ModelStore({ ...options, ...more }, () => {})
 
-  it('gives a lease to one holder at a time, with growing fences', () => {
+  it('grants a lease to one holder at a time, with increasing fencing tokens', () => {
     const store = storeOf()
     expect(store.acquire(0, 'a', 100)).toBe(true)
     const { fence } = store.state(0)
@@ -55,7 +55,7 @@ describe('the model of a store', () => {
     expect([store.state(90).holder, store.state(91).holder]).toEqual(['a', undefined])
   })
 
-  it('has a resource that refuses an older fence', () => {
+  it('has a resource that rejects a stale fencing token', () => {
     const resource = new ModelResource()
     expect([1, 3, 3, 2, 4].map((fence) => resource.write(fence))).toEqual([true, true, true, false, true])
   })

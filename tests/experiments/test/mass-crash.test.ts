@@ -75,7 +75,7 @@ describe('when processes are killed', () => {
     expect([...accused.fail].sort()).toEqual(namesOf(victims))
   })
 
-  it.each([1000, 2500, 4000])('those that restart after %i ms are not declared dead', async (downMs) => {
+  it.each([1000, 2500, 4000])('members that restart after %i ms are not declared dead', async (downMs) => {
     const { cluster, survivors, victims, accused, kill } = await ringOf(6, 2)
     kill()
     await cluster.wait(downMs)

@@ -13,14 +13,17 @@ import { guardedMessagingTrial } from '../src/messaging/run.ts'
 describe('messaging', () => {
   const count = runs(100)
   // The seeds are split over several tests, so that a failure identifies its seeds.
-  it.each(Array.from({ length: 10 }, (_, index) => index))('keeps every law, part %i', async (part) => {
-    for (let seed = 1 + part; seed <= count; seed += 10) {
-      const { violations } = await guardedMessagingTrial(drawMessagingCase(seed, 4))
-      expect({ seed, violations }).toEqual({ seed, violations: [] })
-    }
-  })
+  it.each(Array.from({ length: 10 }, (_, index) => index))(
+    'satisfies every invariant under random faults, part %i',
+    async (part) => {
+      for (let seed = 1 + part; seed <= count; seed += 10) {
+        const { violations } = await guardedMessagingTrial(drawMessagingCase(seed, 4))
+        expect({ seed, violations }).toEqual({ seed, violations: [] })
+      }
+    },
+  )
 
-  it('does the same when a run is repeated', async () => {
+  it('produces the same result when a run is repeated', async () => {
     const each = drawMessagingCase(7, 4)
     expect(misfit(JSON.parse(JSON.stringify(each)), messagingCaseForm)).toBeUndefined()
     const [first, second] = [await guardedMessagingTrial(each), await guardedMessagingTrial(each)]
@@ -29,7 +32,7 @@ describe('messaging', () => {
   })
 })
 
-describe('the laws of messaging', () => {
+describe('the messaging invariants', () => {
   const latencyMs = 10
   const stage = () => {
     const world = new World()
@@ -40,7 +43,7 @@ describe('the laws of messaging', () => {
     return { world, network, a, b, journal, broken, send: () => journal.begin(a, 'b', 40, [undefined]) }
   }
 
-  it('hold when everything arrives in order and is confirmed', () => {
+  it('hold when all messages arrive in order and are acknowledged', () => {
     const { journal, send, b, broken } = stage()
     for (const sent of [send(), send()]) {
       journal.delivered(sent.number, 40, 'a', b)
@@ -50,7 +53,7 @@ describe('the laws of messaging', () => {
     expect(broken()).toEqual([])
   })
 
-  it('are broken by what overtakes, comes twice, is lost, late, or has no end', () => {
+  it('are violated by reordered, duplicated, lost, late or unsettled messages', () => {
     const order = stage()
     const [first, second] = [order.send(), order.send()]
     for (const sent of [second, first]) order.journal.delivered(sent.number, 40, 'a', order.b)
@@ -75,7 +78,7 @@ describe('the laws of messaging', () => {
     expect(endless.broken()).toEqual(['settled'])
   })
 
-  it('forgive a loss after a fault of the pair, and no other', () => {
+  it('allow a loss only after a fault that affects the sender or receiver', () => {
     const { journal, send, broken } = stage()
     journal.trouble(['a', 'c'], 1000, true)
     journal.trouble(['c'], 1000, true)

@@ -27,12 +27,12 @@ describe.each([
 ] as const)('the mutants of the %s', (_, name, list) => {
   const files = markedFiles(join(packages, name, 'src'))
 
-  it.each(list)('$name can be made', (mutant) => {
+  it.each(list)('$name can be applied to the source', (mutant) => {
     const { path, source } = mutate(files, mutant)
     expect(source).not.toBe(files.find((file) => file.path === path)!.source)
   })
 
-  it('use every mark in the source', () => {
+  it('use every mutant marker in the source', () => {
     const used = new Set(list.map(({ at }) => at))
     expect(files.flatMap(({ marks }) => marks).filter((mark) => !used.has(mark))).toEqual([])
   })

@@ -29,7 +29,7 @@ describe('whole nodes on simulated hosts', () => {
     expect((await nodesTrial(restart(2))).digest).not.toBe(first.digest)
   })
 
-  it('find after a crash what was saved before it, and nothing later', async () => {
+  it('restore only the data that was saved before a crash', async () => {
     const world = new World()
     const host = new Host(world, world.network(), '10.0.0.1:7946')
     const text = register<string>()
@@ -48,13 +48,13 @@ describe('whole nodes on simulated hosts', () => {
   })
 })
 
-describe('the law of delivery', () => {
+describe('the delivery invariant', () => {
   it.each([
     [[1, 2], undefined],
     [[1, 2, 2], 'message 2 of process 7 to two arrived twice'],
     [[2, 1], 'message 1 of process 7 to two arrived after message 2'],
     [[1], 'message 2 of process 7 to two was acknowledged, but did not arrive'],
-  ])('judges the arrivals %j of two acknowledged messages', (arrivals, problem) => {
+  ])('evaluates the arrival order %j of two acknowledged messages', (arrivals, problem) => {
     const ledger = new Ledger(new World())
     for (const number of arrivals) ledger.received({ from: 7, number }, 8, 'two')
     for (const number of [1, 2]) ledger.acknowledged({ from: 7, number }, 'two')

@@ -55,7 +55,7 @@ it.each([100, 10_000, 100_000])(
   200_000,
 )
 
-it('keeps nothing of 200,000 names, entries and watchers that came and went in an hour', async () => {
+it('retains no memory after an hour of churn of 200,000 names, entries and watchers', async () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
   const cluster = new Cluster()

@@ -106,7 +106,7 @@ describe('replication', () => {
     expect([a, b, c].flatMap(({ warnings }) => warnings)).toEqual([])
   })
 
-  it('gives a late joiner 100,000 entries, and takes them away, at most 1,024 in a turn of the event loop', async () => {
+  it('adds and removes 100,000 entries on a late joiner, at most 1,024 per turn of the event loop', async () => {
     const cluster = new Cluster()
     const a = await cluster.start('a')
     const handles = Array.from({ length: 100_000 }, (_, index) => room(a).track(`user-${index}`, index))
@@ -172,8 +172,8 @@ describe('replication', () => {
   })
 })
 
-describe('the entries of a member', () => {
-  it('go when it is killed', async () => {
+describe('the presence entries of a member', () => {
+  it('are removed when it is killed', async () => {
     const { cluster, a, b } = await trio()
     const heard = changes(a)
     b.process.crash()
@@ -191,7 +191,7 @@ describe('the entries of a member', () => {
     expect(a.warnings).not.toContain('HEARSAY_LEAVE_CUT_SHORT')
   })
 
-  it('go when it leaves, and leave no timer behind', async () => {
+  it('are removed when it leaves, without leaking a timer', async () => {
     const { cluster, a, b, c } = await trio()
     room(b).track('late')
     await cluster.finish(b.node.leave())
@@ -206,7 +206,7 @@ describe('the entries of a member', () => {
     // Without the store, no connection reveals the restart.
     [false, false, 20_000],
   ])(
-    'go when it restarts before it is found dead (tracks again: %s, store: %s)',
+    'are removed when it restarts before it is declared dead (tracks again: %s, store: %s)',
     async (tracks, kvTraffic, withinMs) => {
       const { cluster, a, b, c } = await trio(1, { kvTraffic })
       const deaths: string[] = []
@@ -220,34 +220,40 @@ describe('the entries of a member', () => {
     },
   )
 
-  it.each([12_000, 90_000, 600_000])('go during a pause of %i ms, and return', async (pauseMs) => {
-    const { cluster, a, b, c, ann } = await trio(pauseMs)
-    const [heardByA, heardByB] = [changes(a), changes(b)]
-    b.process.pause(pauseMs)
-    await cluster.wait(pauseMs - 1)
-    expect(heardByA).toEqual(['-bob@b'])
-    ann.untrack()
-    await cluster.until(() => statusOf(a, 'b') === 'alive' && statusOf(c, 'b') === 'alive', 60_000)
-    await cluster.wait(1000)
-    expect([a, b, c].map(seen)).toEqual(Array(3).fill(['bob@b', 'cy@c']))
-    // The death was one-sided: b has kept the entries of the others, and receives only the real change.
-    expect([heardByA, heardByB]).toEqual([['-bob@b', '-ann@a', '+bob@b'], ['-ann@a']])
-  })
+  it.each([12_000, 90_000, 600_000])(
+    'are removed during a pause of %i ms, and restored afterwards',
+    async (pauseMs) => {
+      const { cluster, a, b, c, ann } = await trio(pauseMs)
+      const [heardByA, heardByB] = [changes(a), changes(b)]
+      b.process.pause(pauseMs)
+      await cluster.wait(pauseMs - 1)
+      expect(heardByA).toEqual(['-bob@b'])
+      ann.untrack()
+      await cluster.until(() => statusOf(a, 'b') === 'alive' && statusOf(c, 'b') === 'alive', 60_000)
+      await cluster.wait(1000)
+      expect([a, b, c].map(seen)).toEqual(Array(3).fill(['bob@b', 'cy@c']))
+      // The death was one-sided: b has kept the entries of the others, and receives only the real change.
+      expect([heardByA, heardByB]).toEqual([['-bob@b', '-ann@a', '+bob@b'], ['-ann@a']])
+    },
+  )
 
-  it.each([8000, 90_000])('return at once to a member that alone had declared it dead for %i ms', async (pauseMs) => {
-    const cluster = new Cluster()
-    // Without the store, only presence opens connections.
-    const a = await cluster.start('a', [], { kvTraffic: false })
-    const b = await cluster.start('b', [a], { kvTraffic: false })
-    room(b).track('bob')
-    await cluster.wait(1000)
-    b.process.pause(pauseMs)
-    await cluster.until(() => statusOf(a, 'b') === 'dead', 8000)
-    expect(seen(a)).toEqual([])
-    await cluster.until(() => statusOf(a, 'b') === 'alive', 200_000)
-    await cluster.wait(50)
-    expect(seen(a)).toEqual(['bob@b'])
-  })
+  it.each([8000, 90_000])(
+    'are restored at once on the only member that had declared it dead, for %i ms',
+    async (pauseMs) => {
+      const cluster = new Cluster()
+      // Without the store, only presence opens connections.
+      const a = await cluster.start('a', [], { kvTraffic: false })
+      const b = await cluster.start('b', [a], { kvTraffic: false })
+      room(b).track('bob')
+      await cluster.wait(1000)
+      b.process.pause(pauseMs)
+      await cluster.until(() => statusOf(a, 'b') === 'dead', 8000)
+      expect(seen(a)).toEqual([])
+      await cluster.until(() => statusOf(a, 'b') === 'alive', 200_000)
+      await cluster.wait(50)
+      expect(seen(a)).toEqual(['bob@b'])
+    },
+  )
 
   it('appear as soon as the receiver learns of it, if they were sent before', async () => {
     const { cluster, a, b, c } = await trio()
@@ -263,7 +269,7 @@ describe('the entries of a member', () => {
     expect(room(c).has('dee')).toBe(true)
   })
 
-  it('reach a receiver whose restart nobody has noticed', async () => {
+  it('reach a receiver whose restart went undetected', async () => {
     const cluster = new Cluster()
     const a = await cluster.start('a', [], { kvTraffic: false })
     const b = await cluster.start('b', [a], { kvTraffic: false })
@@ -275,7 +281,7 @@ describe('the entries of a member', () => {
     expect(seen(next)).toEqual(['ann@a'])
   })
 
-  it('go on both sides of a partition, and return with their changes', async () => {
+  it('are removed on both sides of a partition, and restored with their changes after it heals', async () => {
     const { cluster, a, b, c, ann, bob } = await trio()
     for (const { node } of [a, c]) cluster.network.cut(node.address, b.node.address, 'both')
     await cluster.wait(30_000)

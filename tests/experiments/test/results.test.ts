@@ -22,7 +22,7 @@ afterEach(() => {
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true })
 })
 
-describe('the file of results of the swarm', () => {
+describe('the swarm results file', () => {
   it('returns only the lines of the same kind of run', () => {
     const file = newFile()
     const others = [
@@ -35,7 +35,7 @@ describe('the file of results of the swarm', () => {
     expect(readResults(file, key)).toEqual([emptyEntry(key, [1, 50])])
   })
 
-  it('can be continued wherever its last line was cut off', () => {
+  it('can be resumed wherever its last line was truncated', () => {
     const file = newFile()
     const [first, second] = [emptyEntry(key, [1, 50]), emptyEntry(key, [51, 100])]
     readResults(file, key)
@@ -51,7 +51,7 @@ describe('the file of results of the swarm', () => {
     }
   })
 
-  it('is refused and not changed when it has another format', () => {
+  it('is rejected and left unchanged when it has another format', () => {
     const file = newFile()
     readResults(file, key)
     for (const text of ['a letter', 'a letter\n', '{\n  "name": "a"\n}', '5\n', 'null\n', '{"sources":\n{"sources":']) {
@@ -61,7 +61,7 @@ describe('the file of results of the swarm', () => {
     }
   })
 
-  it('is refused before the first run when it cannot be written', () => {
+  it('is rejected before the first run when it is not writable', () => {
     const file = newFile()
     readResults(file, key)
     expect(() => readResults(join(file, 'in-a-file'), key)).toThrow(UsageError)
@@ -140,7 +140,7 @@ describe('the seeds in a file of results', () => {
     expect(spansText(lines([101, 150], [1, 50], [51, 60]))).toBe('1 to 60, 101 to 150'))
 })
 
-describe('a swarm that was run before', () => {
+describe('a resumed swarm', () => {
   const mine = { ...key, sources: fingerprint() }
   const violation = { checker: 'accuracy', atMs: 5, node: 'node-00001', what: 'dead, they said' }
 

@@ -78,7 +78,7 @@ describe.each(Object.entries(namings))('with %s', (_, naming) => {
     expect(cluster.misownedKeys()).toEqual([])
   })
 
-  it('a member that joins after a crash passes over the dead instance from the start', async () => {
+  it('a member that joins after a crash skips the dead instance from the start', async () => {
     const cluster = await started()
     cluster.crash(2)
     await cluster.membershipSettled()
@@ -102,7 +102,7 @@ describe.each(Object.entries(namings))('with %s', (_, naming) => {
   })
 })
 
-describe('a request', () => {
+describe('a ring request', () => {
   const started = (): Promise<RingCluster> => RingCluster.of((host) => ({ name: `w${host}` }))
 
   it('that begins after a crash goes to the new owner', async () => {
@@ -150,7 +150,7 @@ describe('a request', () => {
   })
 })
 
-it('a new instance owns its keys wherever its entry has arrived, even ahead of the news of its member', async () => {
+it('a new instance owns its keys wherever its ring entry has arrived, even before its member is known', async () => {
   const cluster = await RingCluster.of((host) => ({ name: `w${host}` }))
   await cluster.start(3, { name: 'w3' })
   while (cluster.running.some(({ ring }) => ring.instances().length < 4)) await cluster.advance(1)

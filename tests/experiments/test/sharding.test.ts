@@ -44,8 +44,8 @@ function scene() {
   return { cluster, database, start, save, sleep, finish: cluster.finish.bind(cluster) }
 }
 
-describe('a method', () => {
-  it('that throws rejects its call with the cause, and the key goes on', async () => {
+describe('a sharded method', () => {
+  it('that throws rejects its call with the cause, and the key stays usable', async () => {
     const { start, finish } = scene()
     const room = (await start('a')).rooms.for('x')
     await expect(finish(room.throws())).rejects.toMatchObject({ code: 'METHOD_FAILED', cause: { code: 'FULL' } })
@@ -53,7 +53,7 @@ describe('a method', () => {
   })
 
   it.each([50, 1])(
-    'that exceeds its time cannot change the state afterwards, with maxSnapshotBytes %i',
+    'that times out cannot change the state afterwards, with maxSnapshotBytes %i',
     async (maxSnapshotBytes) => {
       const { cluster, start, finish } = scene()
       const a = await start('a', { methodTimeoutMs: 1000, maxSnapshotBytes })
@@ -77,7 +77,7 @@ describe('a method', () => {
     },
   )
 
-  it('that exceeds its time blocks a key that has no snapshot until it ends', async () => {
+  it('that times out blocks a key that has no snapshot until the method ends', async () => {
     const { cluster, start, finish } = scene()
     const room = (await start('a', { methodTimeoutMs: 1000, snapshot: fail, restore: fail })).rooms.for('x')
     const outcomes = await finish(Promise.all([room.late(5000), room.append(1)].map(codeOf)))
@@ -86,7 +86,7 @@ describe('a method', () => {
     expect(await finish(room.append(2))).toBe(2)
   })
 
-  it('that has returned is no part of a cycle', async () => {
+  it('that has returned is ignored by cycle detection', async () => {
     const { cluster, start, sleep, finish } = scene()
     let outcome: unknown
     const methods = {
@@ -127,7 +127,7 @@ describe('a method', () => {
     expect([await finish(rooms.for('x').append(1)), rooms.metrics()]).toEqual([1, { keys: 0, shards: 0 }])
   })
 
-  it('runs in no context of a caller, also when it has waited', async () => {
+  it('runs outside the async context of any caller, even after being queued', async () => {
     const { start, finish } = scene()
     const tenants = new AsyncLocalStorage<string>()
     const seen: unknown[] = []
@@ -139,8 +139,8 @@ describe('a method', () => {
   })
 })
 
-describe('bounds', () => {
-  it('tells an argument that is too large from such a result', async () => {
+describe('the limits of a sharded state', () => {
+  it('distinguishes an oversized argument from an oversized result', async () => {
     const { start, finish } = scene()
     const large = new Uint8Array(21 * 1024 * 1024)
     await start('a', { methods: { read: () => large } })
@@ -183,7 +183,7 @@ describe('bounds', () => {
     expect([rooms.metrics().keys, database.size]).toEqual([0, 101])
   })
 
-  it.each([{ host: false }, { minMembers: 2 }])('rejects a call that nobody can serve with %o', async (options) => {
+  it.each([{ host: false }, { minMembers: 2 }])('rejects a call that no member can serve with %o', async (options) => {
     const { start, finish } = scene()
     const { rooms } = await start('a', { ...options, callTimeoutMs: 3000 })
     expect(await finish(codeOf(rooms.for('x').append(1)), 3000)).toBe('UNAVAILABLE')
@@ -194,7 +194,7 @@ describe.each([
   ['throws', fail],
   ['hangs', never],
 ])('a callback that %s', (_, broken) => {
-  it('fails the waiting calls if it is load, and the next call tries again', async () => {
+  it('as load fails the waiting calls, and the next call retries', async () => {
     const { start, finish } = scene()
     let isBroken = true
     const room = (await start('a', { load: () => (isBroken ? broken() : { ops: [] }) })).rooms.for('x')
@@ -205,7 +205,7 @@ describe.each([
     expect(await finish(room.append(1))).toBe(1)
   })
 
-  it('keeps an idle key if it is save, and reports the loss at the last leave', async () => {
+  it('as save keeps an idle key in memory, and the loss is reported when the last host leaves', async () => {
     const { cluster, start, finish } = scene()
     const a = await start('a', { save: broken, idleMs: 1000 })
     await finish(a.rooms.for('x').append(1))
@@ -232,7 +232,7 @@ it('starts no save while an earlier one that timed out could overwrite it', asyn
   expect(await finish(room.read())).toEqual([1, 2])
 })
 
-it('serves nothing until it has reached the cluster', async () => {
+it('a sharded state serves no calls until it has reached the cluster', async () => {
   const { cluster, start, finish } = scene()
   const a = await start('a')
   await finish(a.rooms.for('x').append(1))
@@ -244,7 +244,7 @@ it('serves nothing until it has reached the cluster', async () => {
   expect(await finish(outcome)).toBe(2)
 })
 
-it('refuses to load a state that could not move', async () => {
+it('a sharded state refuses to load a state that could not be handed over', async () => {
   const { start, finish } = scene()
   const { rooms } = await start('a', { load: () => ({ ops: [], users: new Map() }) })
   await expect(finish(rooms.for('x').read())).rejects.toMatchObject({
@@ -253,7 +253,7 @@ it('refuses to load a state that could not move', async () => {
   })
 })
 
-it('ends the last leave soon if every save hangs, and names each lost key', async () => {
+it('the last host leaves promptly if every save hangs, and reports each lost key', async () => {
   const { start, finish } = scene()
   const a = await start('a', { save: never })
   await finish(Promise.all(upTo(500).map((key) => a.rooms.for(String(key)).append(1))))
@@ -261,7 +261,7 @@ it('ends the last leave soon if every save hangs, and names each lost key', asyn
   expect(a.warnings).toEqual(upTo(500).map(() => 'HEARSAY_SHARDING_STATE_LOST'))
 })
 
-it('finishes a method that calls another key while the last host is replaced', async () => {
+it('a method that calls another key finishes while the last host is replaced', async () => {
   const { cluster, start, save, sleep, finish } = scene()
   const client = await start('client', { host: false })
   const methods = { late: (_: Room, ms: number) => sleep(ms).then(() => a.rooms.for('y').append(2)) }
@@ -276,7 +276,7 @@ it('finishes a method that calls another key while the last host is replaced', a
   await finish(left, 2000)
 })
 
-it('does not claim a shard that moves between the answers of its sender and its receiver', async () => {
+it('a member does not claim a shard that moves between the responses of its old and new holder', async () => {
   expect(await overtakenClaim()).toEqual([])
 })
 
@@ -302,7 +302,7 @@ describe('a handover', () => {
     },
   )
 
-  it('repeats a save that fails', async () => {
+  it('retries a failed save', async () => {
     const each = scene()
     let failures = 5
     const save = (key: string, room: Room) => (failures-- > 0 ? fail() : each.save(key, room))
@@ -350,7 +350,7 @@ describe('a handover', () => {
   })
 })
 
-it('keeps the copy that was loaded last when a paused holder returns, and warns', async () => {
+it('a sharded state keeps the most recently loaded copy when a paused holder returns, and warns', async () => {
   const { cluster, start, finish } = scene()
   const [a, b, c] = [await start('a'), await start('b'), await start('c')]
   const keys = upTo(60).map(String)

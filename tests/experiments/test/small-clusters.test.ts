@@ -22,7 +22,7 @@ function healedAfterMs(size: number, seed: number): number {
   return world.now - CUT_MS - 2000
 }
 
-it.each([2, 4, 7])('all clusters of %i members, except for one at most, are whole again within 5 s', (size) => {
+it.each([2, 4, 7])('all but at most one cluster of %i members converge within 5 s after a partition heals', (size) => {
   const took = Array.from({ length: runs(100) }, (_, seed) => healedAfterMs(size, seed)).sort((a, b) => a - b)
   expect(took.at(-2)).toBeLessThan(5000)
 })

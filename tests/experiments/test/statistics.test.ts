@@ -22,7 +22,7 @@ describe('summaries', () => {
     expect(values).toEqual([5, 1, 4, 2, 3])
   })
 
-  it('of no values are not a number', () => {
+  it('of an empty sample are NaN', () => {
     expect(mean([])).toBeNaN()
     expect(median([])).toBeNaN()
   })
@@ -38,7 +38,7 @@ describe('summaries', () => {
   })
 })
 
-describe('intervals', () => {
+describe('confidence intervals', () => {
   // Garwood's exact limits, as in any table of them.
   it.each([
     [0, 0, 3.689],
@@ -46,7 +46,7 @@ describe('intervals', () => {
     [10, 4.795, 18.39],
     [25, 16.18, 36.9],
     [100, 81.36, 121.6],
-  ])('of %i events in a Poisson count', (events, low, high) => {
+  ])('match the exact Poisson limits for %i events', (events, low, high) => {
     const found = poissonInterval(events)
     expect(found.low).toBeCloseTo(low, 2)
     expect(Math.abs(found.high - high)).toBeLessThan(0.06)
@@ -86,7 +86,7 @@ describe('intervals', () => {
     expect(poissonCumulative(2, 1)).toBeCloseTo(2.5 * Math.exp(-1), 12)
   })
 
-  it('by bootstrap have about 1.96 standard errors on each side, and are always the same', () => {
+  it('from the bootstrap span about 1.96 standard errors on each side, and are deterministic', () => {
     const random = randomFrom(1)
     const values = Array.from({ length: 400 }, () => random() * 10)
     const { low, high } = bootstrap(values)

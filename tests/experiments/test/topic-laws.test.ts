@@ -191,7 +191,7 @@ it.each(upTo(SEEDS / 2))('in a rolling restart, every message arrives and there 
   expect(deliveries(run)).toBeGreaterThan(50)
 })
 
-it.each(upTo(SEEDS))('under faults, nothing of a surviving publisher is lost silently (seed %i)', async (seed) => {
+it.each(upTo(SEEDS))('under faults, no message of a surviving publisher is lost silently (seed %i)', async (seed) => {
   const run = new Run(seed)
   await run.play(seed % 2 ? ['pause', 'cut', 'isolate', 'drop'] : ['leave', 'crash', 'pause', 'cut', 'isolate', 'drop'])
   expect(violations(run, ({ isStopping }) => isStopping)).toEqual([])

@@ -85,10 +85,13 @@ describe('a job that publishes its first message and leaves while a subscriber i
     expect(await run(afterMs, 4000)).toEqual({ heard: ['only'], heardAtLeave: ['only'], isCutShort: false })
   })
 
-  it.each([0, 2, 4])('delivers or causes a gap if its timeout ends in one that begins after %i ms', async (afterMs) => {
-    const { heard, isCutShort } = await run(afterMs, 4500, 200)
-    expect([heard[0], isCutShort]).toEqual([expect.stringMatching(/^only$|^gap of job$/), true])
-  })
+  it.each([0, 2, 4])(
+    'delivers the message or causes a gap if it times out during a pause that begins after %i ms',
+    async (afterMs) => {
+      const { heard, isCutShort } = await run(afterMs, 4500, 200)
+      expect([heard[0], isCutShort]).toEqual([expect.stringMatching(/^only$|^gap of job$/), true])
+    },
+  )
 })
 
 /** Ways in which a listener on `node` can reach `publish`. All but the first lose the listener's asynchronous context. */
@@ -183,7 +186,7 @@ describe('an independent publisher', () => {
     ['another member', 5000, 57],
     ['the same member', 200, 100],
     ['the same member', 5000, 100],
-  ])('on %s stays close to a listener that takes %i ms', async (where, ms, maxAhead) => {
+  ])('on %s is throttled by a listener that takes %i ms', async (where, ms, maxAhead) => {
     const { cluster, a, b } = await trio()
     let received = 0
     await cluster.finish(b.node.topic('x').subscribe(() => sleep(cluster, ms).then(() => received++)))
@@ -194,7 +197,7 @@ describe('an independent publisher', () => {
     }
   })
 
-  it('on another member stays close to a bound listener that publishes to its own topic', async () => {
+  it('on another member is throttled by a bound listener that publishes to its own topic', async () => {
     const { cluster, a, b } = await trio()
     let received = 0
     const listener = AsyncLocalStorage.bind(async (body: unknown) => {
@@ -234,7 +237,7 @@ describe('an independent publisher', () => {
 })
 
 describe('listeners that await publish', () => {
-  it('still pass backpressure along a chain that is no cycle', async () => {
+  it('propagate backpressure along an acyclic chain', async () => {
     const { cluster, a, b, c } = await trio()
     let open = () => {}
     const gate = new Promise<void>((resolve) => (open = resolve))
@@ -291,7 +294,7 @@ describe('leave() with listeners that take 200 ms', () => {
   })
 })
 
-it('a listener that hangs on a quiet topic is a problem from 30 s on, until it finishes', async () => {
+it('a listener that hangs on an idle topic is reported as a problem after 30 s, until it finishes', async () => {
   const { cluster, a, b } = await trio()
   await cluster.finish(b.node.topic<number>('news').subscribe((ms) => sleep(cluster, ms)))
   await cluster.publish(a, 'news', 10_000)

@@ -111,7 +111,7 @@ describe('once subscribe has resolved, a subscription gets', () => {
     expect(heard).toEqual(upTo(200))
   })
 
-  it('a gap for what was published after it had been dead for a minute', async () => {
+  it('a gap for messages published after its member had been dead for a minute', async () => {
     const { cluster, a, b } = await trio()
     const heard = await cluster.listen(b, 'news')
     const gaps: string[] = []
@@ -175,7 +175,7 @@ describe('once subscribe has resolved, a subscription gets', () => {
     expect(heard).toEqual(['gap of d', 'last'])
   })
 
-  it('a gap in the place of what did not fit into the send queue', async () => {
+  it('a gap in place of messages that overflowed the send queue', async () => {
     const { cluster, a, b } = await trio()
     const heard = await cluster.listen(b, 'news')
     await cluster.publish(a, 'other', 0)
@@ -185,7 +185,7 @@ describe('once subscribe has resolved, a subscription gets', () => {
     expect(heard.length).toBeGreaterThan(60)
   })
 
-  it('what a member published right before leave()', async () => {
+  it('the messages that a member published right before leave()', async () => {
     const { cluster, a, b } = await trio()
     const heard = await cluster.listen(b, 'news')
     for (const _ of upTo(300)) void a.node.topic('news').publish(kilobytes(100))

@@ -9,7 +9,7 @@ describe('a worker whose parent has disconnected', () => {
   it.each([
     ['swarm', { seed: 1, options: { profile: 'improved', maxNodes: 4 } }],
     ['kv', { seed: 1, options: { maxNodes: 4 } }],
-  ])('of %s ends without an error', async (command, request) => {
+  ])('exits without an error in the %s command', async (command, request) => {
     const worker = fork(program, [command], { env: { ...process.env, HEARSAY_SWARM_WORKER: '1' }, silent: true })
     let said = ''
     worker.stderr!.on('data', (text) => {

@@ -25,7 +25,7 @@ describe('kv-convergence', () => {
     empty.a.entries.set('k', reading([]))
     expect(empty.end()).toEqual([])
   })
-  it('is broken by another value and by a missing key', () => {
+  it('is violated by a differing value and by a missing key', () => {
     const other = new KvHistory(convergence).everywhere(reading([mark(1)]))
     other.c.entries.set('k', reading([mark(2)]))
     expect(other.end()).toMatchObject([{ node: 'c' }])
@@ -45,7 +45,7 @@ describe('no-resurrection', () => {
       .changed(each.a, reading([mark(3)]))
     expect(each.end([])).toEqual([])
   })
-  it('is broken when the entry is back in the store that removed it, even after the tombstone is gone', () => {
+  it('is violated when an entry reappears in the store that removed it, even after the tombstone is purged', () => {
     const each = new KvHistory(noResurrection)
     each
       .changed(each.a, gone)
@@ -53,7 +53,7 @@ describe('no-resurrection', () => {
       .changed(each.a, reading([mark(1)]))
     expect(each.end([])).toHaveLength(1)
   })
-  it('is broken when a store that did not get the removal has the entry at the end', () => {
+  it('is violated when a store that missed the removal still has the entry at the end', () => {
     const each = new KvHistory(noResurrection)
     each.b.entries.set('k', reading([mark(1)]))
     each.changed(each.a, gone)
@@ -82,7 +82,7 @@ describe('no-key-resurrection', () => {
     each.a.entries.delete('k')
     expect(each.at(KEPT_MS).looked(each.a).end()).toEqual([])
   })
-  it('is broken when the key has its old value again, is purged too early, or has its old value in another store at the end', () => {
+  it('is violated when the old value reappears, the key is purged too early, or another store keeps the old value', () => {
     const again = new KvHistory(noKeyResurrection)
     again.changed(again.a, deleted).changed(again.a, old)
     expect(again.end([])).toHaveLength(1)
@@ -115,7 +115,7 @@ describe('confirmed-updates', () => {
     const over = new KvHistory(confirmedUpdates).confirmed([{ ...mark(1), expiresAtMs: 1_000_100 }])
     expect(over.at(100).end()).toEqual([])
   })
-  it('is broken when the change is missing although a store that had it still runs', () => {
+  it('is violated when a change is missing although a store that had it is still running', () => {
     const lost = new KvHistory(confirmedUpdates).confirmed([mark(1)])
     expect(lost.end([lost.b])).toHaveLength(1)
     const after = new KvHistory(confirmedUpdates)
@@ -154,7 +154,7 @@ describe('honest-proof', () => {
         .end(),
     ).toEqual([])
   })
-  it('is broken when the other store lacks the change, or still has what was removed', () => {
+  it('is violated when the other store lacks the change, or still has a removed entry', () => {
     expect(new KvHistory(honestProof).confirmed([mark(1)]).end()).toMatchObject([{ node: 'b' }])
     const still = new KvHistory(honestProof).everywhere(reading([mark(1)]))
     expect(still.confirmed([], { removals: [removal(1)] }).end()).toMatchObject([{ node: 'b' }])
@@ -165,7 +165,7 @@ describe('honest-proof', () => {
     later.changed(later.b, reading([mark(2)]))
     expect(later.confirmed([], { isDeletion: true, deletedAtMs: 1 }).end()).toEqual([])
   })
-  it('is broken when too few stores have the change', () => {
+  it('is violated when too few stores have the change', () => {
     const few = new KvHistory(honestProof).everywhere(reading([mark(1)]))
     expect(few.confirmed([mark(1)], { fraction: 1 }).end()).toMatchObject([{ node: 'a' }])
   })
@@ -182,11 +182,11 @@ describe('exact-counters', () => {
   it('holds when the value is the sum of all counts', () => {
     expect(counted(2, 5).everywhere(tallies(5)).end()).toEqual([])
   })
-  it('holds when a count is lost that its store lost before it was confirmed', () => {
+  it('holds when an unconfirmed increment is lost together with its store', () => {
     const each = counted(2, 5).everywhere(tallies(2))
     expect(each.end([each.b, each.c])).toEqual([])
   })
-  it('is broken by a missing count, a lost confirmed count, a count that nobody made, and a wrong sum', () => {
+  it('is violated by a missing, lost or spurious increment, and by an incorrect sum', () => {
     expect(counted(2, 5).everywhere(tallies(2)).end()).toHaveLength(3)
     const lost = counted(2, 5).everywhere(tallies(2))
     lost.confirmed([mark(5, 'a/0')])
@@ -203,7 +203,7 @@ describe('bounded-queues', () => {
     each.a.waiting = { local: 6, relayed: 12, queuedBytes: 1000, inboxPairs: 72, inboxBytes: 1000 }
     expect(each.looked(each.a).end()).toEqual([])
   })
-  it('is broken by more changes or bytes than allowed, and by a tombstone that remains', () => {
+  it('is violated by too many queued changes or bytes, and by an overdue tombstone', () => {
     for (const more of [
       { local: 13 },
       { relayed: 13 },
@@ -221,13 +221,13 @@ describe('bounded-queues', () => {
 })
 
 describe('line-order', () => {
-  it('holds when a later change follows, and is broken by an earlier one', () => {
+  it('holds when a later write replaces an entry, and is violated when an earlier one does', () => {
     const each = new KvHistory(lineOrder)
     each.changed(each.a, reading([mark(1)])).changed(each.a, reading([mark(2)]))
     expect(each.end()).toEqual([])
     expect(each.changed(each.a, reading([mark(1)])).end()).toHaveLength(1)
   })
-  it('holds when a removed entry disappears, and is broken when another one does', () => {
+  it('holds when a removed entry disappears, and is violated when any other entry does', () => {
     const removed = new KvHistory(lineOrder)
     removed.edited(removed.b, { marks: [], removals: [removal(1)] }, true)
     expect(
@@ -247,12 +247,12 @@ describe('line-order', () => {
 })
 
 describe('version-order', () => {
-  it('holds when versions rise by one, or begin again', () => {
+  it('holds when versions increase by one or restart', () => {
     const each = new KvHistory(versionOrder)
     for (const version of [1, 2, 3, 1]) each.changed(each.a, reading([], { version }))
     expect(each.end()).toEqual([])
   })
-  it('is broken by a repeated version and by a missing one', () => {
+  it('is violated by a repeated or skipped version', () => {
     for (const wrong of [2, 4]) {
       const each = new KvHistory(versionOrder)
       for (const version of [1, 2, wrong]) each.changed(each.a, reading([], { version }))
@@ -271,7 +271,7 @@ describe('kv-news-queued', () => {
     expect(news('local', 'local')).toEqual([])
     expect(news('remote', 'relayed')).toEqual([])
   })
-  it('is broken by a missing message, an older version, the wrong class, and other names', () => {
+  it('is violated when the queued change is missing, or has an older version, another class or other names', () => {
     expect(news('remote', undefined)).toHaveLength(1)
     expect(news('remote', 'relayed', 0)).toHaveLength(1)
     expect(news('remote', 'local')).toHaveLength(1)
@@ -289,12 +289,12 @@ describe('edit-scope', () => {
     each.edited(each.a, ofSet, true, ['x'], { marks: [mark(4, 'x', 'b')], removals: [] })
     expect(each.end()).toEqual([])
   })
-  it('is broken when a removal from a set also removes an addition that it has not seen', () => {
+  it('is violated when a removal from a set also removes an addition that it has not seen', () => {
     const each = new KvHistory(editScope)
     each.edited(each.a, ofSet, true, ['x'], { marks: [mark(3, 'x', 'b')], removals: [] })
     expect(each.end()).toHaveLength(1)
   })
-  it('is broken when another name is removed, or when a write becomes a removal', () => {
+  it('is violated when another entry is removed, or when a write becomes a removal', () => {
     const other = new KvHistory(editScope)
     other.edited(other.a, { marks: [mark(1)], removals: [removal(1, 'y')] })
     expect(other.end()).toHaveLength(1)

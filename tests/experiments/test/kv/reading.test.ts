@@ -10,7 +10,7 @@ const still: KvSystem = { now: () => 0, wallNow: () => asUnixMs(NOW_MS), arm: ()
 const store = () => new KvStore({ system: still, writer: 'me', types: [ringDesc], leftIngestersTimeoutMs: 1000 })
 const read = (each: KvStore): Reading => new EntryReading(each.entry('k')!)
 
-describe('a reading', () => {
+describe('the decomposed store entry', () => {
   it('of a map has a mark for each name, and the removals', async () => {
     const each = store()
     await each.update('k', lastWriterMap, (map) => map.set('a', 1).set('b', 2, { ttlMs: 50 }))
@@ -44,7 +44,7 @@ describe('a reading', () => {
     expect(value).toBe(3)
   })
 
-  it('of a register has its value, and that of a deleted key has the time', async () => {
+  it('of a register has its value, and that of a deleted key has the deletion time', async () => {
     const each = store()
     await each.update('k', register, (one) => one.set('x'))
     expect(read(each).marks).toEqual([{ name: 'value', line: '', rank: NOW_MS }])

@@ -8,7 +8,7 @@ import { guardedTrial } from '../../src/kv/run.ts'
 /** Generates a small case. The seeds used below give short runs. */
 const caseOf = (seed: number) => drawKvCase(seed, { maxNodes: 5 })
 
-describe('a run of stores', () => {
+describe('a run of the store simulation', () => {
   it('depends only on the seed', async () => {
     const [first, second, other] = [
       await guardedTrial(caseOf(8)),
@@ -26,7 +26,7 @@ describe('a run of stores', () => {
     expect(real.hash).toBe(without.hash)
   })
 
-  it('counts what happened, and lists what did not', async () => {
+  it('counts events, and lists those that never occurred', async () => {
     const run = await guardedTrial(caseOf(7))
     const total = plusRun(plusRun(nothing, 7, run), 7, run)
     expect(total).toMatchObject({ seeds: 2, events: 2 * run.events, most: run.most })
@@ -47,11 +47,11 @@ describe('a run of stores', () => {
   })
 })
 
-describe('a case', () => {
+describe('a case of the store simulation', () => {
   it('is the same after it was written as JSON and read again', () => {
     expect(JSON.parse(JSON.stringify(caseOf(8)))).toEqual(caseOf(8))
   })
-  it('ends with enough quiet time to check all laws', () => {
+  it('ends with enough idle time to check all invariants', () => {
     for (let seed = 1; seed <= 50; seed++) {
       const { healedAtMs, calmAtMs, editedAtMs, endsAtMs } = timesOf(caseOf(seed))
       expect(healedAtMs).toBeLessThan(calmAtMs)
