@@ -57,9 +57,9 @@ describe('a confirmed write', () => {
   it.each([
     ['its key is missing', new Map()],
     ['its entry is missing', holding({})],
-    ['an older one is in its place', holding({ a: there(9) })],
-    ['an older tombstone is in its place', holding({ a: removed(9) })],
-    ['a tombstone is in its place that nobody made', holding({ a: removed(10) })],
+    ['an older entry replaced it', holding({ a: there(9) })],
+    ['an older tombstone replaced it', holding({ a: removed(9) })],
+    ['a tombstone replaced it without a removal', holding({ a: removed(10) })],
   ])('is reported as lost when %s, both during the run and in the final check', (_, view) => {
     const { at, sees, ends } = history()
     at(10, 'write')

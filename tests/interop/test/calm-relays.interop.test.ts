@@ -51,8 +51,8 @@ describe.concurrent('our relay of an indirect ping that gets no answer', () => {
   const tuning: Tuning = { ...lan, probe, pushPull: { ...lan.pushPull, intervalMs: 0 } }
 
   it.each<[string, Partial<Policy>, number]>([
-    ['says so in time: Go has no reason to doubt itself', {}, 0],
-    ['says so too late with the switch off, as memberlist does: Go does doubt itself', { earlyNacks: false }, 1],
+    ['sends its nack in time, so the Go health score stays 0', {}, 0],
+    ['nacks too late without earlyNacks, as memberlist does, so the Go score rises', { earlyNacks: false }, 1],
   ])('%s', async (_, policy, score) => {
     await using asker = await MemberlistPeer.start({ name: 'go-1', ...go })
     const targets = await openQuiet(3)

@@ -58,7 +58,7 @@ const differences = [
   },
 ] as const
 
-describe('a peer with mismatched settings is rejected, and the reason is logged', () => {
+describe('a peer with mismatched settings', () => {
   it.for(differences.map((each) => [each.title, each] as const))('%s', async ([, { go, ours, reason, says }]) => {
     const { logger, lines } = keptLog()
     await using peer = await MemberlistPeer.start({ name: 'go-1', tcpTimeoutMs: 2000, ...go })

@@ -125,7 +125,7 @@ describe('the lease table', () => {
     ['other columns', 'CREATE TABLE misfit (id int PRIMARY KEY)'],
     ['no key', 'CREATE TABLE misfit (name text, holder text, fence bigint, duration interval, expires_at timestamptz)'],
     ['columns of another type', 'CREATE TABLE misfit (name int PRIMARY KEY, holder text, fence text, expires_at text)'],
-    ['a column more that must be filled', `${postgresLeasesSql('misfit')} ALTER TABLE misfit ADD owner text NOT NULL`],
+    ['an extra NOT NULL column', `${postgresLeasesSql('misfit')} ALTER TABLE misfit ADD owner text NOT NULL`],
     ['a view in its place', 'CREATE VIEW misfit AS SELECT 1 AS name'],
   ])('is refused with %s', async (_, sql) => {
     await admin.query(sql)
@@ -256,7 +256,7 @@ describe('a fence', () => {
       })
   })
 
-  it('is reported with a clear error when the server terminates its idle transaction', async () => {
+  it('guards a transaction that rejects with advice when it exceeds idleMs', async () => {
     const { fence } = await postgresLeases(open()).acquire(ask('idle', 'a'))
     const work = async (client: pg.PoolClient) => {
       await sleep(300)
