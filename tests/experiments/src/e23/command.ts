@@ -7,18 +7,18 @@ import { byteCheck, sweep } from '../evidence/sweep.ts'
 import { report } from './report.ts'
 import { type Kind, type Move, move } from './run.ts'
 
-/** What is the same in all repetitions. */
+/** The parameters that all repetitions of a cell share. */
 export type Cell = Omit<Move, 'repetition' | 'bytes'>
 
 const run23 = job('e23', move)
 const REPETITIONS = 100
-/** Whose members the others are, and whose the one that moves. */
+/** Combinations of policies: that of the other members, and that of the member that moves. */
 const companies: readonly (readonly [others: Kind, mover: Kind])[] = [
   ['faithful', 'faithful'],
   ['faithful', 'improved'],
   ['improved', 'improved'],
 ]
-/** A rolling restart; a crash that no member has noticed yet; one after which the old record is gone. */
+/** Scenarios: a rolling restart, a crash that is still undetected, and a crash after which the old record has been purged. */
 const ways = [
   { way: 'leaves', awayMs: 100 },
   { way: 'crashes', awayMs: 1000 },
