@@ -1,4 +1,4 @@
-/** Many messages in one packet, put together and taken apart. */
+/** Benchmarks building and splitting compound packets. */
 import { equalBytes } from '@hearsay/encoding'
 import { encodePacket } from '@hearsay/wire'
 import { splitCompound } from '../../../packages/wire/src/packet.ts'
@@ -32,7 +32,7 @@ function pair(count: number): Item[] {
       name: `split a compound of ${count}`,
       target: 1,
       operation: 'split',
-      // Go's answer is its last part; that all of ours lie between is what their lengths say.
+      // Go returns only its last part. If that matches, the lengths of all earlier parts were read correctly too.
       agrees: (golden) => equalBytes(lastPart(packet), golden),
       work: () => {
         splitCompound(packet, 0, packet.length, visit)
@@ -51,5 +51,5 @@ function lastPart(packet: Uint8Array): Uint8Array {
   return last
 }
 
-/** Compounds of few, some and as many parts as there can be. */
+/** Items for compounds of 2, 16 and the maximum of 255 parts. */
 export const compoundItems = (): Item[] => [2, 16, 255].flatMap(pair)

@@ -1,4 +1,4 @@
-/** LZW as memberlist wraps it, snappy blocks as stores write them. */
+/** Benchmarks LZW in memberlist's wrapper, and snappy blocks as stores write them. */
 import { ByteReader, compressSnappy, equalBytes, uncompressSnappy } from '@hearsay/encoding'
 import { encodePacket, MAX_DECOMPRESSED_BYTES, Part } from '@hearsay/wire'
 import { compressMessage, expandMessage } from '../../../packages/wire/src/compression.ts'
@@ -66,7 +66,7 @@ function pair({ group, target, library, compress, expand }: Compressor, of: stri
   ]
 }
 
-/** Compressing and expanding. */
+/** The compression and decompression items. */
 export const compressionItems = (): Item[] =>
   [
     pair(lzw, 'a ping', ping),

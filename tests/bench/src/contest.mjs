@@ -1,18 +1,18 @@
-// Two sides taking turns: first the same results, then the time, in pairs.
+// Compares hearsay with Go: checks that the results are equal, then times both sides in alternating rounds.
 
 import { median, medianInterval } from './statistics.mjs'
 
 /**
- * Compares items. `ours` has `time`; `goSides` answer by library; `pairs` rounds of about `roundMs` each. Throws where the
- * sides do not do the same. Resolves with a row for each item.
+ * Times each item in `pairs` pairs of rounds of about `roundMs`, and resolves with one row per item. `ours.time` times our side, and
+ * `goSides` holds a Go process per library. Throws if the results of the two sides differ.
  */
 export async function contest({ items, ours, goSides, pairs, roundMs }) {
   for (const item of items) await agree(item, goSides[item.library])
   const lanes = items.map((item) => laneOf(item, ours, goSides[item.library]))
-  // All before any is timed: members meet everything mixed, and so no row depends on its place in the table.
+  // Warms up all items before timing any. Real members run mixed workloads, and no row should depend on its position in the table.
   for (let round = 0; round < 3; round++) for (const lane of lanes) await warmUp(lane, 5 * roundMs)
   for (const lane of lanes) await count(lane, roundMs)
-  // Each pair goes through all rows before the next: a slow spell of the machine then meets few pairs of a row, not all.
+  // Interleaves the rows, so that a temporary slowdown of the machine affects only a few pairs of each row.
   for (let pair = 0; pair < pairs; pair++)
     for (const { sides, counts, rounds } of lanes)
       rounds.push({ go: await sides.go(counts.go), hearsay: await sides.hearsay(counts.hearsay) })
@@ -22,7 +22,7 @@ export async function contest({ items, ours, goSides, pairs, roundMs }) {
 async function agree(item, goSide) {
   for (const [name, bytes] of Object.entries(item.inputs?.() ?? {}))
     await goSide.ask(`input ${name} ${Buffer.from(bytes).toString('hex')}`)
-  // It must be able to do what will be timed, too.
+  // Also verifies that the Go side supports the operation that will be timed.
   const own = await goSide.ask(`once ${item.operation} ${item.subject}`)
   const { golden } = item
   const bytes = golden ? await goSide.ask(`once ${golden.operation} ${golden.subject}`) : own
@@ -39,7 +39,7 @@ const laneOf = (item, ours, goSide) => ({
   rounds: [],
 })
 
-/** What takes long is done a few times at least: the first ones are far slower than the rest. */
+/** Minimum warm-up iterations for slow operations, whose first iterations are much slower than the rest. */
 const LEAST_TIMES = 10
 
 async function warmUp({ sides }, ms) {
@@ -54,8 +54,8 @@ async function warmUp({ sides }, ms) {
 }
 
 /**
- * How many times each side does the thing in a round. Of three tries the shortest counts: else a garbage collection in one of them
- * makes all rounds far too short, and then they consist of what is slow at the beginning.
+ * Calibrates each side's iterations per round, using the fastest of three tries. Otherwise one garbage collection would make all rounds
+ * far too short, and start-up costs would dominate them.
  */
 async function count({ sides, counts }, roundMs) {
   for (const [name, side] of Object.entries(sides)) {
@@ -70,7 +70,7 @@ async function count({ sides, counts }, roundMs) {
   }
 }
 
-/** A row: medians of both sides, and of their ratios with an interval. What is counted is nanoseconds, or `item.unit`. */
+/** Builds a row: each side's median, and the median ratio with its confidence interval. Values are in `item.unit`, or nanoseconds. */
 export function summary({ item, rounds }) {
   const ratios = rounds.map((round) => round.hearsay / round.go)
   const ratio = median(ratios)

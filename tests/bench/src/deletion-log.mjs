@@ -8,14 +8,14 @@ import { startOurs } from './our-side.mjs'
 
 const FULL = 262_144
 const HEARTBEATS = 3
-/** Long enough for the first comparison of two members, and for a save. */
+/** Time allowed for the first comparison between two members, and for a save. */
 const SETTLE_MS = 4000
 
 export async function deletionLogCost() {
   const folder = await mkdtemp(join(tmpdir(), 'hearsay-bench-'))
   const children = []
   const spawn = () => children[children.push(startOurs('deletionLog')) - 1]
-  /** A new process, so that its code is as cold as at a real start. */
+  /** Starts a member in a new process, so that its code is as cold as at a real start. */
   async function start(name, seed = '') {
     const member = spawn()
     await member.ask('turn')

@@ -1,4 +1,4 @@
-/** Encrypted packets. Each side opens what the other sealed before any is timed. */
+/** Benchmarks packet encryption. Before timing, each side decrypts the other's output. */
 import { equalBytes } from '@hearsay/encoding'
 import { Keyring, openBody, sealBody } from '../../../packages/wire/src/encryption.ts'
 import { freshNonce, NONCE_BYTES } from '../../../packages/wire/src/system.ts'
@@ -6,7 +6,7 @@ import { randomBytes } from './inputs.ts'
 import type { Item } from './item.ts'
 
 const sizes = { '64 B': 64, '1.4 kB': 1400, '90 kB': 90_000 }
-// What Go's side binds to the message too: a label.
+// The additional authenticated data, which is the same label as on the Go side.
 const aad = new TextEncoder().encode('cluster-a')
 
 function itemsFor(size: string, sizeBytes: number, bits: number, version: 0 | 1): Item[] {
@@ -42,7 +42,7 @@ function itemsFor(size: string, sizeBytes: number, bits: number, version: 0 | 1)
   return [sealing, opening([key]), opening([...strangers, key])]
 }
 
-/** Sealing, and opening with a ring of one key and one whose last of three matches. */
+/** Items for encryption, and for decryption with a keyring of one key or of three keys of which the last matches. */
 export const encryptionItems = (): Item[] =>
   Object.entries(sizes).flatMap(([size, sizeBytes]) =>
     [128, 192, 256].flatMap((bits) => ([0, 1] as const).flatMap((version) => itemsFor(size, sizeBytes, bits, version))),

@@ -1,4 +1,4 @@
-// The Go side: our test files inside a pinned library's package, compiled once, then a process that answers lines.
+// The Go side of the benchmarks. Our test files are compiled once inside a pinned library, and run as a line-protocol server.
 
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,23 +11,23 @@ import { startChild } from './processes/child.mjs'
 const bench = join(import.meta.dirname, '..')
 const interop = join(bench, '..', 'interop', 'go')
 
-/** The libraries that we are compared with, by the name of their package. */
+/** The Go libraries under comparison, by package name. */
 export const libraries = {
   memberlist: recorded('github.com/hashicorp/memberlist', 'v0.7.0'),
   snappy: ofDskit('github.com/golang/snappy'),
   dskit: ofDskit('github.com/grafana/dskit'),
 }
 
-/** The package that our test files are put into, as a folder, where it is not the first; and files for other packages of it. */
+/** The package that receives our test files, if it is not the library's root package, and extra files for its other packages. */
 const packages = { dskit: { folder: 'ring', name: 'ring', besides: { 'receive.go': 'kv/memberlist' } } }
 
-/** What `go version` says. */
+/** Returns the output of `go version`. */
 export const goVersion = () => go(['version'], bench).trim().replace('go version ', '')
 
-/** Starts one, on one core. `ask(line)` resolves with the answer. */
+/** Starts the benchmark server of a library, on one core. `ask(line)` resolves with the response. */
 export const startGoSide = (name) => startTest(name, 'TestServeBench', {})
 
-/** Starts a whole member of memberlist's. */
+/** Starts a complete Go memberlist member. */
 export const startGoNode = (options) => startTest('memberlist', 'TestServeNode', options)
 
 const startTest = (library, test, options) =>
@@ -42,7 +42,7 @@ function recorded(module, version) {
   return all.find((each) => each.module === module && each.version === version)
 }
 
-/** The version of the interop suite: dskit's own, or what dskit is built with. */
+/** Returns the module version that the interop suite's dskit peer is built with. */
 function ofDskit(module) {
   const sums = readFileSync(join(interop, 'dskit-peer', 'go.sum'), 'utf8').split('\n')
   const [, version, sum] = sums

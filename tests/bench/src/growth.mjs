@@ -1,4 +1,4 @@
-// What rings cost as they grow, beside dskit: a plot and a table for each thing that is done to them, on a page of the docs.
+// Measures how ring operations scale compared with dskit, and writes a plot and a table for each operation to the docs.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,8 +13,8 @@ const plots = join(docs, 'evidence')
 const QUICK = 100
 
 /**
- * Measures rings of all sizes, and writes the page; or only what is done that has one of these ids, and that part of it. A quick run
- * stops early, and only shows it.
+ * Measures rings of all sizes and writes the page. With `only`, measures and rewrites just the operations with those ids. A quick run
+ * skips the large rings and only prints its results.
  */
 export async function growth({ ours, environment, quick, only }) {
   const { growthSizes, growthTokens, plot } = ours
@@ -23,7 +23,7 @@ export async function growth({ ours, environment, quick, only }) {
   const found = new Map(growths.map(({ id }) => [id, []]))
   for (const tokens of growthTokens)
     for (const instances of growthSizes.filter((size) => !quick || size <= QUICK)) {
-      // A process for each ring: the heap of the last one would weigh on the next.
+      // Each ring gets a new process, so that the heap left by one does not slow down the next.
       const goSide = startGoSide('dskit')
       try {
         const items = growths.map(({ itemOf }) => itemOf(instances, tokens))
@@ -74,7 +74,7 @@ function page(sections, { node, go, cpu, libraries, pairs }) {
   return parts.join('\n')
 }
 
-/** What was done to rings: a plot and a table. */
+/** Formats the section of one operation: a plot and a table. */
 const section = (id, title, rows) =>
   [
     `## ${title}`,
@@ -85,7 +85,7 @@ const section = (id, title, rows) =>
     '',
   ].join('\n')
 
-/** The page with these sections in the place of those with the same headings. */
+/** Returns the page with `sections` replacing the sections that have the same headings. */
 function renewed(text, sections) {
   const headingOf = (part) => part.split('\n', 1)[0]
   return text

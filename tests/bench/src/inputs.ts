@@ -1,4 +1,4 @@
-/** What is compressed, encrypted and put together: always the same, made from numbers. */
+/** Deterministic inputs for the compression, encryption and compound benchmarks. */
 import { type Alive, defaultVersions, encodeStreamMessage, type NodeState, Part } from '@hearsay/wire'
 import { encodeRing } from '../../../packages/ring/src/instances/encode.ts'
 import { InstanceDesc } from '../../../packages/ring/src/instances/instance-desc.ts'
@@ -14,24 +14,24 @@ const place = (index: number) => ({
   versions: { ...defaultVersions, protocolCurrent: 2 },
 })
 
-/** A member's claim that it is there. */
+/** Returns the alive message of a member. */
 export const aliveOf = (index: number): Alive => ({ type: 'alive', node: nameOf(index), ...place(index) })
 
-/** Claims of so many members that they are there. */
+/** Returns the encoded alive messages of `count` members. */
 export const aliveParts = (count: number, first = 0): Part[] =>
   Array.from({ length: count }, (_, index) => new Part(aliveOf(first + index)))
 
-/** What a push/pull says of a member: about 100 bytes. */
+/** Returns a member's push/pull entry, which encodes to about 100 bytes. */
 export const stateOf = (index: number): NodeState => ({ name: nameOf(index), state: 0, ...place(index) })
 
-/** A push/pull with so many members. */
+/** Encodes a push/pull message with the given number of members. */
 export function pushPullState(members: number): Uint8Array {
   const nodes = Array.from({ length: members }, (_, index) => stateOf(index))
   const message = { type: 'push-pull', join: false, nodes, userState: new Uint8Array(0) } as const
   return encodeStreamMessage(message, { compression: 'none' })
 }
 
-/** Bytes without any pattern. */
+/** Returns deterministic pseudo-random bytes. */
 export function randomBytes(length: number): Uint8Array {
   const next = random(length)
   return Uint8Array.from({ length }, () => next() >>> 24)
@@ -54,7 +54,7 @@ export function ringBytes(instances: number, tokensEach: number): Uint8Array {
   )
 }
 
-/** A stream of numbers of 32 bits (xorshift). */
+/** Returns a xorshift generator of 32-bit integers. */
 function random(seed: number): () => number {
   let state = seed | 1
   return () => {

@@ -1,29 +1,29 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
-/** One thing that both sides do, and how they are found to do the same. */
+/** One operation that both sides run, with a check that their results agree. */
 export interface Item {
-  /** What it belongs to, such as `encoding`. `groups` in main.mjs has them in order. */
+  /** The item's group, such as `encoding`. `groups` in main.mjs defines the order. */
   readonly group: string
   readonly name: string
-  /** The largest ratio, our time ÷ Go's, that is good enough; `undefined`: none. */
+  /** The highest acceptable ratio of our time to Go's, or `undefined` if there is no target. */
   readonly target: number | undefined
-  /** The Go library that does it. */
+  /** The Go library to compare with. */
   readonly library: 'memberlist' | 'snappy' | 'dskit'
-  /** What the Go side is asked for: an operation, and the message or the input that it is done to. */
+  /** The operation that the Go side runs. `subject` names its message or input. */
   readonly operation: string
   readonly subject: string
-  /** What the Go side is told before. */
+  /** Returns the inputs that are sent to the Go side beforehand. */
   inputs?(): Readonly<Record<string, Uint8Array>>
-  /** What to ask the Go side for {@link agrees}, where that is something else. */
+  /** The Go operation whose result is passed to {@link agrees}, if it differs from the timed one. */
   readonly golden?: { readonly operation: string; readonly subject: string }
-  /** Whether ours does the same as Go, whose result is given. */
+  /** Whether our result matches Go's result, `golden`. */
   agrees(golden: Uint8Array): boolean
-  /** Does it once. Something of the result, so that no engine can leave the work out. */
+  /** Runs the operation once. Returns a number derived from the result, to prevent dead-code elimination. */
   work(): number
-  /** Not in a quick run: it takes long, and another one takes the same way. */
+  /** Excludes the item from quick runs, because it is slow and a smaller item covers the same code. */
   readonly isLarge?: boolean
-  /** Where works change what they work on: before the first, and after `every`, it is made anew for so many, which is not timed. */
+  /** For operations that consume their input: `renew` prepares `count` inputs, untimed, before each batch of up to `every` runs. */
   readonly renewal?: { readonly every: number; renew(count: number): void }
 }
 
@@ -31,17 +31,17 @@ setFlagsFromString('--expose-gc')
 const collectGarbage: (options: { readonly type: 'minor' }) => void = runInNewContext('gc')
 
 /**
- * What was just made grows old before anything is timed. Of the whole heap nothing is collected: that forgets the shapes
- * of all objects that are not there at that moment, and with them the code that was made for them.
+ * Promotes new objects to the old generation before timing. A full collection is avoided, because it discards the hidden classes that have
+ * no live objects, and with them the optimized code.
  */
 function settle(): void {
   for (let age = 0; age < 2; age++) collectGarbage({ type: 'minor' })
 }
 
-// What the loops make goes here.
+// Accumulates the results of the timed loops, to prevent dead-code elimination.
 let sink = 0
 
-/** Does it `count` times; nanoseconds for each, of all threads of the process: collectors and compilers have some. */
+/** Runs an item `count` times. Returns CPU nanoseconds per run, over all threads, including garbage collection and compilation. */
 export function time(item: Item, count: number): number {
   const { renewal } = item
   let spent = 0
@@ -60,5 +60,5 @@ export function time(item: Item, count: number): number {
   return (spent * 1000) / count
 }
 
-/** What the loops made in all: tells that they did something. */
+/** Returns the accumulated results of the timed loops, which shows that they did work. */
 export const made = (): number => sink

@@ -1,4 +1,4 @@
-/** Everything that is compared, in the order of the table. */
+/** The list of benchmark items that are compared with Go. */
 import { compoundItems } from './compounds.ts'
 import { compressionItems } from './compression.ts'
 import { encryptionItems } from './encryption.ts'
@@ -22,7 +22,7 @@ export { growthSizes, growths, growthTokens } from './ring/growth.ts'
 
 const byGroup = ({ group }: Item): number => Number(group.slice(1))
 
-/** All items. */
+/** All items, in table order. */
 export const items: readonly Item[] = [
   ...messageItems(),
   ...compoundItems(),

@@ -1,4 +1,4 @@
-// What a node does meanwhile when it is told a large state: its longest turn, and the longest that a ping waits.
+// Measures a node's responsiveness while it receives a large state: its longest event-loop turn and its highest ping latency.
 //
 //   npm run bench -- --large-state
 
@@ -11,7 +11,7 @@ const SIZES = [
   [600, 128],
   [1000, 512],
 ]
-/** How often the ring is told, all of it new each time. The first time the code is cold. */
+/** Number of times the ring is sent, with all entries changed each time. The first round runs cold code. */
 const TIMES = 12
 const WATCHED_MS = 1000
 

@@ -1,4 +1,4 @@
-// Our codec and our membership beside Go's, in one run.
+// Runs the benchmarks. By default, compares the codec and membership with Go's in one run.
 //
 //   npm run bench [-- --only lzw[,encryption]] [-- --quick] [-- --json] [-- --write]
 //   npm run bench -- --growth [--quick] [--only shard]
@@ -30,7 +30,7 @@ import { sharding } from './sharding/main.mjs'
 import { storeCost } from './store-cost.mjs'
 import { terminalTable } from './table.mjs'
 
-/** In the order of the table. */
+/** The item groups, in table order. */
 const groups = [
   'encoding',
   'decoding',
@@ -54,7 +54,7 @@ const groups = [
   'memory',
   'idle-nodes',
 ]
-/** Members and stores weigh on a garbage collector: each of these groups is by itself. */
+/** Groups that are measured in isolation, because their members and stores add garbage collection load. */
 const separate = new Set(['packets', 'claims', 'broadcasts', 'random-members', 'push-pulls', 'ring-messages'])
 
 /** Options that only some suites have. */
@@ -94,7 +94,7 @@ async function main() {
   if (options.cost) return cost(options)
   if (options.propagation) return propagation(options)
   const pairs = quick ? 3 : 15
-  // First of all, since it says so when there is no Go.
+  // Runs first, so that a missing Go installation is reported immediately.
   const environment = {
     node: process.versions.node,
     go: goVersion(),
@@ -123,7 +123,7 @@ async function main() {
   if (write) writePage({ rows, environment, packages: measurePackages() })
 }
 
-/** Items that are measured together. */
+/** Splits the items into batches that are measured together. */
 function batchesOf(items) {
   const batches = new Map()
   for (const item of items) {
@@ -167,7 +167,7 @@ function optionsOf(args) {
   const keys = values.keys === undefined ? undefined : Number(values.keys)
   if (keys !== undefined && !(Number.isInteger(keys) && keys >= 1000))
     throw new Error('--keys must be an integer of at least 1000')
-  // Names have commas, too.
+  // Also keeps the unsplit argument, because item names can contain commas.
   return { ...values, keys, only: values.only && [values.only, ...values.only.split(',')] }
 }
 

@@ -1,4 +1,4 @@
-/** Every message, encoded and decoded. `go/memberlist/operations_test.go` has the same ones under the same names. */
+/** Benchmarks encoding and decoding each message type. `go/memberlist/operations_test.go` has the same messages and names. */
 import { isDeepStrictEqual } from 'node:util'
 import { ByteReader, ByteWriter, concatBytes, equalBytes } from '@hearsay/encoding'
 import {
@@ -53,14 +53,14 @@ const ofPackets: Readonly<Record<string, PacketMessage>> = {
   'alive-512': alive(512),
 }
 
-/** One item for encoding it, one for decoding. */
+/** Returns an encoding item and a decoding item for one message. */
 function pair(
   subject: string,
   expected: object,
   encode: () => Uint8Array,
   decode: (bytes: Uint8Array) => object,
 ): Item[] {
-  // A copy: what is encoded next may overwrite it.
+  // Copies the bytes, because the next encoding may overwrite them.
   const encoded = encode().slice()
   const shared = { target: 0.3, library: 'memberlist', subject, golden: { operation: 'encode', subject } } as const
   return [
@@ -83,7 +83,7 @@ function pair(
   ]
 }
 
-/** As a member does: a part is encoded, a whole packet decoded. */
+/** Returns the items for a packet message. Like a member, they encode a part and decode a whole packet. */
 function packetPair(subject: string, message: PacketMessage): Item[] {
   return pair(
     subject,
@@ -93,10 +93,10 @@ function packetPair(subject: string, message: PacketMessage): Item[] {
   )
 }
 
-// Entries stand one behind the other in the buffer of a whole push/pull.
+// A shared buffer, because the entries of a push/pull are written consecutively into one.
 const buffer = new ByteWriter(4096)
 
-/** As a stream does: type byte and body into a buffer, the body out of one. */
+/** Returns the items for a stream message. They write the type byte and the body to a buffer, and read the body from one. */
 function streamPair<Body extends object>(subject: string, type: number, codec: BodyCodec<Body>, body: Body): Item[] {
   return pair(
     subject,
@@ -111,7 +111,7 @@ function streamPair<Body extends object>(subject: string, type: number, codec: B
   )
 }
 
-// Go's decoded strings are finished, while V8 may put off joining the pieces of a text until somebody looks into it.
+// Reads a character of each string, to make V8 flatten lazily concatenated strings. Go's decoded strings are already flat.
 function textUnits(body: object): number {
   const { node, from, sourceNode, name, error } = body as Readonly<Record<string, string | undefined>>
   return last(node) + last(from) + last(sourceNode) + last(name) + last(error)
@@ -119,7 +119,7 @@ function textUnits(body: object): number {
 
 const last = (text: string | undefined): number => (text === undefined ? 1 : text.charCodeAt(text.length - 1))
 
-/** One message of each of so many members that the names cannot all be remembered: nothing is met for a second time. */
+/** Decodes messages from more members than the name cache holds, so that every lookup misses. */
 function manyMembers(): Item {
   const packets = lazily(() => aliveParts(10_000).map(({ bytes }) => bytes))
   let turn = 0

@@ -1,4 +1,4 @@
-// Our code as users get it: bundled JavaScript.
+// The hearsay side of the benchmarks, run as bundled JavaScript as users receive it.
 
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ const entries = {
   storeCost: 'processes/store-cost.ts',
 }
 
-/** Bundles; the items, and how to time one of ours. */
+/** Bundles the benchmarks, and returns the items and the function that times them. */
 export async function ourSide() {
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder)
@@ -35,5 +35,5 @@ export async function ourSide() {
   return import(pathToFileURL(join(folder, 'items.mjs')).href)
 }
 
-/** Starts a process of ours, one of the entries, after {@link ourSide} has bundled it. */
+/** Starts one of the bundled entry points as a process. Call {@link ourSide} first. */
 export const startOurs = (name, options) => startChild(process.execPath, [join(folder, `${name}.mjs`)], options)

@@ -1,4 +1,4 @@
-// What a user of the published packages loads: packed size and time of import.
+// Measures the packed size and the import time of each published package.
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
@@ -38,7 +38,7 @@ function packedBytes(folder, destination) {
   return statSync(join(destination, readdirSync(destination)[0])).size
 }
 
-/** From the first line of a fresh process to the end of the import, everything it imports included. */
+/** Returns the time to import a package and its dependencies in a fresh process. */
 function importMs(name, folder) {
   const code = `const started = performance.now(); await import('${name}'); console.log(performance.now() - started)`
   return Number(run(process.execPath, ['--input-type=module', '-e', code], folder))

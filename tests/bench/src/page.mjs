@@ -1,4 +1,4 @@
-// docs/reference/speed.md: the table of one whole run, and what the packages weigh.
+// Generates docs/reference/speed.md: the results of one full run, and the package sizes.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** An input that consists of several, each behind its length: Go takes it apart again. */
+/** Concatenates length-prefixed parts into one input, which the Go side splits again. */
 export function oneAfterTheOther(parts: readonly Uint8Array[]): Uint8Array {
   const bytes = new Uint8Array(parts.reduce((sum, each) => sum + 4 + each.length, 0))
   const view = new DataView(bytes.buffer)
@@ -11,7 +11,7 @@ export function oneAfterTheOther(parts: readonly Uint8Array[]): Uint8Array {
   return bytes
 }
 
-/** Numbers of 32 bits, most significant byte first. */
+/** Encodes numbers as big-endian 32-bit integers. */
 export function bigEndian(numbers: ArrayLike<number>): Uint8Array {
   const bytes = new Uint8Array(4 * numbers.length)
   const view = new DataView(bytes.buffer)

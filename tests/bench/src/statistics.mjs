@@ -1,6 +1,6 @@
-// What pairs of measurements say.
+// Statistics for paired measurements.
 
-/** The middle value. */
+/** Returns the median of the values. */
 export function median(values) {
   const sorted = [...values].sort((a, b) => a - b)
   const middle = sorted.length >> 1
@@ -8,8 +8,8 @@ export function median(values) {
 }
 
 /**
- * An interval that holds the median of what the values were drawn from with a probability of at least 95 %, by order
- * statistics, whatever the distribution. With fewer than 6 values there is none: then it is the whole range.
+ * Returns a distribution-free confidence interval of at least 95% for the median, from order statistics. With fewer than 6 values no such
+ * interval exists, and the full range is returned.
  */
 export function medianInterval(values) {
   const sorted = [...values].sort((a, b) => a - b)

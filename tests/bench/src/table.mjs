@@ -1,4 +1,4 @@
-// Rows as text: for a terminal, and for a page.
+// Formats result rows for a terminal and for Markdown pages.
 
 const cellsOf = ({ group, item, unit, goNs, hearsayNs, ratio, low, high, target, met }) => [
   group,
@@ -12,7 +12,7 @@ const cellsOf = ({ group, item, unit, goNs, hearsayNs, ratio, low, high, target,
 ]
 const headings = (interval) => ['group', 'item', 'Go', 'hearsay', 'ratio', interval, 'target', 'met?']
 
-/** Three digits and a unit. */
+/** Formats a value with its unit. Durations are scaled and shown with three digits. */
 export function amount(ns, of) {
   if (of !== 'ns') return `${ns.toFixed(0)} ${of}`
   const [value, unit] = ns < 1000 ? [ns, 'ns'] : ns < 1e6 ? [ns / 1e3, 'µs'] : [ns / 1e6, 'ms']

@@ -11,7 +11,7 @@ import { background, besideYjs, writeRate } from './store.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'cost.md')
 
-/** In the order of the table. Each is `async (size) => rows`, and `size` also has `quick` and the `profile` directory. */
+/** The measurements in table order. Each is `async (size) => rows`, and `size` also has `quick` and the `profile` directory. */
 const measurements = {
   registers: besideYjs('register'),
   maps: besideYjs('map'),
@@ -34,7 +34,7 @@ const quickSize = {
   members: 5,
 }
 
-/** Measures all, or those named in `only`, and prints or writes a table. */
+/** Runs all measurements, or those named in `only`, and prints or writes a table. */
 export async function cost({ only, quick, json, write, keys, profile }) {
   const wanted = Object.entries(measurements).filter(([name]) => !only || only.includes(name))
   if (wanted.length === 0)

@@ -2,7 +2,7 @@
  * One member of a large ring, as a process of its own. It answers lines:
  *
  *   seed INSTANCES     a node whose store has a ring of that size; its address
- *   heartbeats COUNT   receives so many heartbeats, and reads the ring after each; processor nanoseconds for one
+ *   heartbeats COUNT   receives COUNT heartbeats, and reads the ring after each; processor nanoseconds for one
  *   join ADDRESS       a node joins that seed and its ring; nanoseconds of the longest event-loop turn
  *   lookup             processor nanoseconds of the node's first lookup, which builds the token index
  *   sort               processor nanoseconds to sort all tokens of the node's ring
@@ -10,7 +10,7 @@
  *   input INSTANCES    the ring and the keys for the Go side, in hex
  *   load               decodes that ring and looks up the keys; the live bytes that this added
  *   replicas           the ids of the replicas of all keys
- *   lookups COUNT      looks up all keys so many times; processor nanoseconds for one time
+ *   lookups COUNT      looks up all keys COUNT times; processor nanoseconds per pass
  */
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
@@ -49,7 +49,7 @@ const storedRing = (): RingDesc => node.kv.get(KEY, ringDesc) ?? RingDesc.empty
 
 async function seed(instances: number): Promise<string> {
   node = await start()
-  // Old enough that the heartbeats, which each add a second, stay in the past.
+  // The timestamp is old enough that the heartbeats, which each add a second, stay in the past.
   const timestamp = Math.floor(Date.now() / 1000) - 1800
   const entries = [...ringOf({ instances, zones: 3, tokens: TOKENS })]
   const ring = RingDesc.of(entries.map(([id, entry]) => [id, entry.with({ timestamp })]))

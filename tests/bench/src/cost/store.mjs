@@ -11,7 +11,7 @@ const folder = join(import.meta.dirname, '..', '..', '.build', 'cost-store')
 const yjs = `Yjs ${createRequire(import.meta.url)('yjs/package.json').version}`
 
 const titles = { register: 'register', map: 'map with one entry', counter: 'counter', ttl: 'register with a TTL' }
-/** The systems take turns writing this many parts of the keys, so that a slow spell of the machine affects both. */
+/** Number of slices in which the systems alternately write the keys, so that a temporary slowdown of the machine affects both. */
 const SLICES = 10
 /** V8 compacts an idle heap seconds after a burst, which would be charged to whatever is measured next. */
 const REPLICA_FLAGS = ['--no-memory-reducer']

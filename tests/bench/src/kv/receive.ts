@@ -1,4 +1,4 @@
-/** A message about one instance, from its bytes to the store, the queue and the watchers. */
+/** Benchmarks receiving a ring update for one instance, from its bytes to the store, the gossip queue and the watchers. */
 import { KvStore } from '../../../../packages/kv/src/kv-store.ts'
 import { decodePair, encodePair } from '../../../../packages/kv/src/replication/codec.ts'
 import type { KvSystem } from '../../../../packages/kv/src/system.ts'
@@ -15,7 +15,7 @@ const NOW_S = 1_700_000_000
 const REGISTERED_S = NOW_S - 100_000
 const noTime = 0 as never
 
-/** Tokens of an instance: spread, and nobody else's; others for another `seed`. */
+/** Returns well-spread tokens that are unique to an instance. Each `seed` gives a different set. */
 const tokensOf = (index: number, count: number, seed = 0): Uint32Array =>
   Uint32Array.from(
     { length: count },
@@ -39,7 +39,7 @@ const instance = (
   }),
 ]
 
-/** A ring of so many instances, each heard of at that second. */
+/** Builds a ring whose instances all have their last heartbeat at `timestamp`. */
 export const ringOf = (instances: number, tokens: number, timestamp: number, seed = 0): RingDesc =>
   RingDesc.of(Array.from({ length: instances }, (_, index) => instance(index, tokens, timestamp, { seed })))
 
@@ -52,10 +52,10 @@ const message = (ring: RingDesc): Uint8Array =>
     updateTimeMs: noTime,
   })
 
-/** What is told of an instance: a heartbeat says all as before but the date; one that registered anew says something else, too. */
+/** The kind of update. A heartbeat changes only the timestamp; a registration also changes the registration time. */
 type News = 'heartbeat' | 'registration'
 
-/** The whole ring, and then news of each instance. */
+/** Returns a message with the whole ring, followed by one update for each instance. */
 function messagesOf(instances: number, tokens: number, news: News): Uint8Array[] {
   const registeredTimestamp = news === 'heartbeat' ? REGISTERED_S : NOW_S
   const all = Array.from({ length: instances }, (_, index) => index)
@@ -65,7 +65,7 @@ function messagesOf(instances: number, tokens: number, news: News): Uint8Array[]
   ]
 }
 
-/** The store of production on membership's queue, with one watcher; what is deferred is done at once. */
+/** Creates the production store on membership's broadcast queue, with one watcher. Deferred work runs immediately. */
 function storeFor(members: number) {
   let soon: (() => void) | undefined
   const system: KvSystem = {
@@ -145,6 +145,6 @@ const shown = ({ key, codecId, value }: NonNullable<ReturnType<typeof decodePair
   value: ringDesc.toJson(ringDesc.decode(value)),
 })
 
-/** Both kinds of news in two rings. */
+/** Items for both kinds of update, at two ring sizes. */
 export const receiveItems = (): Item[] =>
   (['heartbeat', 'registration'] as const).flatMap((news) => [itemFor(news, 600, 128), itemFor(news, 1000, 512)])

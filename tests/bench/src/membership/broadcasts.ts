@@ -1,4 +1,4 @@
-/** The queue of broadcasts, filled and emptied. `go/memberlist/queue_task_test.go` has the same ones. */
+/** Benchmarks filling and draining the broadcast queue. `go/memberlist/queue_task_test.go` uses the same broadcasts. */
 import { createHash } from 'node:crypto'
 import { equalBytes } from '@hearsay/encoding'
 import { MAX_COMPOUND_PARTS, Part } from '@hearsay/wire'
@@ -10,7 +10,7 @@ import { lazily } from './member.ts'
 const PACKET_BYTES = 1400
 const PART_BYTES = 2
 
-/** 60 to 120 bytes, of which the first says that it is a user message. */
+/** Builds a user message of 60 to 120 bytes, including its type byte. */
 function broadcast(index: number, factor: number): Part {
   const payload = new Uint8Array(59 + ((index * factor) % 61)).fill(index)
   payload[0] = index >> 8
@@ -35,7 +35,7 @@ function itemFor(count: number): Item {
   const drain = (visit?: (part: Part) => void): number => {
     const { names, parts, peers } = scene()
     const queue = new BroadcastQueue()
-    // Ours finds the record of a name once, and Go's queue looks the name up itself.
+    // The name lookup is timed here too, because Go's queue performs it internally.
     for (let at = 0; at < parts.length; at++) queue.control(peers.get(names[at]!)!, parts[at]!)
     for (let packets = 0; ; packets++) {
       const packet = queue.fill(PACKET_BYTES, PART_BYTES, MAX_COMPOUND_PARTS, 0.2, limits)
@@ -50,7 +50,7 @@ function itemFor(count: number): Item {
     library: 'memberlist',
     operation: `queue/${count}`,
     subject: 'members',
-    // The same messages in the same order.
+    // Both sides must emit the same messages in the same order.
     agrees: (golden) => {
       const digest = createHash('sha256')
       drain(({ bytes }) => digest.update(bytes))
@@ -61,5 +61,5 @@ function itemFor(count: number): Item {
   }
 }
 
-/** Few and many. */
+/** Items for queues of 1,000 and 10,000 broadcasts. */
 export const broadcastItems = (): Item[] => [1000, 10_000].map(itemFor)

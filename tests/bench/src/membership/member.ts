@@ -1,4 +1,4 @@
-/** Members without network, as `go/memberlist/membership_test.go` makes them: the same self, the same others. */
+/** Members without a network, identical to those that `go/memberlist/membership_test.go` creates. */
 import { defaultVersions, type PacketMessage } from '@hearsay/wire'
 import { nodeSystem } from '../../../../packages/membership/src/io/system.ts'
 import { Machine } from '../../../../packages/membership/src/protocol/machine.ts'
@@ -9,20 +9,20 @@ export const selfName = 'member-27-bytes-long-name-0'
 export const otherName = 'member-27-bytes-long-name-2'
 export const label = 'cluster-a'
 export const from = '10.0.0.1:7946'
-/** As production has it. */
+/** The random number generator that production uses. */
 export const { random } = nodeSystem()
 
 const forgetting: (() => void)[] = []
 
-/** Has something forgotten once nobody is to be measured with it any more. */
+/** Registers a callback that releases a fixture once its measurements are finished. */
 export const whenDone = (forget: () => void): unknown => forgetting.push(forget)
 
-/** Forgets all members: those of one group would only be in the way of the next one's garbage collector. */
+/** Releases all fixtures, so that one group's members add no garbage collection load to the next group. */
 export function forgetMembers(): void {
   for (const forget of forgetting) forget()
 }
 
-/** Made when first asked for: who is not measured costs nothing. */
+/** Creates a fixture on first use, so that items that are not measured cost nothing. */
 export function lazily<T>(make: () => T): () => T {
   let made: T | undefined
   whenDone(() => {
@@ -37,7 +37,7 @@ export function lazily<T>(make: () => T): () => T {
 const utf8 = new TextEncoder()
 const nobodysState = new Uint8Array(0)
 
-/** A machine that knows nobody but itself. */
+/** Creates a state machine that knows only itself. */
 export function loneMachine(tuning: Tuning = lan): Machine {
   const machine = new Machine({
     self: {
@@ -57,14 +57,14 @@ export function loneMachine(tuning: Tuning = lan): Machine {
   return machine
 }
 
-/** A machine that knows so many others. */
+/** Creates a state machine that knows `others` other members. */
 export function machineOf(others: number): Machine {
   const machine = loneMachine()
   for (let index = 0; index < others; index++) tell(machine, aliveOf(index))
   return machine
 }
 
-/** Hands one message in; what is to be done about it, and when to ask again, as numbers. */
+/** Delivers one message. Returns a number derived from the effects and the next deadline, so that both are computed. */
 export function tell(machine: Machine, message: PacketMessage): number {
   const effects = machine.handle({ kind: 'packet', from, messages: [message] }, 1)
   return effects.length + (machine.nextDeadline()?.at ?? 0)
@@ -72,7 +72,7 @@ export function tell(machine: Machine, message: PacketMessage): number {
 
 const stateNumbers = { alive: 0, suspect: 1, dead: 2, left: 3 } as const
 
-/** What a member believes, a line for each name: the same text as Go's. */
+/** Serializes the member table with one line per member, in the same format as the Go side. */
 export function viewOf(machine: Machine): Uint8Array {
   const lines = machine
     .members()

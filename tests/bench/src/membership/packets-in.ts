@@ -1,4 +1,4 @@
-/** A packet, from its bytes to what the member knows. */
+/** Benchmarks receiving a packet, from its bytes to the updated member table. */
 import { equalBytes } from '@hearsay/encoding'
 import { Keyring } from '@hearsay/wire'
 import { MembershipDriver } from '../../../../packages/membership/src/io/driver.ts'
@@ -12,7 +12,7 @@ import type { Item } from '../item.ts'
 import { from, label, lazily, machineOf, viewOf, whenDone } from './member.ts'
 import { key, oneAfterTheOther, PARTS, packetsOf } from './packets.ts'
 
-/** All of a member but sockets and timers; whatever it does is done to nobody. */
+/** Builds a member's receive path without sockets or timers. Its output is discarded. */
 function memberOn(machine: Machine, encrypted: boolean): (packet: Uint8Array) => void {
   let afterIo: (() => void) | undefined
   const system = {
@@ -53,7 +53,7 @@ function memberOn(machine: Machine, encrypted: boolean): (packet: Uint8Array) =>
 }
 
 function itemFor(others: number, what: 'known' | 'new', encrypted: boolean): Item {
-  // So many that all are met before one comes again; of new ones half as many as there are.
+  // Enough packets to cover every known member once, or to add half as many new members.
   const count = Math.floor((what === 'known' ? others : others / 2) / PARTS)
   const packets = lazily(() => packetsOf(count, what === 'known' ? 0 : others, encrypted))
   const subject = `packets-${what}-${others}-${encrypted}`
@@ -96,7 +96,7 @@ function itemFor(others: number, what: 'known' | 'new', encrypted: boolean): Ite
   }
 }
 
-/** Alives of members that are known already, and of others. */
+/** Items for packets of alive messages about known members and about new ones. */
 export const packetItems = (): Item[] =>
   [false, true].flatMap((encrypted) =>
     [1000, 10_000].flatMap((others) => (['known', 'new'] as const).map((what) => itemFor(others, what, encrypted))),

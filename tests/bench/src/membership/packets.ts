@@ -1,4 +1,4 @@
-/** Packets that members are sent. */
+/** Builds the packets that the benchmarked members receive. */
 import { ByteWriter } from '@hearsay/encoding'
 import { encodePacket, Keyring, sealPacket } from '@hearsay/wire'
 import { aliveParts } from '../inputs.ts'
@@ -23,7 +23,7 @@ export function packetsOf(
   })
 }
 
-/** One after the other, each behind its length. */
+/** Concatenates packets, each with a 16-bit length prefix. */
 export function oneAfterTheOther(packets: readonly Uint8Array[]): Uint8Array {
   const writer = new ByteWriter(1500 * packets.length)
   for (const packet of packets) {

@@ -1,4 +1,4 @@
-/** A few members of many, at random. */
+/** Benchmarks picking a few random members from a large cluster. */
 import { defaultVersions } from '@hearsay/wire'
 import { pickPeers } from '../../../../packages/membership/src/protocol/gossip.ts'
 import { PeerColumns } from '../../../../packages/membership/src/protocol/member-table.ts'
@@ -45,5 +45,5 @@ function itemFor(deadPercent: number): Item {
   }
 }
 
-/** With nobody dead, and with some. */
+/** Items for clusters without and with dead members. */
 export const pickItems = (): Item[] => [0, 30].map(itemFor)

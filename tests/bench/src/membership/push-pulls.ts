@@ -1,4 +1,4 @@
-/** States, as they are exchanged. */
+/** Benchmarks sending and merging push/pull states. */
 import { equalBytes } from '@hearsay/encoding'
 import { encodeStreamMessage, type NodeState, type PushPull, StreamReader } from '@hearsay/wire'
 import type { Machine } from '../../../../packages/membership/src/protocol/machine.ts'
@@ -7,10 +7,10 @@ import type { Item } from '../item.ts'
 import { from, label, lazily, machineOf, viewOf, whenDone } from './member.ts'
 
 const userState = new Uint8Array(0)
-/** What a socket gives at one time. */
+/** Size of one socket read. */
 const CHUNK_BYTES = 64 * 1024
 
-/** Memberlist's own defaults. */
+/** Encodes a push/pull with memberlist's default settings. */
 const send = (message: PushPull): Uint8Array =>
   encodeStreamMessage(message, { compression: 'lzw', when: 'if-smaller', label })
 
@@ -63,7 +63,7 @@ function into(others: number, percent: number): Item {
     machine = undefined
   })
   let exchange = 0
-  /** One that waits for an answer. */
+  /** Starts a join, so that the machine is waiting for a push/pull reply. */
   const begin = (): void => {
     machine ??= machineOf(others)
     const asked = machine.handle({ kind: 'join', request: 1, addresses: [from] }, 1)
@@ -94,6 +94,6 @@ function into(others: number, percent: number): Item {
   }
 }
 
-/** A state is sent; one is received that differs in nothing, in a little, in everything. */
+/** Items for sending a state, and for merging one in which 0%, 1% or 100% of the members differ. */
 export const pushPullItems = (): Item[] =>
   [1000, 10_000].flatMap((others) => [out(others), ...[0, 1, 100].map((percent) => into(others, percent))])

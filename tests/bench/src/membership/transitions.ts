@@ -1,4 +1,4 @@
-/** What one decoded claim does. */
+/** Benchmarks the state transition that one decoded message causes. */
 import { equalBytes } from '@hearsay/encoding'
 import type { Alive } from '@hearsay/wire'
 import { aliveOf } from '../inputs.ts'
@@ -15,7 +15,7 @@ function itemFor(claim: Claim, name: string): Item {
     return { machine: machineOf(OTHERS), alives, incarnations: alives.map(({ incarnation }) => incarnation) }
   })
   let turn = 0
-  // A message of its own for each, as a decoder would make it.
+  // Allocates a new message each time, as a decoder does.
   const newer = (index: number): Alive => {
     const { alives, incarnations } = scene()
     const { node, address, port, meta, versions } = alives[index]!
@@ -37,7 +37,7 @@ function itemFor(claim: Claim, name: string): Item {
     dead: () => accuse('dead'),
     refute: () => {
       const { machine } = scene()
-      // Read as Go's side reads it, not as a snapshot for applications.
+      // Reads the table directly, as the Go side does, instead of taking a member snapshot.
       const incarnation = machine.table.incarnation(machine.table.selfIndex)
       return tell(machine, { type: 'suspect', incarnation, node: selfName, from: otherName })
     },
@@ -64,7 +64,7 @@ function itemFor(claim: Claim, name: string): Item {
   }
 }
 
-/** Each claim, about a member that it is news of. */
+/** One item for each message type. Every message changes the state of its member. */
 export const transitionItems = (): Item[] => [
   itemFor('alive', 'alive with a higher incarnation'),
   itemFor('suspect', 'suspect'),

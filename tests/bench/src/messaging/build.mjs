@@ -1,4 +1,4 @@
-// The processes of this folder as users would run them: bundled JavaScript, with the libraries of others as they are installed.
+// Bundles the benchmark processes to JavaScript, as users would run them, with the installed third-party libraries.
 
 import { rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
@@ -33,7 +33,7 @@ export async function bundle(options) {
 }
 
 /**
- * Starts one by its name. With `ownNetwork` it has a network with nothing but a loopback device.
+ * Starts a bundled process by name. With `ownNetwork` it runs in a network namespace that has only a loopback device.
  * With `profile` it writes a CPU profile to that path, plus `.cpuprofile`, when it exits.
  */
 export function startProcess(name, { ownNetwork = false, profile } = {}) {

@@ -1,4 +1,4 @@
-// What connections between members cost: what they delay, what they hold, and how long it takes to close them.
+// Measures the cost of connections between members: ping latency under load, memory, and the time to close them.
 
 import { startProcess } from './build.mjs'
 import { compare, takeTurns } from './contest.mjs'

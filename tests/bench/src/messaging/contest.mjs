@@ -1,20 +1,20 @@
-// Messages and requests between two processes, by us and through the servers of others, taking turns.
+// Measures messages and requests between two processes, alternating between hearsay and third-party brokers.
 
 import { median, medianInterval } from '../statistics.mjs'
 import { startProcess } from './build.mjs'
 import { startServer } from './servers.mjs'
 
-/** Time of one round of messages; what warms up takes as long. */
+/** Duration of one round of messages, including warm-up rounds. */
 const ROUND_MS = 500
 const FIRST_COUNT = 1000
 const REQUESTS = 3000
 
 const oneWay = '100-byte messages, one way'
-/** The baseline: what Node itself takes. */
+/** The baseline, which shows the cost of Node.js itself. */
 const plain = 'plain TCP of Node'
 const roundTrip = 'request and answer of 100 bytes'
 
-/** Messages a second: rows beside NATS, Redis and a plain connection. */
+/** Measures messages per second, compared with NATS, Redis and plain TCP. */
 export const messages = ({ rounds, quick }) =>
   withPairs(
     { hearsay: undefined, plain: undefined, nats: 'nats-server', 'redis-publish': 'redis-server' },
@@ -23,7 +23,7 @@ export const messages = ({ rounds, quick }) =>
       for (const [system, pair] of Object.entries(pairs)) {
         let rate = 0
         let count = FIRST_COUNT
-        // Until it is warm, and as many are sent as fill a round.
+        // Warms up, and calibrates the message count to fill one round.
         for (let spentMs = 0; spentMs < (quick ? 1 : 3) * ROUND_MS; count = Math.ceil((rate * ROUND_MS) / 1000)) {
           rate = await sendAll(pair, count)
           spentMs += (1000 * count) / rate
@@ -39,7 +39,7 @@ export const messages = ({ rounds, quick }) =>
     },
   )
 
-/** How long an answer takes, one request after the other: median and 99 of 100, beside the faster way of Redis, NATS and a plain connection. */
+/** Measures the median and p99 latency of sequential requests, compared with NATS, plain TCP and the faster of two Redis patterns. */
 export const requests = ({ rounds, quick }) =>
   withPairs(
     {
@@ -72,7 +72,7 @@ export const requests = ({ rounds, quick }) =>
     },
   )
 
-/** A second's messages, by the clock of the machine from the first one sent to the last one received. */
+/** Returns messages per second, timed on the shared monotonic clock from the first send to the last receipt. */
 async function sendAll({ a, b }, count) {
   await b.ask(`receive ${count}`)
   const startedAt = await a.ask(`send ${count}`)
@@ -80,7 +80,7 @@ async function sendAll({ a, b }, count) {
   return (count * 1e9) / Number(BigInt(endedAt) - BigInt(startedAt))
 }
 
-/** Rounds of each, one after the other, so that a slow spell of the machine meets all. */
+/** Interleaves the rounds of all systems, so that a temporary slowdown of the machine affects all of them. */
 export async function takeTurns(all, rounds, measure) {
   const found = Object.fromEntries(Object.keys(all).map((name) => [name, []]))
   for (let round = 0; round < rounds; round++)
@@ -94,7 +94,7 @@ export function compare(row, ours, theirs) {
   return { ...row, ours: median(ours), theirs: median(theirs), ratio: median(ratios), interval: medianInterval(ratios) }
 }
 
-/** Starts the servers, and two connected processes `a` and `b` for each system; ends all of them. */
+/** Starts the servers and two connected processes `a` and `b` per system, calls `use`, and then stops them all. */
 export async function withPairs(systems, use, start = () => startProcess('messenger')) {
   const servers = {}
   const children = []

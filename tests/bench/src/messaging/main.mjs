@@ -1,4 +1,4 @@
-// Messages, requests and the store between members, beside the servers that others use for it, in one run.
+// Benchmarks messages, requests and the store between members, compared with third-party servers in the same run.
 
 import { cpus, loadavg } from 'node:os'
 import { buildProcesses } from './build.mjs'
@@ -11,7 +11,7 @@ import { socketIo } from './socket-io.mjs'
 import { idleTraffic } from './store.mjs'
 import { topics } from './topics.mjs'
 
-/** In the order of the table. */
+/** The measurements, in table order. */
 const measurements = {
   objects,
   topics,
@@ -23,7 +23,7 @@ const measurements = {
   'idle-traffic': idleTraffic,
 }
 
-/** Measures all, or those named in `only`, and prints or writes a table. */
+/** Runs all measurements, or those named in `only`, and prints or writes a table. */
 export async function messaging({ only, quick, json, write, ours, profile }) {
   const namesOf = (name) => (name === 'objects' ? [name, ...objectParts] : [name])
   const isWanted = ([name]) => !only || namesOf(name).some((each) => only.includes(each))
@@ -33,7 +33,7 @@ export async function messaging({ only, quick, json, write, ours, profile }) {
   const isObjectsOnly = wanted.every(([name]) => name === 'objects' || name === 'topics')
   if ((ours || profile) && !isObjectsOnly) throw new Error('--ours and --profile need --only objects or topics')
   if (!ours) installServers(isObjectsOnly ? ['nats-server'] : undefined)
-  // Of others: it says how far the figures can be trusted.
+  // The load from other processes indicates how reliable the figures are.
   const [load] = loadavg()
   await buildProcesses()
   const rounds = quick ? 2 : 9

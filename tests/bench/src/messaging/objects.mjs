@@ -6,14 +6,14 @@ import { compare, takeTurns, withPairs } from './contest.mjs'
 
 const ROUND_MS = 200
 const WARM_UP_ROUNDS = 3
-/** About 300 pings. */
+/** Duration of a probe measurement, enough for about 300 pings. */
 const PROBED_MS = 750
 const FLOOD_MS = 100
 const IN_FLIGHT = 64
 
 const peerNames = { nats: 'NATS', moleculer: 'Moleculer, TCP', undici: 'undici, keep-alive' }
 
-/** Each resolves with `count`, the operations of one round, and with its figures. */
+/** The workloads. Each resolves with its figures and with `count`, the number of operations in one round. */
 const workloads = {
   async messages({ a, b }, ms) {
     const [startedAt, count, total] = (await a.ask(`send ${ms}`)).split(' ')

@@ -1,4 +1,4 @@
-// Rows as text: for a terminal, and for docs/reference/messaging-speed.md.
+// Formats result rows for a terminal and for docs/reference/messaging-speed.md.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -28,7 +28,7 @@ function cellsOf({ what, other, unit, theirs, ours, ratio, interval, aim }) {
   ]
 }
 
-/** Three digits of what is counted, since more would be chance. */
+/** Formats a value with three significant digits. Further digits would be noise. */
 const size = (value, unit) =>
   unit === 'ns' ? amount(value, unit) : `${Number(value.toPrecision(3)).toLocaleString('en')} ${unit}`
 

@@ -1,4 +1,4 @@
-// The servers that we are compared with: Debian's packages, installed when they are missing, each on a free port of loopback.
+// Runs the third-party servers under comparison, each on a free loopback port. Missing ones are installed from Debian's packages.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -9,11 +9,11 @@ import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const host = '127.0.0.1'
-/** Debian puts nats-server where only root looks. */
+/** Debian installs nats-server in /usr/sbin, which is only on root's PATH. */
 const env = { ...process.env, PATH: `${process.env.PATH}${delimiter}/usr/sbin` }
 const START_MS = 10_000
 
-/** Programs by the name of their package. Nothing is written to a disk: messages are what is compared. */
+/** The arguments of each server, by package name. Persistence is disabled, because only messaging is compared. */
 const programs = {
   'redis-server': (port, folder) => [
     '--bind',
@@ -30,7 +30,7 @@ const programs = {
   'nats-server': (port) => ['--addr', host, '--port', port],
 }
 
-/** Installs what is missing, or throws with the command that does. */
+/** Installs missing servers. If that is not permitted, throws an error that gives the install command. */
 export function installServers(names = Object.keys(programs)) {
   const missing = names.filter((name) => spawnSync(name, ['--version'], { env }).error)
   if (missing.length === 0) return
@@ -40,17 +40,17 @@ export function installServers(names = Object.keys(programs)) {
   console.error(`installing ${missing.join(' and ')}, which hearsay is compared with …`)
   const { status, stderr } = spawnSync('sh', ['-c', command], {
     encoding: 'utf8',
-    // Debian's redis would start a server of its own.
+    // RUNLEVEL=1 prevents Debian's redis package from starting a server.
     env: { ...env, DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' },
   })
   if (status !== 0) throw new Error(`${command} ended with ${status}; after apt-get update it may work\n${stderr}`)
 }
 
-/** What a program says of its version. */
+/** Returns the version that a server reports. */
 export const versionOf = (name) =>
   /\d+\.\d+\.\d+/.exec(spawnSync(name, ['--version'], { env, encoding: 'utf8' }).stdout)?.[0] ?? 'not installed'
 
-/** Starts one; resolves with its address, and a function that ends it. */
+/** Starts a server. Resolves with its address and a function that stops it. */
 export async function startServer(name) {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-bench-'))
   const port = await freePort()

@@ -8,8 +8,8 @@ const ROUND_MS = 1000
 const FIRST_COUNT = 2000
 
 /**
- * Broadcasts a second to one client at each of two servers, and what a broadcast costs both servers when no client is connected, which is the
- * way between them alone.
+ * Measures broadcasts per second to one client on each of two servers. Also measures the CPU time of a broadcast without clients, which
+ * isolates the cost of the link between the servers.
  */
 export async function socketIo({ rounds, quick }) {
   const redis = await startServer('redis-server')
@@ -63,7 +63,7 @@ export async function socketIo({ rounds, quick }) {
   }
 }
 
-/** How many broadcasts a second, and the processor time that both servers spend on each. */
+/** Returns the broadcasts per second, and the CPU time of both servers per broadcast. */
 async function emit(side, count, way) {
   const spentUs = async () => Number(await side.first.ask('cpu')) + Number(await side.second.ask('cpu'))
   const before = await spentUs()

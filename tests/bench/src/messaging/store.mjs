@@ -1,14 +1,14 @@
-// How fast changes of the store reach all members, and what members say to each other when nothing changes.
+// Measures how fast store changes reach all members, and the traffic of an idle cluster.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startProcess } from './build.mjs'
 
-/** Of the changes, so many have to be at every member in time. */
+/** Fraction of the changes that must reach every member in time. */
 const SHARE = 0.99
 const LEAST_CHANGES = 100
 const LOWEST_RATE = 10
 const HIGHEST_RATE = 100_000
-/** Trials before the first that counts. */
+/** Number of warm-up trials. */
 const WARM_UPS = 4
 /** The highest rate is found within this factor. */
 const PRECISION = 1.1
@@ -17,10 +17,10 @@ const PROCESSES = 3
 export const largeCluster = { members: 50, limitMs: 500, least: 2000 }
 const clusters = [{ members: 3, limitMs: 100, least: 5000 }, largeCluster]
 const IDLE = { members: 3, keys: 10_000, mostBytes: 1000 }
-/** Two rounds of full states, at the default interval. */
+/** Duration of the idle measurement: two push/pull rounds at the default interval. */
 const IDLE_MS = 60_000
 
-/** Small changes a second that one member can write so that 99 of 100 are at every member in time, in a small and in a large cluster. */
+/** Measures the highest rate of small writes by one member at which 99% reach every member in time, in a small and a large cluster. */
 export async function changes({ quick, start = () => startProcess('members') }) {
   const rows = []
   for (const { members, limitMs, least } of clusters) {
@@ -36,7 +36,7 @@ export async function changeRate({ members, limitMs, least, quick, start, highes
   const cluster = await startCluster(members, PROCESSES, start)
   const askAll = (line) => Promise.all(cluster.map((process) => process.ask(line)))
   const trialS = quick ? 0.5 : 2
-  // From below, so that an overloaded trial does not precede those that count.
+  // The search starts low, so that no overloaded trial precedes the measured ones.
   const firstRate = least / 8
   let written = 0
   const write = async (rate) => {
@@ -46,13 +46,13 @@ export async function changeRate({ members, limitMs, least, quick, start, highes
     await sleep(limitMs)
     const noted = await askAll('noted')
     written += count
-    // What was too much must not weigh on the next trial.
+    // Drains any backlog, so that it does not affect the next trial.
     await askAll(`settle ${written - 1}`)
     return inAll(noted) / count >= SHARE
   }
   try {
     for (let time = 0; time < (quick ? 1 : WARM_UPS); time++) await write(firstRate)
-    // Once more where it does not hold: the machine may have been busy.
+    // A failed trial is repeated once, because the machine may have been busy.
     const found = await highest(async (rate) => (await write(rate)) || write(rate), firstRate, highestRate)
     await askAll(`verify ${written}`)
     return found
@@ -61,7 +61,7 @@ export async function changeRate({ members, limitMs, least, quick, start, highes
   }
 }
 
-/** The highest rate that holds: from `first` it goes up while it does, or down while it does not, and then between the last two. */
+/** Finds the highest rate for which `holds` is true. Doubles or halves the rate from `first` until the result flips, then bisects. */
 async function highest(holds, first, limit) {
   const isGrowing = await holds(first)
   const factor = isGrowing ? 2 : 0.5
@@ -83,7 +83,7 @@ async function between(holds, holding, failing) {
   return low
 }
 
-/** Bits that are set in all of some fields of bits, which are in base64. */
+/** Counts the bits that are set in all of the base64-encoded bitmaps. */
 function inAll(fields) {
   const [first, ...others] = fields.map((field) => Buffer.from(field, 'base64'))
   let count = 0
@@ -97,7 +97,7 @@ async function startCluster(members, count, start) {
   try {
     let address = 'none'
     for (const [index, process] of cluster.entries()) {
-      // The writer is alone.
+      // The writer has the first process to itself.
       const [from, to] =
         index === 0 ? [0, 1] : [index - 1, index].map((part) => 1 + Math.round((part * (members - 1)) / (count - 1)))
       const own = await process.ask(`start ${from} ${to - from} ${address}`)
@@ -115,8 +115,8 @@ async function startCluster(members, count, start) {
 }
 
 /**
- * Bytes a second that a member sends while nothing changes, headers of IP included. The members have a network of their own, in which all that is
- * said is theirs.
+ * Measures the bytes per second that an idle member sends, including IP headers. The members run in their own network namespace, so all
+ * traffic in it is theirs.
  */
 export async function idleTraffic({ quick }) {
   const { members, keys, mostBytes } = IDLE
@@ -126,7 +126,7 @@ export async function idleTraffic({ quick }) {
     await process.ask(`write 0 ${keys} ${keys / 5}`)
     const agreed = Number(await process.ask('agree'))
     if (agreed !== keys) throw new Error(`${agreed} keys instead of ${keys}`)
-    // What waits to be gossiped is news still.
+    // Waits for the gossip queues to drain, because queued changes are not idle traffic.
     await sleep(quick ? 1000 : 30_000)
     const before = Number(await process.ask('traffic'))
     const started = performance.now()

@@ -1,10 +1,10 @@
-// Processes that are asked by lines.
+// Starts child processes that speak a line-based request/response protocol.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 
-/** Starts one, on one `core` if that can be had. `ask(line)` resolves with the answer, and `stop()` when the process has exited. */
+/** Starts a child, pinned to `core` if given. `ask(line)` resolves with the response, and `stop()` when the process has exited. */
 export function startChild(file, args, { env = {}, core } = {}) {
   const [command, ...rest] = core === undefined ? [file, ...args] : ['taskset', '-c', `${core}`, file, ...args]
   const child = spawn(command, rest, { stdio: ['pipe', 'pipe', 'inherit'], env: { ...process.env, ...env } })
@@ -15,7 +15,7 @@ export function startChild(file, args, { env = {}, core } = {}) {
     async ask(line) {
       child.stdin.write(`${line}\n`)
       const { value, done } = await answers.next()
-      // A Go test that fails says so before it ends.
+      // A failing Go test prints its verdict before it exits.
       if (done || /^(---|FAIL|ok)/.test(value)) throw new Error(`${file} gave up on: ${line.slice(0, 100)}`)
       return value
     },
@@ -32,7 +32,7 @@ export function startInOwnNetwork(file, args) {
   return startChild('unshare', [...flags, 'sh', '-c', 'ip link set lo up && exec "$0" "$@"', file, ...args])
 }
 
-/** Two cores that this process may use, one to be measured on and one for what surrounds it; none where there are no two. */
+/** Returns two available cores, one for the measured process and one for the load generator, or none if two cannot be pinned. */
 export function twoCores() {
   try {
     const [, list] = /^Cpus_allowed_list:\s*(.*)$/m.exec(readFileSync('/proc/self/status', 'utf8'))

@@ -1,12 +1,12 @@
 /**
  * What a full deletion log costs, as a process of its own. It answers lines:
  *
- *   prepare DIR RECORDS  writes a snapshot with a log of so many records
+ *   prepare DIR RECORDS  writes a snapshot with a log of RECORDS records
  *   start DIR [ADDRESS]  a node on loopback with that `dataDir`, which joins that address; its own address
  *   ring                 joins a ring
- *   delete COUNT         writes and deletes so many keys
- *   saves COUNT          waits for so many saves; the bytes written to `dataDir` meanwhile
- *   turn                 processor milliseconds of the longest event-loop turn since this was last asked
+ *   delete COUNT         writes and deletes COUNT keys
+ *   saves COUNT          waits for COUNT saves; the bytes written to `dataDir` meanwhile
+ *   turn                 processor milliseconds of the longest event-loop turn since the previous `turn`
  *   records              records in the node's log
  *   close                closes the node
  */

@@ -3,7 +3,7 @@
  *
  *   receive                          a node on loopback; its port
  *   push PORT INSTANCES TOKENS TIME  a node with a ring of that size joins the one at the port; bytes of the ring's value. Each time
- *                                    all tokens and heartbeats are others
+ *                                    all tokens and heartbeats are different
  *   watch                            from now on, turns of the event loop are timed
  *   longest                          the longest turn since, in milliseconds and in those of processor time, and instances of the ring
  */
@@ -17,16 +17,16 @@ import { label, selfName } from '../membership/member.ts'
 import { answerLines } from './lines.ts'
 
 const KEY = 'ring'
-/** How often the event loop is looked at: a turn is known to no less than that. */
+/** Sampling interval of the event loop, which limits the precision of turn durations. */
 const RESOLUTION_MS = 1
 
 const delays = monitorEventLoopDelay({ resolution: RESOLUTION_MS })
 let node: HearsayNode | undefined
 
-/** Processor time of the longest turn, so that what other processes take does not count. */
+/** CPU time of the longest turn. Unlike wall time, it excludes time taken by other processes. */
 let longestCpuMs = 0
 
-/** That of the main thread where Linux tells it; else of all threads. */
+/** Returns the CPU time of the main thread on Linux, and of all threads elsewhere. */
 function cpuMs(): number {
   try {
     return Number(readFileSync('/proc/self/schedstat', 'latin1').split(' ')[0]) / 1e6

@@ -1,7 +1,7 @@
-/** A process that is asked by lines on its input, and answers each with one line. */
+/** The child's side of the line protocol: one response line for each request line on stdin. */
 import { createInterface } from 'node:readline'
 
-/** Answers lines whose first word is a name in `questions`, one at a time; ends with the input. */
+/** Dispatches each line by its first word to a handler in `questions`, one at a time, until stdin ends. */
 export function answerLines(
   questions: Readonly<Record<string, (words: readonly string[]) => string | Promise<string>>>,
 ): void {

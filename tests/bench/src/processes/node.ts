@@ -2,8 +2,8 @@
  * A whole member as a process of its own. It answers lines, as `go/memberlist/node_test.go` does:
  *
  *   start flood|idle plain|encrypted   a member on loopback; its port
- *   read                               CPU nanoseconds, packets of 16 alives handled, members, broadcasts that wait
- *   memory OTHERS                      heap bytes of a member without network that knows so many others
+ *   read                               CPU nanoseconds, packets of 16 alives handled, members, queued broadcasts
+ *   memory OTHERS                      heap bytes of a member without network that knows OTHERS members
  */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -23,7 +23,7 @@ const silent: Tuning = {
   probe: { ...lan.probe, intervalMs: 0 },
   gossip: { ...lan.gossip, intervalMs: 0 },
 }
-// What 1000 members are told of is told in a second, not in a minute.
+// Large packets let the gossip about 1,000 members drain in a second instead of a minute.
 const LARGE_PACKET_BYTES = 60_000
 
 let member: Memberlist | undefined
@@ -55,7 +55,7 @@ function read(): string {
 setFlagsFromString('--expose-gc')
 const collectGarbage: () => void = runInNewContext('gc')
 
-// What is told is told as seldom as can be, so that the queue is soon empty.
+// Minimizes retransmissions, so that the broadcast queue drains quickly.
 const tellingOnce: Tuning = { ...silent, gossip: { ...lan.gossip, retransmitMultiplier: 1 } }
 
 function grow(machine: Machine, from: number, to: number): void {
@@ -65,10 +65,10 @@ function grow(machine: Machine, from: number, to: number): void {
       node: `member-24-byte-${String(index).padStart(9, '0')}`,
       meta: new Uint8Array(64).fill(0x6d),
     })
-    // As it comes off the network, so that it holds on to whatever a decoder leaves it with.
+    // Decodes the message from bytes, so that the measurement includes whatever the decoder's output keeps alive.
     machine.handle({ kind: 'packet', from: sender, messages: decodePacket(part.bytes.slice()).messages }, 0)
   }
-  // Alone, it has nobody to tell.
+  // Drains the broadcast queue, which is only possible if the member has peers.
   while (to > 0 && Object.values(machine.queueDepths()).some(({ items }) => items > 0))
     machine.handle({ kind: 'deadline' }, machine.nextDeadline()!.at)
 }
@@ -77,7 +77,7 @@ let lone: Machine | undefined
 let known = 0
 
 function memory(others: number): string {
-  // Code, and what it needs, is there before anything is weighed.
+  // Warms up first, so that compiled code and its data are not counted as member memory.
   if (!lone) grow(loneMachine(tellingOnce), 0, 2000)
   lone ??= loneMachine(tellingOnce)
   grow(lone, known, others)

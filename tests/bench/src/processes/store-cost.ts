@@ -52,7 +52,7 @@ function expiry(shape: string, size: number): string {
     for (let count = 0; count < EXPIRING; count++) write((count * size) / EXPIRING, count * GAP_MS + 1)
     let [expiryUs, dropUs] = [0, 0]
     for (let count = 0; count < EXPIRING; count++) {
-      // Reading the processor time takes some of it.
+      // Measures the overhead of reading the CPU time, which is then subtracted.
       const overheadUs = advance(0)
       expiryUs += advance(1) - overheadUs
       dropUs += advance(GAP_MS - 1) - overheadUs

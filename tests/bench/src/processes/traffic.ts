@@ -1,11 +1,11 @@
 /**
- * What members are surrounded with, as a process of its own. It answers lines:
+ * A process that generates the load and the peers for a benchmarked member. It accepts these line commands:
  *
- *   introduce PORT OTHERS plain|encrypted   tells a member of so many others, slowly
+ *   introduce PORT OTHERS plain|encrypted   announces OTHERS members to a member, slowly
  *   flood PORT MS plain|encrypted           the same members, in packets of 1.4 kB, as fast as it can; how many they were
- *   pace PORT MS plain|encrypted RATE       the same, so many a second
+ *   pace PORT MS plain|encrypted RATE       the same, RATE per second
  *   ping PORT MS                            a ping each 2 ms; how many, how many were answered, the longest wait in ms
- *   surround PORT OTHERS                    so many peers, each on a port of its own, that answer pings and send some
+ *   surround PORT OTHERS                    OTHERS peers, each on a port of its own, that answer pings and send some
  */
 import { createSocket, type Socket } from 'node:dgram'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -17,7 +17,7 @@ import { answerLines } from './lines.ts'
 
 const host = '127.0.0.1'
 const loopback = Uint8Array.of(127, 0, 0, 1)
-/** Sends under way at one time. */
+/** Maximum number of sends in flight. */
 const BURST = 64
 const PING_EVERY_MS = 1000
 
@@ -96,7 +96,7 @@ async function surround(port: number, others: number): Promise<string> {
   return 'surrounded'
 }
 
-/** One that answers pings. */
+/** Starts a fake peer that answers pings. */
 async function peer(port: number, index: number): Promise<Socket> {
   const own = createSocket('udp4')
   own.on('message', (datagram) => {

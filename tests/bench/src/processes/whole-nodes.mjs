@@ -1,4 +1,4 @@
-// Whole members, each a process of its own.
+// Benchmarks complete members, each in its own process.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { summary } from '../contest.mjs'
@@ -7,21 +7,21 @@ import { startOurs } from '../our-side.mjs'
 import { twoCores } from './child.mjs'
 
 const OTHERS = 999
-/** As many as 62 packets name. */
+/** Number of members announced by 62 packets of 16 alive messages. */
 const KNOWN = 992
-/** Packets a second that either side has time for. */
+/** A rate, in packets per second, that both sides can sustain. */
 const RATE = 3000
 const GROWTH = [1000, 10_000, 50_000]
 const DEADLINE_MS = 60_000
 
-/** What can be measured: rows by name. `quick`: whether it works at all. */
+/** The measurements, with the names of their rows. With `quick` they run only as smoke tests. */
 export const wholeNodes = [
   ...['plain', 'encrypted'].map((encryption) => ({
     group: 'whole-nodes',
     names: ['flooded', 'at 3,000 a second'].map(
       (how) => `packet of 1.4 kB by a whole node, ${how}${encryption === 'plain' ? '' : ', encrypted'}`,
     ),
-    // 0.6 of Go's rate.
+    // The target is 0.6 times Go's packet rate.
     target: 1 / 0.6,
     measure: (names, target, quick) => packets(names, target, encryption, quick),
   })),
@@ -40,7 +40,9 @@ function thousands(count) {
 
 const rowOf = (group, name, target, rounds, unit) => summary({ item: { group, name, target, unit }, rounds })
 
-/** Both, each as a process, closed again whatever happens. `places`: cores for the two. */
+/**
+ * Calls `use` with a Go member, a hearsay member and a load generator, then stops them. `places` are the members' and generator's cores.
+ */
 async function withNodes(use, places = []) {
   const nodes = { go: startGoNode({ core: places[0] }), hearsay: startOurs('node', { core: places[0] }) }
   const traffic = startOurs('traffic', { core: places[1] })
@@ -61,7 +63,7 @@ async function until(node, holds, what) {
     if (performance.now() - started > DEADLINE_MS) throw new Error(`a node never ${what}`)
 }
 
-/** CPU time for each packet handled: while there are always more, and while there is time for all. */
+/** Measures CPU time per packet, both under a flood and at a sustainable rate. */
 function packets(names, target, encryption, quick) {
   return withNodes(async (nodes, traffic) => {
     const ports = {}
@@ -83,14 +85,14 @@ function packets(names, target, encryption, quick) {
       const rounds = []
       for (let pair = -1; pair < pairs; pair++)
         rounds.push({ go: await round('go', what, RATE), hearsay: await round('hearsay', what, RATE) })
-      // The first one is for warming up.
+      // Discards the first round as warm-up.
       rows.push(rowOf('whole-nodes', names[index], target, rounds.slice(1)))
     }
     return rows
   }, twoCores())
 }
 
-/** Bytes for each further member. */
+/** Measures the memory per additional member. */
 async function memory(names, target, quick) {
   const sizes = quick ? GROWTH.slice(0, 2) : GROWTH
   const rounds = sizes.slice(1).map(() => [])
@@ -107,7 +109,7 @@ async function memory(names, target, quick) {
   return rounds.map((each, step) => rowOf('memory', names[step], target, each, 'B'))
 }
 
-/** CPU time a second of members that only probe and are probed, both at the same time. */
+/** Measures the CPU time per second of idle members, which only exchange probes. Both sides run at the same time. */
 function idle([name], target, quick) {
   return withNodes(async (nodes, traffic) => {
     for (const node of Object.values(nodes)) {

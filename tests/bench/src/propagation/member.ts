@@ -21,7 +21,7 @@ interface StartRequest {
   /** Without a seed, the first member is the seed of the others. */
   readonly seed?: string
   readonly profile?: Profile
-  /** In hexadecimal. */
+  /** The encryption key, in hexadecimal. */
   readonly encryptionKey?: string
   /** Watch with `ring.changes()` and `ring.instances()`, as an application does, instead of watching the store. */
   readonly readsRing?: boolean
@@ -69,7 +69,7 @@ async function start({ names, seed, profile, encryptionKey, readsRing }: StartRe
   return address
 }
 
-/** Reads only what has changed. A watcher in dskit is not told that, and has to scan the ring. */
+/** Watches the store, and reads only the changed entries. A dskit watcher gets no such list, and has to scan the ring. */
 async function watchStore({ node, sightings }: Member): Promise<void> {
   for await (const { change } of node.kv.watch<RingDesc>(RING_KEY)) {
     const atMs = now()

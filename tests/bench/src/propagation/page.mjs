@@ -1,4 +1,4 @@
-// Rows as text: for a terminal, and for docs/reference/propagation.md.
+// Formats result rows for a terminal and for docs/reference/propagation.md.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

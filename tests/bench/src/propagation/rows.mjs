@@ -1,6 +1,6 @@
 // Figures as rows, with their ratios and targets. A row is one line of `--json`.
 
-/** By the name of a figure. `maxRatio` is the target, as a multiple of dskit's figure. */
+/** The metrics, by name. `maxRatio` is the target, as a multiple of dskit's figure. */
 const metrics = {
   medianMs: { what: 'median to the last member', unit: 'ms', maxRatio: 0.1 },
   p99Ms: { what: 'p99 to the last member', unit: 'ms', maxRatio: 0.1 },

@@ -1,12 +1,12 @@
-// Who writes what, and when. Every system gets the same plan, with the same tokens.
+// The write schedules of the propagation benchmark. Every system gets the same plan, with the same tokens.
 
 const PROCESSES = 24
 const QUICK_PROCESSES = 3
 const HEARTBEATS_PER_MEMBER = 6
 
 /**
- * By name: the cluster sizes, and the workload for one size. In a workload, `setup` is written and replicated before the
- * measurement, and `plan` is measured.
+ * The workloads by name, each with its cluster sizes and a function that builds it for one size. `setup` is written and replicated before
+ * the measurement, and `plan` is measured.
  */
 export const workloads = {
   registrations: {

@@ -19,7 +19,7 @@ export interface Row {
   readonly item: string
   readonly dskit: readonly number[]
   readonly hearsay: readonly number[]
-  /** A difference up to this size says nothing. Default 0. */
+  /** The largest difference that is within measurement error. Default 0. */
   readonly resolution?: number
 }
 

@@ -11,7 +11,7 @@ export interface RequestCounter {
   close(): void
 }
 
-/** etcd counts for itself. */
+/** Counts requests with etcd's own metrics. */
 export function countInEtcd({ address }: RingServer): RequestCounter {
   return {
     address,
@@ -28,13 +28,13 @@ export function countInEtcd({ address }: RingServer): RequestCounter {
   }
 }
 
-/** A proxy counts for Consul. Blocking queries are requests, too. */
+/** Counts requests to Consul with a proxy. Blocking queries are included. */
 export async function countInConsul({ address }: RingServer): Promise<RequestCounter> {
   const counts = { requests: 0, writes: 0 }
   const proxy = createServer((incoming, outgoing) => {
     counts.requests++
     const { method } = incoming
-    // The answer to a write must be readable here.
+    // Disables compression, so that the proxy can read the response to a write.
     const headers = { ...incoming.headers, 'accept-encoding': 'identity' }
     const forwarded = request(`http://${address}${incoming.url}`, { method, headers }, (response) => {
       if (method === 'PUT')

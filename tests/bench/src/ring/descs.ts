@@ -1,4 +1,4 @@
-/** Rings as values. Their bytes, and whole ones merged, cloned and compared. */
+/** Benchmarks encoding, decoding, merging, cloning and comparing whole rings. */
 import { compressSnappy } from '../../../../packages/encoding/src/snappy.ts'
 import { encodeRingMessage } from '../../../../packages/ring/src/instances/encode.ts'
 import type { InstanceDesc } from '../../../../packages/ring/src/instances/instance-desc.ts'
@@ -9,15 +9,15 @@ import type { Item } from '../item.ts'
 import { lazily } from '../membership/member.ts'
 import { NOW_MS, ringOf, type Shape } from './rings.ts'
 
-/** Rings that are made at a time for works that use one up. */
+/** Number of rings prepared at a time for operations that consume one. */
 const SPARES = 4
 
-/** What is worked on. */
+/** The fixtures for one ring shape. */
 interface Material {
   readonly ring: RingDesc
   /** The ring as Go writes it. */
   readonly value: Uint8Array
-  /** With all instances a second later. */
+  /** The ring after merging a heartbeat of every instance, one second later. */
   readonly merged: RingDesc
 }
 
@@ -29,14 +29,14 @@ function materialOf(shape: Shape): Material {
 
 const heartbeatAfter = (entry: InstanceDesc): InstanceDesc => entry.with({ timestamp: Number(entry.timestamp) + 1 })
 
-/** All instances a second later, as a peer sends them that nobody knows: they share nothing with the ring. */
+/** Returns a freshly decoded ring with every heartbeat one second later. It shares no objects with `ring`. */
 const allLater = (ring: RingDesc): RingDesc =>
   ringDesc.decode(ringDesc.encode(RingDesc.of(Array.from(ring, ([name, entry]) => [name, heartbeatAfter(entry)]))))
 
-/** The ring anew: nobody has ever encoded its entries. */
+/** Returns a copy of the ring whose entries have no cached encoding. */
 const unencoded = (ring: RingDesc): RingDesc => RingDesc.of(Array.from(ring, ([name, entry]) => [name, entry.with({})]))
 
-/** One instance of a hundred sent a heartbeat. */
+/** Returns the ring after merging heartbeats from 1% of its instances. */
 function withHeartbeats(ring: RingDesc): RingDesc {
   const news = [...ring].filter((_, at) => at % 100 === 0)
   const incoming = RingDesc.of(news.map(([name, entry]) => [name, heartbeatAfter(entry)]))
@@ -45,7 +45,7 @@ function withHeartbeats(ring: RingDesc): RingDesc {
 
 const live = (ring: RingDesc): NamedInstance[] => [...ring].filter(([, entry]) => !entry.isTombstone)
 
-/** The twin of the Go side's `summary`. */
+/** Summarizes a ring in the same format as the Go side's `summary`. */
 function summary(ring: RingDesc): string {
   let heartbeats = 0
   let tokens = 0
@@ -56,7 +56,7 @@ function summary(ring: RingDesc): string {
   return `${ring.size} ${heartbeats} ${tokens >>> 0}`
 }
 
-/** What a work made: something of it, and what tells that it is the same as Go's. */
+/** The result of an operation: its size, and a summary to compare with Go's. */
 interface Made {
   readonly size: number
   summary(): string
@@ -67,11 +67,11 @@ interface Row {
   readonly target: number
   readonly operation: string
   run(material: Material): Made
-  /** Makes what the next works use up, and no more: what is left over weighs on the collector, whatever is timed next. */
+  /** Prepares exactly `count` inputs. Leftovers would add garbage collection load to whatever is timed next. */
   renew?(material: Material, count: number): void
 }
 
-/** Rings of which each work uses one up. */
+/** Creates a supply of rings for operations that each consume one. */
 function spares(make: (ring: RingDesc) => RingDesc) {
   let rings: RingDesc[] = []
   return {
@@ -113,7 +113,7 @@ function rows(): Row[] {
       what: 'merged with one that is newer throughout',
       target: 0.5,
       operation: 'ring-merge',
-      // A merge lets the two share what they have in common: each needs one that nobody has merged.
+      // A merge makes both rings share their common data, so each run needs a ring that has never been merged.
       run: ({ ring }) => asRing(ringDesc.merge(ring, newer.take(), NOW_MS).state),
       renew: newer.renew,
     },
@@ -137,7 +137,7 @@ function rows(): Row[] {
   ]
 }
 
-/** All that is done to rings as values, to one of this shape. */
+/** Returns the items for all whole-ring operations on one ring shape. */
 export function descItemsOf(shape: Shape): Item[] {
   const { instances, tokens } = shape
   const material = lazily(() => materialOf(shape))

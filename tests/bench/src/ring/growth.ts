@@ -1,16 +1,16 @@
-/** What a ring costs as it grows: five things that are done to it, in rings of all sizes. */
+/** Defines five ring operations whose cost is measured across ring sizes. */
 import type { Item } from '../item.ts'
 import { descItemsOf } from './descs.ts'
 import { changeOfOne, lookup, shard } from './instances.ts'
 
-/** Instances of the rings. */
+/** The ring sizes, in instances. */
 export const growthSizes = [10, 30, 100, 300, 1000, 3000, 10_000] as const
 /** Tokens of each instance: Mimir's default, and what large clusters have. */
 export const growthTokens = [128, 512] as const
 
-/** One curve for each side and number of tokens. */
+/** One measured operation. Its plot has a curve for each side and token count. */
 export interface Growth {
-  /** For the name of a file. */
+  /** The identifier used in file names. */
   readonly id: string
   readonly title: string
   readonly itemOf: (instances: number, tokens: number) => Item
@@ -21,7 +21,7 @@ const zones = 3
 const valueItem = (operation: string) => (instances: number, tokens: number) =>
   descItemsOf({ instances, zones, tokens }).find((item) => item.operation === operation)!
 
-/** In the order in which a node meets them. */
+/** The operations, in the order in which a node performs them. */
 export const growths: readonly Growth[] = [
   { id: 'decode', title: 'A ring decoded', itemOf: valueItem('ring-decode') },
   { id: 'merge', title: 'Merging a ring in which every entry is newer', itemOf: valueItem('ring-merge') },

@@ -1,4 +1,4 @@
-/** Rings of instances that change, keys that are looked up in them, and the shards of tenants. */
+/** Benchmarks ring updates, key lookups and tenant shuffle shards. */
 
 import { ringDesc } from '../../../../packages/ring/src/instances/merge-and-tombstones.ts'
 import { RingDesc } from '../../../../packages/ring/src/instances/ring-desc.ts'
@@ -32,10 +32,10 @@ interface Settings {
 
 interface Contest extends Pick<Item, 'group' | 'name' | 'target' | 'operation' | 'isLarge'> {
   readonly settings: Settings
-  /** Versions of the ring, which take turns. */
+  /** Returns the ring versions that the benchmark cycles through. */
   readonly versions: () => readonly RingDesc[]
   readonly keys?: number
-  /** What is done over and over, and, after the first time, what was found. */
+  /** Returns the timed operation, and a function that describes its result after the first run. */
   readonly start: (scene: Scene) => { readonly work: () => number; readonly found: () => string }
 }
 
@@ -86,7 +86,7 @@ function itemOf({ settings, versions, keys = 1, start, ...item }: Contest): Item
 
 const idsOf = (instances: readonly { readonly id: string }[]): string => instances.map(({ id }) => id).join()
 
-/** Takes in the next version, and looks one key up. */
+/** Builds the operation that applies the next ring version and looks up one key. */
 function updating({ versions, options, view: first, keys }: Scene) {
   let view = first
   let turn = 0
@@ -141,7 +141,7 @@ function sharding({ view, keys, settings }: Scene) {
   return { work, found: () => idsOf(isLookedUp ? shard.get(keys[0]!).instances : shard.instances) }
 }
 
-/** More than are remembered: each is asked for when it was forgotten. */
+/** More tenants than the shard cache holds, so that every lookup misses. */
 const MANY_TENANTS = 40_000
 
 const update = (instances: number, tokens: number, isSame: boolean): Item =>
@@ -154,7 +154,7 @@ const update = (instances: number, tokens: number, isSame: boolean): Item =>
     versions: () => {
       const shape = { instances, zones: instances, tokens }
       const first = ringOf(shape)
-      // One heartbeat of each, and some are in another state.
+      // Every instance sends a heartbeat, and every tenth changes its state.
       const later = [...first].map(([name, entry], index) => {
         const state = index % 10 === 0 ? JOINING : entry.state
         return [name, entry.with({ timestamp: NOW_S + 1, state })] as const
@@ -165,7 +165,7 @@ const update = (instances: number, tokens: number, isSame: boolean): Item =>
     isLarge: instances > 50,
   })
 
-/** One instance has other tokens than before, and then again those; a key is looked up each time. */
+/** Builds an item in which one instance alternates between two token sets, with a key lookup after each change. */
 export const changeOfOne = (shape: Shape): Item =>
   itemOf({
     group: 'ring-updates',
@@ -174,7 +174,7 @@ export const changeOfOne = (shape: Shape): Item =>
     operation: 'ring-update',
     settings: zoned,
     versions: () => {
-      // Nobody has the tokens of one that is not in the ring.
+      // Takes unused tokens from an extra instance, which is then removed from the ring.
       const all = [...ringOf({ ...shape, instances: shape.instances + 1 })]
       const [name, entry] = all[0]!
       const { tokens } = all.pop()![1]
@@ -185,7 +185,7 @@ export const changeOfOne = (shape: Shape): Item =>
     isLarge: true,
   })
 
-/** Keys, and who holds them. */
+/** Builds an item that looks up the replicas of keys. */
 export const lookup = (name: string, shape: Shape, settings: Settings = zoned, target = 0.3, keys = BATCH): Item =>
   itemOf({
     group: 'key-lookups',
@@ -212,7 +212,7 @@ const search = (instances: number): Item =>
     isLarge: instances > 500,
   })
 
-/** A tenant's part of a ring. */
+/** Builds an item that computes a tenant's shuffle shard. */
 export const shard = (shape: Shape, size: number, more: Partial<Settings> = {}): Item => {
   const { instances, zones, tokens } = shape
   const how = more.isCached ? ', again' : more.isLookedUp ? ', and a key in it' : ''
@@ -237,7 +237,7 @@ export const shard = (shape: Shape, size: number, more: Partial<Settings> = {}):
 
 const zoned: Settings = { replicationFactor: 3, zoneAwareness: true }
 
-/** What the benchmarks of dskit do, and with the same numbers. */
+/** Items that mirror dskit's own benchmarks, with the same parameters. */
 export const instanceItems = (): Item[] => [
   ...[50, 500].flatMap((instances) => [update(instances, 512, false), update(instances, 512, true)]),
   lookup(`${BATCH} keys, 99 instances in 3 zones`, { instances: 99, zones: 3, tokens: 512 }, zoned),

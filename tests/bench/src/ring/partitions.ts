@@ -1,4 +1,4 @@
-/** Who takes a key, which partition takes which keys of a batch, whose tokens lie where, and who serves a partition. */
+/** Benchmarks the partition ring: key lookups, grouping a batch by partition, token ranges, and partition owners. */
 
 import { InstanceDesc } from '../../../../packages/ring/src/instances/instance-desc.ts'
 import { ringDesc } from '../../../../packages/ring/src/instances/merge-and-tombstones.ts'
@@ -25,9 +25,9 @@ import { lazily } from '../membership/member.ts'
 import { bigEndian, oneAfterTheOther } from '../parts.ts'
 
 const NOW_S = 1_700_000_000
-/** Keys that are looked up at a time: as many as a write request of Mimir's has. */
+/** Number of keys per batch, as in a Mimir write request. */
 const BATCH = 1000
-/** They take turns, so that no lookup is one that the processor remembers. */
+/** Number of batches that are used in rotation, so that lookups do not benefit from CPU caches. */
 const BATCHES = 64
 
 interface Scene {
@@ -38,7 +38,7 @@ interface Scene {
   readonly batches: readonly Uint32Array[]
 }
 
-/** So many Active partitions, a tenth more that are not, and three owners each in as many zones. */
+/** Builds a ring of active and inactive partitions, each with three owners in three zones. */
 function sceneOf(active: number, inactive: number): Scene {
   const ids = Array.from({ length: active + inactive }, (_, id) => id)
   const state = (id: number): number =>
@@ -70,7 +70,7 @@ interface Work {
   readonly operation: string
   readonly name: string
   readonly size: readonly [active: number, inactive: number]
-  /** Does it with the next keys. */
+  /** Runs the operation on one batch of keys. */
   readonly run: (scene: Scene, keys: Uint32Array) => ArrayLike<number | PartitionKeys>
   readonly isLarge?: boolean
 }
@@ -102,7 +102,7 @@ function itemFor({ operation, name, size, run, isLarge = false }: Work): Item {
   }
 }
 
-/** A result as Go tells it. */
+/** Encodes a result in the format that the Go side returns. */
 function numbersOf(result: ArrayLike<number | PartitionKeys>): Uint8Array {
   const numbers = Array.from(result, (each) => (typeof each === 'number' ? each : [each.partition, ...each.indexes]))
   return bigEndian(numbers.flat())
@@ -110,7 +110,7 @@ function numbersOf(result: ArrayLike<number | PartitionKeys>): Uint8Array {
 
 const found = new Uint32Array(BATCH)
 
-/** Everything that is asked of a partition ring. */
+/** The items for all partition ring queries. */
 export const partitionItems = (): Item[] =>
   [
     {

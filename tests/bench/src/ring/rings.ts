@@ -1,26 +1,26 @@
-/** The rings that are worked on: always the same, made from numbers. */
+/** Deterministic rings for the benchmarks. */
 import { InstanceDesc } from '../../../../packages/ring/src/instances/instance-desc.ts'
 import { RingDesc } from '../../../../packages/ring/src/instances/ring-desc.ts'
 import { randomBytes } from '../inputs.ts'
 
-/** When everybody in them was heard of. */
+/** The heartbeat time of every instance, in Unix seconds. */
 export const NOW_S = 1_700_000_000
-/** The same for views and merges. */
+/** {@link NOW_S} in milliseconds, for views and merges. */
 export const NOW_MS = (NOW_S * 1000) as never
 
-/** What a ring is like. */
+/** The parameters of a generated ring. */
 export interface Shape {
   readonly instances: number
   readonly zones: number
-  /** Of each instance. */
+  /** Number of tokens per instance. */
   readonly tokens: number
-  /** Tokens of another draw have another number. */
+  /** Selects a different set of random tokens. */
   readonly draw?: number
-  /** By zone; default ACTIVE. */
+  /** Returns the state of the instances in a zone. Default ACTIVE. */
   readonly state?: (zone: number) => number
 }
 
-/** A ring with random tokens, none of them twice. */
+/** Builds a ring with unique random tokens. */
 export function ringOf({ instances, zones, tokens, draw = 0, state = () => 0 }: Shape): RingDesc {
   const all = new Uint32Array(randomBytes(4 * (instances * tokens + draw)).buffer.slice(4 * draw))
   const taken = new Set(all)

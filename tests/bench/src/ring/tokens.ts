@@ -1,4 +1,4 @@
-/** The tokens of instance 1,000, which follow from those of all before it. */
+/** Benchmarks generating the tokens of instance 1,000, which depend on those of all earlier instances. */
 import { SpreadTable } from '../../../../packages/ring/src/tokens.ts'
 import type { Item } from '../item.ts'
 import { bigEndian } from '../parts.ts'

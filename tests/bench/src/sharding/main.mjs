@@ -11,7 +11,7 @@ import { calls, deploy, firstCall, leave } from './measurements.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'sharding-speed.md')
 
-/** In the order of the table. */
+/** The measurements, in table order. */
 const measurements = { calls, deploy, leave, 'first-call': firstCall }
 
 /** `deployRate` is in calls per second. `slowRounds` is for the measurements that start processes in every round. */
@@ -26,7 +26,7 @@ const fullSize = {
 }
 const quickSize = { keys: 500, deployRate: 200, manyHosts: 5, rounds: 2, slowRounds: 1, warmUpRounds: 1, roundMs: 50 }
 
-/** Measures all, or those named in `only`, and prints or writes a table. */
+/** Runs all measurements, or those named in `only`, and prints or writes a table. */
 export async function sharding({ only, quick, json, write }) {
   const wanted = Object.entries(measurements).filter(([name]) => !only || only.includes(name))
   if (wanted.length === 0)

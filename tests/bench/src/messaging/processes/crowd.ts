@@ -1,8 +1,8 @@
 /**
- * Many members that do nothing on their own, or the one that is connected to all of them. It answers lines:
+ * A process with many passive members, or with the one member that connects to all of them. It accepts these line commands:
  *
  *   start FIRST COUNT ADDRESS   starts members and joins; the address of the first
- *   members                     how many the first member knows alive
+ *   members                     how many members the first one considers alive
  *   open                        the first member sends a message to each other one, and so opens a connection; how many are open
  *   memory                      bytes of the heap and outside of it, after a full collection, and those of the whole process
  *   close                       closes the first member; how long it took, in nanoseconds

@@ -2,10 +2,10 @@
  * Members of a cluster whose store is measured, several in a process. It answers lines:
  *
  *   start FIRST COUNT ADDRESS   starts members and joins; the address of the first
- *   members                     the fewest members that one of them knows alive
- *   watch FROM COUNT MS         from now on notes the changes FROM to FROM + COUNT, if they come within so many milliseconds
- *   write FROM COUNT RATE       the first member writes so many changes, each at its time; resolves after the last one
- *   noted                       which of the changes every member here has noted, a bit each, in base64
+ *   members                     the fewest members that one of them considers alive
+ *   watch FROM COUNT MS         starts recording which of the changes FROM to FROM + COUNT arrive within MS
+ *   write FROM COUNT RATE       the first member writes COUNT changes, RATE per second; resolves after the last one
+ *   noted                       which of the changes every member here has recorded, a bit each, in base64
  *   settle NUMBER               waits until every member here has this change
  *   verify COUNT                waits until every member here has the last value of each key, after COUNT changes
  *   agree                       waits until the stores of all members here are the same; how many keys they have
@@ -17,11 +17,11 @@ import { createNode, type HearsayNode, register } from '@hearsay/node'
 import { answerLines } from '../../processes/lines.ts'
 import { loopbackBytes, now } from '../../processes/machine.ts'
 
-/** Changes go round so many keys: none is written again while an earlier change of it can still be on time. */
+/** Number of keys that the changes cycle through. It ensures that no key is rewritten before its previous change's deadline. */
 const KEYS = 10_000
 const AGREEMENT_MS = 120_000
 
-/** A change has its number, and the time at which it was due, so that a writer that is late does not look fast. */
+/** A change holds its number and its scheduled time, so that a late writer does not appear fast. */
 const numbered = register<readonly [number: number, dueMs: number]>()
 const keyOf = (number: number): string => `bench/${number % KEYS}`
 

@@ -3,22 +3,22 @@
  *
  *   connect SYSTEM ADDRESS NAME   connects to a server, or to another node; its own address
  *   receive COUNT                 begins to count messages
- *   received                      waits until so many have come; when the last one came, in nanoseconds
- *   send COUNT                    sends so many to the other process; when it began
- *   answer                        from now on answers requests with what it is asked
- *   request COUNT                 asks one after the other; how long each answer took: median and 99 of 100, in nanoseconds
+ *   received                      waits until COUNT have arrived; the time of the last one, in nanoseconds
+ *   send COUNT                    sends COUNT messages to the other process; the start time
+ *   answer                        starts echoing requests
+ *   request COUNT                 sends sequential requests; their median and p99 latency, in nanoseconds
  *   close
  */
 import { answerLines } from '../../processes/lines.ts'
 import { quantiles } from './quantiles.ts'
 
-/** One end of a way between two processes. Both have a name, `a` or `b`, and the other one is meant. */
+/** One end of a link between the processes `a` and `b`. Every call addresses the other process. */
 export interface Messenger {
   readonly address: string
   receive(onMessage: (body: Uint8Array) => void): Promise<void>
   /** Sends without waiting. */
   send(body: Uint8Array): void
-  /** Resolves when what was sent before has been taken. */
+  /** Resolves when all earlier messages have been acknowledged. */
   taken(): Promise<unknown>
   answer(): Promise<void>
   request(body: Uint8Array): Promise<Uint8Array>
@@ -26,7 +26,7 @@ export interface Messenger {
 }
 
 const BODY_BYTES = 100
-/** After so many messages a sender asks whether they were taken, and goes on while no more than a few such questions are open. */
+/** Number of messages between two flushes. The sender continues while at most `OPEN_CHUNKS` flushes are unacknowledged. */
 const CHUNK = 1000
 const OPEN_CHUNKS = 4
 
@@ -39,7 +39,7 @@ const systems: Readonly<Record<string, (address: string, name: string) => Promis
 }
 
 const body = Buffer.alloc(BODY_BYTES, 'm')
-/** One clock for all processes of a machine. */
+/** Reads the monotonic clock, which all processes of a machine share. */
 const now = (): string => String(process.hrtime.bigint())
 
 let messenger: Messenger

@@ -2,10 +2,10 @@
  * One of two processes that exchange objects. Times are in nanoseconds. It answers lines:
  *
  *   connect SYSTEM ADDRESS NAME   connects to a server or to the other process; its own address
- *   send MS                       sends for so long; when it began, how many it sent, and how many it has sent in all
- *   received TOTAL                waits until so many messages have come in all; when the last one came
- *   pipeline MS IN_FLIGHT         keeps so many requests in flight for so long; how many were answered, and in what time
- *   request MS                    asks one after the other for so long; how many were answered, and their median and p99
+ *   send MS                       sends for MS; the start time, how many it sent, and how many it has sent in all
+ *   received TOTAL                waits until TOTAL messages have arrived; the time of the last one
+ *   pipeline MS IN_FLIGHT         keeps IN_FLIGHT requests in flight for MS; how many were answered, and in what time
+ *   request MS                    sends sequential requests for MS; how many were answered, and their median and p99
  *   cpu                           processor time of this process so far
  */
 import { answerLines } from '../../processes/lines.ts'
@@ -30,7 +30,7 @@ let link: Link
 let sentCount = 0
 let receivedCount = 0
 let requestCount = 0
-/** By the clock that all processes of a machine share. */
+/** Arrival time of the last chunk, on the monotonic clock that all processes of a machine share. */
 let lastChunkAt = 0n
 let onChunk = (): void => {}
 

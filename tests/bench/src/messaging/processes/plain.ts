@@ -1,4 +1,4 @@
-/** Frames of one length on a plain TCP connection of Node: what is left when nothing is named, checked, counted or kept in order beyond TCP. */
+/** The baseline: fixed-size frames on a plain TCP connection, with no names, validation, metrics or ordering beyond TCP's. */
 import { once } from 'node:events'
 import { type AddressInfo, connect as connectTo, createServer, type Socket } from 'node:net'
 import type { Messenger } from './messenger.ts'
@@ -6,7 +6,7 @@ import type { Messenger } from './messenger.ts'
 const BODY_BYTES = 100
 const FRAME_BYTES = 1 + BODY_BYTES
 const kinds = { message: 0, request: 1, answer: 2 }
-/** Messages are written together. */
+/** Size of the buffer in which messages are batched into one write. */
 const GATHERED_BYTES = 64 * 1024
 
 export async function connect(address: string): Promise<Messenger> {

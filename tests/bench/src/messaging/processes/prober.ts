@@ -1,4 +1,4 @@
-/** Pings a member as other members do. It answers `ping ADDRESS NAME MS` with how long acks took: median and 99 of 100, in nanoseconds. */
+/** Pings a member as its peers do. The command `ping ADDRESS NAME MS` returns the median and p99 ack latency in nanoseconds. */
 import { createSocket } from 'node:dgram'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { decodePacket, encodePacket, openPacket, Part, sealPacket } from '@hearsay/wire'
@@ -7,7 +7,7 @@ import { quantiles } from './quantiles.ts'
 
 const host = '127.0.0.1'
 const EVERY_MS = 2
-/** An ack that takes longer counts as so long. */
+/** The latency recorded for an ack that is lost or arrives later than this. */
 const LOST_MS = 1000
 
 async function ping(address: string, node: string, ms: number): Promise<string> {

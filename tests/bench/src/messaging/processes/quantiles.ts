@@ -1,4 +1,4 @@
-/** The median of some values, and what 99 of 100 do not exceed. */
+/** Returns the median and the 99th percentile of the values. */
 export function quantiles(values: readonly number[]): [median: number, p99: number] {
   const sorted = Float64Array.from(values).sort()
   const at = (share: number): number => sorted[Math.ceil(share * sorted.length) - 1] ?? Number.NaN

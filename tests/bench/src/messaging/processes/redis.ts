@@ -2,7 +2,7 @@
 import { Redis } from 'ioredis'
 import type { Messenger } from './messenger.ts'
 
-/** Both ends publish on channels. An answer has the number of its request in front. */
+/** Connects through pub/sub channels. A response is prefixed with the number of its request. */
 export async function publishing(address: string, name: string): Promise<Messenger> {
   const { commands, second: subscriber } = await connections(address)
   const other = name === 'a' ? 'b' : 'a'
@@ -44,7 +44,7 @@ export async function publishing(address: string, name: string): Promise<Messeng
   }
 }
 
-/** Requests are pushed to a list that the other end waits at, and so are answers. */
+/** Connects through lists. Requests and responses are pushed to a list on which the other end blocks. */
 export async function pushing(address: string, name: string): Promise<Messenger> {
   const { commands, second: waiter } = await connections(address)
   const other = name === 'a' ? 'b' : 'a'
@@ -71,7 +71,7 @@ export async function pushing(address: string, name: string): Promise<Messenger>
   }
 }
 
-/** A connection that subscribes or waits can do nothing else. */
+/** Opens two connections, because one that is subscribed or blocked cannot run other commands. */
 async function connections(address: string): Promise<{ readonly commands: Redis; readonly second: Redis }> {
   const [host, port] = address.split(':')
   const connected = async (): Promise<Redis> => {

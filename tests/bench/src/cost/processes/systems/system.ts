@@ -7,11 +7,11 @@ export type Value = string | number
 
 /** The name of the only entry in a map. */
 export const ENTRY = 'entry'
-/** Longer than any run, so that nothing expires. */
+/** A TTL longer than any run, so that nothing expires. */
 export const TTL_MS = 3_600_000
 
 export interface Replica {
-  /** Where other replicas connect to. */
+  /** The address to which other replicas connect. */
   readonly address: string
   write(key: string, value: Value): Promise<unknown> | undefined
   read(key: string): unknown

@@ -1,6 +1,6 @@
 /** What the systems of the object benchmark have in common. */
 
-/** Seven fields, about 120 bytes as JSON. */
+/** The benchmark's message: seven fields, about 120 bytes as JSON. */
 export interface Order {
   readonly id: number
   readonly type: string
@@ -11,7 +11,10 @@ export interface Order {
   readonly at: number
 }
 
-/** One end of a link between the processes `a` and `b`. `a` sends and asks. `b` decodes, and answers with the order encoded anew. */
+/**
+ * One end of a link between the processes `a` and `b`. `a` sends messages and requests. `b` decodes, and replies with the re-encoded
+ * order.
+ */
 export interface Link {
   readonly address: string
   request(order: Order): Promise<Order>
@@ -24,7 +27,7 @@ export interface Link {
   }
 }
 
-/** @param address Of the server if the system has one. Otherwise `a` gets the address of `b`, and `b` gets `none`. */
+/** @param address The server's address, if the system has one. Otherwise `a` gets the address of `b`, and `b` gets `none`. */
 export type Connect = (address: string, name: string, onMessage: (order: Order) => void) => Promise<Link>
 
 export const noRequests: Link['request'] = () => Promise.reject(new Error('this link only publishes'))
@@ -33,7 +36,7 @@ export const HOST = '127.0.0.1'
 
 const types = ['order.created', 'order.updated', 'order.shipped', 'order.closed']
 const currencies = ['EUR', 'USD', 'JPY']
-/** Too many for a cache of recent strings to help. */
+/** User names, too many for a cache of recent strings to help. */
 const users = Array.from({ length: 65_536 }, (_, index) => `user-${100_000 + 13 * index}`)
 
 /** A new object for each message. Every field varies. */

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { Pool } from 'undici'
 import { type Connect, HOST, type Order } from './link.ts'
 
-/** Longer than a run, so that no round pays for new connections. */
+/** A keep-alive timeout longer than a run, so that no round pays for new connections. */
 const KEEP_ALIVE_MS = 600_000
 const headers = { 'content-type': 'application/json' }
 
