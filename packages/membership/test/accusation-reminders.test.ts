@@ -8,7 +8,7 @@ import { aliveOf, Bench, Cluster, endpoint, ip, packets, quiet, reasons, stateOf
 const peer = endpoint(99)
 
 describe('a reminder of an accusation', () => {
-  it('lets a member that restarted with a lower incarnation come back in one exchange', () => {
+  it('lets a member that restarted with a lower incarnation rejoin after one push/pull', () => {
     const cluster = new Cluster(2, { tuning: { ...quiet, gossip: { ...quiet.gossip, intervalMs: 0 } } })
     cluster.join()
     cluster.runTo(100)

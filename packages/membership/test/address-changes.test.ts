@@ -48,7 +48,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.machine.member('n2')).toEqual(before)
   })
 
-  it('moves when the old address does not answer within the probe timeout', () => {
+  it('moves when the old address does not respond within the probe timeout', () => {
     const bench = left()
     bench.hear(peer, moving(1))
     bench.take()
@@ -212,7 +212,7 @@ describe('the name of a member that left, announced from another address', () =>
 })
 
 describe('a member that takes over a name with a lower incarnation', () => {
-  it('is told at its new address which accusation it has to refute', () => {
+  it('receives the accusation that it must refute at its new address', () => {
     const bench = left({ isAuthenticated: () => true })
     expect(sent(bench.hear(peer, moving(1)))).toEqual([{ to: endpoint(3), messages: [farewell] }])
   })

@@ -29,7 +29,7 @@ function rounds(bench: Bench, end: number): number[] {
 }
 
 describe('a membership change', () => {
-  it('is gossiped within milliseconds after a quiet time, together with what comes meanwhile', () => {
+  it('is gossiped within milliseconds after an idle period, batched with changes that arrive in the meantime', () => {
     const bench = settled()
     bench.hear(peer, aliveOf(2, 2))
     bench.now += PROMPT_GOSSIP_MS - 1

@@ -90,7 +90,7 @@ describe('messages about another member', () => {
     }
   })
 
-  it('do not bring a member back below the highest incarnation of all messages: alive@1, dead@1, dead@10, alive@2 stays dead', () => {
+  it('do not resurrect a member below the highest incarnation seen: alive@1, dead@1, dead@10, alive@2 stays dead', () => {
     const bench = new Bench()
     bench.known(2, 'dead', 1)
     say(bench, 'dead', 10)
@@ -120,7 +120,7 @@ describe('messages about another member', () => {
     )
   })
 
-  it('have a verdict for each status', () => {
+  it('are classified by judge() for every record status', () => {
     const known = (status: MemberStatus) => ({ status: () => status, incarnation: () => 5, evidence: () => 7 })
     const verdicts: Record<MemberStatus, readonly [Verdict, Verdict]> = {
       alive: ['suspect', 'bury'],

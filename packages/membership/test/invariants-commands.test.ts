@@ -31,7 +31,7 @@ function two(): Bench {
 }
 
 describe('starting the state machine', () => {
-  it('comes before all other inputs, and makes the record of the local member first', () => {
+  it("must precede all other inputs, and creates the local member's record first", () => {
     const machine = makeMachine()
     const claim = aliveOf(1, 9, { node: 'me' })
     expect(machine.handle({ kind: 'packet', from: peer, messages: [claim] }, 0)).toEqual([])

@@ -250,7 +250,7 @@ describe('lenientVersions', () => {
 describe('incarnationCeiling', () => {
   const ceiling = 2 ** 32 - 2 ** 16
 
-  it('ignores gossip and push/pulls with such incarnations; off, accepts them', () => {
+  it('ignores gossip and push/pulls with incarnations near the maximum, but accepts them when off', () => {
     const rumours = (options: BenchOptions) => {
       const bench = new Bench(options)
       bench.hear(peer, aliveOf(2, ceiling))
@@ -279,7 +279,7 @@ describe('incarnationCeiling', () => {
 })
 
 describe('hooks', () => {
-  it('alive: is asked about new and known members, never about the local one, and can refuse them', () => {
+  it('alive: is called for new and known members but never the local one, and can veto them', () => {
     const asked: string[] = []
     const hooks = {
       alive: ({

@@ -36,7 +36,7 @@ const seqNos = (effects: readonly Effect[]): number[] =>
   )
 
 describe('the previous address of the local member', () => {
-  it('is asked three times; without an answer, all members get a leave message and the new address', () => {
+  it('is pinged three times; without an ack, all members get a leave message and the new address', () => {
     const bench = back()
     const first = bench.hear(seed, former(7))
     expect(sent(first)).toMatchObject([{ to: endpoint(50), messages: [{ type: 'ping', node: 'me' }, goodbye(7)] }])

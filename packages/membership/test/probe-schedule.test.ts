@@ -41,7 +41,7 @@ function looks(table: PeerColumns, until: number, { from = 0, wallOffsetMs = 0 }
 
 describe('members with the same clock and member list', () => {
   it.each([2, 3, 8, 33, MAX_WHOLE_ROUND + 1, MAX_WHOLE_ROUND + 2, 200])(
-    'look at each of %i once in every interval, always at the same moment of it',
+    'probe each of %i members once per interval, always at the same phase',
     (size) => {
       const random = seeded(size)
       const began = 1_766_000_000 * T

@@ -48,7 +48,7 @@ describe('an alive message', () => {
     expect(bench.hear(peer, aliveOf(2, 1, { versions: null })).map((effect) => effect.kind)).toEqual(['ignored'])
   })
 
-  it('with incarnation 0 adds no dead member', () => {
+  it('with incarnation 0 is ignored and leaves no dead record', () => {
     const bench = new Bench()
     expect(reasons(bench.hear(peer, aliveOf(2, 0)))).toEqual(['incarnation-zero'])
     expect(bench.machine.members()).toHaveLength(1)
@@ -212,7 +212,7 @@ describe('an accusation', () => {
     ])
   })
 
-  it('from the member itself means that it leaves, from another one that it failed', () => {
+  it('from the member itself is a leave, and from another member a failure', () => {
     for (const [from, type, status] of [
       ['n2', 'leave', 'left'],
       ['x', 'fail', 'dead'],
