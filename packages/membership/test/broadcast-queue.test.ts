@@ -274,7 +274,7 @@ describe('a queued broadcast', () => {
     expect(ends).toEqual(['sent transmitted', 'old superseded', 'new stopped'])
   })
 
-  it('is not lost when the queue becomes empty in between', () => {
+  it('is not lost when the queue becomes empty in the meantime', () => {
     const queue = new BroadcastQueue()
     for (let round = 0; round < 5; round++) {
       queue.payload(item('a', 20, { version: round }))
@@ -285,7 +285,7 @@ describe('a queued broadcast', () => {
     }
   })
 
-  it('is pruned when there are too many items in its class, the last one first', () => {
+  it('is pruned when its class has too many items, starting with the last in sending order', () => {
     const queue = new BroadcastQueue()
     const pruned: string[] = []
     const note = (key: string) => (end: BroadcastEnd) => pruned.push(`${key} ${end}`)

@@ -105,7 +105,7 @@ describe('many changes at once', () => {
     return { rounds: found, copies: [...copies.values()] }
   }
 
-  it('take several packets to each target, within the bound and without anything twice', () => {
+  it('are sent in several packets per target, within the burst limit and without duplicates', () => {
     const { rounds } = burst(500)
     const most = Math.ceil(MAX_BURST_BYTES / (6 * (SIZE + 3)))
     expect([...rounds[0]!.values()].map(({ length }) => length)).toEqual([most, most, most])

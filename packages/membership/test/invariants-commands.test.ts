@@ -40,7 +40,7 @@ describe('starting the state machine', () => {
     expect(machine.handle({ kind: 'start' }, 0)).toEqual([])
   })
 
-  it('is refused with a health multiplier below 1', () => {
+  it('is rejected with an awarenessMaxMultiplier below 1', () => {
     const paths = (awarenessMaxMultiplier: number): string[] => {
       const problems = new OptionProblems()
       checkTuning({ ...lan, probe: { ...lan.probe, awarenessMaxMultiplier } }, problems)
@@ -127,7 +127,7 @@ describe('a leave or metadata update settles exactly once', () => {
     expect(joined).toMatchObject({ seeds: { length: 20 } })
   })
 
-  it('timeout, at its deadline and not before', () => {
+  it('as timeout at its deadline and not before', () => {
     for (const kind of ['leave', 'update-meta'] as const) {
       const bench = two()
       ask(bench, kind, 100)
@@ -228,7 +228,7 @@ describe('a leave or metadata update settles exactly once', () => {
 })
 
 describe('metadata', () => {
-  it('that are too long are refused with a code, and change nothing', () => {
+  it('that is too long is rejected with a code and changes nothing', () => {
     const bench = new Bench()
     const update = (length: number) =>
       settled(bench.give({ kind: 'update-meta', request: 1, meta: new Uint8Array(length), timeoutMs: 0 }))
@@ -242,7 +242,7 @@ describe('a user message', () => {
   const told = (effects: readonly Effect[]): EffectOf<'user-message'>[] =>
     effects.filter((effect): effect is EffectOf<'user-message'> => effect.kind === 'user-message')
 
-  it('has its sender and channel', () => {
+  it('is delivered with its sender and channel', () => {
     const bench = new Bench()
     const message = { type: 'user', payload: Uint8Array.of(1, 2) } as const
     expect(told(bench.hear(peer, message))).toMatchObject([{ source: { from: peer, channel: 'packet' } }])

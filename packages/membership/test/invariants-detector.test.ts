@@ -39,7 +39,7 @@ const whole = ({ machine }: Bench) => ({
 })
 
 describe('the failure detector', () => {
-  it('has at most one probe under way, so that it causes at most one suspicion in each interval', () => {
+  it('has at most one probe in flight, and so causes at most one suspicion per interval', () => {
     let overlapped = 0
     fc.assert(
       fc.property(fc.array(fc.oneof(fc.constant(-1), fc.nat(4000)), { minLength: 5, maxLength: 20 }), (delays) => {

@@ -197,7 +197,7 @@ describe('packets', () => {
     return bench.take()
   }
 
-  it('are never larger than the budget, with everything around them', () => {
+  it('never exceed the budget, including all framing overhead', () => {
     let full = 0
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 60 }), fc.nat(512), fc.array(fc.nat(3000), { maxLength: 10 }), (...all) => {

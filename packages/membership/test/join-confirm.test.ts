@@ -32,7 +32,7 @@ function joined(answers: readonly (readonly NodeState[] | 'fails' | 'refuses')[]
 const ok = (confirmed: boolean) => [{ type: 'join', seeds: [{ address: seed, ok: true, confirmed }] }]
 
 describe('a join', () => {
-  it('exchanges states once more, to see whether the other side accepted this member', () => {
+  it('performs a second push/pull to confirm that the peer accepted this member', () => {
     expect(joined([[them], [them, us]])).toEqual({ asked: [true, true], outcome: ok(true) })
   })
 
@@ -62,7 +62,7 @@ describe('a join', () => {
     expect(joined(['refuses']).outcome).toMatchObject([{ seeds: [{ ok: false }] }])
   })
 
-  it('contacts eight addresses at once, each one once, and never the local member', () => {
+  it('contacts eight addresses concurrently, each once, and never the local member', () => {
     const bench = new Bench()
     const addresses = Array.from({ length: 12 }, (_, at) => endpoint(at + 1))
     const begun = streams(bench.give({ kind: 'join', request: 1, addresses: [...addresses, endpoint(5)] }))

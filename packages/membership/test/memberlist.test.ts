@@ -565,7 +565,7 @@ describe('foreign peers', () => {
     ['send the rest of', Uint8Array.of(6)],
     // Without nodes and state. The answer is read, but the stream stays open.
     ['end', Buffer.from('0683a54e6f64657300ac5573657253746174654c656e00a44a6f696ec2', 'hex')],
-  ])('keep no member out by push/pulls that they never %s', async (_what, request) => {
+  ])('cannot block joins with push/pulls that they never %s', async (_what, request) => {
     const world = new World()
     const network = world.network()
     const a = world.member('a', network)

@@ -87,7 +87,7 @@ describe('earlyNacks', () => {
     return undefined
   }
 
-  it('sends nacks after four fifths of the timeout or of the rest of the interval, and passes later acks on', () => {
+  it('sends a nack after 80% of the timeout or of the remaining interval, and still forwards later acks', () => {
     expect(relayed({ timeoutMs: 500, intervalMs: 1000 })).toEqual({ at: 400, handsOn: true })
     expect(relayed({ timeoutMs: 200, intervalMs: 1000 })).toEqual({ at: 160, handsOn: true })
     expect(relayed({ timeoutMs: 3000, intervalMs: 5000 })).toEqual({ at: 1600, handsOn: true })
@@ -208,7 +208,7 @@ describe('lenientVersions', () => {
     }
   }
 
-  it('leaves out members with incompatible versions, and merges the others; but refuses a join', () => {
+  it('skips members with incompatible versions and merges the rest, but rejects a join', () => {
     expect(given({}, false, node(2), node(3, misfit))).toEqual({
       joined: ['join n2'],
       reasons: ['versions-disagree'],

@@ -208,7 +208,7 @@ describe('a probe', () => {
 
   // memberlist v0.7.0: sendMsg in net.go passes no node, so that rawSendMsgPacket looks for one called as the IP address. probeNode in state.go
   // passes the node with a ping that has an accusation.
-  it('has a checksum under the policy faithful only with an accusation, or if the target is called as its IP address', () => {
+  it("has a checksum under the faithful policy only with an accusation, or if the target's name is its IP address", () => {
     const checksums = (name: string, isSuspect: boolean) => {
       const bench = new Bench({ tuning: probing, policy: faithful })
       bench.hear(endpoint(99), { ...aliveOf(2, 1), node: name })
@@ -282,7 +282,7 @@ describe('a probe', () => {
     expect(new Set([1, 2, 3, 4, 5].map(first)).size).toBe(5)
   })
 
-  it('has random numbers at the beginning', () => {
+  it('starts with a random sequence number', () => {
     const first = (seed: number): number => probe(two({ seed }), 2).ping.seqNo
     const numbers = [1, 2, 3, 4].map(first)
     expect(new Set(numbers).size).toBe(4)
@@ -480,7 +480,7 @@ describe('a relay', () => {
     expect(bench.machine.healthScore).toBe(0)
   })
 
-  it('refuses the 257th request, and targets that are no address', () => {
+  it('rejects the 257th concurrent request, and malformed target addresses', () => {
     const bench = new Bench()
     for (let count = 0; count < 256; count++) bench.hear(endpoint(3), request({ seqNo: count }))
     bench.take()
@@ -528,7 +528,7 @@ describe('a ping from another member', () => {
     expect(packet?.to).toBe('10.9.9.9:1')
   })
 
-  it('cannot make this member answer a stranger, except with the switch off', () => {
+  it('cannot redirect the ack to an unknown address unless verifyReplyAddress is off', () => {
     const ask = (bench: Bench, host: number) =>
       packets(bench.hear('10.9.9.9:1', { ...pingFor('me'), sourceAddress: ip(host), sourcePort: 7946 } as Ping))[0]?.to
     expect(ask(five(), 3)).toBe(endpoint(3))

@@ -14,7 +14,7 @@ const tableOf = (size: number, isHole: (index: number) => boolean = () => false)
   ({ capacity: size, has: (index: number) => !isHole(index) }) as PeerTable
 
 describe('a random choice of members', () => {
-  it('has as many distinct eligible members as wanted, or all there are', () => {
+  it('returns the requested number of distinct eligible members, or all of them if there are fewer', () => {
     fc.assert(
       fc.property(
         fc.array(fc.constantFrom('eligible', 'other', 'hole'), { maxLength: 60 }),

@@ -18,7 +18,7 @@ const tuning = {
 }
 
 describe('the record of a dead or left member', () => {
-  it('is kept for the whole time, and then removed without any probing, with an event', () => {
+  it('is kept for the full retention time, then reaped with an event even if probing is off', () => {
     for (const status of ['dead', 'left'] as const) {
       const bench = new Bench({ tuning })
       bench.known(2, status, 1)
@@ -99,7 +99,7 @@ describe('the record of a dead or left member', () => {
 })
 
 describe('a record is removed only when its member was dead or left for longer than gossip.toTheDeadMs', () => {
-  it('whatever happens, and never that of the local member', () => {
+  it("for any sequence of inputs, and never the local member's record", () => {
     const step = fc.record({
       kind: fc.constantFrom(
         'alive',

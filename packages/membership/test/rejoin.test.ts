@@ -166,7 +166,7 @@ describe('a member that is declared dead during its probe', () => {
 })
 
 describe('two halves of a cluster that have declared each other dead', () => {
-  it('are one cluster again after the partition, but not with rejoining off', () => {
+  it('reunite after the partition heals, unless rejoining is off', () => {
     for (const [rejoin, together] of [
       [{ intervalMs: 5000, forgetAfterMs: 10_000_000 }, 4],
       [{ intervalMs: 0, forgetAfterMs: 0 }, 2],
