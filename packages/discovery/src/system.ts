@@ -22,7 +22,7 @@ export function pollFile(file: string, intervalMs: number, changed: () => void, 
   try {
     watchFile(file, { interval: intervalMs, persistent: false }, listener)
   } catch (error) {
-    // The caller reports the denial when it reads the file.
+    // The caller reports the permission error when it reads the file.
     if (!isAccessDenied(error)) throw error
   }
   whenAborted(signal, () => unwatchFile(file, listener))

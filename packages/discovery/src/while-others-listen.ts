@@ -1,4 +1,4 @@
-/** Limits a shutdown step that is useful only while the cluster has other members. */
+/** Waits for a shutdown step, with a timeout, but only as long as the cluster has other members. */
 import type { Memberlist } from '@hearsay/membership'
 import { TimeLimit } from '@hearsay/runtime/internal'
 import { isAlone } from './seed-joiner.ts'

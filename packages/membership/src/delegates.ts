@@ -112,7 +112,7 @@ export interface Delegate {
   pingPayload?(): Uint8Array
   /** Called when a direct probe is acknowledged in time. `payload` is the peer's `pingPayload`. */
   onPing?(member: Member, rttMs: number, payload: Uint8Array): void
-  /** Called when another address claims the name of an existing member and the claim is rejected. */
+  /** Called when another address announces the name of an existing member and the announcement is rejected. */
   conflict?(existing: Member, claimedBy: string): void
 }
 
@@ -227,7 +227,7 @@ export class Delegates {
     })
   }
 
-  /** Returns whether every delegate approves merging these members. They are asked in order until one vetoes. */
+  /** Returns whether every delegate approves merging these members. Delegates are called in order until one vetoes. */
   async takes(members: readonly Member[], request: MergeRequest): Promise<boolean> {
     for (const delegate of this.#all) {
       if (!delegate.merge) continue
@@ -327,7 +327,7 @@ export class MergeDecisions {
     this.#options = options
   }
 
-  /** Requests a decision. A timeout counts as a veto. */
+  /** Requests the delegates' approval of a merge. A timeout counts as a veto. */
   ask(ask: number, members: readonly Member[], from: string): void {
     const { delegates, counters, system, timeoutMs } = this.#options
     const disarm = system.arm(timeoutMs, () => {

@@ -1,4 +1,4 @@
-/** Delivers events to the application's delegates, listeners and event streams, and contains the errors that they throw. */
+/** Delivers events to the application's delegates, listeners and event streams, and catches the errors that they throw. */
 
 import { EventStream, Fifo, ListenerList, MAX_WAITING_EVENTS, shown, ThrottledLogger } from '@hearsay/runtime'
 import { clustersMerged, stackOf } from '@hearsay/runtime/internal'
@@ -294,7 +294,7 @@ export class Notifications {
     })
   }
 
-  /** Delivers everything now. */
+  /** Delivers all queued notifications synchronously. */
   flush(): void {
     while (this.#deliverOne());
   }

@@ -20,7 +20,7 @@ export interface IncarnationStore {
 export const SAVE_INTERVAL_MS = 5000
 /** How far ahead of the current incarnation the saved value is. The margin avoids a write per change and survives a crash. */
 export const INCARNATIONS_AHEAD = 256
-/** How long closing waits for a save. */
+/** Timeout for the final save of the incarnation on close. */
 const CLOSING_SAVE_MS = 5000
 
 /**
@@ -44,7 +44,7 @@ export class IncarnationKeeper {
   }
 
   /**
-   * Chooses the first incarnation, above the saved one and at least `floor`, and saves it before any peer learns of it.
+   * Chooses the first incarnation, above the saved one and at least `floor`, and saves it before announcing it.
    * Rejects with `INCARNATION_STORE` when the store can be neither read nor written.
    */
   async first(floor: number): Promise<number> {

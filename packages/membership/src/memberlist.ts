@@ -365,7 +365,7 @@ export class Memberlist {
     this.#connections.accept(handler)
   }
 
-  /** Passes signs of broken links to `monitor`, and its findings to observers. Failure detection is not affected. */
+  /** Reports probe and dial results to `monitor`, and its list of broken links to observers. Failure detection is not affected. */
   monitorLinks(monitor: LinkMonitor): void {
     this.#network.links = new LinkHints(monitor)
   }

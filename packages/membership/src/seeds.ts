@@ -63,7 +63,7 @@ export interface Seed {
   readonly port: number | undefined
 }
 
-/** A string that is not a seed. `reason` is a sentence that says why. */
+/** A seed that failed to parse. `reason` describes the syntax error. */
 export interface BadSeed {
   readonly text: string
   readonly reason: string

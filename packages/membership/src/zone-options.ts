@@ -16,7 +16,7 @@ const zoneChecks: Checks<ZoneOptions> = {
 export const checkZone: Check = (problems, value, path) =>
   checkOptions(problems, typeof value === 'object' && value !== null ? { zone: '', ...value } : value, zoneChecks, path)
 
-/** The zone and the role as dskit encodes them. */
+/** Returns the zone name and dskit's numeric code for the role. */
 export const zonePlace = ({ zone, role = 'member' }: ZoneOptions): { zone: string; role: number } => ({
   zone,
   role: ZoneRole[role],

@@ -1,5 +1,5 @@
-// A running member that peers record as suspect, dead or left is sent the accusation to refute, with rate limiting. See also
-// `status-changes.test.ts` for the messages and `tombstones.test.ts` for reaped records.
+// A running member that peers record as suspect, dead or left is sent the suspect or dead message to refute, with rate limiting. See
+// also `status-changes.test.ts` for the messages and `tombstones.test.ts` for reaped records.
 import { describe, expect, it } from 'vitest'
 import type { Context } from '../src/protocol/context.ts'
 import { Reminders } from '../src/protocol/suspicion.ts'
@@ -18,7 +18,7 @@ describe('a reminder of an accusation', () => {
       100,
     )
     expect(cluster.view(0).m1).toBe('dead')
-    // The running member has not received the accusation, so its push/pull lists it as alive.
+    // The running member has not received the dead message, so its push/pull lists it as alive.
     cluster.give(1, { kind: 'push-pull', count: 1 })
     cluster.runTo(200)
     cluster.give(1, { kind: 'push-pull', count: 1 })
@@ -107,7 +107,7 @@ it('a conflicting name claim is forwarded to the current holder, unless that is 
     const claim = (host: number, at: number) => aliveOf(2, at, { address: ip(host) })
     bench.hear(endpoint(3), claim(2, incarnation))
     bench.take()
-    // An older claim most likely comes from a previous process and is ignored. A repeated claim is not forwarded twice.
+    // An older alive message most likely comes from a previous process and is ignored. A duplicate is not forwarded twice.
     for (const at of [incarnation - 1, incarnation, incarnation]) bench.hear(endpoint(3), claim(9, at))
     const sent = packets(bench.take()).filter(({ parts }) => parts[0]!.message.type === 'alive')
     expect(sent.map(({ to }) => to)).toEqual(told)

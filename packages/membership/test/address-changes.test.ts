@@ -1,4 +1,4 @@
-// A name moves to another address only when its member is gone, and accusations against the previous holder do not affect the new one.
+// A name moves to another address only when its member is gone, and dead messages about its previous owner do not affect the new one.
 // One state machine receives alive messages from new addresses, with and without a response from the old address.
 import type { PacketMessage, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
@@ -24,7 +24,7 @@ const tuning = { ...quiet, rejoin: { ...quiet.rejoin, intervalMs: 0 } }
 const moving = (incarnation: number) => aliveOf(2, incarnation, { address: ip(3) })
 const farewell = { type: 'dead', incarnation: 9, node: 'n2', from: 'n2' }
 
-/** Returns a bench in which n2 left at incarnation 9. */
+/** Returns a test state machine in which n2 left at incarnation 9. */
 function left(options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning, ...options })
   bench.known(2, 'left', 9)
@@ -78,7 +78,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.piggyback()).toContainEqual(claim)
     bench.hear(endpoint(2), { type: 'ack', seqNo, payload: null })
     expect(bench.piggyback()).not.toContainEqual(claim)
-    // The previous holder's own alive message stays queued.
+    // The alive message of the name's previous owner remains in the gossip queue.
     const other = left()
     const [question] = pinged(other.hear(peer, moving(1))) as [Ping]
     other.hear(endpoint(2), aliveOf(2, 10), { type: 'ack', seqNo: question.seqNo, payload: null })
@@ -238,7 +238,7 @@ describe('a member that takes over a name with a lower incarnation', () => {
 })
 
 describe('a live member whose address is claimed by another', () => {
-  /** Returns a bench that knows n2 to n6 and has no probe in flight. */
+  /** Returns a test state machine that knows n2 to n6 and has no probe in flight. */
   function six(options: BenchOptions = {}): Bench {
     const bench = new Bench({ tuning: { ...probing, rejoin: tuning.rejoin }, ...options })
     for (const host of [2, 3, 4, 5, 6]) bench.hear(peer, aliveOf(host, 5))

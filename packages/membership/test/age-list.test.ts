@@ -64,7 +64,7 @@ describe('AgeList', () => {
     const send = (count: number): void => {
       for (let each = 0; each < count && waiting.length > 0; each++) list.insert(waiting.pop()!)
     }
-    // Build several backlogs, each only partly sent.
+    // Queue several batches of items, and transmit only part of each.
     for (let layer = 0; layer < 3; layer++) {
       arrive(4000)
       send(1000)

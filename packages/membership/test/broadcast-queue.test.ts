@@ -137,7 +137,7 @@ describe('filling a packet', () => {
     for (let node = 0; node < 400; node++)
       queue.control(node, new Part({ type: 'dead', incarnation: 1, node: `n${node}`, from: 'x' }))
     queue.payload(item('k', 600))
-    // Twenty packets of 1000 bytes at a share of 0.2 owe the others 4000 bytes.
+    // Twenty packets of 1000 bytes with a user share of 0.2 accumulate 4000 bytes for the non-control classes.
     const sent = Array.from({ length: 20 }, () => queue.fill(1000, 2, 255, 0.2, always(1000))).flat()
     expect(sent.some((part) => part.message.type === 'user')).toBe(true)
   })
@@ -149,7 +149,7 @@ describe('filling a packet', () => {
     for (let key = 0; key < 100; key++) queue.payload(item(`k${key}`, 30))
     for (let packet = 0; packet < 20; packet++) {
       const parts = queue.fill(1000, 2, 255, 0.2, always(1000)).filter((part) => part.message.type === 'dead')
-      // The imprecision is at most one part in either direction.
+      // Allow a tolerance of one message in either direction.
       expect(parts.reduce((sum, part) => sum + part.sizeBytes + 2, 0)).toBeGreaterThanOrEqual(800 - 2 * 60)
     }
   })

@@ -17,7 +17,7 @@ const rarely = {
   rejoin: { intervalMs: 0, forgetAfterMs: 0 },
 }
 
-/** Returns a bench that knows n2, n3 and n4 and has no catch-up pending. */
+/** Returns a test state machine that knows n2, n3 and n4 and has no catch-up pending. */
 function settled(options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning: rarely, ...options })
   for (const host of [2, 3, 4]) bench.known(host, 'alive', 1)

@@ -8,7 +8,7 @@ const peer = endpoint(99)
 const tuning = { ...probing, probe: quiet.probe, gossip: lan.gossip, rejoin: { ...quiet.rejoin, intervalMs: 0 } }
 const { intervalMs } = lan.gossip
 
-/** Returns a bench that knows some members and has an empty gossip queue. */
+/** Returns a test state machine that knows some members and has an empty gossip queue. */
 function settled(options: Partial<BenchOptions> = {}, others = 5): Bench {
   const bench = new Bench({ tuning, ...options })
   for (let host = 2; host < 2 + others; host++) bench.hear(peer, aliveOf(host, 1))

@@ -1,6 +1,6 @@
 /**
- * Generates random input histories for one state machine, to check invariants after each input. A history mixes claims about a few names
- * and incarnations with push/pulls, commands and time. Each check receives the state before and after an input.
+ * Generates random input histories for one state machine, to check invariants after each input. A history mixes alive, suspect and dead
+ * messages about a few members with push/pulls, commands and time. Each check receives the state before and after an input.
  */
 import { defaultVersions, type NodeState, type PacketMessage } from '@hearsay/wire'
 import fc from 'fast-check'
@@ -96,7 +96,7 @@ export interface Moment {
   readonly effects: readonly Effect[]
 }
 
-/** Expands a step into inputs with one claim each, so that the effect of each claim can be checked separately. */
+/** Expands a step into inputs. Each gossip message gets its own packet, so that its effect can be checked separately. */
 export function* inputsOf(each: Step, request: number): Generator<Input> {
   if (each.does === 'hear')
     for (const one of each.claims) yield { kind: 'packet', from: peer, messages: [messageOf(one)] }
@@ -108,7 +108,7 @@ export function* inputsOf(each: Step, request: number): Generator<Input> {
   else if (each.does === 'meta') yield { kind: 'update-meta', request, meta: Uint8Array.of(request), timeoutMs: 500 }
 }
 
-/** Number of rounds after which too few applicable cases indicate a broken generator rather than chance. */
+/** Maximum number of rounds. If the check has still applied too rarely by then, the generator is considered broken. */
 const MOST_ROUNDS = 50
 
 /** Runs random histories and passes every transition to `check`. Runs more until the check has applied to at least `least` transitions. */

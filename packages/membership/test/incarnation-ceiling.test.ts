@@ -46,7 +46,7 @@ it.for([
   { via: 'packet', type: 'alive', name: 'other', incarnation: HIGHEST },
   { via: 'push/pull', state: 0, type: 'alive', name: 'a', incarnation: HIGHEST },
   { via: 'push/pull', state: 1, type: 'suspect', name: 'other', incarnation: HIGHEST },
-  // A member that is dead elsewhere is only suspected here, and one that left is declared dead.
+  // A push/pull entry in the dead state is applied as a suspect message, and one in the left state as a dead message.
   { via: 'push/pull', state: 2, type: 'suspect', name: 'a', incarnation: ACCUSATION_CEILING },
   { via: 'push/pull', state: 3, type: 'dead', name: 'other', incarnation: ACCUSATION_CEILING },
 ] as const)('logs the sender of an ignored $via with $type about $name at incarnation $incarnation', async (row) => {

@@ -19,7 +19,7 @@ function pings(bench: Bench, count: number): { to: string; said: object | undefi
   return all
 }
 
-/** Returns a bench whose own alive message has reached its transmit limit. */
+/** Returns a test state machine whose own alive message has reached its transmit limit. */
 function known(options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning: probing, ...options })
   for (const host of others) bench.hear(endpoint(host), aliveOf(host, 1))

@@ -1,4 +1,4 @@
-// Each request of the application settles exactly once. Commands are given to one machine while other members come and go.
+// Each request of the application settles exactly once. One state machine receives commands while other members join and leave.
 import { OptionProblems } from '@hearsay/runtime'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -22,7 +22,7 @@ const peer = endpoint(99)
 const tuning = { ...quiet, gossip: lan.gossip, rejoin: { intervalMs: 0, forgetAfterMs: 0 } }
 const kill = (host: number) => ({ type: 'dead', incarnation: 1, node: `n${host}`, from: 'x' }) as const
 
-/** Returns a bench that knows n2. */
+/** Returns a test state machine that knows n2. */
 function two(): Bench {
   const bench = new Bench({ tuning })
   bench.hear(peer, aliveOf(2, 1))

@@ -22,7 +22,7 @@ function known(count: number, options: BenchOptions = {}): Bench {
   return bench
 }
 
-/** The first ping of the detector. */
+/** Returns the first ping that the failure detector sends. */
 function firstPing(bench: Bench): Ping {
   for (;;) {
     bench.runTo(bench.machine.nextDeadline()!.at)

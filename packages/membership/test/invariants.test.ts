@@ -21,7 +21,7 @@ import {
   viewOf,
 } from './history.ts'
 
-/** Whether one state has several claims about a name. */
+/** Returns whether a push/pull has several entries with the same name. */
 const saysMoreThanOnce = (input: Input, name: string): boolean =>
   input.kind === 'stream-request' &&
   input.message.type === 'push-pull' &&
@@ -110,7 +110,7 @@ describe('after every input', () => {
       const all = pairs(moment).filter(moved)
       for (const [was, is] of all) {
         expect(['dead', 'left']).toContain(was.status)
-        // One state may contain the claim that moves a name, followed by another claim about the same name.
+        // One push/pull may contain an entry that changes a member's address, followed by another entry with the same name.
         if (!saysMoreThanOnce(moment.input, is.name)) expect(is.status).toBe('alive')
       }
       return all.length > 0

@@ -42,7 +42,7 @@ describe('metrics', () => {
     })
     await whisper(network, a.address, [
       accusation('suspect', incarnation),
-      // This accusation is covered by the same refutation.
+      // This suspect message is covered by the same refutation.
       accusation('suspect', incarnation),
       accusation('dead', incarnation + 5),
     ])

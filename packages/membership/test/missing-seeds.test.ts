@@ -13,7 +13,7 @@ const tuned = (changes: Partial<Tuning['rejoin']> = {}): Tuning => ({
   rejoin: { intervalMs, forgetAfterMs: 60_000, ...changes },
 })
 
-/** A member with seeds at the endpoints of these hosts. */
+/** Creates a member whose seeds are the endpoints of the given hosts. */
 function bench(hosts: readonly number[], tuning = tuned()): Bench {
   const made = new Bench({ tuning, policy: { catchUp: false }, random: seeded(5) })
   made.give({ kind: 'set-seeds', addresses: hosts.map(endpoint) })

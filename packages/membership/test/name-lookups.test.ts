@@ -99,7 +99,7 @@ describe('under a permission model that denies the system resolver files', () =>
     denyAll()
     const query = vi.spyOn(Resolver.prototype, 'resolve4')
     onTestFinished(() => query.mockRestore())
-    // Only getaddrinfo knows this short form.
+    // Only getaddrinfo accepts this abbreviated IPv4 notation.
     expect(await nameResolver().addresses('127.1')).toEqual(['127.0.0.1'])
     expect(query).not.toHaveBeenCalled()
   })

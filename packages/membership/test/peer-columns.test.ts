@@ -163,7 +163,7 @@ function compareAll(table: PeerColumns, model: Map<string, Model>): void {
       .map(({ name, meta, status, incarnation }) => ({
         name,
         meta: meta.length === 0 ? null : meta,
-        // The numbers that memberlist uses.
+        // memberlist's numeric state codes.
         state: { alive: 0, suspect: 1, dead: 2, left: 3 }[status],
         incarnation,
       }))

@@ -36,7 +36,7 @@ const ofType = <Type extends PacketMessage['type']>(effects: readonly Effect[], 
 
 const noRejoin = { intervalMs: 0, forgetAfterMs: 0 }
 
-/** Returns a bench with n2 and three possible relays, in which the first probe of n2 has just started and nothing has responded. */
+/** Returns a state machine that knows n2 and three possible relays. Its first probe of n2 has just started, with no response yet. */
 function probingN2(options: BenchOptions = {}): { readonly bench: Bench; readonly ping: Ping; readonly from: number } {
   const bench = new Bench({ tuning: { ...probing, rejoin: noRejoin }, ...options })
   for (const host of [2, 3, 4, 5]) bench.hear(peer, aliveOf(host, 1))

@@ -11,7 +11,7 @@ const { timeoutMs } = quiet.probe
 const former = (incarnation: number, host = 50) => aliveOf(host, incarnation, { node: 'me' })
 const goodbye = (incarnation: number): Dead => ({ type: 'dead', incarnation, node: 'me', from: 'me' })
 
-/** Returns a bench restarted at 10.0.0.1 that knows n2 and n3. */
+/** Returns a test state machine restarted at 10.0.0.1 that knows n2 and n3. */
 function back(options: BenchOptions = {}): Bench {
   const bench = new Bench({ initialIncarnation: 100, ...options })
   for (const host of [2, 3]) bench.hear(seed, aliveOf(host, 1))

@@ -1,4 +1,4 @@
-// Members that start together probe at different times, and no probe is skipped. With the switch off they behave like memberlist. Pings
+// Members that start together probe at different times, and no probe is skipped. With `trueStagger` off they behave like memberlist. Pings
 // are counted on virtual time, and all are acknowledged.
 import type { Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'

@@ -23,7 +23,7 @@ import {
   versionsOf,
 } from './harness.ts'
 
-/** Raises a bench's health score to `score` by making it refute accusations. */
+/** Raises a state machine's health score to `score` by making it refute suspicions. */
 const at = (score: number, bench: Bench): Bench => {
   for (let incarnation = 1; incarnation <= score; incarnation++)
     bench.hear(endpoint(99), { type: 'suspect', incarnation, node: 'me', from: `x${incarnation}` })
@@ -65,7 +65,7 @@ const two = (options: BenchOptions = {}): Bench => {
   return bench
 }
 
-/** Returns a bench with the target n2 and the relays n3 to n5. */
+/** Returns a test state machine with the target n2 and the relays n3 to n5. */
 const five = (options: BenchOptions = {}): Bench => {
   const bench = two(options)
   for (const host of [3, 4, 5]) member(bench, host)
@@ -206,8 +206,8 @@ describe('a probe', () => {
     }
   })
 
-  // memberlist v0.7.0: sendMsg in net.go passes no node, so that rawSendMsgPacket looks for one called as the IP address. probeNode in state.go
-  // passes the node with a ping that has an accusation.
+  // In memberlist v0.7.0, sendMsg (net.go) passes no node, so rawSendMsgPacket looks one up using the IP address as its name. probeNode
+  // (state.go) passes the node only for a ping that carries a suspect message.
   it("has a checksum under the faithful policy only with an accusation, or if the target's name is its IP address", () => {
     const checksums = (name: string, isSuspect: boolean) => {
       const bench = new Bench({ tuning: probing, policy: faithful })

@@ -1,4 +1,4 @@
-// Random choices are uniform. They are counted over many draws; the limits are six standard deviations away.
+// Random choices are uniform. Frequencies are counted over many samples, with a tolerance of six standard deviations.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { pickPeers } from '../src/protocol/gossip.ts'

@@ -59,7 +59,7 @@ describe('a member', () => {
       accuse()
       ping()
     }
-    // Several accusations arrive at once, as they do after a partition.
+    // Several dead messages about this member arrive at once, as they do after a partition.
     pass(100 * silentMs)
     for (let count = 0; count < 9; count++) accuse()
     expect(said()).toEqual([])

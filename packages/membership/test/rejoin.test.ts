@@ -27,7 +27,7 @@ const tuned = (changes: Partial<Tuning['rejoin']> = {}, toTheDeadMs = 10_000_000
   rejoin: { intervalMs, forgetAfterMs: 60_000, ...changes },
 })
 
-/** Returns a bench with `live` live members numbered from n2, and `dead` dead ones numbered from n50. */
+/** Returns a test state machine with `live` live members numbered from n2, and `dead` dead ones numbered from n50. */
 function bench(live: number, dead: number, options: BenchOptions = {}): Bench {
   const made = new Bench({ tuning: tuned(), policy: { catchUp: false }, ...options })
   for (let host = 2; host < 2 + live; host++) made.known(host, 'alive', 1)

@@ -78,7 +78,7 @@ describe('resolving a seed', () => {
     ['n1/10.0.0.1:80', '10.0.0.1:80'],
     ['[2001:DB8:0:0:0:0:0:1]:80', '[2001:db8::1]:80'],
     ['2001:db8::1', '[2001:db8::1]:7946'],
-    // One name, one address: 16-byte forms of IPv4 are IPv4.
+    // An IPv4-mapped IPv6 address is normalized to IPv4.
     ['[::ffff:10.0.0.1]:80', '10.0.0.1:80'],
   ])('%s needs no resolver and is %s in canonical form', async (text, address) => {
     expect(await resolveSeed(text, P, noResolver)).toEqual({ text, addresses: [address], reason: undefined })

@@ -115,7 +115,7 @@ describe('a suspicion', () => {
   })
 
   const suspected = (): Bench => {
-    // No probes: the interval only scales the suspicion.
+    // Only the suspicion timeout matters here, and it scales with the probe interval.
     const bench = new Bench({ tuning: { ...probing, probe: { ...probing.probe, intervalMs: 1000 } } })
     for (const host of [2, 3, 4]) bench.hear(endpoint(2), aliveOf(host, 1))
     bench.hear(endpoint(3), { type: 'suspect', incarnation: 1, node: 'n2', from: 'a' })

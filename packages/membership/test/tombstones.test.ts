@@ -1,5 +1,5 @@
-// After a record is reaped, stale messages do not resurrect its member, and a member that really is back receives the accusation to
-// refute.
+// After a record is reaped, stale messages do not resurrect its member, and a member that really has restarted receives the dead
+// message to refute.
 import { OrderedMap } from '@hearsay/runtime'
 import { describe, expect, it } from 'vitest'
 import type { MemberStatus } from '../src/protocol/members.ts'
@@ -10,7 +10,7 @@ const peer = endpoint(99)
 const tuning = { ...quiet, rejoin: { ...quiet.rejoin, intervalMs: 0 } }
 const toTheDeadMs = quiet.gossip.toTheDeadMs
 
-/** Returns a bench in which n2 was known at incarnation 5, reached `status`, and has been reaped. */
+/** Returns a test state machine in which n2 was known at incarnation 5, reached `status`, and has been reaped. */
 function reaped(status: MemberStatus = 'dead', options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning, ...options })
   bench.known(2, status, 5)
@@ -76,9 +76,9 @@ describe('a member whose record was removed', () => {
       expect(sent.map(({ to, parts }) => [to, parts.map((part) => part.message)])).toEqual([
         [endpoint(2), [{ type: 'dead', incarnation: 5, node: 'n2', from }]],
       ])
-      // The accusation is not gossiped, because the member has no record.
+      // The dead message is not gossiped, because the member has no record.
       expect(bench.piggyback().filter((message) => 'node' in message && message.node === 'n2')).toEqual([])
-      // The member refutes the accusation and rejoins.
+      // The member refutes the dead message and rejoins.
       expect(types(bench.hear(peer, aliveOf(2, 6)))).toEqual(['join n2'])
     }
   })

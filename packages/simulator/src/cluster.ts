@@ -1,4 +1,4 @@
-/** A simulated cluster: many members in one world. */
+/** A simulated cluster: many members that share a virtual clock and network. */
 import { improved, lan, MAX_PING_PAYLOAD_BYTES, type Policy, type Tuning } from '@hearsay/membership'
 import {
   checkMemberName,
@@ -26,7 +26,7 @@ import { Clock, World } from './world.ts'
 
 /** Options of a {@link Cluster}. */
 export interface ClusterOptions {
-  /** The world to run in. Default: a new one created from `seed`. */
+  /** The simulation (`World`) to run in. Default: a new one created from `seed`. */
   readonly world?: World | undefined
   /** The random seed. Default 1. */
   readonly seed?: number | undefined
@@ -270,7 +270,7 @@ export class Cluster {
     return { chunks, size: ports.length, liveHash }
   }
 
-  /** Returns the port for an address, after normalizing its notation. */
+  /** Returns the `Port` object for an address, after normalizing its notation. */
   #portAt(address: string): Port {
     const { ip, port } = parseAddress(address)!
     return this.network.port(formatAddress(ip, port))

@@ -1,4 +1,4 @@
-/** Misuse of the simulator. */
+/** Errors thrown for invalid use of the simulator. */
 import { brandError } from '@hearsay/runtime/internal'
 
 /** Stable codes of {@link SimulatorError}. */

@@ -16,7 +16,7 @@ export interface LinkOptions {
   readonly reorderByMs?: number | undefined
 }
 
-/** A link with all options given. */
+/** Link options with every field set. */
 export type Link = Required<Given<LinkOptions>>
 
 export type Ends = SimNode | readonly SimNode[] | 'all'
@@ -83,7 +83,7 @@ export class Links {
     return link
   }
 
-  /** Changes the given options of some pairs. */
+  /** Changes the given options for the links from `from` to `to`. */
   set(from: Ends, to: Ends, options: Given<LinkOptions>): void {
     this.#found.clear()
     if (from === 'all' && to === 'all') {
@@ -134,7 +134,7 @@ export class Links {
     for (const [group, nodes] of groups.entries()) for (const node of nodes) this.#groups.set(node.index, group)
   }
 
-  /** Ends the partition and every cut, except those of a plan of faults. */
+  /** Ends the partition and every cut, except those injected by a fault plan. */
   heal(): void {
     this.#groups = undefined
     for (const key of [...this.#blocked.keys()]) this.#setBits(key, Blockade.cut, false)
@@ -168,7 +168,7 @@ function worse(link: Link, { loss, duplicate, reorder, extraMs }: LinkFaults): L
 const isSame = (a: LinkFaults, b: LinkFaults): boolean =>
   (Object.keys(a) as (keyof LinkFaults)[]).every((name) => a[name] === b[name])
 
-/** Draws a random delay, in milliseconds. */
+/** Returns a random delay, in milliseconds. */
 export type DelayModel = (random: () => number) => number
 
 /** A constant delay. */
@@ -187,7 +187,7 @@ export const uniform =
 const PIECES = 1024
 /** The 99th percentile of the standard normal distribution. */
 const Z99 = 2.3263478740408408
-/** Entries are rounded, so that differences between engines do not show in a trace. */
+/** Quantile table entries are rounded, so that floating-point differences between engines do not change a trace. */
 const ROUNDING = 2 ** 20
 
 /**

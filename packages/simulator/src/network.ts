@@ -261,7 +261,7 @@ export class Network {
     } else if (receiver.hasRoom) {
       counts.delivered++
       this.tell(from!, receiver.node, 'delivered', flight.parts)
-      // The receiver releases the flight when it reads the packet, which may be later.
+      // The receiver returns the packet object to the pool when it reads it, which may be later.
       return receiver.receive(flight)
     } else {
       counts.lost++
@@ -271,7 +271,7 @@ export class Network {
     this.release(flight)
   }
 
-  /** Converts a packet to a machine input and releases the flight. */
+  /** Converts a packet to a machine input and returns the packet object to the pool. */
   read(flight: PacketFlight): Input {
     const messages = this.#codec.unpack(flight.parts, flight.bytes)
     const source = flight.source!
@@ -280,7 +280,7 @@ export class Network {
     return { kind: 'packet', from: source.endpoint, messages }
   }
 
-  /** Returns a finished flight to the pool. */
+  /** Returns a `PacketFlight` that is no longer in use to the pool. */
   release(flight: PacketFlight): void {
     flight.clear()
     this.#idle.push(flight)
@@ -294,7 +294,7 @@ export class Network {
     return this.#links.isBlocked(from.index, to.index, bit)
   }
 
-  /** Draws the latency of one stream chunk. */
+  /** Returns a random latency for one stream chunk. */
   streamDelayMs(from: SimNode, to: SimNode | undefined): number {
     return this.#links.between(from, to).delay(from.chance)
   }

@@ -27,7 +27,7 @@ export interface Birth {
   readonly incarnation: number
   /** Number of restarts. */
   readonly life: number
-  /** Whether it belongs to a formed cluster and already knows all other members. */
+  /** Whether the member was created by `Cluster.form` and already knows all other members. */
   readonly isFormed: boolean
 }
 
@@ -80,7 +80,7 @@ export class SimNode {
     this.#life.turn.input({ kind: 'start' })
   }
 
-  /** `ip:port` of its current process. */
+  /** The `ip:port` of the member's current process. */
   get endpoint(): string {
     return this.#life.port.endpoint
   }

@@ -66,7 +66,7 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
   readonly turn: MembershipDriver
   isRunning = true
   /**
-   * Whether it has received inputs since its start. An observer added now cannot know what the process is waiting for.
+   * Whether the process has received inputs since startup. If so, a new observer cannot know its pending requests.
    */
   isUnderWay = false
   /** Whether the process has received a `join` input. */

@@ -1,4 +1,4 @@
-/** Labelled random generators: each list of labels has its own, so that a draw in one place does not affect another. */
+/** Independent random number streams, each seeded from a list of labels, so that using one does not affect the others. */
 import { mixed } from '@hearsay/membership/internal'
 
 /** Number of initial outputs to discard, so that the state is well mixed. */

@@ -74,7 +74,7 @@ const hex = (word: number): string => word.toString(16).padStart(8, '0')
 const code = (word: string): number =>
   (word.length << 16) | (word.charCodeAt(0) << 8) | word.charCodeAt(word.length - 1)
 
-/** Records the content of an input; returns a number for its kind. */
+/** Records the content of an input, and returns the numeric code of its kind. */
 export function inputRecord(trace: Trace, input: Input): number {
   if ('request' in input) trace.number(input.request)
   if ('exchange' in input) trace.number(input.exchange)

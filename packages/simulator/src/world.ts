@@ -80,8 +80,8 @@ export class World {
   }
 
   /**
-   * Returns a generator of numbers in [0, 1), derived from the seed and `labels`. Draws from other generators do not
-   * affect it.
+   * Returns a generator of numbers in [0, 1), derived from the seed and `labels`. It is independent of all other
+   * generators.
    */
   random(...labels: readonly (string | number)[]): () => number {
     return labelled(this.seed, ...labels)
@@ -311,7 +311,7 @@ export class EventHeap {
     this.#live--
   }
 
-  /** Removes the next event; there must be one, see {@link nextAt}. */
+  /** Removes and returns the next event. The queue must not be empty; see {@link nextAt}. */
   pop(): Task | (() => void) {
     const slot = this.#slot[0]!
     const task = this.#tasks[slot]!

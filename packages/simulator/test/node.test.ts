@@ -304,7 +304,7 @@ describe('a clock', () => {
     cluster.world.schedule(100, () => node.setClockRate(4))
     cluster.run(1000)
     const answer = recorder.effects.find(({ effect }) => effect.kind === 'settle')
-    // 100 ms at the world's rate, the other 400 four times as fast.
+    // The first 100 ms of the timeout pass at normal speed, and the remaining 400 ms four times as fast.
     expect(answer!.now).toBeCloseTo(200, 3)
     expect(() => node.setClockRate(0)).toThrow(expect.objectContaining({ code: 'BAD_OPTION' }))
   })

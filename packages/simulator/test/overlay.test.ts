@@ -208,7 +208,7 @@ describe('a table over a shared base', () => {
         const all = pairs()
         for (const [which, what, number, host, value] of operations) {
           act(all[which]!, what, number, host, value)
-          // After a snapshot, the table shares its chunks with it.
+          // After a snapshot, the table shares its copy-on-write chunks with that snapshot.
           if (value % 3 === 0) all[which]!.table.states()
         }
         for (const from of all)
@@ -218,7 +218,7 @@ describe('a table over a shared base', () => {
             for (const theirs of from.model.states()) {
               const known = ours.get(theirs.name)
               const same = known !== undefined && JSON.stringify(known) === JSON.stringify(theirs)
-              // A suspicion that both tables have still counts as another accusation.
+              // A suspect entry is returned even if both tables have it, because it may confirm the suspicion.
               expect(news.has(theirs.name)).toBe(!same || theirs.state === 1)
             }
           }
@@ -245,7 +245,7 @@ describe('a table over a shared base', () => {
 
   it('copies a chunk only on its first change', () => {
     const { table } = pairs()[0]!
-    // A chunk is copied with its buffer.
+    // Count chunk copies by spying on `ArrayBuffer.slice`.
     const copy = vi.spyOn(ArrayBuffer.prototype, 'slice')
     onTestFinished(() => copy.mockRestore())
     const copies = (): number => copy.mock.calls.length
@@ -260,7 +260,7 @@ describe('a table over a shared base', () => {
     expect(copies()).toBe(1)
     table.setIncarnation(70, 2)
     expect(copies()).toBe(2)
-    // The states share all chunks again.
+    // A snapshot marks all chunks as shared again.
     table.states()
     table.setStatus(3, 'dead', 9)
     table.setIncarnation(70, 3)

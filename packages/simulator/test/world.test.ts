@@ -146,7 +146,7 @@ describe('a world', () => {
     const random = new World().random('even')
     const counts = new Array<number>(16).fill(0)
     for (let count = 0; count < 160_000; count++) counts[Math.floor(random() * 16)]!++
-    // Each bucket expects 10,000 draws, with a standard deviation of 97.
+    // Each bucket expects 10,000 samples, with a standard deviation of 97.
     for (const count of counts) expect(Math.abs(count - 10_000)).toBeLessThan(600)
   })
 

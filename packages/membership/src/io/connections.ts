@@ -21,9 +21,9 @@ export interface MemberConnection {
   readonly member: string
   /** The member's advertised address: the one that was dialled, or the one in its handshake ping. */
   readonly address?: string | undefined
-  /** The hello that the peer sent in its handshake ping or ack. */
+  /** The handshake payload (hello) that the peer sent in its handshake ping or ack. */
   readonly hello: Uint8Array
-  /** The hello that the local member sent. */
+  /** The handshake payload (hello) that the local member sent. */
   readonly ownHello: Uint8Array
   /** The cluster label of the dialling side. Encrypted data uses it as associated data. */
   readonly label?: string | undefined
@@ -242,7 +242,7 @@ const sourceOf = ({ sourceAddress: ip, sourcePort }: Ping): string | undefined =
 const failed = (reason: string, cause?: unknown): MemberlistError =>
   new MemberlistError('CONNECT_FAILED', reason, { cause })
 
-/** Validates and copies a hello. Throws `INVALID_ARGUMENT`. */
+/** Validates and copies a handshake payload (hello). Throws `INVALID_ARGUMENT`. */
 function helloOf(value: unknown): Uint8Array {
   const hello = bytes(value, 'hello')
   if (hello.length > 0 && hello.length <= MAX_HELLO_BYTES) return hello.slice()

@@ -55,7 +55,7 @@ export interface DriverOptions {
 export const PACKETS_PER_TURN = 256
 /** Default size of the inbound packet queue. When it is full, new packets are dropped. */
 export const WAITING_PACKETS_LIMIT = 4096
-/** Bytes read from the sockets before a pending suspicion or death verdict proceeds. */
+/** Maximum bytes drained from the sockets before a member is suspected or declared dead. */
 export const DRAIN_LIMIT_BYTES = 16 * 1024 * 1024
 /** Number of consecutive event loop turns without input after which the sockets count as drained. */
 const QUIET_ROUNDS = 2

@@ -6,9 +6,9 @@ import { formatAddress, type IndirectPing } from '@hearsay/wire'
 
 /** Keeps track of the members that cannot be reached directly. `@hearsay/messaging` provides an implementation. */
 export interface LinkMonitor {
-  /** Called when a member has answered a probe only through another one. */
+  /** Called when a member acknowledges an indirect ping but not the direct one. */
   answeredIndirectly(member: string): void
-  /** Called when the transport has connected for `connect()`, before the member has answered. */
+  /** Called when the transport has connected for `connect()`, before the member replies to the handshake. */
   established(member: string): void
   /** The members to which the direct link is known to be broken. Observers such as `hearsay doctor` receive them. */
   brokenLinks(): readonly string[]
@@ -19,7 +19,7 @@ export const MAX_REPORTED_LINKS = 64
 
 export class LinkHints {
   readonly #monitor: LinkMonitor
-  /** The latest indirect probe, until its first ack. */
+  /** The latest indirect probe. Cleared when its first ack arrives. */
   #probe: { readonly seqNo: number; readonly member: string; readonly address: Address } | undefined
 
   constructor(monitor: LinkMonitor) {

@@ -28,7 +28,7 @@ export type EffectOf<Kind extends Effect['kind']> = Extract<Effect, { readonly k
 
 interface Incoming {
   readonly stream: TransportStream
-  /** The label of the request, once it was read. */
+  /** The cluster label of the request. Set once the request has been read. */
   label?: string
   /** When this member began waiting for the peer to finish its request or read the reply. `undefined` while the request is processed. */
   waitsSinceMs: number | undefined

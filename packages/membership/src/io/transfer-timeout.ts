@@ -23,12 +23,12 @@ export class TransferTimeout {
     this.#disarm = system.arm(timeoutMs, () => this.#check())
   }
 
-  /** Streams do not report how much the peer has read, so a sent message gets the time that the slowest link needs. */
+  /** Extends the timeout by the time needed to send the bytes at the minimum throughput, since streams do not report send progress. */
   sent(sizeBytes: number): void {
     this.#sentBytes += sizeBytes
   }
 
-  /** Received bytes extend the timeout by at most its own length, so that a peer that stalls is noticed soon. */
+  /** Records received bytes. They extend the timeout by at most one timeout period, so that a stalled peer is detected quickly. */
   received(sizeBytes: number): void {
     // A reply shows that the peer has read the request.
     this.#sentBytes = 0

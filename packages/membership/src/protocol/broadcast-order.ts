@@ -54,7 +54,7 @@ export class TransmitTier<Item extends Sized<Item>> {
     return true
   }
 
-  /** The first item that is not longer than `maxSizeBytes`. */
+  /** Returns the first item in sending order whose size is at most `maxSizeBytes`. */
   fitting(maxSizeBytes: number): Item | undefined {
     if (this.size === 0) return undefined
     if (maxSizeBytes >= SMALL_BYTES) {
@@ -75,7 +75,7 @@ export class TransmitTier<Item extends Sized<Item>> {
       yield* this.#small.get(at)!.newestFirst()
   }
 
-  /** The item that is sent last: the oldest of the shortest. */
+  /** The last item in sending order, which is the oldest item of the smallest size. */
   get last(): Item | undefined {
     for (let word = 0; word < this.#sizes.length; word++) {
       const bits = this.#sizes[word]!
@@ -100,11 +100,11 @@ export class TransmitTier<Item extends Sized<Item>> {
     return low
   }
 
-  /** The largest small size that is present and not above `at`, or -1. */
+  /** Returns the largest size in the bitmap that is at most `at`, or -1 if there is none. */
   #longest(at: number): number {
     if (at < 0) return -1
     let word = at >>> 5
-    // In the first word, only the bits up to `at` count.
+    // Mask out the bits above `at` in the first word.
     let bits = (this.#sizes[word]! & (0xffffffff >>> (31 - (at & 31)))) >>> 0
     while (bits === 0) {
       if (--word < 0) return -1
@@ -189,7 +189,7 @@ export class AgeList<Item extends Aged<Item>> {
   }
 }
 
-/** The newest item that is older than `id`; `undefined` if it is more than `steps` away. */
+/** Returns the newest item that is older than `id`, or `undefined` if it is more than `steps` away. */
 function search<Item extends Aged<Item>>(from: Item, id: number, steps: number): Item | undefined {
   let at = from
   for (let left = steps; left > 0; left--) {

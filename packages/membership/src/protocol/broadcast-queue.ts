@@ -16,7 +16,7 @@ export type BroadcastClass = 'control' | 'local' | 'relayed' | 'user'
 
 /** Why an item left the queue. */
 export type BroadcastEnd =
-  | 'transmitted' // sent as often as planned
+  | 'transmitted' // reached its transmit limit
   | 'superseded' // replaced by a newer item
   | 'pruned' // the queue was full
   | 'stopped' // the member stopped
@@ -89,7 +89,7 @@ export class BroadcastQueue {
   #itemCount = 0
   /** Upper bound on the size of any queued item. */
   #largestBytes = 0
-  /** Packet space owed to the other classes because control items used their share. At most one packet. */
+  /** Unused packet space carried over for non-control classes, in bytes. Capped at one packet. */
   #owedBytes = 0
   /** The local member's queued message about itself. */
   #own: QueuedItem | undefined
@@ -350,7 +350,7 @@ export class BroadcastLane {
     return this.#tiers.length
   }
 
-  /** The item that is sent last. */
+  /** The last item in sending order. */
   get last(): QueuedItem | undefined {
     for (let transmits = this.#tiers.length - 1; transmits >= 0; transmits--) {
       const last = this.#tiers[transmits]?.last
@@ -364,7 +364,7 @@ export class BroadcastLane {
     return this.#tiers.flatMap((tier) => (tier ? [...tier] : []))
   }
 
-  /** Removes an item; false if it is not in this lane. */
+  /** Removes an item. Returns false if it is not in this lane. */
   take(item: QueuedItem): boolean {
     const { transmits } = item
     const tier = this.#tiers[transmits]
@@ -375,7 +375,7 @@ export class BroadcastLane {
     return true
   }
 
-  /** Adds an item that is in no lane. */
+  /** Adds an item, which must not already be queued in any lane. */
   put(item: QueuedItem): void {
     const { transmits } = item
     let tier = this.#tiers[transmits]
@@ -414,7 +414,7 @@ export class BroadcastLane {
 
 const none: readonly QueuedItem[] = []
 
-/** One item, or several with the same first name. */
+/** An index entry: a single item, or a set of items whose `names` start with the same name. */
 type OneOrMore = QueuedItem | Set<QueuedItem>
 
 /** Finds the queued payloads of one class that a newer one replaces. */
@@ -450,7 +450,7 @@ export class Supersession {
     if (ofKey === undefined) return none
     const found: QueuedItem[] = []
     collect(ofKey.get(undefined), newer, undefined, found)
-    // Heartbeats have one name and need no set.
+    // Avoid allocating a Set for single-entry payloads such as heartbeats.
     const names = newer.names.length > 1 ? new Set(newer.names) : undefined
     for (const name of names ?? newer.names) collect(ofKey.get(name), newer, names, found)
     return found.length > 1 ? found.sort((a, b) => (before(a, b) ? -1 : 1)) : found

@@ -53,7 +53,7 @@ export class ClusterMerges {
     if (this.#names.length < MAX_NAMED) this.#names.push(name)
   }
 
-  /** Records the return of a lost member. */
+  /** Records that a member that was declared dead has rejoined. */
   returned(now: number): void {
     this.#returnedAt = now
   }

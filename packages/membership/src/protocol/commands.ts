@@ -15,7 +15,7 @@ interface Announcement extends Timed {
   readonly request: RequestId
   readonly type: 'leave' | 'update-meta'
   readonly untilMs: number
-  /** Whether there were no other members when the request began. If so, an early deadline checks again for members. */
+  /** Whether there were no other members when the request began. If so, the member count is rechecked before the timeout. */
   readonly wasAlone: boolean
 }
 
@@ -29,7 +29,7 @@ interface PendingPing extends Timed {
 /** Application pings in flight. */
 export const MAX_PENDING_PINGS = 4096
 
-/** The result of requests that a member cannot fulfil after it left. */
+/** The outcome for requests that are rejected because the local member has left. */
 export const hasLeft: Outcome = { type: 'rejected', code: 'LEFT', reason: 'this member has left' }
 const isExhausted: Outcome = {
   type: 'rejected',
@@ -67,7 +67,7 @@ export class Commands {
     if (isFirst) this.#leaveResult = undefined
     if (this.#leaveResult && !this.#leaveNotices.isPending)
       return this.#settle(request, { type: 'leave', result: this.#leaveResult })
-    // A peer in the middle of a push/pull with this member must learn of the leave, so wait one probe timeout for it to appear.
+    // A peer in the middle of a push/pull with this member must receive the leave message, so wait one probe timeout for it to appear.
     const wasAlone = this.#isAlone
     const waitMs = wasAlone ? Math.min(timeoutMs, this.#context.tuning.probe.timeoutMs) : timeoutMs
     this.#await({ request, type: 'leave', untilMs: now + timeoutMs, wasAlone }, now + waitMs)

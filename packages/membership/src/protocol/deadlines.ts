@@ -26,7 +26,7 @@ export const deadlineOrder = {
 /** What a deadline is for. */
 export type DeadlineReason = keyof typeof deadlineOrder
 
-/** The number of a kind of deadline. */
+/** The numeric ID of a deadline kind. */
 export type DeadlineKind = (typeof deadlineOrder)[DeadlineReason]
 
 /** A deadline in monotonic milliseconds, and its purpose. */
@@ -75,7 +75,7 @@ export class Deadlines {
   }
 }
 
-/** An entry of a {@link DeadlineHeap}. Only the heap changes it while it is in one. */
+/** An entry of a {@link DeadlineHeap}. While the entry is in a heap, only the heap may modify it. */
 export interface Timed {
   /** Expiry time in monotonic milliseconds. */
   at: number

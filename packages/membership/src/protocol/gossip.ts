@@ -71,7 +71,7 @@ export class Outbox {
   }
 
   push(effect: Effect): void {
-    // Most inputs have one effect, and pushing to an empty array would allocate capacity for many.
+    // Most inputs have one effect, and pushing to an empty array would allocate excess capacity.
     if (this.#effects === nothing) this.#effects = [effect]
     else this.#effects.push(effect)
   }
@@ -365,7 +365,7 @@ export function pickPeers(
 ): PeerIndex[] {
   const chosen: PeerIndex[] = []
   const { capacity } = table
-  // A rejected draw leaves the choice among the others uniform, so that both methods can be combined.
+  // Rejection sampling is uniform over the remaining members, so a full scan can complete the selection without bias.
   if (capacity > SMALL_TABLE)
     for (let draws = count * DRAWS_EACH; draws > 0 && chosen.length < count; draws--) {
       const index = Math.floor(random() * capacity)

@@ -120,7 +120,7 @@ export type Command =
 /** Why a message was ignored. */
 export type IgnoreReason = string
 
-/** What an alive, suspect or dead message says about a member. */
+/** The type, member name and incarnation of an alive, suspect or dead message. */
 export interface IncarnationClaim {
   readonly type: 'alive' | 'suspect' | 'dead'
   readonly node: string
@@ -152,15 +152,15 @@ export type Effect =
   | { readonly kind: 'event'; readonly event: MemberEvent }
   /** Two live members have the same name: one at `address` and one at `claimedBy`. */
   | { readonly kind: 'name-in-use'; readonly name: string; readonly address: string; readonly claimedBy: string }
-  /** A member has declared the local one dead. The claim may have been refuted already. */
+  /** A member has declared the local one dead. The dead message may have been refuted already. */
   | { readonly kind: 'declared-dead'; readonly by: string; readonly incarnation: number }
   /** Two clusters have merged. */
   | { readonly kind: 'clusters-merged'; readonly other: OtherCluster }
   /** The local member's reachability has changed. */
   | { readonly kind: 'reach'; readonly reach: Reach }
-  /** A probe was answered directly and in time. */
+  /** A direct ping was acknowledged within the probe timeout. */
   | { readonly kind: 'ping-complete'; readonly member: Member; readonly rttMs: number; readonly payload: Uint8Array }
-  /** Ask the application whether these members may be merged. The answer is the input `merge-answer`. */
+  /** Requests the application's approval to merge these members. The response is a `merge-answer` input. */
   | { readonly kind: 'merge-ask'; readonly ask: number; readonly members: readonly Member[]; readonly from: string }
   | { readonly kind: 'user-message'; readonly payload: Uint8Array; readonly source: MessageSource }
   | {
@@ -176,7 +176,7 @@ export type Effect =
       readonly reason: IgnoreReason
       readonly from: string | undefined
       readonly times?: number
-      /** What the message claimed, if it was ignored for an incarnation near the maximum. */
+      /** The content of the message, if it was ignored for an incarnation near the maximum. */
       readonly claim?: IncarnationClaim
     }
   | { readonly kind: 'health'; readonly score: number }

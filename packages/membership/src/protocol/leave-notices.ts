@@ -36,7 +36,7 @@ export class LeaveNotices {
   send(endpoints: readonly string[], message: Dead, now: number): void {
     const { out, tuning, deadlines } = this.#context
     this.stop()
-    // Without pings on streams, a member whose packets are blocked does not stay in a cluster.
+    // Without stream fallback pings, a peer whose UDP is blocked is declared dead anyway, so no ack is needed.
     if (!tuning.probe.streamFallback) {
       for (const to of endpoints) out.send(to, [message], 'probe')
       return

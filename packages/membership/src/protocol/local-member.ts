@@ -1,4 +1,4 @@
-/** The local member: its incarnation, what it announces about itself, refutations, and the message that it leaves. */
+/** The local member: its incarnation, its alive messages, its refutations, and its leave message. */
 import type { Listening } from '@hearsay/transport'
 import { type Alive, type Dead, formatAddress, Part, parseAddress, parseIp } from '@hearsay/wire'
 import type { BroadcastEnd } from './broadcast-queue.ts'
@@ -12,7 +12,7 @@ export class LocalMember {
   refutations = 0
   readonly #context: Context
   #hasLeft = false
-  /** Number of pings that have carried the latest statement. Initially infinite, because there is nothing to announce. */
+  /** Number of pings that have carried the latest alive or leave message. Initially infinite, because there is nothing to announce. */
   #introductions = Number.POSITIVE_INFINITY
   #onLeft: ((end: BroadcastEnd) => void) | undefined
   /** The latest leave message. It may be repeated with a higher incarnation, and only the latest one's completion is reported. */
@@ -26,7 +26,7 @@ export class LocalMember {
     this.#firstUnknownDeath = this.incarnation
   }
 
-  /** Whether the member has left. Nothing but `rejoin` makes it alive again. */
+  /** Whether the member has left. Only `rejoin` resets this. */
   get hasLeft(): boolean {
     return this.#hasLeft
   }
@@ -75,7 +75,7 @@ export class LocalMember {
     this.#queue(new Part(this.statement()))
   }
 
-  /** Changes the status and queues the leave message in one step, so that no accusation can come between. */
+  /** Changes the status and queues the leave message in one step, so that no suspect or dead message is handled in between. */
   leave(now: number, onFinished: (end: BroadcastEnd) => void): Dead {
     const { out, table } = this.#context
     this.#hasLeft = true
@@ -127,15 +127,15 @@ export class LocalMember {
     }
   }
 
-  /** Like {@link statement}, but returns `undefined` while the statement is queued, since every packet then carries it anyway. */
+  /** Like {@link statement}, but returns `undefined` while the message is queued for gossip, since every packet then carries it anyway. */
   unqueuedStatement(): Alive | Dead | undefined {
     const { table, queue, policy } = this.#context
     return policy.ownNewsFirst && queue.about(table.selfIndex) ? undefined : this.statement()
   }
 
   /**
-   * Returns the statement to piggyback on the next ping, until every member has been pinged since the latest change. Gossip may have
-   * missed some members, and without push/pulls they would never receive the change. See {@link unqueuedStatement}.
+   * Returns the member's alive or leave message to piggyback on the next ping, until every member has been pinged since the latest
+   * change. Members that gossip missed would otherwise receive the change only by push/pull. See {@link unqueuedStatement}.
    */
   introduction(): Alive | Dead | undefined {
     const { table, policy } = this.#context

@@ -17,7 +17,7 @@ export const NAME_KEYS = 256
  */
 export class NameIndex {
   readonly #keys: Int32Array
-  /** By index: the name, its hash, and the next index in the chain. */
+  /** Parallel arrays by record index: the name, its hash, and the next index in the hash chain. */
   #names: string[] = []
   #hashes = new Int32Array(0)
   #next = new Int32Array(0)
@@ -107,7 +107,7 @@ export class NameIndex {
     this.#heads[chain] = index
   }
 
-  /** Distributes all names over new chains. */
+  /** Rebuilds the hash table with the given number of chains. */
   #relink(chains: number, isHashNew = false): void {
     const old = this.#heads
     this.#heads = new Int32Array(chains).fill(NONE)
@@ -244,7 +244,7 @@ export class AddressColumn {
     this.#bytesOf(index).set(address, this.#startOf(index))
   }
 
-  /** As `formatAddress`, but faster for addresses of 4 bytes. */
+  /** Formats `ip:port` like `formatAddress`, with a fast path for 4-byte addresses. */
   endpoint(index: number, port: number): string {
     if (this.#lengths[index] !== SHORT_BYTES) return formatAddress(this.get(index), port)
     const short = this.#short
@@ -327,7 +327,7 @@ export function grown<Column extends Uint8Array | Uint16Array | Uint32Array | In
   return into
 }
 
-/** Spreads 32 bits evenly over 32 bits, unsigned: the finalizer of MurmurHash3. */
+/** Mixes a 32-bit word with the MurmurHash3 finalizer. The result is unsigned. */
 export function mixed(word: number): number {
   let bits = Math.imul(word ^ (word >>> 16), 0x85ebca6b)
   bits = Math.imul(bits ^ (bits >>> 13), 0xc2b2ae35)
@@ -340,8 +340,8 @@ const PAGE_KEYS = 1 << PAGE_SHIFT
 const PAGE_MASK = PAGE_KEYS - 1
 
 /**
- * A map for small whole numbers such as indices of records. It needs no hashing, does not slow down when keys are often
- * deleted and set again, and takes memory only for pages that hold something.
+ * A paged sparse array for small integer keys, such as record indices. It needs no hashing, stays fast when keys are frequently
+ * deleted and reinserted, and allocates memory only for non-empty pages.
  */
 export class PagedMap<Value extends object> {
   readonly #pages: ((Value | undefined)[] | undefined)[] = []

@@ -96,7 +96,7 @@ export class PeerColumns implements PeerTable {
   }
 
   findEndpoint(endpoint: string): PeerIndex {
-    // Parsing costs more than the search, so the latest results are kept.
+    // Cache recently parsed endpoints, because parsing costs more than the lookup.
     let parsed = this.#parsed.get(endpoint)
     if (!parsed) {
       parsed = parseAddress(endpoint)

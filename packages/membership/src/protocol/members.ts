@@ -38,7 +38,7 @@ export interface FailedProbe {
 export interface Evidence {
   /** The first member to raise the suspicion. Set for `suspect`, `fail` and the `alive` that ends a suspicion. */
   readonly accuser?: string
-  /** For `suspect` and `fail`: the address that the accusation arrived from. Gossip is forwarded, so it need not be the accuser's. */
+  /** For `suspect` and `fail`: the address that the suspect or dead message came from, which may be a member that forwarded it. */
   readonly receivedFrom?: string
   /** Only for `suspect`, and only when a probe by the local member caused it. */
   readonly probe?: FailedProbe
@@ -60,7 +60,7 @@ export interface MemberEvent {
   readonly type: 'join' | 'update' | 'suspect' | 'alive' | 'leave' | 'fail' | 'reap' | 'conflict'
   readonly member: Member
   readonly evidence: Evidence
-  /** Only for `conflict`: the address whose claim to the name was rejected. */
+  /** Only for `conflict`: the other address that announced this name and was rejected. */
   readonly claimedBy?: string
 }
 
@@ -151,7 +151,7 @@ export interface PeerTable {
   setRtt(index: PeerIndex, rttMs: number): void
   /** Removes a record, unless it is the local member's. */
   remove(index: PeerIndex): void
-  /** Members that are alive or suspect, in an order that all tables share; see `ProbeSchedule`. */
+  /** Returns the alive and suspect members in a deterministic order that is the same in all tables. See `ProbeSchedule`. */
   circle(number: number): Circle
   /** Returns all records in push/pull format. The result stays valid when the table changes. */
   states(): NodeStates

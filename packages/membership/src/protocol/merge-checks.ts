@@ -44,7 +44,7 @@ function commonOf(alive: Iterable<Versions | null>): { readonly protocol: Common
   const delegate = new Common()
   let latest: Versions | null = null
   for (const versions of alive) {
-    // Most members have the same versions as the one before.
+    // Skip repeated versions, since consecutive members usually have the same ones.
     if (versions === null || versions === latest) continue
     latest = versions
     protocol.add(versions.protocolMin, versions.protocolMax, versions.protocolCurrent)

@@ -15,7 +15,7 @@ export const SOON_FOR_MS = 5 * 60_000
 const SHARED_BY = 8
 /** Random variation of the retry interval, so that members missing the same seed do not all contact it at once. */
 const JITTER = 0.2
-/** How long a seed may have been gone before it was declared dead. */
+/** Allowance for the time between a seed's failure and its being declared dead. */
 const UNNOTICED_MS = 60_000
 /** Seed addresses remembered for rejoining. */
 export const MAX_REJOIN_SEEDS = 256

@@ -127,11 +127,11 @@ function sendLeaveMessages(context: Context, changes: AddressChanges, ...message
 export const reportNameConflict = ({ table, out }: Context, peer: PeerIndex, claimedBy: string): void =>
   out.push({ kind: 'name-in-use', name: table.name(peer), address: table.endpoint(peer), claimedBy })
 
-/** Names claimed from a new address while the current holder's liveness is being checked. */
+/** Possible name conflicts that are pending while the existing member's liveness is checked. */
 export const MAX_NAME_CLAIMS = 256
 
 /**
- * Tracks conflicting claims to the names of other members. A conflict is confirmed only if the current holder responds after the claim.
+ * Tracks member names announced from a second address. A conflict is confirmed only if the existing member responds afterwards.
  */
 export class NameClaims {
   readonly #context: Context
@@ -145,7 +145,7 @@ export class NameClaims {
     if (this.#byName.size < MAX_NAME_CLAIMS || this.#byName.has(name)) this.#byName.set(name, endpoint)
   }
 
-  /** Resolves the claim to a member's name once that member has responded or been declared dead. */
+  /** Resolves a possible name conflict once the existing member has responded or been declared dead. */
   settle(peer: PeerIndex, isAlive: boolean): void {
     if (this.#byName.size === 0) return
     const { table } = this.#context
@@ -322,8 +322,8 @@ export class PreviousAddress {
   }
 
   /**
-   * Builds the leave messages. memberlist ignores a leave from a dead member and keeps its name reserved, so an accused member is
-   * announced as alive first.
+   * Builds the leave messages. memberlist ignores a leave from a dead member and keeps its name reserved, so a member listed as suspect
+   * or dead is announced as alive first.
    */
   #leaveMessages(): PacketMessage[] {
     const { name: node, versions } = this.#context.self

@@ -8,8 +8,8 @@ import { given, type Some } from '@hearsay/runtime'
 /** Switches for hearsay's corrections to memberlist's behaviour. */
 export interface Policy {
   /**
-   * When a running member is recorded here as suspect, dead or left, sends it the accusation so that it can refute it.
-   * Rate-limited per name.
+   * When a running member is recorded here as suspect, dead or left, sends it the suspect or dead message so that it
+   * can refute it. Rate-limited per name.
    */
   readonly echoAccusations: boolean
   /**
@@ -128,7 +128,7 @@ export interface Research {
   readonly localHealth: 'memberlist' | 'paper' | 'off'
   /** Whether the suspicion timeout starts at its minimum. */
   readonly fixedSuspicion: boolean
-  /** Whether a ping to a suspect carries the accusation (Lifeguard's buddy system). */
+  /** Whether a ping to a suspect carries the suspect message (Lifeguard's buddy system). */
   readonly buddy: boolean
   /**
    * Number of confirmations at which the timeout reaches its minimum. `undefined` means the suspicion multiplier minus

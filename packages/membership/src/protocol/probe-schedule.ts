@@ -134,11 +134,11 @@ export class ProbeSchedule {
   /** Number of probes that have come due since the last one that was sent. */
   #due = 0
   #target: PeerIndex = NO_PEER
-  /** The members after the local one in the circle of this round. */
+  /** The members that follow the local one in this round's circular probe order. */
   #following: readonly PeerIndex[] = []
   #round = -1
   #liveHash = 0
-  /** Members by time since their last probe. Empty if a round does not cover all members. */
+  /** Members ordered by the time since their last probe. Empty if a round does not cover all members. */
   readonly #waiting = new LongestWaiting()
 
   constructor(options: ScheduleOptions) {
@@ -163,7 +163,7 @@ export class ProbeSchedule {
     return timeOf(this.#planned)
   }
 
-  /** The target of the probe that is due; {@link NO_PEER} when there are no others. */
+  /** Returns the target of the probe that is due, or {@link NO_PEER} if there are no other members. */
   take(): PeerIndex {
     if (this.#options.table.liveHash !== this.#liveHash) this.#target = this.#at(this.#latest)
     const waiting = this.#waiting
@@ -255,7 +255,7 @@ export class RandomOrder {
     this.#random = random
   }
 
-  /** The next index below `tableSize`; `undefined` at the end of a pass. */
+  /** Returns the next index below `tableSize`, or `undefined` once every index has been returned in this pass. */
   next(tableSize: number): number | undefined {
     if (this.#cursor >= this.#size) {
       if (this.#size > 0) {

@@ -9,15 +9,15 @@ import type { LocalMember } from './local-member.ts'
 import { isAlivePeer, isLivePeer, NO_PEER, type PeerIndex } from './members.ts'
 import type { StatusChanges } from './status-changes.ts'
 
-/** Members that are probed at once after signs of a mass failure. Among more, they are chosen at random. */
+/** Members probed concurrently when a mass failure is suspected. In a larger cluster, a random subset is probed. */
 export const MAX_SWEEP_TARGETS = 128
-/** Number of responsive peers at which a single crash is left to the regular failure detector. */
+/** Minimum number of responsive peers for a single crash to be handled by the regular failure detector. */
 export const ENOUGH_WITNESSES = 2
 
 interface Target {
   readonly name: string
   readonly endpoint: string
-  /** The target's incarnation when the sweep began, so that an accusation cannot affect a process that has started since. */
+  /** The target's incarnation when the sweep began, so that the suspect message cannot affect a process that has restarted since. */
   readonly incarnation: number
   readonly seqNo: number
   readonly relays: string[]

@@ -32,7 +32,7 @@ interface Probe extends ExpectedNacks {
   /** Index of the target when the probe began. */
   readonly index: PeerIndex
   readonly name: string
-  /** The target's incarnation when the probe began, so that the accusation is stale if the target has refuted one since. */
+  /** The target's incarnation when the probe began, so that the suspect message is stale if the incarnation has increased since. */
   readonly incarnation: number
   readonly isDecisive: boolean
   readonly startedAtMs: number
@@ -97,7 +97,7 @@ export class FailureDetector {
     else this.#begin(now, true)
   }
 
-  /** Probes a member ahead of schedule, because another member claims its name or address. */
+  /** Probes a member ahead of schedule, because another member announced the same name or address. */
   probeSoon(index: PeerIndex, now: number): void {
     if (this.#tickAt !== NEVER && this.#targets.addUrgent(index) && !this.#probe) this.#begin(now, false)
   }
@@ -181,7 +181,7 @@ export class FailureDetector {
     if (this.#suggestsMassCrash(probe)) this.#sweeps.findCrashed(now)
     // An ack may have been missed while the event loop was blocked, so raise the health score instead of suspecting the target.
     if (policy.lagAwareness && this.#lagMs > tuning.probe.timeoutMs / 2) {
-      // A conflicting claim triggers only one early probe. Repeat it, or a dead member would get the maximum suspicion timeout.
+      // A name or address conflict triggers only one early probe. Repeat it, or a dead member would get the maximum suspicion timeout.
       const target = probe.isDecisive ? this.#targetOf(probe) : -1
       if (target >= 0) this.#targets.addUrgent(target)
       return this.#finish(1, now)
@@ -248,7 +248,7 @@ export class FailureDetector {
     const to = table.endpoint(index)
     if (table.status(index) === 'alive' || !research.buddy)
       out.sendWithBroadcasts(to, ping, 'probe', this.#localMember.introduction())
-    // Lifeguard's buddy system: a suspect learns of the suspicion with the ping.
+    // Lifeguard's buddy system: a ping to a suspect carries the suspect message, so that it can refute it.
     else out.send(to, [ping, { type: 'suspect', incarnation, node: name, from: self.name }], 'probe')
   }
 
@@ -333,7 +333,7 @@ export function answerPing(
   const to = replyAddress(context, ping, from)
   if (to === undefined) return out.ignored('source-address', from)
   const ack: Ack = { type: 'ack', seqNo: ping.seqNo, payload: payload?.() ?? null }
-  // The sender does not know that this member has left, or has refuted the accusation.
+  // Piggyback this member's leave message or refutation on the ack, because the sender's view is outdated.
   const isOutdated = policy.hearings && (isAccused || localMember.hasLeft)
   out.sendWithBroadcasts(to, ack, 'probe', isOutdated ? localMember.unqueuedStatement() : undefined)
 }
@@ -409,7 +409,7 @@ export class Relays {
     this.#deadlines.add(relay)
     const to = formatAddress(request.target, portOf(this.#context, request.port))
     const ping = this.#context.ping(request.node, seqNo)
-    // The address of a member that is dead, gone or unknown here may belong to another cluster.
+    // The address of a member that is dead, left or unknown locally may belong to another cluster.
     const target = table.findEndpoint(to)
     if (policy.guardedGossip && (target === NO_PEER || !isLive(table, target))) out.send(to, [ping], 'probe')
     else out.sendWithBroadcasts(to, ping, 'probe')

@@ -58,7 +58,7 @@ interface StateSource {
   readonly to: string
   /** Time until which the state need not be fetched from other members of the same cluster. */
   knownUntil: number
-  /** Whether the fetch from another member was skipped in favour of this one. */
+  /** Whether the fetch from another member was skipped in favour of this push/pull. */
   isReliedOn: boolean
 }
 
@@ -337,7 +337,7 @@ export class PushPulls {
     for (let peer = 0; peer < table.capacity; peer++) {
       if (!table.has(peer) || table.status(peer) !== 'alive') continue
       const versions = table.versions(peer)
-      // Most members have the same versions as the one before.
+      // Skip repeated versions, since consecutive members usually have the same ones.
       if (versions !== latest) yield versions
       latest = versions
     }
@@ -360,7 +360,7 @@ export class PushPulls {
           now,
           from,
         )
-      // A member that is dead elsewhere only becomes suspect here, with the local member as the accuser.
+      // A member that the peer lists as dead is only marked suspect locally, so that it can still refute.
       case StateNumber.suspect:
       case StateNumber.dead:
         if (node === self) changes.accusedElsewhere(entry, now)
@@ -390,7 +390,7 @@ function entryOf({ nodes }: PushPull, name: string): NodeState | undefined {
 /** Delay between a push/pull that found members and the next one. It doubles up to {@link LONGEST_GAP_MS}. */
 const FIRST_GAP_MS = 500
 const LONGEST_GAP_MS = 2000
-/** Random variation of the catch-up delay, so that members that learn of a change together do not start push/pulls together. */
+/** Random variation of the catch-up delay, so that members that receive the same change do not start push/pulls simultaneously. */
 const JITTER = 0.25
 /** Catch-up ends after this many push/pulls that find no members. One is not enough, since that peer may lack the same members. */
 const EMPTY_EXCHANGES = 2
@@ -402,15 +402,15 @@ const WAVE_SHARE = 0.1
 export interface Findings {
   /** Number of members not previously known to be alive, excluding a peer that is joining. */
   readonly found: number
-  /** Number of members that the peer lists as alive but are dead locally. They must refute that before they count as found. */
+  /** Number of members that the peer lists as alive but are dead locally. They count as found only after a refutation. */
   readonly contested: number
   /** The peer's endpoint, or `undefined` if the peer initiated the push/pull. */
   readonly from: string | undefined
 }
 
 /**
- * Exchanges states again soon after an exchange that found members, since both sides are likely to lack more: after many members
- * joined at once, and after a partition.
+ * Repeats push/pulls at short intervals after one discovers new members. Both sides are then likely to be missing further members, as
+ * after a mass join or a partition.
  */
 export class CatchUp {
   readonly #context: Context
@@ -418,7 +418,7 @@ export class CatchUp {
   #gapMs = FIRST_GAP_MS
   #isDue = false
   #to: string | undefined
-  /** Number of push/pulls remaining if none of them finds members. */
+  /** Number of push/pulls remaining if none of them discovers new members. */
   #left = 0
   /** The live member count when a push/pull last found no members, lowered if members have been lost since. */
   knownCount = 1
@@ -432,7 +432,7 @@ export class CatchUp {
   /** Updates the catch-up schedule. Call it after every merge. */
   learned({ found, contested, from }: Findings, now: number): void {
     if (contested > 0 && from !== undefined) this.#to = from
-    // Contested members alone do not prolong catch-up, since some may be unreachable only from this member.
+    // Members that are alive on the peer but dead locally do not prolong catch-up, since only this member may be unable to reach them.
     if (found > 0 || (contested > 0 && this.#left === 0)) return this.#begin(now)
     // Ignore an empty result while the next push/pull is already scheduled, because a join performs two in a row.
     if (from === undefined || this.#isDue) return

@@ -8,9 +8,9 @@ import type { Outbox } from './gossip.ts'
  */
 export type Reach = 'reached' | 'no-packets' | 'unreachable' | 'unknown'
 
-/** Consecutive signs of unreachability required before reporting a problem, since a few packets may be lost. */
+/** Consecutive indications that this member is unreachable required before reporting a problem, since a few packets may be lost. */
 export const UNREACHED_SIGNS = 3
-/** Probe intervals without a ping, counted from the first sign, required before reporting a problem. One ping is expected per interval. */
+/** Probe intervals without an inbound ping, from the first indication, before a problem is reported. One ping is expected per interval. */
 export const UNREACHED_INTERVALS = 10
 
 /**
@@ -21,7 +21,7 @@ export const UNREACHED_INTERVALS = 10
 export class Reachability {
   readonly #out: Outbox
   readonly #silentMs: number
-  /** Signs of unreachability since the last ping. */
+  /** Number of indications since the last inbound ping that peers cannot reach this member. */
   #signs = 0
   #firstSignAt = 0
   #isConnectedTo = false

@@ -12,7 +12,7 @@ const TOMBSTONE_FACTOR = 10
 /** Tombstones of removed members. Above the limit, the oldest is evicted. */
 export const MAX_TOMBSTONES = 65_536
 
-/** What is remembered of a member after its record was removed, so that an outdated alive message does not bring it back. */
+/** The state kept after a member's record is reaped, so that a stale alive message does not resurrect it. */
 export interface Tombstone {
   readonly endpoint: string
   /** Highest incarnation seen in any message about the member. */
@@ -21,7 +21,7 @@ export interface Tombstone {
   readonly untilMs: number
 }
 
-/** Removes old records. */
+/** Removes the records of dead and left members after the retention period. */
 export class Reaper {
   /** Tombstones by member name, in order of `untilMs`. */
   readonly tombstones = new OrderedMap<string, Tombstone>()
@@ -104,7 +104,7 @@ export function remember<Entry extends { readonly untilMs: number }>(
   }
 }
 
-/** Reconstructs the dead or leave message behind a tombstone, so that its member can refute it. */
+/** Reconstructs the dead or leave message for a tombstone, so that its member can refute it. */
 export const deadMessageOf = (name: string, { evidence, hasLeft }: Tombstone, accuser: string): Dead => ({
   type: 'dead',
   incarnation: evidence,

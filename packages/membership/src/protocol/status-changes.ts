@@ -36,7 +36,7 @@ import { ACCUSATION_CEILING, MAX_INCARNATION, MAX_MEMBERS, MAX_META_BYTES, MAX_N
 
 type Source = Evidence['source']
 
-/** Other parts of the machine that take part in status changes. */
+/** The state machine components that {@link StatusChanges} depends on. */
 export interface StatusChangeParts {
   readonly localMember: LocalMember
   readonly reaper: Reaper
@@ -47,7 +47,7 @@ export interface StatusChangeParts {
   readonly isLost: (name: string) => boolean
   /** Called when a member is declared dead. */
   readonly onFailed: (peer: PeerIndex, now: number) => void
-  /** Schedules an early probe of a member whose name or address is claimed by another. */
+  /** Schedules an early probe of a member whose name or address was announced by another member. */
   readonly probeSoon: (peer: PeerIndex, now: number) => void
   /** The application's veto on alive messages. */
   readonly mayJoin: ((candidate: Member) => boolean) | undefined
@@ -64,7 +64,7 @@ export class StatusChanges {
   readonly #context: Context
   readonly #parts: StatusChangeParts
   readonly #reminders: Reminders
-  /** Rate-limited separately from `#reminders`, so that a name claim cannot suppress the reminder of an accusation. */
+  /** Rate-limited separately from `#reminders`, so that forwarding a name conflict cannot suppress a suspect or dead message. */
   readonly #claimReminders: Reminders
   readonly #claims: NameClaims
   readonly #suspicionTimes: ReturnType<typeof suspicionTimetable>
@@ -88,7 +88,7 @@ export class StatusChanges {
     if (this.#parts.mayJoin && !this.#parts.mayJoin(memberOf({ ...message, name: message.node, port }, 'alive')))
       return out.ignored('refused-by-application', from)
     const isSameAddress = peer !== NO_PEER && table.isAt(peer, message.address, port)
-    // As in memberlist, a member that is known at this address already may stay.
+    // As in memberlist, the allowlist does not apply to a member that is already known at this address.
     if (!isSameAddress && this.#context.isAllowed?.(message.address) === false)
       return out.ignored('address-not-allowed', from)
     if (peer === NO_PEER) return this.#newMember(message, port, source, now, from)
@@ -187,7 +187,7 @@ export class StatusChanges {
     const peer = table.find(message.node)
     const port = portOf(this.#context, message.port)
     if (peer === NO_PEER) return this.#newMember(message, port, source, now)
-    // An accusation arrived during the check, most likely another leave message. The member refutes it if it is at the new address.
+    // Drop the address change if a suspect, dead or leave message superseded it during the check. A running member will refute that.
     const latest = table.evidence(peer)
     if (latest > evidence && latest >= message.incarnation) out.ignored('stale-alive')
     else if (this.#mayMove(peer, now)) this.#move(peer, message, port, source, now)
@@ -229,7 +229,7 @@ export class StatusChanges {
     if (tombstone && tombstone.untilMs > now && message.incarnation <= tombstone.evidence) {
       const endpoint = formatAddress(message.address, port)
       if (endpoint === tombstone.endpoint) {
-        // Either an outdated message, or the member is back and does not know the accusation.
+        // The message is stale, or the member has restarted without knowing that it is recorded as dead or left.
         this.#reminders.send(deadMessageOf(message.node, tombstone, self.name), endpoint, now)
         return out.ignored('stale-alive', from)
       }
@@ -275,7 +275,7 @@ export class StatusChanges {
       if (message.incarnation >= table.incarnation(peer)) this.#forwardNameClaim(peer, message, now)
       return
     }
-    // memberlist accepts it, and then ignores what the member says until its incarnation is higher.
+    // memberlist accepts incarnation 0 here, and then ignores the member's messages until its incarnation increases.
     if (policy.provenTakeover && message.incarnation === 0) return out.ignored('incarnation-zero', from)
     if (policy.provenTakeover && table.status(peer) === 'left' && !this.#context.isAuthenticated()) {
       const asked = this.#parts.addressChanges.ask(peer, message, endpoint, source, now)
@@ -299,12 +299,12 @@ export class StatusChanges {
   }
 
   /**
-   * Forwards a conflicting claim to the name's current holder. Rejected claims are not gossiped, so the holder would not receive it
-   * otherwise.
+   * Forwards a conflicting alive message to the member that currently has the name. Rejected messages are not gossiped, so that member
+   * would not receive it otherwise.
    */
   #forwardNameClaim(peer: PeerIndex, message: CompleteAlive, now: number): void {
     const { table, policy } = this.#context
-    // Another cluster may have reused a dead member's address, and would treat the claim as a new member.
+    // Another cluster may have reused a dead member's address, and would treat the alive message as a new member.
     if (policy.guardedGossip && !isLive(table, peer)) return
     // Skip Go members, which would only log the conflict.
     if (startedAtMs(table.incarnation(peer)) === undefined) return
@@ -329,7 +329,7 @@ export class StatusChanges {
     // The member at the new address may have a lower incarnation.
     table.setEvidence(peer, message.incarnation)
     this.#accept(peer, message, source, now)
-    // Accusations against the name's previous holder are still being gossiped and would apply to the new one, so send it one to refute.
+    // Suspect and dead messages about the name's previous owner are still being gossiped, so send one to the new owner to refute.
     if (policy.provenTakeover && message.incarnation <= evidence) {
       const from = left ? message.node : self.name
       out.send(table.endpoint(peer), [{ type: 'dead', incarnation: evidence, node: message.node, from }], 'gossip')
@@ -369,8 +369,7 @@ export class StatusChanges {
   }
 
   /**
-   * The address in the form in which it was first received. A queued alive message about the member has a copy of it that can be
-   * shared.
+   * Returns the member's address bytes as first received. Reuses the copy in a queued alive message about the member, if there is one.
    */
   #addressOf(peer: PeerIndex): Uint8Array {
     const { table, queue } = this.#context
@@ -419,7 +418,7 @@ export class StatusChanges {
     localMember.refute(incarnation)
   }
 
-  /** The member that a message accuses; {@link NO_PEER} when the message is to be ignored. */
+  /** Returns the member that a suspect or dead message is about, or {@link NO_PEER} if the message must be ignored. */
   #accused(message: Suspect | Dead, source: Source, from?: string): PeerIndex {
     const { table, out, policy } = this.#context
     const ignore = (cause: string): PeerIndex => {
@@ -454,7 +453,7 @@ export class StatusChanges {
     if (policy.evidenceMemory && incarnation > table.evidence(peer)) table.setEvidence(peer, incarnation)
   }
 
-  /** Sends a running member the accusation recorded against it, so that it can refute it. */
+  /** Sends a running member the suspect or dead message recorded for it, so that it can refute it. */
   #remind(peer: PeerIndex, now: number): void {
     const { table, self } = this.#context
     const node = table.name(peer)
@@ -510,10 +509,10 @@ function onAccusation(status: MemberStatus, claim: 'suspect' | 'dead'): Verdict 
   return status === 'alive' ? 'suspect' : 'confirm'
 }
 
-/** An alive message with everything that a record needs. */
+/** An alive message that has the address and versions required for a record. */
 export type CompleteAlive = Alive & { readonly address: Uint8Array; readonly versions: Versions }
 
-/** Why an alive message cannot be accepted; `undefined` when it can. */
+/** Returns the reason why an alive message is invalid, or `undefined` if it is valid. */
 function invalidReason({ address, versions, meta, node }: Alive): string | undefined {
   if (versions === null) return 'versions-missing'
   if (versions.protocolMin === 0 || versions.protocolMax === 0 || versions.protocolMin > versions.protocolMax)

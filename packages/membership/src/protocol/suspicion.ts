@@ -1,7 +1,7 @@
 /**
  * Lifeguard's suspicion mechanism. A suspect is declared dead when its timeout expires, and the timeout shrinks from its maximum to its
  * minimum as other members confirm the suspicion. The suspect is probed again before that, since gossip may not have reached it. This
- * file also contains the local health score, and reminders of accusations that a live member must refute.
+ * file also contains the local health score, and resends suspect and dead messages to live members that must refute them.
  */
 import { OrderedMap } from '@hearsay/runtime'
 import type { Alive, Dead, Suspect } from '@hearsay/wire'
@@ -25,8 +25,8 @@ const wantedConfirmations = (tuning: Tuning, research: Pick<Research, 'expectedC
   research.expectedConfirmations ?? tuning.suspicion.multiplier - 2
 
 /**
- * Whether too few members remain to confirm a suspicion of `suspect`, not counting those that left. Dead members count: they
- * may be alive beyond a partition, and a member that is cut off must not declare the rest dead ever faster.
+ * Returns whether too few members remain to confirm a suspicion, excluding those that left. Dead members are included: they may be
+ * alive across a partition, and an isolated member must not shorten its suspicion timeouts as it declares its peers dead.
  */
 export function lacksConfirmers({ table, tuning, research }: Context, suspect: PeerIndex): boolean {
   let missing = wantedConfirmations(tuning, research)
@@ -159,7 +159,7 @@ export class Suspicions {
     this.#timeouts.move(suspicion, Math.min(suspicion.at, suspicion.startedAtMs + suspicion.times.minMs))
   }
 
-  /** Gives the suspicions that are due another `delayMs`, but never more than their maximum timeout. */
+  /** Postpones the suspicions that are due by `delayMs`, but never beyond their maximum timeout. */
   postponeDue(now: number, delayMs: number): void {
     const due: Suspicion[] = []
     while (this.#timeouts.nextAt <= now) due.push(this.#timeouts.shift()!)
@@ -201,8 +201,8 @@ export class Suspicions {
 }
 
 /**
- * Probes the next suspect directly before it is declared dead. The ping carries the accusation at the highest known incarnation, because
- * peers would ignore a refutation below that. All these pings share `seqNo`, since only the refutation matters, not the ack.
+ * Probes the next suspect directly before it is declared dead. The ping carries a suspect message with the highest known incarnation,
+ * because peers would ignore a refutation below that. All these pings share `seqNo`, since only the refutation matters, not the ack.
  */
 export function probeSuspect(context: Context, seqNo: number, now: number): void {
   const { suspicions, table, self, out } = context
@@ -213,20 +213,20 @@ export function probeSuspect(context: Context, seqNo: number, now: number): void
   out.send(table.endpoint(peer), [context.ping(node, seqNo), accusation], 'probe')
 }
 
-/** Time between reminders, as a share of `gossip.toTheDeadMs`: each refutation costs the accused some of its health score. */
+/** Minimum interval for resending a suspect or dead message, as a fraction of `gossip.toTheDeadMs`. Refuting raises the health score. */
 const REMINDER_SHARE = 1 / 3
 
-/** Notifies members of claims about them: accusations that they must refute, and announcements of their name at another address. */
+/** Sends members the messages about them: suspect and dead messages to refute, and alive messages with their name at another address. */
 export class Reminders {
   readonly #context: Context
-  /** For each name, the time until which further reminders are suppressed. */
+  /** For each name, the time until which further messages are suppressed. */
   readonly #reminded = new OrderedMap<string, { readonly untilMs: number }>()
 
   constructor(context: Context) {
     this.#context = context
   }
 
-  /** Sends a claim only to the member that it concerns. If it were gossiped, peers would accept an accusation that no longer holds. */
+  /** Sends a message only to the member that it is about. If it were gossiped, peers would accept an outdated suspect or dead message. */
   send(claim: Suspect | Dead | Alive, endpoint: string, now: number): void {
     const { policy, tuning, out } = this.#context
     const { node } = claim
@@ -252,7 +252,7 @@ export class LocalHealth {
     return this.#score
   }
 
-  /** Adds `delta` within the bounds; true if the score changed. */
+  /** Adds `delta` to the score, clamped to its range. Returns true if the score changed. */
   apply(delta: number): boolean {
     const before = this.#score
     this.#score = Math.min(Math.max(before + delta, 0), this.#maxScore)
@@ -269,7 +269,7 @@ export class LocalHealth {
     return this.#kind === 'paper' ? this.scale(timeoutMs) : timeoutMs
   }
 
-  /** What a failed probe adds to the score: missing nacks mean that messages do not reach the local member. */
+  /** Returns the score increase for a failed probe. Missing nacks indicate that messages do not reach the local member. */
   costOfFailure(expectedNacks: number, nackCount: number): number {
     const missing = Math.max(0, expectedNacks - nackCount) // mutant: missing-nacks
     if (this.#kind === 'paper') return 1 + Math.min(1, missing)

@@ -162,7 +162,7 @@ export function checkTuning(tuning: unknown, problems: OptionProblems): void {
   checkOptions(problems, tuning, checks, 'tuning')
 }
 
-/** A shorter interval between probes was most likely meant in seconds. */
+/** Probe intervals below this threshold cause a warning, because they were most likely meant as seconds. */
 const SHORT_INTERVAL_MS = 10
 
 /** Warnings about settings that are valid but do not work well, with their codes. */

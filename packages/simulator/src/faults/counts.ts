@@ -154,7 +154,7 @@ export class FaultCounts implements Observer {
     this.add('own claim refuted', refutations - before)
   }
 
-  /** Counts an event that an observer cannot detect, such as a forged claim. */
+  /** Counts an event that an observer cannot detect, such as a forged gossip message. */
   add(label: FaultLabel | undefined, by = 1): void {
     if (label) this.counts.set(label, (this.counts.get(label) ?? 0) + by)
   }

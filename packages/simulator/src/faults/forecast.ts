@@ -17,7 +17,7 @@ const disturbing: ReadonlySet<FaultKind> = new Set<FaultKind>([
   'stall',
 ])
 
-/** Further faults after which members are suspected. */
+/** Fault kinds that can cause a suspicion, besides link, clock and event loop faults. */
 const harmful: ReadonlySet<FaultKind> = new Set<FaultKind>(['crash', 'leave', 'slander'])
 
 export class Forecast {
@@ -81,7 +81,7 @@ export class Acquaintances implements Observer {
       if (effect.kind !== 'event') continue
       const { type, member } = effect.event
       if (type === 'join') known?.set(member.name, member.address)
-      // A member that left is not looked for.
+      // Members do not try to reconnect to a member that left.
       if (type === 'leave') known?.delete(member.name)
     }
   }

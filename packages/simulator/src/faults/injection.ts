@@ -168,7 +168,7 @@ class MomentaryFaults {
 export const tellSeeds = (node: SimNode, seeds: readonly SimNode[]): void =>
   node.input({ kind: 'set-seeds', addresses: seeds.map(({ endpoint }) => endpoint) })
 
-/** Forges a claim about a member. */
+/** Forges a gossip message about a member. */
 function falseClaim(
   type: Of<'slander'>['claim'],
   { name: node, machine: { table } }: SimNode,

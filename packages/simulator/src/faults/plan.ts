@@ -57,7 +57,7 @@ export type MomentaryFault =
     }
   /** A new member joins through this one. */
   | { readonly kind: 'newcomer'; readonly via: number }
-  /** The member `to` receives a forged claim about another member, with its recorded incarnation plus `above`. */
+  /** The member `to` receives a forged gossip message about another member, with its recorded incarnation plus `above`. */
   | {
       readonly kind: 'slander'
       readonly to: number
@@ -112,7 +112,7 @@ export interface PlanOptions {
   readonly kinds?: readonly FaultKind[] | undefined
 }
 
-/** Draws the details of one fault. */
+/** Generates the random parameters of one fault. */
 class Draw {
   readonly atMs: number
   readonly #random: () => number
@@ -136,7 +136,7 @@ class Draw {
     return this.#below(this.#options.nodes)
   }
 
-  /** Draws a duration near one of the given values, capped so that the fault ends by `untilMs`. */
+  /** Returns a random duration near one of the given values, capped so that the fault ends by `untilMs`. */
   durationMs(...aboutMs: readonly number[]): number {
     const wantedMs = Math.ceil(this.one(...aboutMs) * (0.5 + this.#random()))
     return Math.max(1, Math.min(wantedMs, this.#options.untilMs - this.atMs))
@@ -146,7 +146,7 @@ class Draw {
     return { forMs: this.durationMs(500, 3000, 10_000, 40_000, 120_000) }
   }
 
-  /** Draws a set of links: all to all, some to all, all to some, or some to some. */
+  /** Returns a random set of links: all to all, some to all, all to some, or some to some. */
   links(): Links {
     const some = (): number[] => Array.from({ length: 1 + this.#below(2) }, () => this.node())
     const which = this.#below(4)

@@ -1,4 +1,4 @@
-/** A disk in memory, and the access of one process to it. */
+/** An in-memory file system, and the API through which a simulated process accesses it. */
 import type { EventLoop } from './event-loop.ts'
 
 /** How long each operation takes. */
@@ -116,7 +116,7 @@ export class FileSystem {
     return entries
   }
 
-  /** The directory that holds a path, and the name in it. */
+  /** Returns the entries of a path's parent directory, and the path's base name. */
   #locate(path: string): [Map<string, Inode>, string] {
     const names = namesOf(path)
     const name = names.pop()

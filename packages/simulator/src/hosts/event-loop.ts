@@ -61,7 +61,7 @@ export class EventLoop {
     this.#world.post(delayMs, () => this.deliver(run))
   }
 
-  /** Settles as `promise` does, but not during a pause, and never after a stop. */
+  /** Forwards the result of `promise` through this event loop. The result is deferred during a pause and dropped after a stop. */
   relay<T>(promise: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       promise.then(

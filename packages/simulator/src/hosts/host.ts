@@ -1,4 +1,4 @@
-/** Machines and processes for whole applications: what `createNode` needs to run on virtual time. */
+/** Simulated hosts and processes, which let a complete `createNode` application run on virtual time. */
 import type { NodeSystem } from '@hearsay/membership'
 import { type Address, type MemoryNetwork, parseAddress, type Transport } from '@hearsay/transport'
 import { SimulatorError } from '../errors.ts'

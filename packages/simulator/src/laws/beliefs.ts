@@ -1,6 +1,6 @@
 /**
- * Tracks each machine's records before and after every input, the records that the reference model expects, and the input's claims.
- * Computed once for all checkers. An input costs time proportional to the members that it names, plus an occasional full sweep.
+ * Tracks each machine's records before and after every input, the records that the reference model expects, and the input's messages.
+ * Computed once for all checkers. An input costs time proportional to the members that it names, plus an occasional full table scan.
  */
 import { improved, type Member, type MemberStatus, type Policy, type Tuning } from '@hearsay/membership'
 import type { Deadline, Effect, ExchangeId, Input, Machine } from '@hearsay/membership/internal'
@@ -41,7 +41,7 @@ export interface Touched {
   readonly expected: Readonly<ReferenceRecord> | undefined
   /** Highest incarnation accepted before the input. */
   readonly evidenceBefore: number
-  /** The input's claims about this member, in order. */
+  /** The input's alive, suspect and dead messages about this member, in order. */
   readonly claims: readonly Claim[]
   /** Whether more than one outcome is allowed. */
   readonly open: boolean
@@ -78,7 +78,7 @@ interface OwnView extends View {
   status: MemberStatus
 }
 
-/** Number of inputs to a machine between two full sweeps of its records. */
+/** Number of inputs to a machine between two full scans of its records. */
 const SWEEP_EVERY = 512
 
 const noClaims: readonly Claim[] = []
@@ -111,9 +111,9 @@ export class Beliefs implements Observer {
   readonly strangers = new Set<Machine>()
   /** Checks scheduled for a later world time. */
   readonly appointments = new Appointments()
-  /** Records that changed although no input referred to them, as found by the last sweep. */
+  /** Records that changed although no input referred to them, as found by the last full table scan. */
   strays: readonly string[] = []
-  /** Whether a full sweep followed this input. */
+  /** Whether a full table scan followed this input. */
   swept = false
 
   constructor(setting: Setting) {
@@ -228,7 +228,7 @@ export class Beliefs implements Observer {
     return view
   }
 
-  /** Applies the claims to the reference model. Returns the highest accepted incarnation of each name before the claims. */
+  /** Applies membership messages to the reference model. Returns the highest incarnation previously accepted for each name. */
   #applyClaims(
     { reference, self }: OwnView,
     claims: readonly Claim[],
@@ -296,7 +296,7 @@ export class Beliefs implements Observer {
         expected: expected && { ...expected },
         evidenceBefore: evidence.get(name) ?? expected?.evidence ?? 0,
         claims: claims.length === 0 ? noClaims : claims.filter((claim) => claim.node === name),
-        // The outcome is open when a name moves to a new address after its departed owner was pinged.
+        // Several outcomes are valid when the ping to a left member's old address times out and its name may move.
         open: this.due?.reason === 'address-change',
       })
       if (!isSelf && !agrees(expected, after)) view.reference.adopt(name, after && beliefOf(after))

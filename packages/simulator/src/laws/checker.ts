@@ -176,7 +176,7 @@ export class Appointments {
 
 /* Upper bounds on protocol durations, in milliseconds. */
 
-/** Upper bound for gossip to spread: one round per doubling of the cluster, times two as a margin. */
+/** Upper bound for gossip to spread: log2(n) gossip rounds, plus a safety margin. */
 export function gossipBoundMs({ gossip, probe }: Tuning, n: number): number {
   const rounds = 2 * Math.ceil(Math.log2(Math.max(2, n))) + 4
   return rounds * (gossip.intervalMs > 0 ? gossip.intervalMs : probe.intervalMs)

@@ -1,17 +1,17 @@
-/** Extracts the membership claims from an input, whether it is a packet or a push/pull. */
+/** Extracts the alive, suspect and dead messages from an input, whether it is a packet or a push/pull. */
 import type { Deadline, Input } from '@hearsay/membership/internal'
 import { formatAddress, type PacketMessage, type Part, type PushPull, type StreamMessage } from '@hearsay/wire'
 import { Interest } from './checker.ts'
 import type { Probes } from './probes.ts'
 
-/** One claim about a member's state. The entries of a push/pull count as the claims that merging derives from them. */
+/** An alive, suspect or dead message about a member. Push/pull entries are converted to the messages that a merge derives from them. */
 export interface Claim {
   readonly type: 'alive' | 'suspect' | 'dead'
   readonly node: string
   readonly incarnation: number
-  /** The author of the claim. For `alive`, the member itself. */
+  /** The member that originated the message. For `alive`, the member itself. */
   readonly from: string
-  /** The claimed `ip:port`. Only for `alive`. */
+  /** The announced `ip:port`. Only for `alive`. */
   readonly address: string | undefined
   readonly meta: Uint8Array | undefined
 }
@@ -19,7 +19,7 @@ export interface Claim {
 const none: readonly Claim[] = []
 const noMeta = new Uint8Array(0)
 
-/** Returns the claims in an input to the member `self`, in order. */
+/** Returns the alive, suspect and dead messages in an input to the member `self`, in order. */
 export function claimsOf(input: Input, self: string): readonly Claim[] {
   switch (input.kind) {
     case 'packet': {
@@ -81,7 +81,7 @@ const routine: ReadonlySet<string> = new Set([
   'push-pull',
   'rejoin',
 ])
-/** Effects that change nothing by themselves. */
+/** Effect kinds that do not indicate a state change. */
 export const isQuiet: ReadonlySet<string> = new Set([
   'send-packet',
   'open-stream',
@@ -92,7 +92,7 @@ export const isQuiet: ReadonlySet<string> = new Set([
   'clusters-merged',
   'declared-dead',
 ])
-/** The {@link Interest} bits of received messages that are not claims. */
+/** The {@link Interest} bits of received messages other than alive, suspect and dead. */
 export const heard: Readonly<Record<string, number>> = {
   ack: Interest.answers,
   nack: Interest.answers,

@@ -67,9 +67,9 @@ export const gracefulLeave = promise(
         if (what !== 'leave') return
         const { tuning } = beliefs.setting
         const n = beliefs.nodes.length
-        // A member that gossip missed learns of the leave from the next push/pull, or when it probes the departed member.
+        // A member that gossip missed receives the leave message in the next push/pull, or when it probes the departed member.
         const untilMs = now + Math.max(disseminationBoundMs(tuning, n), probingBoundMs(tuning, n))
-        // In memberlist, a member that gossip missed may never learn of the leave.
+        // In memberlist, a member that gossip missed may never receive the leave message.
         if (!beliefs.policyOf(node).directGoodbye) return
         if (!forecast.isFair(now - longestSuspicionMs(tuning, n), untilMs)) return
         const { name } = node
@@ -135,7 +135,7 @@ export const restartRecovery = promise(
   },
   (beliefs, check, forecast) => {
     const { tuning } = beliefs.setting
-    // Allow time for an echo of the accusation, followed by a push/pull from each member.
+    // Allow time for a peer to resend the dead message, followed by a push/pull from each member.
     const boundMs = (n: number): number => tuning.gossip.toTheDeadMs / 3 + disseminationBoundMs(tuning, n)
     return afterRestart(beliefs, check, forecast, false, boundMs)
   },

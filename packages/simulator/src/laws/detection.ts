@@ -80,7 +80,7 @@ export const noFalseDeath = promise(
   }),
 )
 
-/** `convergence` checks that the members accused by the deaf member end up alive. */
+/** Checks a member that can send but not receive. `convergence` checks that the members it wrongly suspects end up alive. */
 export const deafMember = promise(
   {
     name: 'deaf-member',

@@ -123,7 +123,7 @@ export const requestSettlement = law(
         for (const effect of effects) {
           if (effect.kind !== 'settle') continue
           const isOpen = open?.delete(effect.request) ?? false
-          // A request from before the observation began may settle now.
+          // An unknown request is not a violation if it may have been submitted before the checker was attached.
           if (isOpen || beliefs.view.isWhole)
             check(isOpen, node, () => `request ${effect.request} settled, but was not pending`)
         }

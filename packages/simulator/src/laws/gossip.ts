@@ -72,7 +72,7 @@ export const packetBudget = law(
   }),
 )
 
-/** Checks what is observable: an accepted claim is either queued for gossip or was sent by the same input. */
+/** Checks that each accepted membership message is either queued for gossip or sent while the same input is handled. */
 export const newsQueued = law(
   {
     name: 'news-queued',

@@ -138,7 +138,7 @@ export class Probes {
     return { ...idleStep, expired: round, conclusive }
   }
 
-  /** Finds the probes among the sent pings: those that no request in this input accounts for. */
+  /** Identifies which sent pings are probes, by excluding those requested by the application or by an indirect ping. */
   #watch(
     input: Input,
     due: Deadline | undefined,
@@ -203,7 +203,7 @@ export class Probes {
   }
 }
 
-/** Whether a ping carries its target's leave message. Such a ping verifies the departure when another member claims the name. */
+/** Whether a ping carries its target's leave message. Such a ping verifies the departure when another member announces the same name. */
 function verifiesDeparture([ping, farewell]: readonly Part[]): boolean {
   const target = ping?.message.type === 'ping' ? ping.message.node : undefined
   return farewell?.message.type === 'dead' && farewell.message.node === target && farewell.message.from === target

@@ -87,7 +87,7 @@ export const probeFairness = law(
           mine.last.clear()
         }
         for (const { target } of probe.began) {
-          // A member whose address is contested may be probed out of turn, and such probes are not counted.
+          // A member with an address conflict may be probed ahead of schedule, and such probes are not counted.
           if (!view.reference.contested.has(target)) mine.count++
           mine.last.set(target, mine.count)
           const n = view.records.size
@@ -152,7 +152,7 @@ export const probeVerdict = law(
         if (!expired) return
         const { deadlineMs, seqNo } = expired
         check(now >= deadlineMs, node, () => `it suspects ${name} at ${now}, but the probe lasts until ${deadlineMs}`)
-        // memberlist does not read pending packets before a verdict. hearsay differs on purpose.
+        // memberlist does not read pending packets before suspecting a member. hearsay differs on purpose.
         if (beliefs.policyOf(node).lagAwareness)
           check(!unread.get(node)?.has(seqNo), node, () => `it suspects ${name}, whose ack is unread`)
       },

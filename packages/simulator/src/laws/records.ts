@@ -29,7 +29,7 @@ export const precedence = law(
   }),
 )
 
-/** Uses the highest incarnation that the checker has seen in claims, not the value that the machine reports. */
+/** Checks that stale alive messages resurrect no member, using the highest incarnation that the checker itself has seen. */
 export const evidenceOrder = law(
   {
     name: 'evidence-order',
@@ -46,7 +46,7 @@ export const evidenceOrder = law(
   }),
 )
 
-/** The highest allowed incarnation. The next value is the 32-bit maximum, which no claim could supersede. */
+/** The highest allowed incarnation. The next value is the 32-bit maximum, which no message could supersede. */
 const HIGHEST = 2 ** 32 - 2
 
 export const incarnationOrder = law(
@@ -66,7 +66,7 @@ export const incarnationOrder = law(
   }),
 )
 
-/** `convergence` checks that the latest metadata eventually wins. */
+/** Checks that metadata never reverts to an older version. `convergence` checks that the latest version eventually wins. */
 export const metadataOrder = law(
   {
     name: 'metadata-order',
@@ -75,7 +75,7 @@ export const metadataOrder = law(
   (beliefs, check) => {
     /** The metadata that each member has published, oldest first, by name. */
     const published = new Map<string, string[]>()
-    /** Names whose member restarted or was the subject of a forged claim. Their metadata versions have no defined order. */
+    /** Names whose member restarted or was the subject of a forged message. Their metadata versions have no defined order. */
     const unordered = new Set<string>()
     const seen = new WeakMap<Machine, Map<string, number>>()
     const publish = ({ name, meta }: Member): void => {
@@ -161,7 +161,7 @@ export const selfStatus = law(
   },
 )
 
-/** Catches record changes that no event reveals. */
+/** Detects records that change without a corresponding message or event. */
 export const silentRecords = law(
   {
     name: 'silent-records',
@@ -216,7 +216,7 @@ export const nameConflict = law(
     event(node, { type, member: { name } }) {
       if (type !== 'conflict') return
       const { before, after, claims = [] } = beliefs.touched.find((each) => each.name === name) ?? {}
-      // Skip inputs whose other claims may have changed the record, including the owner's reply to the conflict check.
+      // Skip inputs whose other messages may have changed the record, including the owner's reply to the conflict check.
       if (!before || claims.length !== 1 || claims[0]!.address === before.address) return
       const isUnchanged = after !== undefined && sameRecord(before, after)
       check(isUnchanged, node, () => `${name} changed in a conflict: ${shown(before)} to ${shown(after)}`)

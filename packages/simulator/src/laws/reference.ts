@@ -1,6 +1,6 @@
 /**
- * A minimal second implementation of the protocol: the records that a member must hold after the claims that it has received. It has no
- * optimizations, encoding or I/O, and shares no code with the machine.
+ * A minimal reference implementation of the protocol, which computes the records that a member must hold after the messages that it has
+ * received. It has no optimizations, encoding or I/O, and shares no code with the machine.
  */
 import type { MemberStatus, Policy, Tuning } from '@hearsay/membership'
 import type { Claim } from './claims.ts'
@@ -14,7 +14,7 @@ export interface ReferenceEpisode {
   readonly minMs: number
   readonly maxMs: number
   readonly confirmers: Set<string>
-  /** Whether the suspicion may also end at its minimum timeout, because another member claims the address. */
+  /** Whether the suspicion may also end at its minimum timeout, because another member announced the same address. */
   isOpen: boolean
   deadlineMs: number
 }
@@ -23,7 +23,7 @@ export interface ReferenceRecord {
   readonly name: string
   status: MemberStatus
   incarnation: number
-  /** Highest incarnation of any accepted claim. */
+  /** Highest incarnation of any accepted message. */
   evidence: number
   address: string
   sinceMs: number
@@ -51,7 +51,7 @@ interface Tombstone {
 /** A reference model of one member's records of its peers. It excludes the member's own record. */
 export class Reference {
   readonly records = new Map<string, ReferenceRecord>()
-  /** Names whose address was claimed by another member, until they are reaped. They may be probed out of turn. */
+  /** Members with an address conflict, until they are reaped. They may be probed ahead of schedule. */
   readonly contested = new Set<string>()
   /** Tombstones of reaped members, by name. */
   readonly #forgotten = new Map<string, Tombstone>()
@@ -144,7 +144,7 @@ export class Reference {
   #newcomer(name: string, incarnation: number, address: string, now: number): void {
     if (incarnation === 0) return
     const stone = this.#forgotten.get(name)
-    // Ignore a stale claim about a reaped member.
+    // Ignore a stale message about a reaped member.
     if (stone && stone.untilMs > now && stone.address === address && incarnation <= stone.evidence) return
     this.#forgotten.delete(name)
     this.#contestAddress(address)
@@ -152,13 +152,13 @@ export class Reference {
     this.records.set(name, { name, status: 'alive', incarnation, evidence, address, sinceMs: now, episode: undefined })
   }
 
-  /** Marks the members recorded at an address as contested, because another member has appeared there. */
+  /** Records an address conflict for the members at an address, because another member has appeared there. */
   #contestAddress(address: string): void {
     if (!this.#options.policy.provenTakeover) return
     for (const each of this.records.values()) if (each.address === address) this.#contest(each)
   }
 
-  /** Marks a member as contested: it may be probed out of turn, and its suspicion may end early. */
+  /** Records an address conflict for a member. It may then be probed ahead of schedule, and its suspicion may end early. */
   #contest({ name, episode }: ReferenceRecord): void {
     this.contested.add(name)
     if (episode) episode.isOpen = true
@@ -178,7 +178,7 @@ export class Reference {
     return status === 'left' || (status === 'dead' && deadNodeReclaimMs > 0 && now - sinceMs > deadNodeReclaimMs)
   }
 
-  /** Applies a suspect or dead claim to a record. */
+  /** Applies a suspect or dead message to a record. */
   #accuse(record: ReferenceRecord, claim: Omit<Claim, 'address' | 'meta'>, now: number): void {
     const { type, node, from, incarnation } = claim
     record.status = type === 'suspect' ? 'suspect' : from === node ? 'left' : 'dead'

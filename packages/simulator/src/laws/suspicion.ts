@@ -94,7 +94,7 @@ export const confirmations = law(
       },
       sent(node, { parts }) {
         const { reference, self } = beliefs.view
-        // A ping to the suspect carries the accusation, which does not count as gossip.
+        // A ping to the suspect carries the suspect message, which does not count as gossip.
         const isPing = parts[0]?.message.type === 'ping' && parts.length === 2
         for (const { message } of parts) {
           if (message.type !== 'suspect' || (isPing && message.from === self)) continue
@@ -124,16 +124,16 @@ export const confirmations = law(
 const MARGIN_MS = 10_000
 
 /**
- * Upper bound for a suspect to learn of a suspicion and refute it. Gossip may miss the suspect: with nine members and memberlist's local
- * preset, which sends everything twice, it does so in one case of eight. With hearings, the suspect is pinged before the minimum timeout.
- * Otherwise the accuser's next probe carries the accusation.
+ * Upper bound for a suspect to receive the suspect message and refute it. Gossip may miss the suspect: with nine members and memberlist's
+ * local preset, which sends everything twice, it does so in one case of eight. With the `hearings` policy, the suspect is pinged before
+ * the minimum timeout. Otherwise the accuser's next probe carries the suspect message.
  */
 function latestMs(tuning: Tuning, n: number, withHearings: boolean): number {
   const shortestMs = shortestSuspicionMs(tuning, n)
   return withHearings ? shortestMs : Math.max(shortestMs, probingBoundMs(tuning, n))
 }
 
-/** Whether a fault can legitimately make a suspicion end in death: packet loss, a change of address, or a forged dead claim. */
+/** Whether a fault can legitimately make a suspicion end in death: packet loss, a change of address, or a forged dead message. */
 const isUnfit = (fault: Fault): boolean =>
   fault.kind === 'loss' ||
   (fault.kind === 'crash' && fault.address === 'new') ||
@@ -172,10 +172,10 @@ export const refutation = promise(
   },
 )
 
-/** Accusations with this incarnation or a higher one are ignored. */
+/** Suspect and dead messages with this incarnation or a higher one are ignored. */
 const CEILING = 2 ** 32 - 2 ** 16
 
-/** Every liveness property of live members depends on this invariant. */
+/** Checks that a member refutes suspect and dead messages about itself. The liveness properties depend on this invariant. */
 export const selfDefence = law(
   {
     name: 'self-defence',

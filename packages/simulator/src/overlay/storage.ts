@@ -4,7 +4,7 @@ import { Circle, hashEndpoint, sameVersions } from '@hearsay/membership/internal
 import { canonicalIp, formatAddress, type NodeState, type Versions } from '@hearsay/wire'
 import { type Port, Ports } from '../network.ts'
 
-/** One name with one address, metadata and versions. Immutable. */
+/** An immutable, interned member descriptor: name, address, metadata and protocol versions. */
 export interface Card {
   readonly id: number
   readonly name: string
@@ -15,19 +15,19 @@ export interface Card {
   readonly place: Port
   readonly meta: Uint8Array
   readonly versions: Versions | null
-  /** The card's last push/pull entry, cached because most entries repeat. */
+  /** The descriptor's last push/pull entry, cached because most entries repeat. */
   lastState: NodeState | undefined
 }
 
-/** All names and cards of a world. */
+/** The interned member names and descriptors (`Card`) of a simulation. */
 export class Cards {
   /** The member names, by name index. */
   readonly names: string[] = []
-  /** The cards, by ID. */
+  /** The member descriptors, by ID. */
   readonly cards: Card[] = []
   readonly circles = new Circles()
   readonly #nameIndex = new Map<string, number>()
-  /** Cards of each name, the last used one first. */
+  /** The descriptors for each name, most recently used first. */
   readonly #ofName: Card[][] = []
   readonly #ports: Ports
   #latestVersions: Versions | null = null
@@ -57,13 +57,13 @@ export class Cards {
     return this.#ports.find(endpoint)
   }
 
-  /** Returns a card's endpoint, and primes the port cache because most callers send to it next. */
+  /** Returns a descriptor's endpoint, and primes the port cache because most callers send to it next. */
   endpoint({ place }: Card): string {
     this.#ports.expect(place)
     return place.endpoint
   }
 
-  /** The card with this content. Copies the bytes. */
+  /** Returns the interned descriptor with these fields. Copies the bytes. */
   card(nameIndex: number, address: Uint8Array, port: number, meta: Uint8Array, versions: Versions | null): Card {
     const cards = this.#ofName[nameIndex]!
     for (let at = 0; at < cards.length; at++) {
@@ -102,7 +102,7 @@ export class Cards {
   }
 }
 
-/** Whether a card has this address and port. An IPv4-mapped IPv6 address equals the IPv4 address. */
+/** Whether a member descriptor has this address and port. An IPv4-mapped IPv6 address equals the IPv4 address. */
 export const isAt = (card: Card, address: Uint8Array, port: number): boolean =>
   card.port === port && (sameBytes(card.address, address) || sameBytes(canonicalIp(card.address), canonicalIp(address)))
 
@@ -128,13 +128,13 @@ export const State = { hole: 0, alive: 1, suspect: 2, dead: 3, left: 4 } as cons
 const STATE_BITS = 3
 const STATE_MASK = 7
 
-/** A chunk that several tables share must not be changed. */
+/** A copy-on-write block of member records. It must not be modified while several tables share it. */
 export class Chunk {
   readonly #bytes: ArrayBuffer
   readonly #since: Float64Array
-  /** Three words per record: card ID and state, incarnation, and highest accepted incarnation. */
+  /** Three words per record: descriptor ID and state, incarnation, and highest accepted incarnation. */
   readonly #words: Uint32Array
-  /** Number of suspect records. Merging cannot skip them, because a repeated suspicion counts as an accusation. */
+  /** Number of suspect records. Merging cannot skip them, because a repeated suspicion may count as a confirmation. */
   suspectCount = 0
 
   constructor(from?: Chunk) {

@@ -248,7 +248,7 @@ export class OverlayTable implements PeerTable {
     if (this.#card(index) !== card) this.#own(index).setCard(index & CHUNK_MASK, card.id)
   }
 
-  /** The chunk of a record, copied first if it is shared. */
+  /** Returns a writable chunk for a record, copying it first if it is shared (copy-on-write). */
   #own(index: number): Chunk {
     const number = index >> CHUNK_SHIFT
     if (this.#owned[number] === 1) return this.#chunks[number]!
@@ -287,8 +287,8 @@ export class OverlayStates implements NodeStates {
   }
 
   /**
-   * Returns the entries that could change a table with the given chunks. Identical records are skipped, except suspect ones, which count
-   * as another accusation.
+   * Returns the entries that could change a table with the given chunks. Identical records are skipped, except suspect ones, which may
+   * confirm a suspicion.
    */
   newsFor(chunks: readonly Chunk[]): NodeState[] {
     const news: NodeState[] = []

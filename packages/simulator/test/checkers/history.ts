@@ -1,4 +1,4 @@
-/** Hand-written histories: fake members whose state and effects the test controls. */
+/** Scripted input histories for testing checkers, with fake members whose state and effects the test controls. */
 import { lan, type Member, type MemberEvent, type QueueDepth } from '@hearsay/membership'
 import type { Deadline, Effect, Input, Machine } from '@hearsay/membership/internal'
 import { type NodeState, type PacketMessage, Part, type StreamMessage } from '@hearsay/wire'

@@ -69,7 +69,7 @@ describe('queue-endings', () => {
 })
 
 describe('transmissions', () => {
-  // Five records, a small cluster: each message is sent 7 times at most.
+  // In a cluster of five members, each message is sent at most 7 times.
   const sent = (times: number) => {
     const history = new History(transmissions)
     const part = new Part(alive('b', 2))

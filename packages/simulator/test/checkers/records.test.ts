@@ -54,7 +54,7 @@ describe('evidence-order', () => {
   const revived = (incarnation: number) => {
     const history = new History(evidenceOrder)
     history.step({ input: packet(dead('b', 1)), at: 5, leaves: set('b', { status: 'dead' }) })
-    // This claim does not change the record, but its incarnation is remembered.
+    // This dead message does not change the record, but its incarnation is remembered.
     history.step({ input: packet(dead('b', 7)), at: 6 })
     history.step({ input: packet(alive('b', incarnation)), at: 7, leaves: set('b', { status: 'alive', incarnation }) })
     return history.end()

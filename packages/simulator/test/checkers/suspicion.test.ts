@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { confirmations, suspicionDeadline, suspicionEpisode } from '../../src/laws/suspicion.ts'
 import { alive, deadline, event, type FakeMachine, History, member, packet, send, set, suspect } from './history.ts'
 
-// Among five members a suspicion lasts from 4 s to 24 s, and two confirmations make it shortest.
+// Among five members a suspicion lasts from 4 s to 24 s, and two confirmations reduce it to the minimum.
 const suspected = set('b', { status: 'suspect', statusSinceMs: 1000 })
 const with_ =
   (...changes: ((machine: FakeMachine) => void)[]) =>
