@@ -7,7 +7,7 @@ import { aliveOf, Bench, Cluster, endpoint, ip, packets, quiet, reasons, stateOf
 
 const peer = endpoint(99)
 
-describe('a reminder of an accusation', () => {
+describe('a suspect or dead message resent to the member that it is about', () => {
   it('lets a member that restarted with a lower incarnation rejoin after one push/pull', () => {
     const cluster = new Cluster(2, { tuning: { ...quiet, gossip: { ...quiet.gossip, intervalMs: 0 } } })
     cluster.join()
@@ -44,7 +44,7 @@ describe('a reminder of an accusation', () => {
     expect(packet?.parts[0]?.message).toEqual({ type: 'suspect', incarnation: 8, node: 'n2', from: 'me' })
   })
 
-  it('goes only to the accused member and is not gossiped', () => {
+  it('is sent only to that member and is not gossiped', () => {
     const bench = new Bench()
     bench.known(2, 'dead', 5)
     const before = bench.machine.queueDepths().control
@@ -80,7 +80,7 @@ describe('a reminder of an accusation', () => {
     expect([to(2), to(3), to(2), to(3)]).toEqual([[endpoint(2)], [endpoint(3)], [], []])
   })
 
-  it('has its rate limit entry dropped as soon as the limit expires', () => {
+  it('frees its rate limiter entry as soon as the entry expires', () => {
     const asked: string[] = []
     const context = {
       policy: { echoAccusations: true },
@@ -98,7 +98,7 @@ describe('a reminder of an accusation', () => {
   })
 })
 
-it('a conflicting name claim is forwarded to the current holder, unless that is a Go member', () => {
+it('an alive message with a conflicting name is forwarded to the existing member, unless that is a Go member', () => {
   for (const [incarnation, told] of [
     [220_000_000, [endpoint(2)]],
     [7, []],

@@ -38,8 +38,8 @@ const pinged = (effects: readonly Effect[]): Ping[] =>
     .flatMap(({ messages }) => messages)
     .filter((message): message is Ping => message.type === 'ping')
 
-describe('the name of a member that left, announced from another address', () => {
-  it('does not move while the old address is checked with a ping and the leave message', () => {
+describe('a member that left and is announced from a new address', () => {
+  it('keeps its old address while that is checked with a ping and the leave message', () => {
     const bench = left()
     const before = bench.machine.member('n2')
     const effects = bench.hear(peer, moving(1))
@@ -60,7 +60,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.machine.nextDeadline()?.reason).not.toBe('address-change')
   })
 
-  it('does not move when a leave message arrives from the new address during the check', () => {
+  it('keeps its old address when a leave message arrives from the new address during the check', () => {
     const bench = left()
     bench.hear(peer, moving(20))
     bench.runTo(100)
@@ -71,7 +71,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.status('n2')).toBe('left')
   })
 
-  it('is gossiped while the old address is checked, and no longer once it responds', () => {
+  it('is gossiped while the old address is checked, and no longer once that address responds', () => {
     const claim = expect.objectContaining({ type: 'alive', node: 'n2', address: ip(3), incarnation: 1 })
     const bench = left()
     const [{ seqNo }] = pinged(bench.hear(peer, moving(1))) as [Ping]
@@ -85,7 +85,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(other.piggyback()).toContainEqual(expect.objectContaining({ type: 'alive', node: 'n2', incarnation: 10 }))
   })
 
-  it('is gossiped among Go members only once it has moved', () => {
+  it('is gossiped among Go members only after its address has changed', () => {
     const claim = expect.objectContaining({ type: 'alive', node: 'n2', address: ip(3) })
     // Only hearsay members have incarnations this high.
     const fromClock = 200_000_000
@@ -109,7 +109,7 @@ describe('the name of a member that left, announced from another address', () =>
     }
   })
 
-  it('does not move and is reported as a conflict when the old address responds', () => {
+  it('keeps its old address and is reported as a name conflict when the old address responds', () => {
     const bench = left()
     const before = bench.machine.member('n2')
     const [{ seqNo }] = pinged(bench.hear(peer, moving(1))) as [Ping]
@@ -122,7 +122,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.machine.member('n2')).toEqual(before)
   })
 
-  it('does not move when the member rejoins at the old address during the check', () => {
+  it('keeps its old address when it rejoins there during the check', () => {
     const bench = left()
     bench.hear(peer, moving(1))
     bench.hear(peer, aliveOf(2, 10))
@@ -130,7 +130,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.machine.member('n2')).toMatchObject({ address: endpoint(2), incarnation: 10, status: 'alive' })
   })
 
-  it('is assigned to a new member when the old record is reaped during the check', () => {
+  it('is added as a new member when the old record is reaped during the check', () => {
     const bench = left()
     bench.runTo(tuning.gossip.toTheDeadMs)
     bench.hear(peer, moving(1))
@@ -139,7 +139,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.machine.member('n2')?.address).toBe(endpoint(3))
   })
 
-  it('is copied while pending, so that the caller may reuse its buffers', () => {
+  it('has its alive message copied during the check, so that the caller may reuse its buffers', () => {
     const bench = left()
     const address = ip(3)
     const meta = Uint8Array.of(1, 2, 3)
@@ -150,7 +150,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(bench.machine.member('n2')).toMatchObject({ address: endpoint(3), meta: Uint8Array.of(1, 2, 3) })
   })
 
-  it('moves immediately when messages are authenticated or provenTakeover is off', () => {
+  it('changes address immediately when messages are authenticated or provenTakeover is off', () => {
     for (const options of [{ isAuthenticated: () => true }, { policy: { provenTakeover: false } }]) {
       const effects = left(options).hear(peer, moving(1))
       expect(types(effects)).toEqual(['join n2'])
@@ -170,7 +170,7 @@ describe('the name of a member that left, announced from another address', () =>
     ])
   })
 
-  it('has one pending check at a time, and the number of pending names is limited', () => {
+  it('has one address check in flight at a time, and the total number of checks is limited', () => {
     const bench = new Bench({ tuning })
     for (let host = 2; host < MAX_ADDRESS_CHANGES + 4; host++) bench.known(host, 'left', 9)
     bench.take()
@@ -183,7 +183,7 @@ describe('the name of a member that left, announced from another address', () =>
     expect(pinged(bench.hear(peer, claims.at(-1)!))).toHaveLength(1)
   })
 
-  it('moves using the latest message from the first new address', () => {
+  it('changes to the first new address announced, using the latest alive message from there', () => {
     const bench = left()
     const at = { address: ip(3) }
     bench.hear(peer, aliveOf(2, 1, { ...at, meta: Uint8Array.of(1) }))
@@ -217,14 +217,14 @@ describe('a member that takes over a name with a lower incarnation', () => {
     expect(sent(bench.hear(peer, moving(1)))).toEqual([{ to: endpoint(3), messages: [farewell] }])
   })
 
-  it('receives an accusation from the local member when the previous holder had failed', () => {
+  it('receives a dead message from the local member when the previous owner of the name had failed', () => {
     const bench = new Bench({ tuning: { ...tuning, deadNodeReclaimMs: 100 } })
     bench.known(2, 'dead', 9)
     bench.now = 101
     expect(sent(bench.hear(peer, moving(9)))).toEqual([{ to: endpoint(3), messages: [{ ...farewell, from: 'me' }] }])
   })
 
-  it('receives no accusation when its incarnation is higher or provenTakeover is off', () => {
+  it('receives no message to refute when its incarnation is higher or provenTakeover is off', () => {
     expect(sent(left({ isAuthenticated: () => true }).hear(peer, moving(10)))).toEqual([])
     expect(sent(left({ policy: { provenTakeover: false } }).hear(peer, moving(1)))).toEqual([])
   })
@@ -237,7 +237,7 @@ describe('a member that takes over a name with a lower incarnation', () => {
   })
 })
 
-describe('a live member whose address is claimed by another', () => {
+describe('a live member whose name or address is announced by another member', () => {
   /** Returns a test state machine that knows n2 to n6 and has no probe in flight. */
   function six(options: BenchOptions = {}): Bench {
     const bench = new Bench({ tuning: { ...probing, rejoin: tuning.rejoin }, ...options })
@@ -270,7 +270,7 @@ describe('a live member whose address is claimed by another', () => {
     expect(pinged(effects).map(({ node }) => node)).toEqual(['n2'])
   })
 
-  it('is not probed early when the claim is stale, it is no longer live, or provenTakeover is off', () => {
+  it('is not probed early when the announcement is stale, it is no longer live, or provenTakeover is off', () => {
     expect(sent(contest(six(), 5))).toEqual([])
     expect(sent(contest(six({ policy: { provenTakeover: false } })))).toEqual([])
     const bench = six()
@@ -357,7 +357,7 @@ describe('a live member whose address is claimed by another', () => {
     expect(pings).toBe(MAX_URGENT_PROBES)
   })
 
-  it('does not further delay a deferred regular probe with its early probe', () => {
+  it('is probed early without cancelling a deferred regular probe', () => {
     const bench = six()
     // A refutation raises the health score, so that each probe lasts two intervals.
     bench.hear(peer, { type: 'suspect', incarnation: 1, node: 'me', from: 'x' })
@@ -375,7 +375,7 @@ describe('a live member whose address is claimed by another', () => {
     expect(answer(urgent)).toHaveLength(1)
   })
 
-  it('does not keep other members from being probed, however often it is claimed', () => {
+  it('does not starve probes of other members, however often the conflict is repeated', () => {
     for (const silent of [undefined, 'n2']) {
       const bench = six()
       let incarnation = 6

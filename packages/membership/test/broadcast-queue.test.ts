@@ -142,7 +142,7 @@ describe('filling a packet', () => {
     expect(sent.some((part) => part.message.type === 'user')).toBe(true)
   })
 
-  it('does not give other classes more space than control items used of their share', () => {
+  it('limits non-control classes to their configured share of each packet while control items are queued', () => {
     const queue = new BroadcastQueue()
     for (let node = 0; node < 400; node++)
       queue.control(node, new Part({ type: 'dead', incarnation: 1, node: `n${node}`, from: 'x' }))
@@ -175,7 +175,7 @@ describe('filling a packet', () => {
 })
 
 describe('a newer broadcast', () => {
-  it('replaces older ones with its key whose names it includes', () => {
+  it('replaces older broadcasts that have the same key and a subset of its entry names', () => {
     const queue = new BroadcastQueue()
     const waiting = new Set<number>()
     const after = (
@@ -226,7 +226,7 @@ describe('a newer broadcast', () => {
     expect(queue.isEmpty).toBe(true)
   })
 
-  it('is first in packets as long as it is the latest about the local member', () => {
+  it('about the local member is sent first in each packet until it is replaced', () => {
     const queue = new BroadcastQueue()
     const dead = (node: string): Part => new Part({ type: 'dead', incarnation: 1, node, from: 'x' })
     const first = (): unknown => {

@@ -46,8 +46,8 @@ function exchange(bench: Bench, answer: readonly NodeState[]): void {
   bench.take()
 }
 
-describe('a push/pull that found members', () => {
-  it('is followed by more at increasing intervals, until two find no members', () => {
+describe('a push/pull that discovers new members', () => {
+  it('triggers further push/pulls at increasing intervals, until two discover no new members', () => {
     const bench = settled()
     exchange(
       bench,

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { capacityFor, grown } from '../src/protocol/member-index.ts'
 
-describe('a growing column', () => {
+describe('a growing member table column', () => {
   it('is copied only a few times in total, and leaves about an eighth of its capacity unused', () => {
     let [capacity, copied] = [0, 0]
     for (let count = 1; count <= 100_000; count++) {

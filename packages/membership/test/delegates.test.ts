@@ -195,7 +195,7 @@ describe('the merge hook', () => {
 })
 
 describe('the conflict hook', () => {
-  it('receives the member that holds the name and the address that claims it', async () => {
+  it('receives the existing member and the other address that announced its name', async () => {
     const conflicts: [string, string, string][] = []
     const { world, network, a, b } = await pair({
       conflict: (existing, claimedBy) => void conflicts.push([existing.name, existing.address, claimedBy]),

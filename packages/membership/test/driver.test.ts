@@ -215,7 +215,7 @@ describe('failure detection through the driver', () => {
     expect(machine.healthScore).toBe(0)
   })
 
-  it('suspects a member that did not answer', () => {
+  it('suspects a member that did not acknowledge the ping', () => {
     const { host, machine, suspected, runTo } = prober()
     runTo('probe-deadline')
     host.nowMs = machine.nextDeadline()!.at

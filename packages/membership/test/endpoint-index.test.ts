@@ -55,7 +55,7 @@ describe('EndpointIndex', () => {
     )
   })
 
-  it('keeps thousands of endpoints apart', () => {
+  it('distinguishes thousands of endpoints', () => {
     const index = new EndpointIndex((record) => Math.imul(record, 0x9e3779b1) >>> 0)
     for (let record = 0; record < 5000; record++) index.add(record)
     for (let record = 0; record < 5000; record += 2) index.remove(record)

@@ -68,7 +68,7 @@ describe('with the faithful policy, a member', () => {
     expect(types(bench.hear(peer, aliveOf(2, 1)))).toEqual(['join n2'])
   })
 
-  it('moves the name of a left member immediately at any incarnation, and sends the new holder no accusation', () => {
+  it('accepts a new address for a left member immediately at any incarnation, and sends it nothing to refute', () => {
     const bench = go()
     bench.known(2, 'left', 9)
     const effects = bench.hear(peer, aliveOf(2, 1, { address: ip(3) }))
@@ -77,7 +77,7 @@ describe('with the faithful policy, a member', () => {
     expect(bench.machine.member('n2')).toMatchObject({ incarnation: 1, address: endpoint(3) })
   })
 
-  it('does not move the name of a live member, and starts no probe for the claim', () => {
+  it('rejects a new address for a live member, and starts no early probe', () => {
     const bench = prober()
     bench.hear(peer, aliveOf(2, 1))
     const effects = bench.hear(peer, aliveOf(2, 9, { address: ip(3) }))
@@ -92,7 +92,7 @@ describe('with the faithful policy, a member', () => {
     expect(bench.machine.member('n2')).toMatchObject({ status: 'suspect', incarnation: 2 ** 32 - 1 })
   })
 
-  it('counts a repeated suspicion of one member as a broadcast, not as a confirmation', () => {
+  it('ignores a duplicate suspect message from the same sender, and does not rebroadcast it', () => {
     const bench = go()
     bench.known(2, 'alive', 1)
     bench.known(3, 'alive', 1)

@@ -30,7 +30,7 @@ describe('a flood of forged messages', () => {
 
   // A member's own messages go first in each packet, so that a full queue does not delay a refutation.
 
-  it('that accuses all members while the table is full gets no healthy member declared dead', async () => {
+  it('that marks all members as suspect while the table is full gets no healthy member declared dead', async () => {
     const { world, members, lost, stranger } = await besieged()
     const [a] = members
     await flood(world, stranger, a.address, FORGED_NAMES, (index) => alive(index))

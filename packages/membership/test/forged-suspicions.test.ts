@@ -52,7 +52,7 @@ describe('a flood of forged messages', () => {
     expect(views(members)).toEqual(allAlive(members))
   })
 
-  it('with the highest incarnations is ignored and counted, while lower accusations are still refuted', async () => {
+  it('with the highest incarnations is ignored and counted, while those with lower incarnations are still refuted', async () => {
     const { world, members, lost, stranger } = await besieged()
     const highest = 2 ** 32 - 1
     const each = runs(1000)
@@ -80,7 +80,7 @@ describe('a flood of forged messages', () => {
     expect(await world.finish(members[0].updateMeta(Uint8Array.of(1)))).toBe('transmitted')
   })
 
-  it('that accuses all invented members ends with all of them reaped', async () => {
+  it('that marks all invented members as suspect ends with all of them reaped', async () => {
     const { world, members, lost, stranger } = await besieged()
     const [a] = members
     const empty = heapBytes()

@@ -67,7 +67,7 @@ describe('messages about another member', () => {
     }
   }
 
-  it('raise the incarnation when they are accepted, but not when they only confirm', () => {
+  it('raise the incarnation when they are accepted, but not when they repeat the current status', () => {
     for (const [status, claim, incarnation] of [
       ['alive', 'alive', 6],
       ['alive', 'suspect', 6],
@@ -82,7 +82,7 @@ describe('messages about another member', () => {
     }
   })
 
-  it('do not add an unknown member when they are accusations', () => {
+  it('do not add an unknown member when they are suspect, dead or leave messages', () => {
     for (const claim of ['suspect', 'dead', 'left'] as const) {
       const bench = new Bench()
       say(bench, claim, 5)
@@ -102,7 +102,7 @@ describe('messages about another member', () => {
     expect(bench.status('n2')).toBe('alive')
   })
 
-  it('leave it alive exactly when the highest alive is above the highest accusation, in any order', () => {
+  it('keep it alive if and only if an alive message has a higher incarnation than all other message types, in any order', () => {
     const claim = fc.record({
       claim: fc.constantFrom<Claim>('alive', 'suspect', 'dead', 'left'),
       incarnation: fc.integer({ min: 1, max: 5 }),

@@ -37,7 +37,7 @@ describe('after every input', () => {
     })
   })
 
-  it('the highest known incarnation of a record has not decreased, except when its name moved', () => {
+  it('the highest known incarnation of a record has not decreased, except when its address changed', () => {
     always((moment) => {
       const stayed = pairs(moment).filter((pair) => !moved(pair))
       for (const [{ name }] of stayed)
@@ -105,7 +105,7 @@ describe('after every input', () => {
     }, 10)
   })
 
-  it('a name has moved only if its member was dead or left', () => {
+  it('a member has changed address only if it was dead or left', () => {
     always((moment) => {
       const all = pairs(moment).filter(moved)
       for (const [was, is] of all) {
@@ -269,7 +269,7 @@ describe('after every input', () => {
     )
   })
 
-  it('the health score is from 0 to 7, and a refutation costs exactly 1', () => {
+  it('the health score is from 0 to 7, and a refutation raises it by exactly 1', () => {
     always(({ bench, before, after, input }) => {
       expect(after.score).toBeGreaterThanOrEqual(0)
       expect(after.score).toBeLessThanOrEqual(7)

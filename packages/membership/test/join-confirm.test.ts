@@ -83,7 +83,7 @@ describe('a join', () => {
     expect(outcome).toMatchObject([{ seeds: addresses.map((address) => ({ address, ok: false })) }])
   })
 
-  it('without addresses, or only with that of the local member, settles at once', () => {
+  it('without addresses, or with only the local address, completes immediately', () => {
     const bench = new Bench()
     expect(settled(bench.give({ kind: 'join', request: 1, addresses: [] }))).toEqual([{ type: 'join', seeds: [] }])
     expect(settled(bench.give({ kind: 'join', request: 2, addresses: [endpoint(1)] }))).toMatchObject([
@@ -91,7 +91,7 @@ describe('a join', () => {
     ])
   })
 
-  it('is not confirmed by a member whose application refuses this one', () => {
+  it('is not confirmed by a peer whose application vetoes this member', () => {
     const cluster = new Cluster(2, { tuning: quiet, hooks: { alive: ({ name }) => name !== 'm1' } })
     cluster.join()
     cluster.runTo(1000)

@@ -219,7 +219,7 @@ describe('a member that has left', () => {
     }
   })
 
-  it('is the only one that may rejoin: a running member gets NOT_LEFT', async () => {
+  it('is required for rejoin, which rejects with NOT_LEFT on a running member', async () => {
     const { world, a } = await trio()
     expect(await world.finish(a.rejoin().catch(code))).toBe('NOT_LEFT')
     expect(a.self.status).toBe('alive')

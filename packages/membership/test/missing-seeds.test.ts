@@ -121,7 +121,7 @@ describe('a missing seed', () => {
     expect(contacts(gone, 110_000).length).toBeGreaterThan(3)
   })
 
-  it('is remembered up to a limit', () => {
+  it('is ignored beyond the maximum number of seed addresses', () => {
     const made = bench([])
     const addresses = Array.from({ length: MAX_REJOIN_SEEDS + 50 }, (_, at) => `10.1.${at >> 8}.${at & 255}:1`)
     made.give({ kind: 'set-seeds', addresses })

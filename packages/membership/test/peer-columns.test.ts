@@ -241,7 +241,7 @@ describe('the member table', () => {
     expect(table.versions(changing)).toEqual(spoken(69_999))
   })
 
-  it('finds the members that stay at an endpoint after another one moved away', () => {
+  it('finds the remaining members at a shared endpoint after one of them changes address', () => {
     const table = new PeerColumns(self)
     const [here, there] = [ip(8), ip(9)]
     const add = (name: string, address: Uint8Array) => table.add({ ...self, name, address })

@@ -72,7 +72,7 @@ it('an unresponsive port on the local host delays a join by at most a second', a
   expect(seeds).toMatchObject([{ ok: false, isSelf: true }])
 })
 
-it('a host without members is one failure, which names the range', async () => {
+it('joining a host without members reports a single failure that includes the port range', async () => {
   const { world, start } = hosts()
   const a = await start('10.0.0.1:8000')
   const { seeds } = await world.finish(a.join(['10.0.0.2:8000']), 200)
@@ -111,7 +111,7 @@ it('a member finds a seed host again on another port, and then contacts no unuse
   expect(a.metrics().pushPullsFailed).toBe(failed)
 })
 
-it('a process that overlaps with a predecessor of the same name is accepted once that has left', async () => {
+it('a process that starts while an older one with the same name is running is accepted once the older one leaves', async () => {
   const { world, start } = hosts()
   const [old, other] = [await start('10.0.0.1:8000', 'app-0'), await start('10.0.0.1:8001', 'app-1')]
   await world.finish(other.join([]))

@@ -109,7 +109,7 @@ describe('the previous address of the local member', () => {
     expect(bench.machine.self.incarnation).toBe(13)
   })
 
-  it('that responds remains a conflict, and no leave is announced', () => {
+  it('is reported as a name conflict if it responds, and no leave is announced', () => {
     const bench = back()
     const [seqNo] = seqNos(bench.hear(seed, former(7)))
     bench.take()
@@ -126,7 +126,7 @@ describe('the previous address of the local member', () => {
     expect(warnings(bench.hear(endpoint(50), { type: 'ack', seqNo: second!, payload: null }))).toEqual([endpoint(50)])
   })
 
-  it('that responds late becomes a conflict again', () => {
+  it('is reported as a name conflict again if it responds late', () => {
     const bench = back()
     const [seqNo] = seqNos(bench.hear(seed, former(7)))
     bench.runTo(timeoutMs)
@@ -171,7 +171,7 @@ describe('the previous address of the local member', () => {
       expect(sent(own.give({ kind: 'stream-request', exchange: -1, from: seed, message }))).toEqual([])
     })
 
-  it('is ignored when its incarnation is above the accusation ceiling', () => {
+  it('is ignored when its incarnation is above ACCUSATION_CEILING', () => {
     const bench = back()
     expect(packets(bench.hear(seed, former(ACCUSATION_CEILING)))).toEqual([])
     bench.runTo(10 * timeoutMs)

@@ -114,7 +114,7 @@ describe('the end of a pass over the member list', () => {
   })
 })
 
-describe('probing never targets self, dead or left', () => {
+describe('probing never targets the local member or dead or left members', () => {
   it('with any probe order, whenever members die or leave', () => {
     for (const options of [go, alone, ours]) {
       const bench = known([2, 3, 4, 5, 6], {

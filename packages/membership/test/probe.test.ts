@@ -225,7 +225,7 @@ describe('a probe', () => {
     expect(checksums(endpoint(2).split(':')[0]!, false)).toEqual([true])
   })
 
-  it('accuses the target at its incarnation from the probe start, so that a refutation in between wins', () => {
+  it('suspects the target at its incarnation from the probe start, so that a refutation in between takes precedence', () => {
     const bench = two()
     const { startedAt } = probe(bench, 2)
     bench.hear(endpoint(2), aliveOf(2, 2))
@@ -267,7 +267,7 @@ describe('a probe', () => {
     expect(pings).toBeLessThanOrEqual(50)
   })
 
-  it('is not repeated after a delay of this process', () => {
+  it('is not sent repeatedly to catch up after a process pause', () => {
     const bench = two()
     probe(bench, 2)
     bench.now += 60_000
@@ -394,7 +394,7 @@ describe('a ping over a stream', () => {
     expect(fallback(off).stream).toBeUndefined()
   })
 
-  it('changes nothing after an ack came in a packet', () => {
+  it('has no effect once an ack has arrived by packet', () => {
     for (const isAnswered of [true, false]) {
       const bench = two()
       const { ping, startedAt, stream } = fallback(bench)
@@ -544,7 +544,7 @@ describe('a ping from another member', () => {
     expect(reasons(effects)).toEqual(['ping-for-another'])
   })
 
-  it('on a stream gets an ack there, and one with another name gets nothing', () => {
+  it('on a stream is acknowledged on that stream, unless it is addressed to another name', () => {
     const bench = new Bench()
     const ask = (node: string) =>
       bench.give({ kind: 'stream-request', exchange: -1, from: endpoint(3), message: pingFor(node) as Ping })
@@ -558,7 +558,7 @@ describe('a ping from another member', () => {
 })
 
 describe('an application ping', () => {
-  it('gives the round-trip time, and changes nothing else', () => {
+  it('returns the round-trip time, and has no other effect', () => {
     const bench = two({ tuning: { ...probing, probe: { ...probing.probe, intervalMs: 0 } } })
     const [packet] = packets(bench.give({ kind: 'ping', request: 5, node: 'n2', address: endpoint(2) }))
     bench.now += 12

@@ -57,7 +57,7 @@ describe('the random order of probes', () => {
     return indices
   }
 
-  it('has every index exactly once in each pass', () => {
+  it('yields every index exactly once in each pass', () => {
     for (const size of [1, 2, 3, 4, 5, 16, 17, 63, 64, 65, 1000]) {
       const order = new RandomOrder(seeded(size))
       for (let round = 0; round < 3; round++)
@@ -77,7 +77,7 @@ describe('the random order of probes', () => {
   })
 })
 
-describe('the first index of a pass', () => {
+describe('the first target in a random probe order', () => {
   const firsts = (size: number, passes: number): number[] => {
     const random = seeded(9)
     const counts = Array<number>(size).fill(0)

@@ -35,7 +35,7 @@ function member() {
 }
 
 describe('a member', () => {
-  it('that is repeatedly accused and receives no ping reports itself unreachable until a ping arrives', () => {
+  it('that is repeatedly listed as dead and receives no ping reports itself unreachable until a ping arrives', () => {
     const { pass, accuse, ping, said } = member()
     accuse()
     accuse()
@@ -51,7 +51,7 @@ describe('a member', () => {
     expect(said()).toEqual(['reached'])
   })
 
-  it('counts as reachable while pings arrive, however often it is accused', () => {
+  it('counts as reachable while pings arrive, however often it is listed as dead', () => {
     const { pass, accuse, ping, said } = member()
     for (let round = 0; round < 20; round++) {
       pass(silentMs)

@@ -129,31 +129,34 @@ describe('members that failed', () => {
     ['a cluster answers that has its name at another address', 'n50', 52, 0, false],
     ['a cluster answers that suspects it', 'n50', 50, 1, false],
     ['a cluster answers that has it as dead', 'n50', 50, 2, false],
-  ])('are sent the local state only if they are the ones that respond: %s', (_, name, host, state, isJoined) => {
-    const made = bench(0, 1)
-    made.runTo(made.machine.nextDeadline()!.at)
-    const [inquiry] = streams(made.take())
-    const known = { ...aliveOf(host, 2), name, state }
-    const stranger = { ...known, name: 'stranger', address: ip(51), state: 0 }
-    const message = stateOf([known, stranger], true, Uint8Array.of(1))
-    const effects = made.give({ kind: 'stream-reply', exchange: inquiry!.exchange, message })
-    expect(made.status('stranger')).toBeUndefined()
-    expect(effects.some(({ kind }) => kind === 'remote-state')).toBe(false)
-    expect(streams(effects)).toMatchObject(isJoined ? [{ to: endpoint(50), message: { join: true } }] : [])
-    for (const { exchange } of streams(effects)) made.give({ kind: 'stream-reply', exchange, message })
-    expect(made.status('stranger') === 'alive').toBe(isJoined)
-    expect(made.machine.counts().rejoins).toEqual({ attempts: 1, successes: Number(isJoined) })
-    // Neither a member that has left nor one that has rejoined is contacted again.
-    made.take()
-    expect(contacts(made, 1).length > 0).toBe(!isJoined)
-  })
+  ])(
+    'are sent the local state only after their identity at the address is verified: %s',
+    (_, name, host, state, isJoined) => {
+      const made = bench(0, 1)
+      made.runTo(made.machine.nextDeadline()!.at)
+      const [inquiry] = streams(made.take())
+      const known = { ...aliveOf(host, 2), name, state }
+      const stranger = { ...known, name: 'stranger', address: ip(51), state: 0 }
+      const message = stateOf([known, stranger], true, Uint8Array.of(1))
+      const effects = made.give({ kind: 'stream-reply', exchange: inquiry!.exchange, message })
+      expect(made.status('stranger')).toBeUndefined()
+      expect(effects.some(({ kind }) => kind === 'remote-state')).toBe(false)
+      expect(streams(effects)).toMatchObject(isJoined ? [{ to: endpoint(50), message: { join: true } }] : [])
+      for (const { exchange } of streams(effects)) made.give({ kind: 'stream-reply', exchange, message })
+      expect(made.status('stranger') === 'alive').toBe(isJoined)
+      expect(made.machine.counts().rejoins).toEqual({ attempts: 1, successes: Number(isJoined) })
+      // Neither a member that has left nor one that has rejoined is contacted again.
+      made.take()
+      expect(contacts(made, 1).length > 0).toBe(!isJoined)
+    },
+  )
 })
 
 describe('a member that is declared dead during its probe', () => {
   it.each([
     [true, 0],
     [false, 1],
-  ])('with guardedGossip %s, %i relays are asked about it', (guardedGossip, count) => {
+  ])('with guardedGossip %s, is the target of %i indirect pings', (guardedGossip, count) => {
     const made = new Bench({ tuning: { ...tuned(), probe: lan.probe }, policy: { guardedGossip } })
     made.hear(peer, aliveOf(2, 1), aliveOf(3, 1))
     const sent = () => made.take().flatMap((effect) => (effect.kind === 'send-packet' ? effect.parts : []))
@@ -202,7 +205,7 @@ describe('a member that left and rejoins', () => {
     expect(cluster.settled.filter(({ request }) => request === 3)).toMatchObject([{ outcome: { result: 'done' } }])
   })
 
-  it('gets not-left if it had not left', () => {
+  it('is rejected with not-left if it has not left', () => {
     const made = new Bench({ tuning: tuned() })
     const effects = made.give({ kind: 'rejoin', request: 3 })
     expect(settled(effects)).toEqual([{ type: 'rejoin', result: 'not-left' }])

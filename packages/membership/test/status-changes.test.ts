@@ -35,7 +35,7 @@ describe('an alive message', () => {
     expect(bench.piggyback()).toContainEqual(aliveOf(2, 3, { meta: Uint8Array.of(1, 2) }))
   })
 
-  it('with an impossible range of versions is ignored', () => {
+  it('with an invalid protocol version range is ignored', () => {
     for (const versions of [{ protocolMin: 0 }, { protocolMax: 0 }, { protocolMin: 5, protocolMax: 4 }]) {
       const bench = new Bench()
       expect(reasons(bench.hear(peer, aliveOf(2, 1, { versions: versionsOf(versions) })))).toEqual(['invalid-versions'])
@@ -78,7 +78,7 @@ describe('an alive message', () => {
     expect(types(new Bench().hear(peer, aliveOf(2, 1, { node: longer })))).toEqual([])
   })
 
-  it('or an accusation with an accuser’s name of more than 255 bytes is ignored and not rebroadcast', () => {
+  it('or a suspect or dead message whose sender name exceeds 255 bytes is ignored and not rebroadcast', () => {
     const bench = new Bench()
     bench.hear(peer, aliveOf(2, 1))
     for (const type of ['suspect', 'dead'] as const)
@@ -140,7 +140,7 @@ describe('an alive message', () => {
     expect(bench.piggyback()).toContainEqual(aliveOf(2, 2, { address: mapped }))
   })
 
-  it('that is not newer is ignored, and triggers no reminder to an alive member', () => {
+  it('that is not newer is ignored, and triggers no reply if the member is recorded as alive', () => {
     const bench = new Bench()
     bench.known(2, 'alive', 3)
     const effects = bench.hear(peer, aliveOf(2, 3))
@@ -176,7 +176,7 @@ describe('an alive message', () => {
   })
 })
 
-describe('an accusation', () => {
+describe('a suspect or dead message', () => {
   it('with an unknown name or an older incarnation is ignored', () => {
     const bench = new Bench()
     const at = (incarnation: number) =>
@@ -188,7 +188,7 @@ describe('an accusation', () => {
     expect(at(4)).toEqual(['stale-suspect', 'stale-dead'])
   })
 
-  it('of a dead or left member is ignored: dead never becomes left', () => {
+  it('about a dead or left member is ignored, so that the status never changes from dead to left', () => {
     for (const status of ['dead', 'left'] as const) {
       const bench = new Bench()
       bench.known(2, status, 5)
@@ -202,7 +202,7 @@ describe('an accusation', () => {
     }
   })
 
-  it('is gossiped once for each accused member, and reported with its evidence', () => {
+  it('is gossiped once for each member that it is about, and reported with its evidence', () => {
     const bench = new Bench()
     bench.known(2, 'alive', 1)
     const effects = bench.hear(peer, { type: 'suspect', incarnation: 2, node: 'n2', from: 'x' })
@@ -308,7 +308,7 @@ describe('a message about the local member', () => {
 describe('a running member that is recorded as suspect, dead or left', () => {
   const stale = (bench: Bench) => bench.hear(peer, aliveOf(2, 5))
 
-  it('is sent the accusation to refute at its own address', () => {
+  it('is sent the suspect or dead message to refute at its own address', () => {
     for (const [status, message] of [
       ['suspect', { type: 'suspect', incarnation: 5, node: 'n2', from: 'me' }],
       ['dead', { type: 'dead', incarnation: 5, node: 'n2', from: 'me' }],
@@ -322,7 +322,7 @@ describe('a running member that is recorded as suspect, dead or left', () => {
     }
   })
 
-  it('is sent the accusation at most once per third of gossip.toTheDeadMs', () => {
+  it('is sent the suspect or dead message at most once per third of gossip.toTheDeadMs', () => {
     const bench = new Bench()
     bench.known(2, 'dead', 5)
     const sent = [0, 9_999, 10_000, 10_001].map((at) => {
@@ -332,7 +332,7 @@ describe('a running member that is recorded as suspect, dead or left', () => {
     expect(sent).toEqual([1, 0, 1, 0])
   })
 
-  it('is sent no accusation with echoAccusations off', () => {
+  it('is sent no suspect or dead message with echoAccusations off', () => {
     const bench = new Bench({ policy: { echoAccusations: false } })
     bench.known(2, 'dead', 5)
     expect(contents(stale(bench))).toEqual([])

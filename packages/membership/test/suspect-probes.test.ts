@@ -80,11 +80,11 @@ describe('a suspect', () => {
     expect(asked.size).toBe(suspects)
   })
 
-  it('is not probed again with hearings off', () => {
+  it('is not probed again with policy.hearings off', () => {
     expect(askedOf(off)).toEqual([])
   })
 
-  it('can answer with an ack that is not counted as unknown', () => {
+  it('can acknowledge the extra probe without the ack being counted as unexpected', () => {
     const bench = new Bench({ tuning: suspecting })
     bench.known(2, 'suspect', 5)
     const seqNos = new Set<number>()
@@ -100,7 +100,7 @@ describe('the ack for a ping', () => {
   const answer = (bench: Bench, ...messages: Parameters<Bench['hear']>[1][]) =>
     packets(bench.hear(peer, ...messages)).map(({ parts }) => parts.map(({ message }) => message))
 
-  it('refutes an accusation that arrived with the ping', () => {
+  it('refutes a suspect message that arrived with the ping', () => {
     const bench = new Bench()
     expect(answer(bench, pingFor('me'), suspectMe)).toEqual([
       [
@@ -140,7 +140,7 @@ describe('the ack for a ping', () => {
     expect(answer(bench, pingFor('me'), suspectMe).map((messages) => messages.length)).toEqual([1, 1])
   })
 
-  it('carries only the usual broadcasts with hearings off', () => {
+  it('carries only the usual broadcasts with policy.hearings off', () => {
     const bench = new Bench(off)
     while (bench.machine.queueDepths().control.items > 0) bench.piggyback()
     expect(answer(bench, pingFor('me'), suspectMe)).toEqual([[{ type: 'ack', seqNo: 7, payload: null }]])
@@ -155,7 +155,7 @@ describe('a member that has left and receives an alive message about itself', ()
     return bench
   }
 
-  it('repeats its leave message at the claimed incarnation', () => {
+  it('repeats its leave message at the incarnation of that message', () => {
     const bench = departed()
     bench.hear(peer, forged())
     expect(bench.machine.self).toMatchObject({ status: 'left', incarnation: 9 })
@@ -171,7 +171,7 @@ describe('a member that has left and receives an alive message about itself', ()
     }
   })
 
-  it('ignores the message with hearings off', () => {
+  it('ignores the message with policy.hearings off', () => {
     expect(reasons(departed(off).hear(peer, forged()))).toEqual(['alive-after-leave'])
   })
 })
@@ -196,7 +196,7 @@ describe('without gossip', () => {
     expect(cluster.view(0).m3).toBe('alive')
   })
 
-  it('all members that probe a member learn that it has left', () => {
+  it('all members that probe a departed member record it as left', () => {
     const cluster = four({ directGoodbye: false })
     cluster.give(3, { kind: 'leave', request: 9, timeoutMs: 1000 })
     cluster.runTo(10_000)

@@ -31,7 +31,7 @@ describe('a member whose record was removed', () => {
     }
   })
 
-  it('is not brought back by such a message in a push/pull', () => {
+  it('is not resurrected by a stale alive entry in a push/pull', () => {
     const bench = reaped()
     const { incarnation, address, port, meta, versions } = aliveOf(2, 5)
     const nodes = [{ name: 'n2', address, port, meta, versions, incarnation, state: 0 }]
@@ -40,7 +40,7 @@ describe('a member whose record was removed', () => {
     expect(bench.machine.member('n2')).toBeUndefined()
   })
 
-  it('is brought back by a higher incarnation', () => {
+  it('rejoins on an alive message with a higher incarnation', () => {
     expect(types(reaped().hear(peer, aliveOf(2, 6)))).toEqual(['join n2'])
   })
 
@@ -53,12 +53,12 @@ describe('a member whose record was removed', () => {
     expect(types(bench.hear(peer, aliveOf(2, 10)))).toEqual(['join n2'])
   })
 
-  it('may come back from another address, at any incarnation', () => {
+  it('may rejoin from another address, at any incarnation', () => {
     for (const changes of [{ address: ip(3) }, { port: 7000 }])
       expect(types(reaped().hear(peer, aliveOf(2, 1, changes)))).toEqual(['join n2'])
   })
 
-  it('is remembered ten times as long as its record was kept', () => {
+  it('has a tombstone for ten times the record retention period', () => {
     const bench = reaped()
     bench.runTo(11 * toTheDeadMs)
     expect(types(bench.hear(peer, aliveOf(2, 5)))).toEqual([])
@@ -66,7 +66,7 @@ describe('a member whose record was removed', () => {
     expect(types(bench.hear(peer, aliveOf(2, 5)))).toEqual(['join n2'])
   })
 
-  it('is sent the accusation to refute at its own address when it returns with a lower incarnation', () => {
+  it('is sent the dead message to refute at its own address when it returns with a lower incarnation', () => {
     for (const [status, from] of [
       ['dead', 'me'],
       ['left', 'n2'],
@@ -83,7 +83,7 @@ describe('a member whose record was removed', () => {
     }
   })
 
-  it('is sent the accusation at most once per third of gossip.toTheDeadMs', () => {
+  it('is sent the dead message at most once per third of gossip.toTheDeadMs', () => {
     const bench = reaped()
     const from = bench.now
     const sent = [0, 9_999, 10_000].map((later) => {

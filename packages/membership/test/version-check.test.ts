@@ -88,7 +88,7 @@ describe('the version check', () => {
     expect(Math.min(agreed, partly)).toBeGreaterThan(100)
   })
 
-  it('accepts the limits of each range, from both sides', () => {
+  it('accepts the minimum and maximum of each version range, on both the local and the remote side', () => {
     const here = [peer(of(1, 5, 3, 2, 6, 4))]
     const fits = (...numbers: readonly number[]) => disagreement([node('n', of(...numbers))], here).offenders.size === 0
     expect(fits(3, 3, 1, 4, 4, 2)).toBe(true)
@@ -106,7 +106,7 @@ describe('the version check', () => {
       expect(fits(...misfit)).toBe(false)
   })
 
-  it('names the versions of the first incompatible member, zeros if it has none', () => {
+  it('reports the versions of the first incompatible member, or zeros if it has none', () => {
     const here = [peer(of(1, 5, 3, 2, 6, 4))]
     expect(disagreement([node('ok', of(1, 5, 3, 2, 6, 4)), node('new', of(7, 9, 8, 2, 6, 4))], here).reason).toContain(
       'member new uses protocol 8 and delegate protocol 4',
@@ -116,7 +116,7 @@ describe('the version check', () => {
     )
   })
 
-  it('does four times the work for four times as many members', () => {
+  it('runs in time linear in the number of members', () => {
     const work = (count: number): number => {
       let reads = 0
       const counted = (): Versions =>

@@ -74,19 +74,19 @@ const two = [
 ] as const
 
 describe('with zones a and b that have bridges', () => {
-  it('a member of a gossips to zone a and to members without a zone', () => {
+  it('a member of zone a gossips to zone a and to members without a zone', () => {
     const { candidates, preferred } = zoned(member, two)
     expect(candidates()).toEqual([2, 3, 6])
     expect(preferred()).toBeUndefined()
   })
 
-  it('a bridge of a also gossips to the bridges of b, to one of them first', () => {
+  it('a bridge of zone a also gossips to the bridges of zone b, and prefers one of them', () => {
     const { candidates, preferred } = zoned(bridge, two)
     expect(candidates()).toEqual([2, 3, 5, 6])
     expect(preferred()).toBe('n5')
   })
 
-  it('gossip and periodic push/pulls follow the zones, and requested ones do not', () => {
+  it('gossip and periodic push/pulls are restricted by zone, but explicitly requested push/pulls are not', () => {
     const { bench } = zoned(member, two)
     const gossiped = new Set<string>()
     const exchanged = new Set<string>()
@@ -124,7 +124,7 @@ describe('with zones a and b that have bridges', () => {
   })
 })
 
-describe('when the only bridge of b becomes suspect', () => {
+describe('when the only bridge of zone b becomes suspect', () => {
   it('all members become targets, and the fallback is counted once the member has joined', () => {
     const { bench, routing, candidates, preferred } = zoned(bridge, two)
     bench.hear(peer, { type: 'suspect', incarnation: 1, node: 'n5', from: 'x' })

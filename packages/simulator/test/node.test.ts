@@ -23,7 +23,7 @@ const LONG_GOSSIPED_MS = 1000
 /** Returns the status that `node` has recorded for `other`. */
 const view = (node: SimNode, other: SimNode): string | undefined => node.machine.member(other.name)?.status
 
-describe('a formed cluster', () => {
+describe('a cluster created by form()', () => {
   it('starts with full membership, gossips nothing, and stays stable', () => {
     const { cluster, recorder, nodes } = formed(70)
     expect(nodes.map(({ machine }) => machine.memberCount())).toEqual(new Array(70).fill(70))
@@ -52,7 +52,7 @@ describe('a formed cluster', () => {
   })
 })
 
-describe('a newcomer', () => {
+describe('a newly added member', () => {
   it('knows only itself until it joins, after which membership converges', () => {
     const { cluster, nodes } = formed(5)
     const late = cluster.add({ name: 'late', meta: Uint8Array.of(7), incarnation: 4 })
@@ -104,7 +104,7 @@ describe('a crash', () => {
 
   for (const incarnation of ['lower', 'same', 'higher'] as const)
     for (const address of ['same', 'new'] as const)
-      it(`is recovered from by a restart with the ${incarnation} incarnation at the ${address} address`, () => {
+      it(`is followed by recovery when the member restarts with the ${incarnation} incarnation at the ${address} address`, () => {
         const { cluster, nodes } = formed(6, { ...brisk, deadNodeReclaimMs: 1000 })
         const [seed, , , target] = nodes as readonly SimNode[] as [SimNode, SimNode, SimNode, SimNode]
         target.updateMeta(Uint8Array.of(1))
@@ -137,7 +137,7 @@ describe('a crash', () => {
 })
 
 describe('a leave', () => {
-  it('is undone by a rejoin', () => {
+  it('can be followed by a rejoin, after which peers list the member as alive', () => {
     const { cluster, nodes } = formed(3)
     nodes[2]!.leave()
     cluster.run(1000)
@@ -197,7 +197,7 @@ describe('a rolling restart', () => {
   })
 })
 
-describe('a stall', () => {
+describe('an event loop stall', () => {
   it('delays timers, and reports the lag to the machine', () => {
     const { cluster, recorder, nodes } = formed(4)
     cluster.run(1000)

@@ -180,7 +180,7 @@ function act({ table, model }: Pair, what: number, number: number, host: number,
   }
 }
 
-describe('a table over a shared base', () => {
+describe('OverlayTable, the copy-on-write member table', () => {
   it('behaves like a plain table under random operations on it and on other tables', () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
@@ -227,7 +227,7 @@ describe('a table over a shared base', () => {
     )
   })
 
-  it('keeps a suspicion when its chunk is copied for another change', () => {
+  it('preserves a suspect record when a write to another record copies its chunk', () => {
     const { table } = pairs()[0]!
     table.setStatus(5, 'suspect', 1)
     table.states()
@@ -237,13 +237,13 @@ describe('a table over a shared base', () => {
     expect([...table.news(table.states())]).toEqual([])
   })
 
-  it('passes through states that do not come from a table of this world', () => {
+  it('does not filter push/pull entries that come from another simulation', () => {
     const { table } = pairs()[0]!
     const states = [...pairs()[1]!.table.states()]
     expect([...table.news(states)]).toEqual(states)
   })
 
-  it('copies a chunk only on its first change', () => {
+  it('copies a shared chunk only on the first write to it', () => {
     const { table } = pairs()[0]!
     // Count chunk copies by spying on `ArrayBuffer.slice`.
     const copy = vi.spyOn(ArrayBuffer.prototype, 'slice')

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { SimulatorError } from '../src/errors.ts'
 import { World } from '../src/world.ts'
 
-describe('a world', () => {
+describe('World, the virtual-time scheduler', () => {
   it('runs events by time, and simultaneous events in scheduling order', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(50), fc.boolean()), { maxLength: 200 }), (asked) => {
@@ -126,7 +126,7 @@ describe('a world', () => {
     expect(world.now).toBe(1000)
   })
 
-  it('draws the same numbers for the same labels, regardless of other draws', () => {
+  it('generates the same random numbers for the same labels, independently of other generators', () => {
     const draw = (labels: readonly (string | number)[], before: number): number[] => {
       const world = new World({ seed: 5 })
       const other = world.random('other')
@@ -142,7 +142,7 @@ describe('a world', () => {
     expect(new World({ seed: 6 }).random('node', 1)()).not.toBe(new World({ seed: 5 }).random('node', 1)())
   })
 
-  it('draws uniformly distributed numbers', () => {
+  it('generates uniformly distributed random numbers', () => {
     const random = new World().random('even')
     const counts = new Array<number>(16).fill(0)
     for (let count = 0; count < 160_000; count++) counts[Math.floor(random() * 16)]!++
@@ -171,7 +171,7 @@ describe('a world', () => {
   })
 })
 
-describe('an application in a world', () => {
+describe('an application on virtual time', () => {
   it('settles promises before the clock advances', async () => {
     const world = new World()
     const pause = (ms: number): Promise<void> => new Promise((resolve) => void world.schedule(ms, resolve))

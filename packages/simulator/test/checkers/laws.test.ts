@@ -27,7 +27,7 @@ const ended = (cluster: Cluster, laws: Laws, atMs: number) => {
 }
 const tested = (laws: Laws, name: string): number => laws.checkers.find((each) => each.name === name)!.evaluations
 
-describe('invariant checkers without a forecast', () => {
+describe('invariant checkers that do not know the fault plan', () => {
   it('accept a quiet cluster that was formed before they were attached', () => {
     const cluster = formed()
     const laws = watched(cluster)
@@ -47,7 +47,7 @@ describe('invariant checkers without a forecast', () => {
     expect(tested(laws, 'metadata-order')).toBeGreaterThan(0)
   })
 
-  it('report a request of a formed member that settles twice', () => {
+  it('report a request that settles twice on a member created by form()', () => {
     const cluster = formed()
     const laws = watched(cluster)
     const { machine } = cluster.nodes[0]!
@@ -58,7 +58,7 @@ describe('invariant checkers without a forecast', () => {
     expect(ended(cluster, laws, 60_000).map(({ checker }) => checker)).toContain('request-settlement')
   })
 
-  it('accept unannounced faults that are injected manually', () => {
+  it('accept faults that are injected manually', () => {
     const cluster = formed()
     const laws = watched(cluster)
     cluster.run(2000)
@@ -70,7 +70,7 @@ describe('invariant checkers without a forecast', () => {
     expect(ended(cluster, laws, 60_000)).toEqual([])
   })
 
-  it('accept unannounced faults from a plan', () => {
+  it('accept faults injected from a plan', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const cluster = formed(seed)
       const laws = watched(cluster)
@@ -89,7 +89,7 @@ describe('invariant checkers without a forecast', () => {
   })
 })
 
-describe('invariant checkers with a forecast', () => {
+describe('invariant checkers that know the fault plan', () => {
   const crash: FaultPlan = [
     { kind: 'crash', node: 1, atMs: 1000, downMs: undefined, incarnation: 'same', address: 'same' },
   ]
@@ -111,7 +111,7 @@ describe('invariant checkers with a forecast', () => {
     }
   })
 
-  it('report a crash that the forecast did not include', () => {
+  it('report a crash that the plan did not include', () => {
     const cluster = formed()
     const laws = watched(cluster, new Forecast([], 60_000))
     cluster.nodes[1]!.crash()

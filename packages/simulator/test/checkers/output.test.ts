@@ -39,7 +39,7 @@ const both =
 const user = (sizeBytes: number): Part => new Part({ type: 'user', payload: new Uint8Array(sizeBytes) })
 
 describe('control-items', () => {
-  it('accepts one queued item per member, and reports one more', () => {
+  it('accepts one queued item per member, and reports any item beyond that', () => {
     const input = packet(alive('b', 1))
     expect(new History(controlItems).step({ input, at: 5, leaves: waiting(5) }).end()).toEqual([])
     expect(new History(controlItems).step({ input, at: 5, leaves: waiting(6) }).end()).toHaveLength(1)
@@ -78,7 +78,7 @@ describe('transmissions', () => {
     return history.end()
   }
 
-  it('accepts transmissions up to the retransmit limit, and reports one more', () => {
+  it('accepts transmissions up to the retransmit limit, and reports any beyond it', () => {
     expect(sent(7)).toEqual([])
     expect(sent(8)).toHaveLength(1)
   })
@@ -241,7 +241,7 @@ describe('request-settlement', () => {
 })
 
 describe('quiet-after-stop', () => {
-  it('accepts inactivity after a stop, and reports an effect or a timer', () => {
+  it('accepts a stopped member that does nothing, and reports one that emits an effect or keeps a timer', () => {
     const stopped = () => new History(quietAfterStop).step({ input: { kind: 'stop' }, at: 5 })
     expect(
       stopped()

@@ -163,7 +163,7 @@ describe('probe-fairness', () => {
     expect(order('dbcbcb.cbcbdbcbcdbcd')).toEqual([])
     expect(order('dbcbcbcbcbdbcbcdbcd')).not.toEqual([])
   })
-  it('does not count out-of-turn probes of a member whose address is contested', () => {
+  it('does not count early probes of a member with an address conflict', () => {
     const turns = 'bbbbbbcbbbbbbd'.repeat(5)
     expect(order(turns, packet(alive('b', 2, 'z')))).toEqual([])
     expect(order(turns)).not.toEqual([])
@@ -178,8 +178,9 @@ describe('health-range', () => {
     return history.end()
   }
 
-  it('accepts increases of one to three, and decreases of one', () => expect(steps(1, 4, 7, 6, 5, 4)).toEqual([]))
-  it('reports an increase of four, a decrease of two, or a step of zero', () => {
+  it('accepts health score increases of one to three, and decreases of one', () =>
+    expect(steps(1, 4, 7, 6, 5, 4)).toEqual([]))
+  it('reports a health score increase of four or a decrease of two', () => {
     expect(steps(4)).not.toEqual([])
     expect(steps(3, 1)).not.toEqual([])
   })

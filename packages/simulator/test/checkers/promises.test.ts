@@ -73,7 +73,7 @@ describe('refutation', () => {
     expect(ended('fail', 24_000).end()).toHaveLength(1)
     expect(ended('alive', 24_001).end()).toHaveLength(1)
   })
-  it('without hearings, allows five probes and eight gossip rounds for a refutation', () => {
+  it('with policy.hearings off, allows five probes and eight gossip rounds for a refutation', () => {
     expect(ended('alive', 26_600, [], false).end()).toEqual([])
     expect(ended('alive', 26_601, [], false).end()).toHaveLength(1)
   })
@@ -102,7 +102,7 @@ describe('no-false-death and convergence', () => {
       expect(each.end(END)).toHaveLength(broken)
     }
   })
-  it('report a wrong incarnation, address or metadata, and a ghost member', () => {
+  it('report a wrong incarnation, address or metadata, and a stopped member that is still listed as live', () => {
     for (const changes of [{ incarnation: 2 }, { address: addressOf('z') }, { meta: Uint8Array.of(1) }]) {
       const each = history(convergence)
       holding(each, 'alive', changes)
@@ -233,7 +233,7 @@ describe('deaf-member', () => {
     expect(deaf('alive', 7).end()).toHaveLength(3)
     expect(deaf('dead', 6).end()).toHaveLength(1)
   })
-  it('is not evaluated for a brief cut', () => expect(tests(deaf('alive', 0, 1000))).toBe(0))
+  it('is not evaluated for a brief network outage', () => expect(tests(deaf('alive', 0, 1000))).toBe(0))
 })
 
 describe('quiescence', () => {

@@ -60,9 +60,10 @@ describe('evidence-order', () => {
     return history.end()
   }
 
-  it('accepts a dead member that returns with an incarnation above all claims', () => expect(revived(8)).toEqual([]))
+  it('accepts a dead member that returns with an incarnation above all earlier messages', () =>
+    expect(revived(8)).toEqual([]))
 
-  it('reports a dead member that returns without exceeding an earlier claim', () =>
+  it('reports a dead member that returns without exceeding the incarnation of an earlier message', () =>
     expect(revived(7)[0]?.what).toMatch(/not above 7/))
 })
 
@@ -73,9 +74,9 @@ describe('stale-claims', () => {
     return history.step({ input: packet(suspect('b', 4), dead('b', 3)), at: 6, leaves: set('b', changes) }).end()
   }
 
-  it('accepts a stale claim that changes nothing', () => expect(heard({})).toEqual([]))
+  it('accepts a stale message that changes nothing', () => expect(heard({})).toEqual([]))
 
-  it('reports a record changed by a stale claim', () =>
+  it('reports a record changed by a stale message', () =>
     expect(heard({ status: 'suspect', statusSinceMs: 6 })[0]?.what).toMatch(/suspect@4 from c, dead@3/))
 })
 
@@ -159,12 +160,12 @@ describe('self-defence', () => {
     return history.step({ input: packet(suspect('a', claim)), at: 6, leaves: set('a', { incarnation: after }) }).end()
   }
 
-  it('accepts a refutation above the accusation, and no change for a stale one', () => {
+  it('accepts a refutation with a higher incarnation, and no change after a stale message', () => {
     expect(accused(4, 5)).toEqual([])
     expect(accused(9, 10)).toEqual([])
     expect(accused(3, 4)).toEqual([])
   })
-  it('reports a refutation that is too low, and one of a stale accusation', () => {
+  it('reports a refutation whose incarnation is too low, and a refutation of a stale message', () => {
     expect(accused(4, 4)).toHaveLength(1)
     expect(accused(9, 5)).toHaveLength(1)
     expect(accused(3, 5)).toHaveLength(1)

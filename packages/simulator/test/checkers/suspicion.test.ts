@@ -104,7 +104,7 @@ describe('suspicion-deadline', () => {
 })
 
 describe('confirmations', () => {
-  it('accepts k + 1 gossiped accusations', () => {
+  it('accepts gossip of the first suspect message plus the expected number of confirmations', () => {
     const history = new History(confirmations)
     for (const from of ['c', 'd', 'e'])
       history.step({
@@ -133,7 +133,7 @@ describe('confirmations', () => {
     expect(history.end()).toEqual([])
   })
 
-  it('reports a redundant accusation that is gossiped', () => {
+  it('reports a redundant suspect message that is gossiped', () => {
     const history = new History(confirmations, { names: 'abcdefgh' })
     for (const from of ['c', 'd', 'e', 'f'])
       history.step({

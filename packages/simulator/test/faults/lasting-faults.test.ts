@@ -35,7 +35,7 @@ describe('a link fault', () => {
     expect(delaysUntil(20_000)).toEqual([7])
   })
 
-  it('adds to the configured delay, and removes only its own share when it ends', () => {
+  it('adds to the configured delay, and removes only the added delay when it ends', () => {
     apply([{ kind: 'delay', ...all, delayMs: 100, atMs: 1000, forMs: 5000 }], cluster)
     cluster.run(1010)
     const during = delaysUntil(5900)

@@ -49,7 +49,7 @@ describe('a random plan', () => {
     expect(new Set(drawn(1, ['crash', 'meta']).map(({ kind }) => kind))).toEqual(new Set(['crash', 'meta'])))
 })
 
-describe('a forecast', () => {
+describe('the Forecast of a fault plan', () => {
   const spell: Fault = { kind: 'loss', from: 'all', to: 'all', share: 0.1, atMs: 1000, forMs: 500 }
   const stall: Fault = { kind: 'stall', node: 1, forMs: 300, atMs: 4000 }
   const forecast = new Forecast([spell, stall], 9000)
@@ -69,7 +69,7 @@ describe('a forecast', () => {
   })
 })
 
-describe('shrinking', () => {
+describe('shrinking a failing fault plan', () => {
   const plan = drawn(5)
   const start: Scenario = { nodes: 40, plan }
 
