@@ -280,7 +280,7 @@ describe('a YAML value', () => {
 describe('the advertised port of a file', () => {
   const logger = createLogger({ format: 'logfmt', level: 'error', write: () => {} })
 
-  it('has an effect only together with an address, as in Mimir', () => {
+  it('takes effect only if an advertise address is also set, as in Mimir', () => {
     const port = 'memberlist:\n  bind_port: 7000\n  advertise_port: 7946\n'
     expect(nodeOptions(config(port), logger)).not.toHaveProperty('advertisePort')
     expect(nodeOptions(config(`${port}  advertise_addr: 10.0.0.1\n`), logger).advertisePort).toBe(7946)

@@ -110,7 +110,7 @@ it('forget uses a daemon when no seed is given, unless a connection option is se
   expect((await hearsay(...forget)).status).toBe(3)
 })
 
-it('hearsay events names the address that an accusation came from', async () => {
+it('hearsay events shows the source address of a suspicion', async () => {
   const watcher = await start('watcher', { tuning: { probe: { intervalMs: 3_600_000 } } })
   const admin = createAdmin(watcher)
   const server = await serveHttp('127.0.0.1', 0, admin)

@@ -119,7 +119,7 @@ describe('hearsay keys', () => {
     )
   })
 
-  it('warns that the first key separates a member from those without it', async () => {
+  it('warns that adding the first key isolates the member from members without it', async () => {
     await end()
     await start()
     expect((await hearsay(['keys', 'add', base64(one)])).out).toBe(

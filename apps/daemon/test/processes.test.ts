@@ -89,7 +89,7 @@ it('lookups skip the instance of a killed daemon as soon as it is declared dead'
 describe('a daemon', () => {
   const nobody = '-memberlist.join=127.0.0.1:1'
 
-  it('exits with status 1 and the reasons when the first attempt joins too few members', {
+  it('exits with status 1 and prints the reasons if the initial join reaches too few members', {
     timeout: 300_000,
   }, async () => {
     await expect(start('first', nobody, '-memberlist.abort-if-fast-join-fails')).rejects.toThrow(

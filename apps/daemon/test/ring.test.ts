@@ -66,7 +66,7 @@ describe('-ring.key', () => {
     { flags: [], status: 409 },
     { flags: ['-ring.heartbeat-timeout=1m'], status: 204 },
   ])(
-    'responds with $status to a request to forget a slow server without a member, given $flags',
+    'responds with $status when asked to forget an instance with a slow heartbeat and no live member, given $flags',
     async ({ flags, status }) => {
       const { http, get } = await start('-memberlist.nodename=a', '-ring.key=collectors/ring', ...flags)
       const send = async (method: string, path: string, body: object) => {
@@ -94,7 +94,7 @@ describe('-ring.key', () => {
     rmSync(join(file, '..'), { recursive: true })
   })
 
-  it('is required by the other flags of the ring, which are checked together', () => {
+  it('is required when other ring flags are set, and all ring flags are validated together', () => {
     expect(problems('-ring.num-tokens=5', '-ring.final-sleep=1s')).toEqual(['-ring.num-tokens', '-ring.final-sleep'])
     expect(problems('-ring.key=r', '-ring.heartbeat-period=0s', '-ring.replication-factor=0')).toEqual([
       '-ring.heartbeat-period',

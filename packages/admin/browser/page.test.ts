@@ -47,7 +47,7 @@ async function drawnPercents(page: Page): Promise<number[]> {
   })
 }
 
-it('opens on the ring with an unhealthy instance, names it, and shows no share for it', async () => {
+it('the live page opens the ring that has an unhealthy instance, names the instance, and shows no ownership for it', async () => {
   const all = await cluster(1)
   const node = all.nodes[0]!
   const entry = (port: number, ageS: number) => ({
@@ -153,7 +153,7 @@ describe('the live page of a real cluster', () => {
     expect(await change.textContent()).toContain('changed remotely')
   })
 
-  it('shows a failing member as suspect and then dead, with its accuser', async () => {
+  it('shows a failing member as suspect and then dead, with the member that reported it', async () => {
     await all.nodes[5]!.close()
     await headline(page, /api-6 is (suspected|dead)/)
     await headline(page, 'api-6 is dead')

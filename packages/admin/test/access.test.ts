@@ -35,7 +35,7 @@ describe('writes without a configured token', () => {
 })
 
 describe('with a configured token', () => {
-  it.each(['10.0.0.9', '127.0.0.1', null])('writes that carry it are accepted from %s', async (from) => {
+  it.each(['10.0.0.9', '127.0.0.1', null])('authenticated writes are accepted from %s', async (from) => {
     const { call } = setUp({ apiToken: 's3cret' })
     expect((await call(path, put({ from, headers: { authorization: 'Bearer s3cret' } }))).status).toBe(201)
   })
@@ -50,7 +50,7 @@ describe('with a configured token', () => {
     },
   )
 
-  it('reads do not require it', async () => {
+  it('reads need no authentication', async () => {
     expect((await setUp({ apiToken: 's3cret' }).call('/api/v1/members', { from: '10.0.0.9' })).status).toBe(200)
   })
 })

@@ -6,7 +6,7 @@ import { ManualSystem } from './manual-system.ts'
 import { data, reader } from './stream-reader.ts'
 
 describe('watching a key', () => {
-  it('begins with the value and continues with each change', async () => {
+  it('sends the current value first, and then each change', async () => {
     const { call } = setUp()
     const put = (body: unknown) => call('/api/v1/kv/ring?codec=ringDesc', { method: 'PUT', body })
     const { 'i-1': first, 'i-2': second } = halves().ingesters
@@ -48,7 +48,7 @@ describe('watching a key', () => {
 })
 
 describe('membership events', () => {
-  it('contain member and evidence', async () => {
+  it('include the member and the evidence for the status change', async () => {
     const { call, node } = setUp()
     const events = reader(await call('/api/v1/events'))
     await events.next()
@@ -143,7 +143,7 @@ describe('a reconnecting event stream client', () => {
 })
 
 describe('an event stream', () => {
-  it('counts towards the limit until it ends', async () => {
+  it('counts towards the open stream limit until it ends', async () => {
     const { call } = setUp()
     const open = []
     for (let count = 0; count < MAX_STREAMS; count++) open.push(await call('/api/v1/events'))
@@ -153,7 +153,7 @@ describe('an event stream', () => {
     expect((await call('/api/v1/events')).status).toBe(200)
   })
 
-  it('does not count when the request is a HEAD', async () => {
+  it('does not count towards the open stream limit for a HEAD request', async () => {
     const { call } = setUp()
     for (let count = 0; count < MAX_STREAMS + 1; count++)
       expect((await call('/api/v1/events', { method: 'HEAD' })).status).toBe(200)

@@ -127,7 +127,7 @@ describe('a body', () => {
     expectProblem(await put(['Transfer-Encoding: chunked'], chunk), 413, 'body-too-large')
   })
 
-  it('of exactly a mebibyte is read', async () => {
+  it('of exactly 1 MiB is read', async () => {
     const json = JSON.stringify(halves())
     expect((await sized(json.padEnd(1024 * 1024))).status).toBe(201)
   })
@@ -144,7 +144,7 @@ describe('a body', () => {
   ])('that is not a valid value (%#) is rejected', async (body, kind) => expectProblem(await sized(body), 400, kind))
 })
 
-it('duplicate headers do not give access', async () => {
+it('duplicate or spoofed Origin and forwarding headers do not grant write access', async () => {
   const change = (...headers: string[]) =>
     send(['DELETE /api/v1/kv/ring HTTP/1.1', 'Host: localhost', 'Connection: close', ...headers, '', ''].join('\r\n'))
   expectProblem(await change('Origin: http://localhost', 'Origin: http://evil.example'), 403, 'origin-refused')

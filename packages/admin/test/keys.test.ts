@@ -51,7 +51,7 @@ describe('POST /api/v1/keys', () => {
     expect(await (await post({ remove: base64(third) })).json()).toEqual(listed(next))
   })
 
-  it('makes the first key the primary', async () => {
+  it('makes the first added key the primary key', async () => {
     const { post } = withKeys([])
     expect(await (await post({ add: base64(next) })).json()).toEqual(listed(next))
   })

@@ -8,7 +8,7 @@ const ring = '/api/v1/kv/collectors%2Fring'
 const put = (body: unknown, headers: Record<string, string> = {}) => ({ method: 'PUT', body, headers })
 
 describe('PUT /api/v1/kv/{key}', () => {
-  it('merges a value and returns its version and tag', async () => {
+  it('merges a value and returns its version and ETag', async () => {
     const { call, node } = setUp()
     const shown = { 'i-1': { ...halves().ingesters['i-1'], state: 'ACTIVE' } }
     const response = await call(`${ring}?codec=ringDesc`, put({ ingesters: shown }))

@@ -19,7 +19,7 @@ async function withMessages() {
 const KEY = encodeURIComponent('flags/a b')
 
 describe('/memberlist with a parameter', () => {
-  it('shows a value with the tombstones that reading hides, in either form', async () => {
+  it('shows a value including its tombstones, as compact or indented JSON', async () => {
     const { call, node } = await withMessages()
     expect([...node.kv.get('flags/a b', lastWriterMap)!]).toEqual([['eu', 1]])
     const plain = await call(`/memberlist?viewKey=${KEY}&format=json`)
@@ -46,7 +46,7 @@ describe('/memberlist with a parameter', () => {
     expect((await call('/memberlist?downloadKey=nothing')).status).toBe(404)
   })
 
-  it('shows a message of the history by its number', async () => {
+  it('shows a message from the history by its ID', async () => {
     const { call, node } = await withMessages()
     const { received } = node.kv.history.messages
     const view = async (id: unknown) => (await call(`/memberlist?viewMsg=${id}&format=json`)).status

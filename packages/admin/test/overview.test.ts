@@ -35,7 +35,7 @@ describe('the difference of two overviews', () => {
     traffic: rows('at'),
   }) as unknown as fc.Arbitrary<OverviewJson>
 
-  it('turns one into the other, and is undefined between equal ones', () => {
+  it('transforms the old overview into the new one, and is undefined if they are equal', () => {
     fc.assert(
       fc.property(overview, overview, (before, after) => {
         const [followed, fresh] = [emptyState(), emptyState()]

@@ -90,7 +90,7 @@ describe('the cluster status', () => {
     ['All 2 members are healthy', 'good', happened([2, 'leave', 'n9'], [3, 'reap', 'n9'])],
     ['All 2 members are healthy', 'good', happened([2, 'fail', 'n9'], [2, 'leave', 'n9'], [3, 'reap', 'n9'])],
     ['All 2 members are healthy', 'good', happened([-58, 'fail', 'n9'])],
-  ] as const)('after members have departed is: %s', (headline, tone, events) => {
+  ] as const)('after members have failed or left has the headline: %s', (headline, tone, events) => {
     expect(verdict(node, members('alive', 'alive'), events, 4 * 60_000)).toMatchObject({ headline, tone })
   })
 
@@ -111,7 +111,7 @@ describe('the timeline', () => {
     ...fields,
   })
 
-  it('shows which members accused and confirmed, and for how long, newest first', () => {
+  it('shows which members reported and confirmed a suspicion, and its duration, newest first', () => {
     const probe = { durationMs: 1000, relays: ['b', 'c'], nackCount: 2, triedStream: true }
     const entries = timeline([
       event(1, { evidence: { source: 'probe', accuser: 'a', probe } }),

@@ -23,7 +23,7 @@ async function withPartitions() {
   return { ...all, partitions, post }
 }
 
-it('a partition ring is shown in dskit JSON, with partitions that only have owners', async () => {
+it('a partition ring is returned as dskit JSON, including missing partitions that still have owners', async () => {
   const { partitions, call } = await withPartitions()
   expect(await partitions()).toEqual([
     {
@@ -42,7 +42,7 @@ it('a partition ring is shown in dskit JSON, with partitions that only have owne
   for (const part of ['Make Inactive', 'Make Active', 'Corrupt']) expect(text).toContain(part)
 })
 
-it('the page of a partition ring changes states and locks', async () => {
+it('the partition ring page changes and locks partition states', async () => {
   const { partitions, post } = await withPartitions()
   const answer = await post('action=change_state&partition_id=2&partition_state=PartitionActive')
   expect([answer.status, answer.headers.get('location')]).toEqual([302, '#'])

@@ -54,7 +54,7 @@ describe('the page of a ring', () => {
     })
   })
 
-  it('refuses a healthy instance when the form is sent with its box unticked', async () => {
+  it('refuses to forget a healthy instance when the force checkbox is not ticked', async () => {
     const { call, ids } = await withRing()
     const page = await (await call('/rings/collectors%2Fring')).text()
     expect(page).toContain('<input type="hidden" name="force" value="false"><button name="forget" value="alive"')
@@ -77,7 +77,7 @@ describe('the page of a ring', () => {
 })
 
 describe('/metrics', () => {
-  it('has dskit names for rings, for this instance in them, and for partition rings', async () => {
+  it('exports ring, own-instance and partition ring metrics under the names that dskit uses', async () => {
     const { call, node } = await withRing()
     await node.ring('collectors/ring').join({ tokens: 8, lifecycler: 'classic' })
     const partition = (id: number, state: string) => ({ [id]: { id, state, stateTimestamp: 5, tokens: [id] } })
@@ -101,7 +101,7 @@ describe('/metrics', () => {
       expect(lines, line).toContain(line)
   })
 
-  it('has the metrics of dskit for requests to the store', async () => {
+  it('exports KV request metrics under the names that dskit uses', async () => {
     const { call, node } = await withRing()
     await node.kv.cas('collectors/ring', ringDesc, () => undefined)
     await expect(node.kv.delete('')).rejects.toThrow()

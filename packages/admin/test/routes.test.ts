@@ -32,7 +32,7 @@ describe('/live and /ready', () => {
     ])
   })
 
-  it('/ready is 503 for a node that is alone because another living member has its name', async () => {
+  it('/ready responds with 503 if the node could not join because a live member has its name', async () => {
     const { call, node } = setUp()
     node.joined = false
     node.seedList = [{ seed: 'a:1', outcome: 'failed', reason: 'the name api is in use', code: 'NAME_IN_USE' }]
@@ -169,7 +169,7 @@ describe('/api/v1/rings', () => {
     ])
   })
 
-  it('looks a key up', async () => {
+  it('returns the replicas of a key', async () => {
     const { call } = setUp()
     const value = halves()
     const third = { ...value.ingesters['i-1'], addr: '10.0.0.3:9095', tokens: [1] }
@@ -333,7 +333,7 @@ describe('/memberlist', () => {
     expect(json.TotalStoreSize).toBe(node.kv.entry('r')!.sizeBytes)
   })
 
-  it('as a page escapes names', async () => {
+  it('escapes names in the HTML page', async () => {
     const { call, node } = setUp()
     node.memberList = [member('<script>alert("x")</script>')]
     const response = await call('/memberlist')

@@ -99,7 +99,7 @@ describe('the list of settings without effect', () => {
     ['distributor: {ingester_writes_enabled: false}\nlimits: {ingestion_rate: 1}', ['limits']],
     // Not a server's file, so lookups do not read it.
     ['limits: {ingestion_tenant_shard_size: 3}', ['limits']],
-  ])('omits what lookups read in %j', (content, ignored) => {
+  ])('omits the settings that ring lookups use, for %j', (content, ignored) => {
     expect(config(content, '-profile=mimir').ignored).toEqual(ignored)
   })
 })

@@ -165,7 +165,7 @@ describe('profiles', () => {
 })
 
 describe('the options of the node', () => {
-  it('have the host name as name, with a random suffix only under mimir', () => {
+  it('use the host name as the node name, with a random suffix only under the mimir profile', () => {
     expect(options().name).toBe(hostname())
     expect(options('-memberlist.nodename=x').name).toBe('x')
     expect(options('-profile=mimir', '-memberlist.nodename=x').name).toMatch(/^x-[0-9a-f]{8}$/)

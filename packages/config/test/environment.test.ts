@@ -45,7 +45,7 @@ describe('setting names', () => {
 describe('the value of a flag', () => {
   const named = `-config.file=${file}`
 
-  it('comes from the flag, else the variable, else the file, else the profile', () => {
+  it('is taken from the command line, the environment, the file or the profile, in that order', () => {
     const variables = { HEARSAY_MEMBERLIST_CLUSTER_LABEL: 'variable', HEARSAY_PROFILE: 'local' }
     expect(config({}, named)).toMatchObject({ profile: 'wan', values: { 'memberlist.cluster-label': 'file' } })
     expect(config(variables, named)).toMatchObject({
@@ -76,7 +76,7 @@ describe('the value of a flag', () => {
 })
 
 describe('environment variables', () => {
-  it('can name the file and have it expanded', () => {
+  it('can select the configuration file and enable variable expansion in it', () => {
     expect(config({ HEARSAY_CONFIG_FILE: file, HEARSAY_CONFIG_EXPAND_ENV: 'true' }).profile).toBe('wan')
   })
 
@@ -112,7 +112,7 @@ describe('environment variables', () => {
 })
 
 describe('the effective configuration', () => {
-  it('has every key of a file, in its structure, and no secret', () => {
+  it('contains every file setting in the structure of the YAML file, and no secrets', () => {
     const key = Buffer.alloc(32, 7).toString('base64')
     const shown = effectiveConfig(
       config({ HEARSAY_MEMBERLIST_ENCRYPTION_KEY: key }, '-profile=mimir', '-memberlist.join=a'),

@@ -56,7 +56,7 @@ distributor: {ring: {kvstore: {store: memberlist}}}`)
     ])
   })
 
-  it('lets flags and variables override the file, and does not call them ignored', () => {
+  it('lets flags and environment variables override the file, and does not list them as ignored', () => {
     const flags = [
       '-ingester.ring.store',
       'etcd',
@@ -123,7 +123,7 @@ distributor: {ring: {kvstore: {store: etcd, etcd: ${etcd}}}}`)
     ])
   })
 
-  it("names Go's variables for proxies and certificates only where they would apply", () => {
+  it("lists Go's proxy and certificate variables as ignored only where Go would use them", () => {
     const ignoredFor = (host: string) =>
       configOf('', ['-ring.store=consul', `-consul.hostname=${host}`], { HTTPS_PROXY: 'p', SSL_CERT_FILE: 'f' }).ignored
     expect(ignoredFor('c:8500')).toEqual([])
@@ -167,7 +167,7 @@ describe('the runtime configuration', () => {
     expect(readMultiSwitch(runtimeConfigFiles)).toEqual({ primary: 'memberlist', mirror: false })
   })
 
-  it('refuses a URL by name, without showing it', () => {
+  it('rejects a URL as unsupported, without logging its credentials', () => {
     const warnings: unknown[] = []
     const log = { debug() {}, info() {}, error() {}, warn: (...line: unknown[]) => void warnings.push(line) }
     watchMultiSwitch(['https://u:s3cret@config.invalid/runtime.yaml'], () => {}, log)()

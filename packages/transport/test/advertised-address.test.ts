@@ -90,7 +90,7 @@ describe('the advertised address', () => {
     }
   })
 
-  it('and the default bind address are IPv6 on an IPv6-only host', () => {
+  it('is IPv6 on an IPv6-only host, as is the default bind address', () => {
     const interfaces = host({ lo, eth0: ['2600::1/64'] })
     expect(defaultBindIp(undefined, interfaces)).toBe('::')
     expect(defaultBindIp(undefined, host({ lo, eth0: ['2600::1/64', '10.0.0.5/24'] }))).toBe('0.0.0.0')

@@ -59,7 +59,7 @@ describe('listening', () => {
     )
   })
 
-  it('on a port in use for TCP fails with the address and a remedy', async () => {
+  it('fails with the address and a remedy if the TCP port is in use', async () => {
     const bindPort = await occupyTcp()
     await expect(start({ bindPort })).rejects.toMatchObject({
       name: 'TransportError',
@@ -69,7 +69,7 @@ describe('listening', () => {
     })
   })
 
-  it('on a port in use for UDP fails and releases the TCP port', async () => {
+  it('fails and releases the TCP port if the UDP port is in use', async () => {
     // Another process may happen to use the same TCP port, so try several ports.
     const attempt = async () => {
       const bindPort = await occupyUdp()
@@ -138,7 +138,7 @@ describe('listening', () => {
     expect((await start({ bindPort: parseAddress(bound)!.port })).bound).toBe(bound)
   })
 
-  it('on a non-local address fails', async () => {
+  it('fails on an address that is not local', async () => {
     for (const make of [udpTcpTransport, tcpTransport])
       await expect(make({ bindAddress: '198.51.100.1', bindPort: 0 }).listen(new Recorder())).rejects.toMatchObject({
         code: 'ADDRESS_NOT_AVAILABLE',
@@ -201,7 +201,7 @@ describe('packets', () => {
 })
 
 describe('connections', () => {
-  it('above the limit evict the oldest connection, which is counted as a drop', async () => {
+  it('evict the oldest connection and count a drop when the limit is exceeded', async () => {
     const { bound, seen } = await start({ maxInboundConnections: 1 })
     const { ip, port } = parseAddress(bound)!
     const [first, second] = [connect({ host: ip, port }), connect({ host: ip, port })]

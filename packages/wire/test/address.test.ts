@@ -92,7 +92,7 @@ describe('an address', () => {
     expect(parseAddress(text)).toBeUndefined()
   })
 
-  it('of invalid length is formatted in hex and cannot be parsed', () => {
+  it('with an invalid byte length is formatted in hex and cannot be parsed', () => {
     expect(formatAddress(fromHex('0a0001'), 7946)).toBe('?0a0001:7946')
     expect(formatAddress(new Uint8Array(0), 0)).toBe('?:0')
     expect(parseAddress('?0a0001:7946')).toBeUndefined()

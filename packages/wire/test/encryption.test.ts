@@ -158,7 +158,7 @@ describe('an encrypted packet', () => {
     expect(opened.ok ? undefined : opened.drop.reason).toBe(reason)
   })
 
-  it('is not produced with verifyOutgoing off or without a key', () => {
+  it('is replaced by plaintext when verifyOutgoing is off or no key is installed', () => {
     for (const encryption of [{ ...fixed(), verifyOutgoing: false }, { keyring: new Keyring() }])
       expect(toHex(sealPacket(fromHex(ackHex), { label: '', encryption }))).toBe(ackHex)
   })
@@ -276,7 +276,7 @@ describe('an encrypted frame', () => {
     expect(result).toMatchObject({ kind: 'failed', drop: { reason }, reply: undefined })
   })
 
-  it('and an encrypted packet are not interchangeable, because their associated data differs', () => {
+  it('cannot be decrypted as a packet, or vice versa, because the associated data differs', () => {
     const packet = sealPacket(fromHex(ackHex), { label: '', encryption: fixed() })
     const header = Uint8Array.of(10, 0, 0, 0, packet.length)
     const result = read(Uint8Array.from([...header, ...packet]), reader('initiator', ''))

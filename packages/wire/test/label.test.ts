@@ -128,7 +128,7 @@ describe('a label', () => {
     expect(messages).toMatchObject([{ type: 'user', payload: { length: 101 } }])
   })
 
-  it('does not prevent a packet with a bad checksum from being dropped, even if its digest is valid', () => {
+  it('does not bypass checksum validation: a packet with a bad checksum is dropped, even if its digest is valid', () => {
     const spoiled = fromHex(packet)
     spoiled[7]! ^= 1
     const opened = openPacket(spoiled, { label: 'prod', labelMode: 'strict' })

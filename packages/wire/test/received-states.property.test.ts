@@ -68,7 +68,7 @@ const damaged: fc.Arbitrary<Uint8Array> = fc
   .map(([bytes, harm, at, value]) => harm(bytes, at, value))
 
 describe('a push/pull entry', () => {
-  it('is encoded as by the schema, within its estimated size', () => {
+  it('is encoded identically by the fast path and the schema codec, within its estimated size', () => {
     fc.assert(
       fc.property(entries, fc.nat(30), (node, start) => {
         const bytes = new Uint8Array(start + maxEntrySize(node))
@@ -92,7 +92,7 @@ describe('a push/pull entry', () => {
     )
   })
 
-  it('accepted by the fast path decodes as by the schema, even after mutation', () => {
+  it('that the fast path accepts decodes to the same value as with the schema codec, even after mutation', () => {
     let byHand = 0
     fc.assert(
       fc.property(damaged, fc.option(versions, { nil: null }), (bytes, latest) => {
@@ -179,7 +179,7 @@ function visited(nodes: NodeStates, known: KnownNames): NodeState[] {
 }
 
 describe('the entries of a push/pull', () => {
-  it('are packed as the schema encodes them, and round-trip', () => {
+  it('are packed to the same bytes as with the schema codec, and round-trip', () => {
     fc.assert(
       fc.property(fc.array(entries, { maxLength: 20 }), fc.nat(20), (nodes, guess) => {
         const packed = new PackedStates(guess)
@@ -191,7 +191,7 @@ describe('the entries of a push/pull', () => {
     )
   })
 
-  it('decode as by the schema, or fail with the same reason and offset', () => {
+  it('decode to the same values as with the schema codec, or fail with the same reason and offset', () => {
     const outcomes = { message: 0, truncated: 0, malformed: 0 } as Record<string, number>
     fc.assert(
       fc.property(messages, pieceBytes, (bytes, size) => {
@@ -312,7 +312,7 @@ describe('the entries of a push/pull', () => {
     expect(asked).toHaveLength(sent.length)
   })
 
-  it('expose a single representative if all have the same state and versions', () => {
+  it('report one entry in `kinds` if all have the same state and versions', () => {
     const node = { name: 'n', address: null, port: 1, meta: null, incarnation: 1, state: 0, versions: null }
     const result = streamed(
       message(

@@ -331,13 +331,13 @@ describe('stream limits', () => {
     expect(readAll(acceptor(), header('d200100000', '00'))).toEqual({ kind: 'need-more' })
   })
 
-  it('on entries are as configured', () => {
+  it('restrict the number of push/pull entries as configured', () => {
     const states = `${header('02', '00')}c0c0`
     expect(readAll(acceptor({ limits: { maxNodeStates: 2 } }), states).kind).toBe('message')
     expect(readAll(acceptor({ limits: { maxNodeStates: 1 } }), states)).toMatchObject({ drop: { reason: 'too-large' } })
   })
 
-  it('on entries are lower for non-canonical encodings', () => {
+  it('allow fewer push/pull entries with non-canonical encodings', () => {
     const nothings = (count: number) =>
       fromHex(header(`ce${count.toString(16).padStart(8, '0')}`, '00') + 'c0'.repeat(count))
     expect(readAll(acceptor(), nothings(16_384)).kind).toBe('message')
@@ -359,7 +359,7 @@ describe('stream limits', () => {
     expect(reader.next().kind).toBe('message')
   })
 
-  it('on user state are configurable, and checked after the entries', () => {
+  it('apply the configured maximum user state size after the entries are read', () => {
     const limits = { maxUserStateBytes: 4 }
     expect(readAll(acceptor({ limits }), pushPullHex)).toMatchObject({
       kind: 'failed',
@@ -370,7 +370,7 @@ describe('stream limits', () => {
     expect(readAll(acceptor({ limits }), pushPullHex.slice(0, 200))).toEqual({ kind: 'need-more' })
   })
 
-  it('on message size apply whether it arrives in one chunk or many', () => {
+  it('apply to a message whether it arrives in one chunk or many', () => {
     const pingOf = (nameBytes: number): Uint8Array =>
       encodeStreamMessage({ ...pingMessage, type: 'ping', node: 'n'.repeat(nameBytes) } as StreamMessage, plain)
     const overhead = pingOf(70_000).length - 70_000
@@ -389,7 +389,7 @@ describe('stream limits', () => {
     }
   })
 
-  it('on decoding work hold for unknown fields, even with tiny chunks', () => {
+  it('bound the decoding work for unknown fields, even with tiny chunks', () => {
     // The wrapper declares four billion fields, which arrive three bytes at a time.
     const fields = new Uint8Array(120_000).fill(0xa1)
     for (let at = 0; at < fields.length; at += 3) fields.set([0xa1, 0x61, 0x00], at)

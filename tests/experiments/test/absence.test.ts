@@ -222,16 +222,19 @@ describe('a member that was stopped', () => {
     },
   )
 
-  it.each([1, 2, 3, 4])('does not expose deleted data to a new member that starts with it, seed %i', async (seed) => {
-    const cluster = await clusterWith(['kept', 'gone'], seed)
-    await cluster.stop('leave', 3, 2)
-    await deleteAndForget(cluster, 1, 'gone')
-    expect(withName(await cluster.start([2, 3, 4], [3, 2, 1]), 'gone')).toEqual([])
-    const seen = cluster.watch()
-    await cluster.wait(10_000)
-    expectEverywhere(cluster, holding('kept', 'new'))
-    expect(withName(seen, 'gone')).toEqual([])
-  })
+  it.each([1, 2, 3, 4])(
+    'does not expose deleted data to a new member that starts at the same time, seed %i',
+    async (seed) => {
+      const cluster = await clusterWith(['kept', 'gone'], seed)
+      await cluster.stop('leave', 3, 2)
+      await deleteAndForget(cluster, 1, 'gone')
+      expect(withName(await cluster.start([2, 3, 4], [3, 2, 1]), 'gone')).toEqual([])
+      const seen = cluster.watch()
+      await cluster.wait(10_000)
+      expectEverywhere(cluster, holding('kept', 'new'))
+      expect(withName(seen, 'gone')).toEqual([])
+    },
+  )
 
   it('resurrects nothing and keeps its new writes when it starts before its seeds are reachable', async () => {
     const cluster = await clusterWith(['kept', 'gone'])
@@ -248,7 +251,7 @@ describe('a member that was stopped', () => {
     expect(withName(seen, 'gone')).toEqual([])
   })
 
-  it('keeps its last writes and deletions, which never spread', async () => {
+  it('keeps the writes and deletions that it had not yet replicated', async () => {
     const cluster = await clusterWith(['kept', 'gone', 'gone-there'])
     cluster.cut([3], [1, 2])
     await cluster.finish(write(cluster.node(3), 'unspread'))
@@ -262,7 +265,7 @@ describe('a member that was stopped', () => {
     expectEverywhere(cluster, holding('kept', 'new', 'unspread'))
   })
 
-  it('does not bring back a value that was replaced by one that has expired', async () => {
+  it('does not resurrect an overwritten value after the newer value has expired', async () => {
     const cluster = await clusterWith(['kept', 'gone'])
     const { kv } = cluster.node(3)
     const soon = { ttlMs: 30_000 }
@@ -286,8 +289,8 @@ describe('a member that was stopped', () => {
   })
 })
 
-describe('an interruption longer than the retention', () => {
-  it('by a partition keeps the deletions and the writes of both sides', async () => {
+describe('an outage longer than the tombstone retention', () => {
+  it('caused by a partition preserves the deletions and writes of both sides', async () => {
     const cluster = await clusterWith(['kept', 'gone-left', 'gone-right', 'again'])
     cluster.cut([1, 2], [3])
     await cluster.finish(remove(cluster.node(1), 'gone-left'))
@@ -306,7 +309,7 @@ describe('an interruption longer than the retention', () => {
   })
 
   it.each(['cleared', 'deleted'])(
-    'by a partition keeps what one side counted after the other %s the counter',
+    'caused by a partition preserves increments made on one side after the other side %s the counter',
     async (how) => {
       const cluster = await clusterWith(['hits'])
       cluster.cut([1, 2], [3])
@@ -322,7 +325,7 @@ describe('an interruption longer than the retention', () => {
     },
   )
 
-  it('by a pause keeps the deletions and the writes of both sides', async () => {
+  it('caused by a process pause preserves the deletions and writes of both sides', async () => {
     const cluster = await clusterWith(['kept', 'gone', 'gone-there'])
     await cluster.finish(Promise.all([write(cluster.node(3), 'last'), remove(cluster.node(3), 'gone-there')]))
     cluster.pause(3, ABSENCE_MS + 2 * MINUTE_MS)

@@ -27,7 +27,7 @@ describe.each([1, 24, -1, -24])('a wall-clock jump of %i hours', (hours) => {
   it.each([
     ['all members', [0, 1, 2]],
     ['one member', [1]],
-  ])('on %s, and back, leaves the ring and published state intact', async (_, hosts) => {
+  ])('on %s, followed by a jump back, leaves the ring and published state intact', async (_, hosts) => {
     const cluster = await started()
     // The first period is longer than silent instances are kept, and the second longer than the heartbeat timeout.
     for (const [byMs, watchedMs] of [
@@ -44,7 +44,7 @@ describe.each([1, 24, -1, -24])('a wall-clock jump of %i hours', (hours) => {
     }
   })
 
-  it('is followed within a second by heartbeats and published state that a new member accepts', async () => {
+  it('does not stop a member that joins a second later from accepting heartbeats and published state', async () => {
     const cluster = await started()
     for (const host of cluster.hosts) host.jumpClock(hours * HOUR_MS)
     await cluster.advance(1000)
@@ -54,7 +54,7 @@ describe.each([1, 24, -1, -24])('a wall-clock jump of %i hours', (hours) => {
     expect([...node.published('load').keys()].sort()).toEqual(NAMES)
   })
 
-  it('does not keep a member that crashes afterwards in the ring', async () => {
+  it('does not prevent the keys of a member that crashes afterwards from being reassigned', async () => {
     const cluster = await started()
     for (const host of cluster.hosts) host.jumpClock(hours * HOUR_MS)
     cluster.crash(2)
@@ -91,14 +91,14 @@ describe('published state', () => {
       Array.from(node.kv.get('hearsay/published/load', lastWriterMap)!, ([name]) => name).sort(),
     )
 
-  it('of a crashed member leaves the store within a quarter of an hour', async () => {
+  it('of a crashed member is removed from the store after about 15 minutes', async () => {
     const cluster = await started()
     cluster.crash(2)
     await cluster.advance(15 * MINUTE_MS + 30_000)
     expect(stored(cluster)).toEqual([NAMES.slice(0, 2), NAMES.slice(0, 2)])
   })
 
-  it('is back at once when its member returns after others have removed it', async () => {
+  it('is restored promptly when its member resumes after the others have removed it', async () => {
     const cluster = await started()
     cluster.workers.get(2)!.process.pause(16 * MINUTE_MS)
     await cluster.advance(16 * MINUTE_MS - 1)
@@ -145,7 +145,7 @@ it('a partition ring uses the clock of its node', async () => {
 
 describe.each([undefined, '/data'])('with the dataDir %s', (dataDir) => {
   it.each([10, 61, 120, -120])(
-    'a member whose clock was %i minutes ahead leaves, and joins with the right time',
+    'a member whose clock was %i minutes ahead can leave and rejoin the ring with a corrected clock',
     async (minutes) => {
       const optionsOf = (host: number) => ({ name: `w${host}`, node: { dataDir } })
       const cluster = await RingCluster.of(optionsOf)

@@ -167,7 +167,7 @@ describe('no clock skew is reported', () => {
     expect(cluster.logged).toEqual(all(5, ''))
   })
 
-  it('when all clocks take small steps together, which outdate the estimates unnoticed', async () => {
+  it('when all clocks take small steps together, which silently invalidates the offset estimates', async () => {
     const cluster = await Cluster.of([0, 0, 0, 0, 0, 0])
     for (let step = 0; step < 20; step++) {
       for (const { host } of cluster.members) host.jumpClock(1000)

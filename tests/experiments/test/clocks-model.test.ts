@@ -40,7 +40,7 @@ function violated(steps: readonly (Happening | number)[]): string[] {
 
 const ttl = { ttlMs: 100_000 }
 
-describe('the model of the store', () => {
+describe('the reference model of the store', () => {
   it.each([
     ['a write that its writer loses', [write(0, 1), read(0, 0)], 'write-stays'],
     ['a write that does not spread', [write(0, 1), 5, read(1, 0)], 'write-stays'],

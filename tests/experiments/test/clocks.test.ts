@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { drawClocksCase } from '../src/clocks/case.ts'
 import { clocksTrial } from '../src/clocks/trial.ts'
 
-describe('the store of whole nodes under wrong clocks', () => {
+describe('the store on simulated nodes with skewed clocks', () => {
   it.each([
     [7, 'register/1', 'a value that is written back after its tombstone was purged stays'],
     [1, 'set/2', 'a value from another key stays in a key that was deleted'],

@@ -32,11 +32,11 @@ describe('formed clusters', () => {
     expect(Math.min(...tenths)).toBeGreaterThan(25)
   })
 
-  it('probe at the same time when they are synchronous', () => expect(new Set(pingPhases(true))).toEqual(new Set([0])))
+  it('probe at the same time in synchronous mode', () => expect(new Set(pingPhases(true))).toEqual(new Set([0])))
 })
 
-describe('anomalies', () => {
-  it('delay the packets from and to the chosen members until their end', () => {
+describe('injected network anomalies', () => {
+  it('delay packets from and to the affected members until the anomaly ends', () => {
     const cluster = formed({ seed: 2, size: 8, profile: 'faithful' })
     const members = choose(cluster.nodes, 3, randomFrom(1))
     const anomaly = new Anomaly(cluster, members, { startMs: 2000, durationMs: 1500, pauseMs: 500 })
@@ -74,15 +74,15 @@ describe('anomalies', () => {
     expect([99, 120, 150, 1e6].map((at) => once.endAfter(at))).toEqual([undefined, 150, undefined, undefined])
   })
 
-  it('choose each member at most once', () => {
+  it('select each member at most once', () => {
     const cluster = new Cluster()
     cluster.form(10)
     expect(new Set(choose(cluster.nodes, 10, randomFrom(3))).size).toBe(10)
   })
 })
 
-describe('experiment runs', () => {
-  it('of `disseminate` reach all members, and each member sends copies up to the retransmit limit', () => {
+describe('simulated experiments', () => {
+  it('`disseminate` reaches all members, and each member sends copies up to the retransmit limit', () => {
     const spread = disseminate({ size: 40, profile: 'faithful', loss: 0, repetition: 0 })
     expect(spread.missed).toBe(0)
     // 4·⌈log10 41⌉
@@ -91,7 +91,7 @@ describe('experiment runs', () => {
     expect(spread.p99).toBeLessThanOrEqual(spread.last)
   })
 
-  it('of `disseminate` take longer when packets are lost', () => {
+  it('`disseminate` takes longer when packets are lost', () => {
     const last = (loss: number): number =>
       mean(
         Array.from(
@@ -102,7 +102,7 @@ describe('experiment runs', () => {
     expect(last(0.5)).toBeGreaterThan(1.3 * last(0))
   })
 
-  it('of `crash` have a probe, a suspicion one interval later, and a failure after the shortest timeout', () => {
+  it('`crash` records a probe, a suspicion one interval later, and a failure after the minimum suspicion timeout', () => {
     const options = { size: 12, profile: 'faithful', isSynchronous: false, crashes: 1, isWaitOnly: false } as const
     for (let repetition = 0; repetition < 4; repetition++) {
       const { detections } = crash({ ...options, repetition })
@@ -114,7 +114,7 @@ describe('experiment runs', () => {
     }
   })
 
-  it('of `threshold` find no failure when the anomaly is shorter than a suspicion, and all failures when it is long', () => {
+  it('`threshold` detects no failure if the anomaly is shorter than the suspicion timeout, and all if it is long', () => {
     const options = { profile: 'SWIM', count: 2, repetition: 0 } as const
     expect(threshold({ ...options, durationMs: 2048 }).first).toEqual([])
     const { first, full, spread } = threshold({ ...options, durationMs: 32_768 })
@@ -125,7 +125,7 @@ describe('experiment runs', () => {
     expect(Math.min(...spread)).toBeGreaterThanOrEqual(0)
   })
 
-  it('of `massJoin` and `partition` end when all members know each other', () => {
+  it('`massJoin` and `partition` end when all members know each other', () => {
     expect(massJoin({ size: 20, profile: 'improved', spreadMs: 500, repetition: 0 }).complete).toBeGreaterThan(0)
     const options = { size: 20, split: '50/50', lengthMs: 20_000, repetition: 0 } as const
     const ours = partition({ ...options, variant: 'improved' })
@@ -134,7 +134,7 @@ describe('experiment runs', () => {
     expect(ours.curve[0]![1]).toBeLessThan(0.6)
   })
 
-  it('depend only on their parameters', () => {
+  it('are deterministic for the same parameters', () => {
     const options = { size: 20, profile: 'improved', loss: 0.1 } as const
     const { trace } = disseminate({ ...options, repetition: 1 })
     expect(disseminate({ ...options, repetition: 1 }).trace).toBe(trace)
@@ -143,7 +143,7 @@ describe('experiment runs', () => {
   })
 })
 
-describe('models of the first probe', () => {
+describe('analytical models of the time to the first probe', () => {
   it('have known limits for large clusters', () => {
     expect(meanWait(10_000)).toBeCloseTo(1, 3)
     expect(meanPeriods(2000)).toBeCloseTo(Math.E / (Math.E - 1), 2)

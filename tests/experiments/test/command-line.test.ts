@@ -59,7 +59,7 @@ describe('an invalid command line', () => {
     expect(told.mock.calls[0]).toEqual([expect.stringMatching(new RegExp(`^simulate ${args[0]}: .`))])
   })
 
-  it('has status 2 in the built program as well', async () => {
+  it('makes the built program exit with status 2', async () => {
     const program = join(import.meta.dirname, '../src/main.mjs')
     const [status, told] = await new Promise<[unknown, string]>((resolve) => {
       execFile(process.execPath, [program, 'swarm', '--seeds', 'abc'], (error, _, stderr) =>
@@ -78,14 +78,14 @@ describe('a simulation case', () => {
   ]
   const read = (text: string, form: object) => () => readCaseText(text, form as typeof caseForm)
 
-  it.each(drawn)('of $of can be read after it was printed', ({ form, cases }) => {
+  it.each(drawn)('for $of round-trips through JSON', ({ form, cases }) => {
     for (const each of cases) {
       const text = JSON.stringify(each)
       expect(read(text, form)()).toEqual(JSON.parse(text))
     }
   })
 
-  it.each(drawn)('of $of is rejected when a field is missing', ({ form, cases }) => {
+  it.each(drawn)('for $of is rejected when a field is missing', ({ form, cases }) => {
     const [each] = cases
     for (const name of Object.keys(each!))
       expect(read(JSON.stringify({ ...each, [name]: undefined }), form)).toThrow(UsageError)

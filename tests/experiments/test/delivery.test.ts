@@ -102,7 +102,7 @@ describe('a member that was declared dead', () => {
     expect([events(a), events(b)]).toEqual([['rejoin'], ['rejoin']])
   })
 
-  it('gets a gap in place of broadcasts discarded after a minute', async () => {
+  it('receives a gap event for broadcasts that were discarded after one minute', async () => {
     const { cluster, a, b } = await trio()
     b.process.pause(90_000)
     await cluster.broadcast(a, 110_000)
@@ -115,7 +115,7 @@ describe('a member that was declared dead', () => {
     expect(events(b).sort()).toEqual(['gap of a', 'rejoin'])
   })
 
-  it('gets a gap for a broadcast sent after the retention time, and warns if there is no gap listener', async () => {
+  it('receives a gap event for a broadcast sent after the retention time, and warns if there is no gap listener', async () => {
     const { cluster, a, b } = await trio(1, { listens: false })
     b.process.pause(200_000)
     await cluster.wait(150_000)
@@ -124,7 +124,7 @@ describe('a member that was declared dead', () => {
     expect(b.warnings.filter((code) => code === 'HEARSAY_MESSAGES_LOST').length).toBe(1)
   })
 
-  it('gets a gap when more than 16 MiB were broadcast meanwhile', async () => {
+  it('receives a gap event if more than 16 MiB were broadcast during its absence', async () => {
     const { cluster, a, b } = await trio()
     b.process.pause(20_000)
     await cluster.wait(10_000)
@@ -135,7 +135,7 @@ describe('a member that was declared dead', () => {
     expect(b.heard.length).toBeLessThan(10)
   })
 
-  it.each(['leaves', 'crashes'])('gets a gap when the sender %s before its return', async (how) => {
+  it.each(['leaves', 'crashes'])('receives a gap event if the sender %s before the member rejoins', async (how) => {
     const { cluster, a, b, c } = await trio()
     b.process.pause(30_000)
     await cluster.wait(10_000)
@@ -147,7 +147,7 @@ describe('a member that was declared dead', () => {
     expect(events(b).sort()).toEqual(['gap of c', 'rejoin'])
   })
 
-  it('gets a gap from a sender that has started meanwhile', async () => {
+  it('receives a gap event for a sender that started during its absence', async () => {
     const { cluster, a, b } = await trio()
     b.process.pause(30_000)
     await cluster.wait(10_000)
@@ -156,7 +156,7 @@ describe('a member that was declared dead', () => {
     expect(events(b).sort()).toEqual(['gap of d', 'rejoin'])
   })
 
-  it('makes direct calls to it fail at once, except for notifications sent with retain', async () => {
+  it('cannot be called directly: calls fail immediately, except for notifications sent with retain', async () => {
     const { cluster, a, b } = await trio()
     b.node.handle('note', (body) => void b.heard.push(body))
     b.process.pause(20_000)
@@ -170,7 +170,7 @@ describe('a member that was declared dead', () => {
   })
 })
 
-it('a restarted member gets nothing that was retained for its predecessor, and no event', async () => {
+it('a restarted member receives neither the messages retained for its previous process nor a gap event', async () => {
   const { cluster, a, b } = await trio()
   b.process.crash()
   await cluster.broadcast(a, 15_000)
@@ -257,7 +257,7 @@ describe('a consumer that is stuck', () => {
     expect([calls, b.node.problems(), numbers(b)]).toEqual([acknowledged, [], [7]])
   })
 
-  it('is not reported for a reader that is merely slow', async () => {
+  it('is not confused with a consumer that is only slow', async () => {
     const { cluster, a, b } = await trio(1, { listens: false })
     let count = 0
     void (async () => {

@@ -20,7 +20,7 @@ const spreads = (
   })
 const residue = (all: readonly Spread[]): number => mean(all.map((spread) => spread.residue))
 
-describe('an epidemic', () => {
+describe('the epidemic model', () => {
   it('chooses all other sites equally often, and never the site itself', () => {
     const choose = makeSites(20)(randomFrom(1))
     const counts = new Array<number>(20).fill(0)
@@ -30,7 +30,7 @@ describe('an epidemic', () => {
     for (const [site, count] of counts.entries()) if (site !== 7) expect(Math.abs(count - 1000)).toBeLessThan(160)
   })
 
-  it('with push leaves e^−m of the sites without the update', () => {
+  it('with push leaves a fraction e^−m of the sites uninfected, where m is the traffic per site', () => {
     for (const epidemic of [pushCounter, pushCoin]) {
       const all = spreads(epidemic, 2)
       const law = Math.exp(-mean(all.map(({ sent }) => sent)))
@@ -38,16 +38,15 @@ describe('an epidemic', () => {
     }
   })
 
-  it('with a queue leaves as many sites without the update as the model says, and each site sends k copies', () => {
+  it('with a queue matches the predicted residue, and each infected site sends k copies', () => {
     const all = spreads(pushQueue, 3)
     expect(Math.abs(residue(all) / blindCounterResidue(3) - 1)).toBeLessThan(0.15)
     for (const { sent, residue } of all) expect(sent).toBeCloseTo(3 * (1 - residue), 9)
   })
 
-  it('with pull leaves far fewer sites without the update', () =>
-    expect(residue(spreads(pullCounter, 2))).toBeLessThan(0.002))
+  it('with pull leaves almost no sites uninfected', () => expect(residue(spreads(pullCounter, 2))).toBeLessThan(0.002))
 
-  it('with a biased choice leaves more sites without the update', () => {
+  it('leaves more sites uninfected when peer selection is biased', () => {
     const biased = (random: () => number): Choice => {
       const choose = fair(random)
       return (site) => Math.min(choose(site), choose(site))

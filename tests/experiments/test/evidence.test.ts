@@ -57,7 +57,7 @@ describe('tables', () => {
 
 describe('tolerance checks', () => {
   const band = { what: '', low: 1, high: 2 }
-  it('pass if the figure is inside the band, or its confidence interval overlaps the band', () => {
+  it('pass if the measurement is within the tolerance range, or its confidence interval overlaps the range', () => {
     expect(standing({ ...band, found: 2 })).toBe('inside')
     expect(standing({ ...band, found: 2.1 })).toBe('OUTSIDE')
     expect(standing({ ...band, found: 2.1, interval: { low: 1.9, high: 2.3 } })).toBe('within its interval')
@@ -66,7 +66,7 @@ describe('tolerance checks', () => {
     expect(standing({ ...band, found: Number.NaN })).toBe('OUTSIDE')
   })
 
-  it('fail an experiment when one band or one trace fails', () => {
+  it('fail an experiment if a measurement is out of tolerance, or encoding the messages changes a trace', () => {
     expect(holds(evidence())).toBe(true)
     expect(holds(evidence({ checks: [{ ...band, found: 3 }] }))).toBe(false)
     expect(holds(evidence({ bytes: [{ cell: '', byReference: 'a', asBytes: 'a' }] }))).toBe(true)
@@ -74,11 +74,11 @@ describe('tolerance checks', () => {
   })
 })
 
-describe('the commit of a run', () => {
+describe('the source list that identifies a run', () => {
   const source = join(import.meta.dirname, '..', 'src')
   const experiments = readdirSync(source).filter((name) => /^e\d/.test(name))
 
-  it.each(experiments)('covers all packages that %s uses', (id) => {
+  it.each(experiments)('includes all packages that experiment %s imports', (id) => {
     const text = readdirSync(join(source, id)).map((file) => readFileSync(join(source, id, file), 'utf8'))
     const packages = text.flatMap((each) => Array.from(each.matchAll(/from '@hearsay\/(\w+)/g), ([, name]) => name))
     expect(sourcesOf(id)).toEqual(expect.arrayContaining(packages.map((name) => `packages/${name}/src`)))
@@ -86,7 +86,7 @@ describe('the commit of a run', () => {
 })
 
 describe('evidence pages', () => {
-  it('have tables, verdicts and traces, and are in the list with their verdict', () => {
+  it('contain tables, plots and check results, and are listed in the index with their result', () => {
     const folder = mkdtempSync(join(tmpdir(), 'evidence-'))
     folders.push(folder)
     writeEvidence(folder, evidence())
@@ -111,7 +111,7 @@ describe('cached runs', () => {
     return folders.at(-1)!
   }
 
-  it('are found again by their parameters and their commit', () => {
+  it('are looked up by their parameters and commit', () => {
     const out = folder()
     new KeptRuns(out, 'e99', 'abc123').add({ seed: 1 }, { waits: [Number.NaN, undefined, 2], trace: 'x' })
     const [file] = readdirSync(out)
@@ -125,7 +125,7 @@ describe('cached runs', () => {
     expect(new KeptRuns(out, 'e99', 'abc124').get({ seed: 1 })).toBeUndefined()
   })
 
-  it.each(['abc123+', 'unknown', undefined])('are not kept for the commit %s', (commit) => {
+  it.each(['abc123+', 'unknown', undefined])('are not stored for the commit %s', (commit) => {
     const out = folder()
     new KeptRuns(out, 'e99', commit).add({ seed: 1 }, 1)
     expect(readdirSync(out)).toEqual([])
@@ -165,7 +165,7 @@ describe('plots', () => {
     ],
   })
 
-  it('have equal distances between decades, and leave out points that do not fit', () => {
+  it('space decades evenly on a logarithmic axis, and omit points that cannot be plotted', () => {
     expect(svg).toContain('M70 330L405 185L740 40')
     // 0 cannot be plotted on a logarithmic axis, which leaves one dot in the plot and one in the legend.
     expect(svg.match(/<circle [^>]*r="3.2"/g)).toHaveLength(2)

@@ -28,7 +28,7 @@ async function threeNodes() {
   return { world, hosts, start, members: [await start(0), await start(1), await start(2)] }
 }
 
-it('the keys of a rate limiter leave every member, and a snapshot does not bring them back', async () => {
+it('expired rate limiter keys are removed from every member, and are not restored from a snapshot', async () => {
   const { world, start, members } = await threeNodes()
   for (let client = 0; client < 30; client++) {
     const { kv } = members[client % 3]!.node
@@ -48,7 +48,7 @@ it('the keys of a rate limiter leave every member, and a snapshot does not bring
   expect(members.map(({ node }) => node.metrics().kv.keysPurged)).toEqual([30, 30, 0])
 })
 
-it('the published state of a member that crashed leaves the stores of the others', async () => {
+it('the published state of a crashed member is removed from the stores of the other members', async () => {
   const { world, members } = await threeNodes()
   const { node: departed, process } = members.pop()!
   await world.finish(departed.publish('load', 1))

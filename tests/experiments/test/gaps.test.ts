@@ -63,7 +63,7 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
     const { fault, beforeMs, afterMs } = each
 
     it.each([...endings, 'leaves, unknown', 'crashes, unknown'])(
-      'gets the message or a gap if the sender %s',
+      'receives the message or a gap event if the sender %s',
       async (how) => {
         const { cluster, a, b, c, d } = await quartet(seed)
         // Reserves the addresses of later members, so that their links can be cut in advance.
@@ -104,7 +104,7 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
     expect([cache.size, a.broadcasts, gapsOf(c, d)]).toEqual([0, ['gap of b'], []])
   })
 
-  it('a member gets a gap after the heal if all the others were replaced during a long partition', async () => {
+  it('a member receives a gap event after a long partition heals if all other members were replaced', async () => {
     const { cluster, a, b, c, d } = await quartet(seed)
     cluster.isolate(a, [b, c, d])
     cluster.network.cut('10.0.0.5:7946', a.node.address, 'both')
@@ -119,7 +119,7 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
     expectMessageOrGap(a, 'message')
   })
 
-  it.each(['leaves', 'crashes'])('the majority gets a gap if a sender that is cut off %s', async (how) => {
+  it.each(['leaves', 'crashes'])('the majority side receives a gap event if an isolated sender %s', async (how) => {
     const { cluster, a, b, c, d } = await quartet(seed)
     cluster.isolate(a, [b, c, d])
     await cluster.wait(15_000)
@@ -129,7 +129,7 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
     for (const { broadcasts, news } of [b, c, d]) expect([broadcasts, news]).toEqual([['gap of a'], ['gap of a']])
   })
 
-  it('a member gets a gap if the time limit of leave() ends while the sender waits for it', async () => {
+  it("an unreachable member receives a gap event if the sender's leave() times out waiting for it", async () => {
     const { cluster, a, b, c, d } = await quartet(seed)
     cluster.isolate(a, [b, c, d])
     await send(cluster, b, 'message')
@@ -140,7 +140,7 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
     expect([a.broadcasts.includes('gap of b'), gapsOf(c, d)]).toEqual([true, []])
   })
 
-  it('a member that started during a partition gets a gap for the broadcasts of the other side', async () => {
+  it('a member that started during a partition receives a gap event for the broadcasts of the other side', async () => {
     const { cluster, a, b, c, d } = await quartet(seed)
     cluster.isolate(a, [b, c, d])
     cluster.network.cut('10.0.0.5:7946', a.node.address, 'both')
@@ -153,66 +153,78 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
   })
 
   // Each channel is used alone, since a gap of a topic is also a gap event.
-  describe.each(['broadcasts', 'news'] as const)('with only %s, a member that is only suspected', (channel) => {
-    async function send(cluster: Cluster, { node }: Member, body: string): Promise<void> {
-      void (channel === 'news' ? node.topic('news').publish(body) : node.broadcast(body, { to: 'all' }))
-      await cluster.wait(100)
-    }
+  describe.each(['broadcasts', 'news'] as const)(
+    'when only %s are sent, a member that is suspected but not declared dead',
+    (channel) => {
+      async function send(cluster: Cluster, { node }: Member, body: string): Promise<void> {
+        void (channel === 'news' ? node.topic('news').publish(body) : node.broadcast(body, { to: 'all' }))
+        await cluster.wait(100)
+      }
 
-    /** Makes `a` a suspect, so that a member that joins now does not learn of it. */
-    async function suspect(cluster: Cluster, a: Member, witness: Member): Promise<void> {
-      a.node.on('rejoin', () => a.warnings.push('rejoin'))
-      while (witness.node.member(a.node.name)?.status !== 'suspect') await cluster.wait(50)
-    }
+      /** Makes `a` a suspect, so that a member that joins now does not learn of it. */
+      async function suspect(cluster: Cluster, a: Member, witness: Member): Promise<void> {
+        a.node.on('rejoin', () => a.warnings.push('rejoin'))
+        while (witness.node.member(a.node.name)?.status !== 'suspect') await cluster.wait(50)
+      }
 
-    it.each(['leaves', 'stays'])('gets a gap for a sender that starts meanwhile and %s', async (how) => {
+      it.each(['leaves', 'stays'])(
+        'receives a gap event for a sender that starts during the suspicion and %s',
+        async (how) => {
+          const { cluster, a, b, c, d } = await quartet(seed)
+          await cluster.wait(10_000)
+          cluster.isolate(a, [b, c, d])
+          cluster.network.cut('10.0.0.5:7946', a.node.address, 'both')
+          await suspect(cluster, a, b)
+          const job = await cluster.start('job', b)
+          await send(cluster, job, 'message')
+          if (how === 'leaves') await stop(cluster, job, how)
+          cluster.network.heal()
+          await cluster.wait(40_000)
+          expect(a.warnings).not.toContain('rejoin')
+          expect(a[channel].filter(isGap)).not.toEqual([])
+        },
+      )
+
+      it.each(['b', 'e'])(
+        'causes a gap event on member %s, which starts during the suspicion and misses its message',
+        async (name) => {
+          const { cluster, a, b, c, d } = await quartet(seed)
+          await send(cluster, a, 'before')
+          cluster.isolate(a, [b, c, d])
+          cluster.network.cut('10.0.0.5:7946', a.node.address, 'both')
+          await suspect(cluster, a, c)
+          await stop(cluster, b, 'crashes')
+          const successor = await start(cluster, name, c)
+          await cluster.finish(successor.node.announce())
+          await send(cluster, a, 'message')
+          cluster.network.heal()
+          await cluster.wait(40_000)
+          expect(a.warnings).not.toContain('rejoin')
+          expect(successor[channel].filter(isGap)).not.toEqual([])
+        },
+      )
+    },
+  )
+
+  it.each(['is paused', 'is cut off'])(
+    'a member that %s until just after the sender crashes receives a gap event',
+    async (fault) => {
       const { cluster, a, b, c, d } = await quartet(seed)
-      await cluster.wait(10_000)
-      cluster.isolate(a, [b, c, d])
-      cluster.network.cut('10.0.0.5:7946', a.node.address, 'both')
-      await suspect(cluster, a, b)
-      const job = await cluster.start('job', b)
-      await send(cluster, job, 'message')
-      if (how === 'leaves') await stop(cluster, job, how)
-      cluster.network.heal()
-      await cluster.wait(40_000)
-      expect(a.warnings).not.toContain('rejoin')
-      expect(a[channel].filter(isGap)).not.toEqual([])
-    })
-
-    it.each(['b', 'e'])('causes a gap for %s, which starts meanwhile, if it sends', async (name) => {
-      const { cluster, a, b, c, d } = await quartet(seed)
-      await send(cluster, a, 'before')
-      cluster.isolate(a, [b, c, d])
-      cluster.network.cut('10.0.0.5:7946', a.node.address, 'both')
-      await suspect(cluster, a, c)
+      await send(cluster, b, 'before')
+      if (fault === 'is paused') a.process.pause(80_300)
+      else cluster.isolate(a, [b, c, d])
+      await cluster.wait(15_000)
+      await send(cluster, b, 'message')
+      await cluster.wait(fault === 'is paused' ? 65_000 : 0)
       await stop(cluster, b, 'crashes')
-      const successor = await start(cluster, name, c)
-      await cluster.finish(successor.node.announce())
-      await send(cluster, a, 'message')
+      await cluster.start('b', c)
       cluster.network.heal()
       await cluster.wait(40_000)
-      expect(a.warnings).not.toContain('rejoin')
-      expect(successor[channel].filter(isGap)).not.toEqual([])
-    })
-  })
+      expectMessageOrGap(a, 'message')
+    },
+  )
 
-  it.each(['is paused', 'is cut off'])('a member that %s until just after a crash gets a gap', async (fault) => {
-    const { cluster, a, b, c, d } = await quartet(seed)
-    await send(cluster, b, 'before')
-    if (fault === 'is paused') a.process.pause(80_300)
-    else cluster.isolate(a, [b, c, d])
-    await cluster.wait(15_000)
-    await send(cluster, b, 'message')
-    await cluster.wait(fault === 'is paused' ? 65_000 : 0)
-    await stop(cluster, b, 'crashes')
-    await cluster.start('b', c)
-    cluster.network.heal()
-    await cluster.wait(40_000)
-    expectMessageOrGap(a, 'message')
-  })
-
-  describe('no gap is raised', () => {
+  describe('no gap event is emitted', () => {
     it('for a sender that leaves on the same side of a partition', async () => {
       const { cluster, a, b, c, d } = await quartet(seed)
       await send(cluster, b, 'before')
@@ -235,7 +247,7 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
       expect(gapsOf(e)).toEqual([])
     })
 
-    it('on the others when a sender returns from a pause of 90 s', async () => {
+    it('on the other members when a sender resumes after a pause of 90 s', async () => {
       const { cluster, a, b, c, d } = await quartet(seed)
       await send(cluster, a, 'before')
       await cluster.publish(a, 'without subscribers', 1)
@@ -247,7 +259,7 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
         expect([broadcasts, news]).toEqual(upTo(2).map(() => ['before', 'after']))
     })
 
-    it('on either side of a partition that every sender outlives', async () => {
+    it('on either side of a partition if all senders are still running when it heals', async () => {
       const { cluster, a, b, c, d } = await quartet(seed)
       for (const member of [a, b]) cluster.isolate(member, [c, d])
       await cluster.wait(15_000)

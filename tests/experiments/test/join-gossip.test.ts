@@ -18,7 +18,7 @@ it('a new member does not queue the whole store for gossip', async () => {
   expect(kv.metrics().messagesInBroadcastQueue.gossip).toBeLessThan(KEYS / 3)
 })
 
-it('the keys that a joiner brings survive when it leaves at once, together with its seed', async () => {
+it('the keys of a joining member survive if it and its seed leave immediately after the join', async () => {
   const world = new World({ seed: 1 })
   const network = world.network({ delayMs: 20 })
   const start = (name: string, index: number, join: string[] = []) => {

@@ -55,7 +55,7 @@ describe('the model lease store', () => {
     expect([store.state(90).holder, store.state(91).holder]).toEqual(['a', undefined])
   })
 
-  it('has a resource that rejects a stale fencing token', () => {
+  it('comes with a protected resource that rejects a stale fencing token', () => {
     const resource = new ModelResource()
     expect([1, 3, 3, 2, 4].map((fence) => resource.write(fence))).toEqual([true, true, true, false, true])
   })

@@ -73,7 +73,7 @@ describe.each(['alone', 'with peers'])('leave() of a member %s', (company) => {
     expect([calls.finished, await outcome, b.warnings]).toEqual([1, 'ok', []])
   })
 
-  it.each(kinds)('waits for the other work, but not for a %s that awaits the leave', async (kind) => {
+  it.each(kinds)('waits for other handlers, but not for a %s that itself awaits leave()', async (kind) => {
     const { cluster, a, b } = await members(company)
     const { calls, run } = work(cluster, 1500)
     let finishedAtLeave: number | undefined
@@ -110,7 +110,7 @@ describe.each(['alone', 'with peers'])('leave() of a member %s', (company) => {
     expect(calls.finished).toBe(1)
   })
 
-  it('lets a running handler be called back', async () => {
+  it('accepts a nested request that a running handler depends on', async () => {
     const { cluster, a, b } = await members(company)
     b.node.handle('inner', () => 'answer')
     a.node.handle('outer', () => a.node.request('b', 'inner'))
@@ -125,7 +125,7 @@ describe.each(['alone', 'with peers'])('leave() of a member %s', (company) => {
     ['request', 100],
     ['notification', 100],
     ['notification', 1500],
-  ] as const)('cuts off no handler in a steady stream of %ss that take %i ms', async (kind, durationMs) => {
+  ] as const)('interrupts no handler in a steady stream of %ss that take %i ms', async (kind, durationMs) => {
     const { cluster, a, b } = await members(company)
     const { calls, run } = work(cluster, durationMs)
     b.node.handle('work', run)
@@ -150,7 +150,7 @@ describe('leave() under load', () => {
     expect([countOk(outcomes), b.warnings]).toEqual([calls.started, []])
   })
 
-  it('ends the notifications of a sender that is still connected after the leave', async () => {
+  it('completes within 5 s and loses no acknowledged notification while a connected sender keeps sending', async () => {
     const { cluster, a, b } = await trio()
     const { calls, run } = work(cluster, 300)
     a.node.handle('reconnect', () => {})
@@ -162,7 +162,7 @@ describe('leave() under load', () => {
     expect(countOk(await stop())).toBeLessThanOrEqual(calls.finished)
   })
 
-  it('fails no ring request of another member', async () => {
+  it('causes no ring request of another member to fail', async () => {
     const { cluster, a, b, c } = await trio()
     const { calls, run } = work(cluster, 100)
     for (const { node } of [a, b, c]) {
@@ -177,7 +177,7 @@ describe('leave() under load', () => {
     expect([new Set(outcomes), countOk(outcomes), b.warnings]).toEqual([new Set(['ok']), calls.started, []])
   })
 
-  it('sends what a handler writes to the store meanwhile', async () => {
+  it('replicates the store writes that a handler makes during the leave', async () => {
     const { cluster, a, b } = await trio()
     const text = register<string>()
     const keys = upTo(300).map((number) => `result ${number}`)
@@ -188,7 +188,7 @@ describe('leave() under load', () => {
     expect(keys.filter((key) => a.node.kv.get(key, text) === undefined)).toEqual([])
   })
 
-  it('lets a sequence of calls finish', async () => {
+  it('waits for a sequence of outgoing requests to finish', async () => {
     const { cluster, b, a } = await trio()
     a.node.handle('step', () => sleep(cluster, 20))
     const sequence = async () => {
@@ -214,7 +214,7 @@ describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during l
     return { cluster, b, heard, send }
   }
 
-  it('in a long sequence is delivered, and causes no gap', async () => {
+  it('delivers a long sequence of messages without a gap event', async () => {
     const { cluster, b, heard, send } = await scene()
     const sequence = async () => {
       for (const number of upTo(1000)) await send(number)
@@ -226,7 +226,7 @@ describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during l
     expect([await outcome, heard, b.warnings]).toEqual(['ok', upTo(1000), []])
   })
 
-  it('at an interval does not delay the leave, and causes no gap', async () => {
+  it('does not delay the leave or cause a gap event when it is called periodically', async () => {
     const { cluster, b, heard, send } = await scene()
     const stop = steadily(cluster, send)
     await cluster.wait(300)

@@ -56,7 +56,7 @@ describe('when processes are killed', () => {
     expect([...accused.suspect].sort()).toEqual(namesOf(victims))
   })
 
-  it('survivors whose link a firewall rejects reach each other through a third', async () => {
+  it('two survivors separated by a firewall reach each other through a third member', async () => {
     const { cluster, survivors, victims, accused, kill, expectWorking } = await ringOf(10, 3)
     const [a, b] = survivors as [Member, Member]
     cluster.hostOf(a).reject(b.node.address)

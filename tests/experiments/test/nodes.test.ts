@@ -20,8 +20,8 @@ const restart = (seed: number): NodesCase => ({
   idlesAtEnd: false,
 })
 
-describe('whole nodes on simulated hosts', () => {
-  it('run the same way twice with one seed, and differently with another', async () => {
+describe('complete nodes on simulated hosts', () => {
+  it('behave identically with the same seed, and differently with another seed', async () => {
     const first = await nodesTrial(restart(1))
     expect(first.violations).toEqual([])
     expect(first.counts['acknowledged messages']).toBeGreaterThan(100)

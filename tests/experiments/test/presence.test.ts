@@ -60,7 +60,7 @@ describe('the first event after announce()', () => {
     expect([joins.length, fresh.warnings]).toEqual([20_000, []])
   })
 
-  it('lists the users of the others if one member never answers', async () => {
+  it('lists the users of the other members if one member never responds', async () => {
     const { cluster, a, c } = await busyTrio(6000)
     c.process.pause(600_000)
     const fresh = await cluster.start('fresh', [a])
@@ -68,22 +68,25 @@ describe('the first event after announce()', () => {
     expect(await cluster.finish(announced, 11_000)).toEqual([['c'], 4000])
   })
 
-  it.each(['waits 5 s at most', 'can be aborted'])('%s if a member stops in the middle of its entries', async (how) => {
-    const { cluster, a, c } = await busyTrio(30_000)
-    const fresh = await cluster.start('fresh', [a])
-    const abort = new AbortController()
-    const announced = fresh.node.announce({ signal: abort.signal }).catch(({ code }) => code)
-    await cluster.until(() => room(fresh).has('user-20000'), 2000)
-    c.process.pause(600_000)
-    await cluster.wait(1000)
-    if (how === 'can be aborted') {
-      abort.abort()
-      expect(await cluster.finish(announced, 1)).toBe('ABORTED')
-    } else {
-      expect(await cluster.finish(announced, 5000)).toMatchObject({ missed: [] })
-      expect(['user-29997', 'user-29998', 'user-29999'].map(room(fresh).has)).toEqual([true, true, false])
-    }
-  })
+  it.each(['waits 5 s at most', 'can be aborted'])(
+    '%s if a member stalls partway through sending its entries',
+    async (how) => {
+      const { cluster, a, c } = await busyTrio(30_000)
+      const fresh = await cluster.start('fresh', [a])
+      const abort = new AbortController()
+      const announced = fresh.node.announce({ signal: abort.signal }).catch(({ code }) => code)
+      await cluster.until(() => room(fresh).has('user-20000'), 2000)
+      c.process.pause(600_000)
+      await cluster.wait(1000)
+      if (how === 'can be aborted') {
+        abort.abort()
+        expect(await cluster.finish(announced, 1)).toBe('ABORTED')
+      } else {
+        expect(await cluster.finish(announced, 5000)).toMatchObject({ missed: [] })
+        expect(['user-29997', 'user-29998', 'user-29999'].map(room(fresh).has)).toEqual([true, true, false])
+      }
+    },
+  )
 })
 
 describe('replication', () => {
@@ -141,7 +144,7 @@ describe('replication', () => {
     expect(heard.sort()).toEqual(['+dee@a=140000', '-ann@a'])
   })
 
-  it('seldom connects to a member that speaks only memberlist, as a Go program does', async () => {
+  it('rarely tries to connect to a memberlist-only member, such as a Go program', async () => {
     const cluster = new Cluster()
     const a = await cluster.start('a', [], { kvTraffic: false })
     const warnings: unknown[] = []
@@ -238,7 +241,7 @@ describe('the presence entries of a member', () => {
   )
 
   it.each([8000, 90_000])(
-    'are restored at once on the only member that had declared it dead, for %i ms',
+    'are restored immediately on the only member that had declared it dead, for %i ms',
     async (pauseMs) => {
       const cluster = new Cluster()
       // Without the store, only presence opens connections.
@@ -255,7 +258,7 @@ describe('the presence entries of a member', () => {
     },
   )
 
-  it('appear as soon as the receiver learns of it, if they were sent before', async () => {
+  it('that arrive before its alive message become visible as soon as it is listed as alive', async () => {
     const { cluster, a, b, c } = await trio()
     // Delays gossip to c, but not its connections.
     for (const from of [a.node.address, b.node.address, '10.0.0.4:7946'])
@@ -336,63 +339,66 @@ function fold(cluster: Cluster, member: Member, random: () => number, mistakes: 
 
 const SEEDS = Array.from({ length: Number(process.env.PRESENCE_SEEDS ?? 12) }, (_, index) => index + 1)
 
-it.each(SEEDS)('converges after random faults, and the diffs add up to the list (seed %i)', async (seed) => {
-  const cluster = new Cluster(seed)
-  const random = cluster.world.random('faults')
-  const below = (count: number) => Math.floor(random() * count)
-  const mistakes: string[] = []
-  const members: (Member & {
-    folded: () => string[]
-    tracked: { key: string; meta: number; handle: ReturnType<Presence['track']> }[]
-  })[] = []
-  const start = async (index: number) => {
-    const member = await cluster.start(
-      `m${index}`,
-      members.filter((_, other) => other !== index),
-      { kvTraffic: seed % 3 !== 0 },
-    )
-    members[index] = { ...member, folded: fold(cluster, member, random, mistakes), tracked: [] }
-  }
-  for (let index = 0; index < 5; index++) await start(index)
-  for (let step = 0; step < 400; step++) {
-    const index = below(5)
-    const member = members[index]!
-    const { tracked, process, node } = member
-    const choice = below(100)
-    if (process.state === 'paused') await cluster.wait(100)
-    else if (choice < 42) {
-      const [key, meta] = [`user-${below(25)}`, below(3)]
-      tracked.push({ key, meta, handle: room(member).track(key, meta) })
-    } else if (choice < 72) tracked.splice(below(tracked.length), 1)[0]?.handle.untrack()
-    else if (choice < 88) {
-      const entry = tracked[below(tracked.length)]
-      if (entry) entry.meta = below(3)
-      entry?.handle.update(entry.meta)
-    } else if (choice < 90) process.pause(random() < 0.2 ? 80_000 : below(20_000))
-    else if (choice < 92) process.dropConnections()
-    else if (choice < 94)
-      cluster.network.cut(node.address, members[below(5)]!.node.address, random() < 0.5 ? 'one' : 'both')
-    else if (choice < 95) for (const other of members) cluster.network.cut(node.address, other.node.address, 'both')
-    else if (choice < 97) cluster.network.heal()
-    else {
-      if (choice === 97) await cluster.finish(node.leave({ timeoutMs: 5000 }))
-      process.crash()
-      await cluster.wait(random() < 0.5 ? 0 : below(20_000))
-      await start(index)
+it.each(SEEDS)(
+  'presence converges after random faults, and applying the diffs reproduces the list (seed %i)',
+  async (seed) => {
+    const cluster = new Cluster(seed)
+    const random = cluster.world.random('faults')
+    const below = (count: number) => Math.floor(random() * count)
+    const mistakes: string[] = []
+    const members: (Member & {
+      folded: () => string[]
+      tracked: { key: string; meta: number; handle: ReturnType<Presence['track']> }[]
+    })[] = []
+    const start = async (index: number) => {
+      const member = await cluster.start(
+        `m${index}`,
+        members.filter((_, other) => other !== index),
+        { kvTraffic: seed % 3 !== 0 },
+      )
+      members[index] = { ...member, folded: fold(cluster, member, random, mistakes), tracked: [] }
     }
-    await cluster.wait(random() < 0.5 ? 3 * random() : below(2000))
-  }
-  cluster.network.heal()
-  const isWhole = () =>
-    members.every(
-      ({ node, process }) =>
-        process.state === 'running' && node.members().filter(({ status }) => status === 'alive').length === 5,
-    )
-  await cluster.until(isWhole, 900_000)
-  await cluster.wait(60_000)
-  const expected = members
-    .flatMap(({ node, tracked }) => tracked.map(({ key, meta }) => line(key, node.name, meta)))
-    .sort()
-  for (const member of members) expect([seen(member), member.folded()]).toEqual([expected, expected])
-  expect(mistakes).toEqual([])
-})
+    for (let index = 0; index < 5; index++) await start(index)
+    for (let step = 0; step < 400; step++) {
+      const index = below(5)
+      const member = members[index]!
+      const { tracked, process, node } = member
+      const choice = below(100)
+      if (process.state === 'paused') await cluster.wait(100)
+      else if (choice < 42) {
+        const [key, meta] = [`user-${below(25)}`, below(3)]
+        tracked.push({ key, meta, handle: room(member).track(key, meta) })
+      } else if (choice < 72) tracked.splice(below(tracked.length), 1)[0]?.handle.untrack()
+      else if (choice < 88) {
+        const entry = tracked[below(tracked.length)]
+        if (entry) entry.meta = below(3)
+        entry?.handle.update(entry.meta)
+      } else if (choice < 90) process.pause(random() < 0.2 ? 80_000 : below(20_000))
+      else if (choice < 92) process.dropConnections()
+      else if (choice < 94)
+        cluster.network.cut(node.address, members[below(5)]!.node.address, random() < 0.5 ? 'one' : 'both')
+      else if (choice < 95) for (const other of members) cluster.network.cut(node.address, other.node.address, 'both')
+      else if (choice < 97) cluster.network.heal()
+      else {
+        if (choice === 97) await cluster.finish(node.leave({ timeoutMs: 5000 }))
+        process.crash()
+        await cluster.wait(random() < 0.5 ? 0 : below(20_000))
+        await start(index)
+      }
+      await cluster.wait(random() < 0.5 ? 3 * random() : below(2000))
+    }
+    cluster.network.heal()
+    const isWhole = () =>
+      members.every(
+        ({ node, process }) =>
+          process.state === 'running' && node.members().filter(({ status }) => status === 'alive').length === 5,
+      )
+    await cluster.until(isWhole, 900_000)
+    await cluster.wait(60_000)
+    const expected = members
+      .flatMap(({ node, tracked }) => tracked.map(({ key, meta }) => line(key, node.name, meta)))
+      .sort()
+    for (const member of members) expect([seen(member), member.folded()]).toEqual([expected, expected])
+    expect(mistakes).toEqual([])
+  },
+)

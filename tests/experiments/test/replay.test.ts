@@ -32,7 +32,7 @@ function differ(): void {
 }
 
 describe('a run that is not deterministic', () => {
-  it('is found by `swarm` and `replay`', async () => {
+  it('is detected by the `swarm` and `replay` commands', async () => {
     differ()
     expect(runSeed(SEED, small).violations.map(({ checker }) => checker)).toEqual(['determinism'])
     const { status, lines } = await outcome(replay, '--seed', `${SEED}`, '--nodes', '3')
@@ -40,7 +40,7 @@ describe('a run that is not deterministic', () => {
     expect(lines[0]).toContain('determinism')
   })
 
-  it('of stores is found by `kv`', async () => {
+  it('is detected by the `kv` command in a store simulation', async () => {
     differ()
     const { status, lines } = await outcome(kv, '--seed', `${SEED}`, '--nodes', '3')
     expect(status).toBe(1)

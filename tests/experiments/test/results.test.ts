@@ -23,7 +23,7 @@ afterEach(() => {
 })
 
 describe('the swarm results file', () => {
-  it('returns only the lines of the same kind of run', () => {
+  it('returns only the entries with the same sources, profile and cluster size', () => {
     const file = newFile()
     const others = [
       { ...key, sources: 'b' },
@@ -123,7 +123,7 @@ describe('the seeds in a file of results', () => {
     ],
   ]
 
-  it.each(files.map((spans) => [spans]))('count once, and only missing ones are run: %j', (spans) => {
+  it.each(files.map((spans) => [spans]))('are counted once, and only missing seeds are run: %j', (spans) => {
     const known = disjoint(lines(...spans))
     const pieces = gaps([3, 260], known, 50)
     const counts = new Map<number, number>()
@@ -136,7 +136,7 @@ describe('the seeds in a file of results', () => {
     expect(gaps([3, 260], disjoint(lines(...spans, ...pieces)), 50)).toEqual([])
   })
 
-  it('are listed without those that were not run', () =>
+  it('are formatted as ranges that omit the seeds that were not run', () =>
     expect(spansText(lines([101, 150], [1, 50], [51, 60]))).toBe('1 to 60, 101 to 150'))
 })
 
@@ -162,7 +162,7 @@ describe('a resumed swarm', () => {
     expect(text).toContain('60.0 node-hours, 0 events, seeds 1 to 60,')
   })
 
-  it('prints again how to replay a failure', async () => {
+  it('prints the replay command for an earlier failure', async () => {
     const breaks = [{ seed: 7, violation }]
     const [status, text] = await outcome([{ seeds: [1, 50], breaks }], '--seeds', '50', '--shrink', '0')
     expect(status).toBe(1)

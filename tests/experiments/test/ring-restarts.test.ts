@@ -150,14 +150,14 @@ describe('a ring request', () => {
   })
 })
 
-it('a new instance owns its keys wherever its ring entry has arrived, even before its member is known', async () => {
+it('a new instance owns its keys on every member that has its ring entry, even before its member is known', async () => {
   const cluster = await RingCluster.of((host) => ({ name: `w${host}` }))
   await cluster.start(3, { name: 'w3' })
   while (cluster.running.some(({ ring }) => ring.instances().length < 4)) await cluster.advance(1)
   expect(cluster.misownedKeys()).toEqual([])
 })
 
-it('an instance whose ring was closed times out, although its member lives', async () => {
+it('an instance whose ring was closed reaches its heartbeat timeout, although its member is alive', async () => {
   const cluster = await RingCluster.of((host) => ({ name: `w${host}` }))
   const working = (): string[] => cluster.running[0]!.ring.working().map(({ id }) => id)
   await cluster.workers.get(2)!.ring.close()
@@ -167,7 +167,7 @@ it('an instance whose ring was closed times out, although its member lives', asy
   expect(working()).toEqual(['w0', 'w1'])
 })
 
-it('a short heartbeat timeout moves keys before membership suspects anything', async () => {
+it('a short heartbeat timeout reassigns keys before the failure detector suspects the member', async () => {
   const node = { tuning: { probe: { intervalMs: 20_000 } } }
   const cluster = await RingCluster.of((host) => ({ name: `w${host}`, node, ring: { heartbeatTimeoutMs: 2000 } }))
   cluster.crash(2)
@@ -176,7 +176,7 @@ it('a short heartbeat timeout moves keys before membership suspects anything', a
   expect(cluster.misownedKeys()).toEqual([])
 })
 
-it('under the profile mimir, entries have no mark and a restart under a new name moves the keys', async () => {
+it('under the mimir profile, ring entries have no versions, and a restart under a new name reassigns the keys', async () => {
   const node = { profile: 'mimir' } as const
   const cluster = await RingCluster.of((host) => ({ name: `w${host}-00000000`, node }))
   cluster.crash(2)
@@ -188,7 +188,7 @@ it('under the profile mimir, entries have no mark and a restart under a new name
   expect(entries.map(([, { versions }]) => versions.size)).toEqual([0, 0, 0, 0])
 })
 
-it('an instance in the snapshot of a former process is dead, even if the node starts slowly and the ring never changes', async () => {
+it('an instance restored from the snapshot of a previous process counts as dead, even after a slow start with no ring changes', async () => {
   const cluster = new RingCluster()
   const options = { name: 'w0', node: { dataDir: '/data', snapshotIntervalMs: 1000 } }
   await cluster.start(0, options)

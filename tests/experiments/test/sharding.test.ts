@@ -119,7 +119,7 @@ describe('a sharded method', () => {
     expect(await finish(b.rooms.for('0').read())).toEqual([1, 'late'])
   })
 
-  it('that the holder lacks rejects without running', async () => {
+  it('that the shard holder does not define is rejected with UNKNOWN_METHOD', async () => {
     const { start, finish } = scene()
     await start('old')
     const { rooms } = await start('new', { host: false, methods: { clear: () => {} } })
@@ -164,7 +164,7 @@ describe('the limits of a sharded state', () => {
     ])
   })
 
-  it('rejects keys beyond maxKeys without save', async () => {
+  it('rejects keys beyond maxKeys if no save callback is configured', async () => {
     const { start, finish } = scene()
     const { rooms } = await start('a', { maxKeys: 2 })
     const outcomes = await finish(Promise.all(['x', 'y', 'z', 'x'].map((key) => codeOf(rooms.for(key).append(1)))))
@@ -194,7 +194,7 @@ describe.each([
   ['throws', fail],
   ['hangs', never],
 ])('a callback that %s', (_, broken) => {
-  it('as load fails the waiting calls, and the next call retries', async () => {
+  it('fails the waiting calls when used as `load`, and the next call retries', async () => {
     const { start, finish } = scene()
     let isBroken = true
     const room = (await start('a', { load: () => (isBroken ? broken() : { ops: [] }) })).rooms.for('x')
@@ -205,7 +205,7 @@ describe.each([
     expect(await finish(room.append(1))).toBe(1)
   })
 
-  it('as save keeps an idle key in memory, and the loss is reported when the last host leaves', async () => {
+  it('keeps an idle key in memory when used as `save`, and the loss is reported when the last host leaves', async () => {
     const { cluster, start, finish } = scene()
     const a = await start('a', { save: broken, idleMs: 1000 })
     await finish(a.rooms.for('x').append(1))
@@ -216,7 +216,7 @@ describe.each([
   })
 })
 
-it('starts no save while an earlier one that timed out could overwrite it', async () => {
+it('a sharded state starts no save while an earlier save that timed out could overwrite it', async () => {
   const { cluster, start, save, sleep, finish } = scene()
   const delaysMs = [8000]
   const slowSave = async (key: string, room: Room) => {
@@ -276,7 +276,7 @@ it('a method that calls another key finishes while the last host is replaced', a
   await finish(left, 2000)
 })
 
-it('a member does not claim a shard that moves between the responses of its old and new holder', async () => {
+it('a member does not take ownership of a shard that moves between the responses of its old and new holder', async () => {
   expect(await overtakenClaim()).toEqual([])
 })
 
@@ -294,7 +294,7 @@ describe('a handover', () => {
   }
 
   it.each([{ maxSnapshotBytes: 50 }, { snapshot: fail, restore: fail }])(
-    'goes through save and load with %o',
+    'falls back to the save and load callbacks with %o',
     async (options) => {
       const each = scene()
       const { room, finish } = await moved({ ...options, save: each.save }, {}, each)
@@ -323,13 +323,16 @@ describe('a handover', () => {
     expect(await finish(c.rooms.for('x').append(2))).toBe(2)
   })
 
-  it.each([0, 1000])('reports the keys that are left when leave() ends after %i ms', async (timeoutMs) => {
-    const { cluster, start, finish } = scene()
-    const a = await start('a', { save: never })
-    await finish(a.rooms.for('x').append(1))
-    await cluster.finish(codeOf(a.node.leave({ timeoutMs })))
-    expect(a.warnings).toContain('HEARSAY_SHARDING_STATE_LOST')
-  })
+  it.each([0, 1000])(
+    'reports the keys that were not transferred when leave() times out after %i ms',
+    async (timeoutMs) => {
+      const { cluster, start, finish } = scene()
+      const a = await start('a', { save: never })
+      await finish(a.rooms.for('x').append(1))
+      await cluster.finish(codeOf(a.node.leave({ timeoutMs })))
+      expect(a.warnings).toContain('HEARSAY_SHARDING_STATE_LOST')
+    },
+  )
 
   it('moves a Yjs document', async () => {
     const options = {

@@ -51,7 +51,7 @@ describe('a notification whose schema hangs', () => {
     expect(receiver.node.problems()).toEqual([])
   })
 
-  it('does not delay the sender after a restart', async () => {
+  it('does not delay the requests of a restarted sender', async () => {
     const { cluster, receiver, sender, handled, notify, requestMs } = await setUp()
     await notify(sender, 'hangs')
     sender.process.crash()

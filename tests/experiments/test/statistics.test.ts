@@ -27,7 +27,7 @@ describe('summaries', () => {
     expect(median([])).toBeNaN()
   })
 
-  it('have a distribution that ends at the largest value and at 1', () => {
+  it('include a cumulative distribution that ends at the maximum value with probability 1', () => {
     const points = distribution(
       Array.from({ length: 1000 }, (_, index) => 999 - index),
       10,
@@ -60,7 +60,7 @@ describe('confidence intervals', () => {
     expect((many.high - many.low) / 2).toBeCloseTo((3.291 * 0.50025) / Math.sqrt(1000), 6)
   })
 
-  it('of a percentile contain it for nearly all samples, and are unlimited when there are too few values', () => {
+  it('of a percentile contain the true value for nearly all samples, and are unbounded with too few values', () => {
     const random = randomFrom(3)
     let missed = 0
     for (let sample = 0; sample < 300; sample++) {
@@ -98,7 +98,7 @@ describe('confidence intervals', () => {
     expect(bootstrap(values)).toEqual({ low, high })
   })
 
-  it('of a slope contain the slope of a line and of scattered points', () => {
+  it('of a regression slope contain the true slope, for exact and for noisy data', () => {
     expect(slope([0, 1, 2, 3].map((x) => [x, 3 * x + 1] as const)).slope).toBeCloseTo(3, 12)
     const random = randomFrom(2)
     const flat = slope(Array.from({ length: 500 }, (_, x) => [x, random()] as const))

@@ -52,7 +52,7 @@ describe.each(['paused', 'cut off'])('a member that is %s', (how) => {
     expect(heard[1]!.at(-1)).toBe(200)
   })
 
-  it('after it has paused a topic delays publish by about 3 s, once', async () => {
+  it('while applying backpressure to a topic delays only one publish, by about 3 s', async () => {
     const { cluster, a, b, c } = await trio()
     await cluster.finish(c.node.topic('news').subscribe(() => new Promise(() => {})))
     for (const _ of upTo(2)) await cluster.publish(a, 'news', kilobytes(600))
@@ -122,7 +122,7 @@ describe.each(Object.entries(detours))('listeners that await publish %s after a 
     ['a cycle of two topics', ['a x y', 'a y x']],
     ['a cycle of two members', ['a x y', 'b y x']],
     ['a cycle of three members', ['a x y', 'b y z', 'c z x']],
-  ])('do not stall on %s', async (_, stages) => {
+  ])('do not deadlock on %s', async (_, stages) => {
     const { cluster, ...members } = await trio()
     const parsed = stages.map((stage) => stage.split(' ') as ['a', string, string])
     const counts = stages.map(() => 0)
@@ -143,7 +143,7 @@ describe.each(Object.entries(detours))('listeners that await publish %s after a 
     expect(counts).toEqual(stages.map(() => (150 * stages.length) / topics.size))
   })
 
-  it.each([1, 5])('answer 1,000 messages with %i times their size in about a second', async (factor) => {
+  it.each([1, 5])('echo 1,000 messages at %i times their size within a second', async (factor) => {
     const { cluster, a, b } = await trio()
     const publish = detour(b.node, 'x', b.node)
     let echoes = 0
@@ -156,7 +156,7 @@ describe.each(Object.entries(detours))('listeners that await publish %s after a 
   })
 })
 
-it('a bound listener may publish 400 kB to its own topic in its first call after a burst', async () => {
+it('a listener wrapped in AsyncLocalStorage.bind can publish 400 kB to its own topic in its first call after a burst', async () => {
   const { cluster, a, b } = await trio()
   let echoes = 0
   const listener = async (body: unknown) => {
@@ -197,7 +197,7 @@ describe('an independent publisher', () => {
     }
   })
 
-  it('on another member is throttled by a bound listener that publishes to its own topic', async () => {
+  it('on another member is throttled by a context-bound listener that publishes to its own topic', async () => {
     const { cluster, a, b } = await trio()
     let received = 0
     const listener = AsyncLocalStorage.bind(async (body: unknown) => {
@@ -213,7 +213,7 @@ describe('an independent publisher', () => {
     expect(counts.published - received).toBeLessThan(60)
   })
 
-  it('on the same member finishes a burst, and so does a bound listener that publishes to its own topic', async () => {
+  it('on the same member finishes a burst, as does a context-bound listener that publishes to its own topic', async () => {
     const { cluster, b } = await trio()
     const topic = b.node.topic('x')
     let echoes = 0
@@ -277,7 +277,7 @@ describe('leave() with listeners that take 200 ms', () => {
     return { ...calls, tookMs: now(b) - startMs, warnings: b.warnings }
   }
 
-  it('takes under a second at 100 messages a second, and finishes those that have arrived', async () => {
+  it('takes under a second at 100 messages a second, and processes the messages already received', async () => {
     const { tookMs, ...rest } = await leaveDuring(25, 1500)
     expect(rest).toEqual({ started: 101, finished: 101, gaps: 0, warnings: [] })
     expect(tookMs).toBeLessThan(1000)

@@ -25,7 +25,7 @@ describe('routing', () => {
     expect(metricsOf(c).bytesReceived - before).toBeLessThan(1000)
   })
 
-  it('filters the first messages, which wait for the subscriptions of each member', async () => {
+  it('also filters the first messages, which are queued until the subscriptions of each member are known', async () => {
     const { cluster, a, b } = await trio()
     const heard = await cluster.listen(b, 'odd')
     const before = metricsOf(b).bytesReceived
@@ -111,7 +111,7 @@ describe('once subscribe has resolved, a subscription gets', () => {
     expect(heard).toEqual(upTo(200))
   })
 
-  it('a gap for messages published after its member had been dead for a minute', async () => {
+  it('a gap event for messages published after its member had been dead for a minute', async () => {
     const { cluster, a, b } = await trio()
     const heard = await cluster.listen(b, 'news')
     const gaps: string[] = []
@@ -125,19 +125,22 @@ describe('once subscribe has resolved, a subscription gets', () => {
     expect([heard, gaps]).toEqual([['first', 'gap of a', 'last'], ['a']])
   })
 
-  it.each([4000, 20_000])('a gap from a publisher that was cut off for %i ms while it subscribed', async (cutMs) => {
-    const { cluster, a, b, c } = await trio()
-    const earlier = await cluster.listen(b, 'earlier')
-    await cluster.publish(a, 'earlier', 0)
-    cluster.isolate(a, [b, c])
-    await cluster.wait(cutMs - 4000)
-    const heard = await cluster.listen(b, 'news', 3100)
-    await cluster.publish(a, 'news', 'lost')
-    cluster.network.heal()
-    await cluster.wait(40_000)
-    await cluster.publish(a, 'news', 'last')
-    expect([heard, earlier]).toEqual([['gap of a', 'last'], [0]])
-  })
+  it.each([4000, 20_000])(
+    'a gap event from a publisher that was unreachable for %i ms while it subscribed',
+    async (cutMs) => {
+      const { cluster, a, b, c } = await trio()
+      const earlier = await cluster.listen(b, 'earlier')
+      await cluster.publish(a, 'earlier', 0)
+      cluster.isolate(a, [b, c])
+      await cluster.wait(cutMs - 4000)
+      const heard = await cluster.listen(b, 'news', 3100)
+      await cluster.publish(a, 'news', 'lost')
+      cluster.network.heal()
+      await cluster.wait(40_000)
+      await cluster.publish(a, 'news', 'last')
+      expect([heard, earlier]).toEqual([['gap of a', 'last'], [0]])
+    },
+  )
 
   it('the messages of a member that was paused while it subscribed, and had not published before', async () => {
     const { cluster, a, b } = await trio()
@@ -149,7 +152,7 @@ describe('once subscribe has resolved, a subscription gets', () => {
     expect(heard).toEqual(['first'])
   })
 
-  it.each(['leaves', 'crashes'])('a gap when a publisher %s with messages that it has retained', async (how) => {
+  it.each(['leaves', 'crashes'])('a gap event when a publisher %s with undelivered retained messages', async (how) => {
     const { cluster, a, b, c } = await trio()
     const heard = await cluster.listen(b, 'news')
     await cluster.publish(c, 'news', 'first')
@@ -163,7 +166,7 @@ describe('once subscribe has resolved, a subscription gets', () => {
     expect(heard).toEqual(['first', 'gap of c', 'last'])
   })
 
-  it('a gap from a publisher that started while it was declared dead', async () => {
+  it('a gap event from a publisher that started while the subscriber was declared dead', async () => {
     const { cluster, a, b } = await trio()
     const heard = await cluster.listen(b, 'news')
     b.process.pause(30_000)
@@ -175,7 +178,7 @@ describe('once subscribe has resolved, a subscription gets', () => {
     expect(heard).toEqual(['gap of d', 'last'])
   })
 
-  it('a gap in place of messages that overflowed the send queue', async () => {
+  it('a gap event in place of messages that overflowed the send queue', async () => {
     const { cluster, a, b } = await trio()
     const heard = await cluster.listen(b, 'news')
     await cluster.publish(a, 'other', 0)
@@ -219,7 +222,7 @@ it('a crashed member delays one subscribe and one publish by 3 s at most', async
   expect(heard).toEqual([1, 2])
 })
 
-it('a subscription costs the same bytes at 1,000 and at 100,000 topics, and a new publisher gets them in chunks', async () => {
+it('subscribing sends the same number of bytes at 1,000 and 100,000 topics, and a new publisher receives the topics in chunks', async () => {
   const cluster = new Cluster()
   const a = await cluster.start('a')
   const b = await cluster.start('b', a)
@@ -267,7 +270,7 @@ describe.each(['remote', 'local'])('a slow %s subscriber', (where) => {
     return { cluster, a, subscriber, state, publishAll }
   }
 
-  it('pauses its topic and nothing else, and then gets every message', async () => {
+  it('applies backpressure only to its own topic, and then receives every message', async () => {
     const { cluster, a, subscriber, state, publishAll } = await blocked()
     const other = await cluster.listen(subscriber, 'other')
     subscriber.node.handle('echo', (body) => body)
@@ -283,7 +286,7 @@ describe.each(['remote', 'local'])('a slow %s subscriber', (where) => {
     expect([state.heard, other]).toEqual([upTo(200), ['passes']])
   })
 
-  it('that is stuck for 30 s is reported, releases the publisher, and gets a gap beyond 64 MiB', async () => {
+  it('that is stuck for 30 s is reported, unblocks the publisher, and receives a gap event beyond 64 MiB', async () => {
     const { cluster, a, subscriber, state, publishAll } = await blocked()
     await cluster.finish(publishAll(800), 40_000)
     expect(subscriber.node.problems().map(({ code }) => code)).toEqual(['HEARSAY_CONSUMER_STALLED'])

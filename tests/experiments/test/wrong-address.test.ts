@@ -5,7 +5,7 @@ import { Host, World } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
 
 it.each([1, 13, 21])(
-  'a wrong advertised address is reported where connections carry packets, seed %i',
+  'an incorrect advertised address is reported when packets are sent over persistent connections, seed %i',
   async (seed) => {
     const world = new World({ seed })
     const network = world.network({ delayMs: 1 })

@@ -10,7 +10,7 @@ import { Alertmanager } from '../src/agents/alertmanager.ts'
 import { ourNode } from '../src/our-node.ts'
 import { waitFor } from '../src/wait-for.ts'
 
-it('our member is listed as a peer of Alertmanagers, last by name, and silences still spread while it is there and after it left', async () => {
+it('a hearsay member is listed last among Alertmanager peers, and silences replicate before and after it leaves', async () => {
   await using first = await Alertmanager.start()
   // Uses the default name that `hearsayd` and `createNode` assign.
   const node = await ourNode(undefined, { profile: 'alertmanager', join: [first.address] })
@@ -29,7 +29,7 @@ it('our member is listed as a peer of Alertmanagers, last by name, and silences 
   expect([...first.complaints(), ...second.complaints()]).toEqual([])
 })
 
-it('two Alertmanagers among four members of ours share every silence, and notify of each alert once', async () => {
+it('two Alertmanagers among four hearsay members share every silence, and send one notification per alert', async () => {
   const notified: string[] = []
   await using receiver = createServer(async (request, response) => {
     const { groupLabels } = (await json(request)) as { groupLabels: { alertname: string } }

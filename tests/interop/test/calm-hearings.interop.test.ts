@@ -44,7 +44,7 @@ async function crowdAround(node: HearsayNode): Promise<AsyncDisposable & { reado
 }
 
 describe('direct notifications that supplement gossip', () => {
-  it('a suspected Go member that we ping learns of the suspicion and refutes it', async () => {
+  it('a suspected Go member receives the suspect message with our ping and refutes it', async () => {
     const tap = new TappedTransport(udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 }))
     await using go = await MemberlistPeer.start({ name: 'go-1', ...quiet })
     await using node = await ourNode('ts-1', {

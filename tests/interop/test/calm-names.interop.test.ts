@@ -46,8 +46,8 @@ async function probesInFlight(members: readonly MemberlistPeer[]): Promise<void>
   await sleep((Math.max(...scores) + 1) * often.intervalMs + 1000)
 }
 
-describe('the name of a member that left and returns at another address', () => {
-  it.each(['Go', 'us'])('moves after the old address was pinged, when the member joins through %s', async (way) => {
+describe('a member that left and rejoins at another address', () => {
+  it.each(['Go', 'us'])('is updated after its old address is pinged, when it joins through %s', async (way) => {
     const tap = tapped()
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using leaver = await MemberlistPeer.start({ name: 'go-2', ...times })
@@ -79,7 +79,7 @@ describe('the name of a member that left and returns at another address', () => 
     expect(heard.events.map(({ type, member: { name } }) => `${type} ${name}`)).toEqual(['leave go-2', 'join go-2'])
   })
 
-  it('keeps the old address while that responds, without warnings from Go, and then moves', async () => {
+  it('keeps its old address while that responds, without warnings from Go, and is then updated', async () => {
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using leaver = await MemberlistPeer.start({ name: 'go-2', ...times })
     await using node = await ourNode('ts-1', { ...common, join: [go.address] })
@@ -133,8 +133,8 @@ describe('the name of a member that left and returns at another address', () => 
   })
 })
 
-describe('an address that two members claim', () => {
-  it('leads to a ping of the Go member, which answers, and no member is suspected', async () => {
+describe('an address that two members advertise', () => {
+  it('triggers a ping to the Go member, which responds, so that no member is suspected', async () => {
     const tap = tapped()
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using owner = await MemberlistPeer.start({ name: 'go-2', ...times })
@@ -170,7 +170,7 @@ describe('an address that two members claim', () => {
     await agreed([go, owner], [node], { 'go-1': alive, 'go-2': { ...alive, address: owner.address }, 'ts-1': alive })
   })
 
-  it('is given to the new name when the Go member is dead, and Go agrees', async () => {
+  it('is assigned to the new member once the previous Go member is dead, in both implementations', async () => {
     // Only hearsay probes, so it detects the death and gossips it to the others.
     await using go = await MemberlistPeer.start({ name: 'go-1', ...seldomProbing })
     const bindPort = await freePort()
@@ -205,7 +205,7 @@ describe('an address that two members claim', () => {
   })
 })
 
-describe.concurrent('members that lost each other', () => {
+describe.concurrent('members that were separated', () => {
   const rejoin = { intervalMs: 500 }
   const everybody = { 'go-1': alive, 'go-2': alive, 'ts-1': alive }
 
@@ -231,7 +231,7 @@ describe.concurrent('members that lost each other', () => {
     return go.map(({ events }, index) => events.slice(before[index]))
   }
 
-  it('are one cluster again after a partition, when we exchange states with Go', async () => {
+  it('merge into one cluster after a partition, through a push/pull with Go', async () => {
     const tap = tapped()
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using other = await MemberlistPeer.start({ name: 'go-2', ...times })
@@ -251,7 +251,7 @@ describe.concurrent('members that lost each other', () => {
     }
   })
 
-  it('are found through a seed by a member of ours that has forgotten all of them', async () => {
+  it('are rediscovered through a seed by a hearsay member that has reaped all of them', async () => {
     const tap = tapped()
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using other = await MemberlistPeer.start({ name: 'go-2', ...times })
@@ -274,7 +274,7 @@ describe.concurrent('members that lost each other', () => {
     }
   })
 
-  it('are found when a Go member restarts at its address and knows no other member', async () => {
+  it('are rediscovered when a Go member restarts at its address and knows no other member', async () => {
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     const bindPort = await freePort()
     await using other = await MemberlistPeer.start({ name: 'go-2', ...times, bindPort })

@@ -103,7 +103,7 @@ describe.concurrent('our relay of an indirect ping that gets no answer', () => {
 })
 
 describe('our relay at its limit of indirect pings', () => {
-  it('sends no nack, and Go notices nothing else', async () => {
+  it('sends no nack, and has no other effect on Go members', async () => {
     // The first relays must outlast the test. Go probes in random order, 2 s apart, so the steps below can take more than 20 s.
     const probe = { intervalMs: 121_000, timeoutMs: 120_000 }
     const go = { ...packetsOnly, probeIntervalMs: 2000, probeTimeoutMs: 900 }

@@ -29,7 +29,7 @@ test('random sequences have the same effect on Go and on our member, except for 
   expect(campaign.cutShort).toBeLessThan(campaign.sequences / 4)
 })
 
-test('the example of each listed difference shows that difference only', async () => {
+test('the example for each documented difference produces that difference and no other', async () => {
   expect((await unused(go)).map(({ id, what }) => `${id}: ${what}`)).toEqual([])
 })
 
@@ -83,7 +83,7 @@ describe('the comparison', () => {
   })
 })
 
-test('a sequence that fails is shortened, and still fails when it is read from JSON', async () => {
+test('a failing sequence is shrunk, and still fails after a round trip through JSON', async () => {
   // Simulates a member that never sends its suspicions.
   const muted: Tamper = (said) => ({
     ...said,

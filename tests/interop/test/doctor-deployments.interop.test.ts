@@ -173,7 +173,7 @@ describe.concurrent.for(deployments)('$name', (deployment) => {
 describe.concurrent('hearsay doctor', () => {
   const slow = { 0: { heartbeatAge: 110 }, 1: { heartbeatAge: 80 }, 2: { heartbeatAge: 0 } }
 
-  test('names the settings that it assumes for slow heartbeats, and takes each as an option', async (context) => {
+  test('lists the settings that it assumes for slow heartbeats, and accepts each as an option', async (context) => {
     const { expect } = context
     const { address } = await deploy(context, named('Mimir, Helm'), slow, 3)
     const assumed = async (...argv: string[]) =>
@@ -193,7 +193,7 @@ describe.concurrent('hearsay doctor', () => {
     expect(await hearsay('doctor', address, '--heartbeat-timeout=soon')).toMatchObject({ status: 2, out: '' })
   })
 
-  test('still finds a crash among slow heartbeats, and one stuck ingester among fast ones', async (context) => {
+  test('detects a crashed ingester when heartbeats are slow, and a stuck ingester when they are fast', async (context) => {
     const { expect } = context
     const crashed = await deploy(context, named('Mimir, Helm'), { ...slow, 2: { heartbeatAge: 200 } }, 2)
     expect((await doctor(crashed.address)).findings).toMatchObject([
@@ -304,7 +304,7 @@ describe.concurrent('hearsay doctor', () => {
     expect((await doctor(go.address, pageOf(deployment))).codes).toEqual(['RING_EMPTY'])
   })
 
-  test('reports a clock once for all rings, and as a warning while it is within the timeout', async (context) => {
+  test('reports a fast clock once for all rings, and only as a warning if the offset is within the heartbeat timeout', async (context) => {
     const { expect } = context
     const go = await start(context, 'loki-0')
     for (const key of ['collectors/distributor', 'collectors/ring', 'collectors/scheduler'])
@@ -316,7 +316,7 @@ describe.concurrent('hearsay doctor', () => {
     ])
   })
 
-  test('reports a missing label first, with its consequences under it once', async (context) => {
+  test('reports a missing label first, and nests its consequences under it without duplicates', async (context) => {
     const { expect } = context
     const [labelled, bare] = await Promise.all([
       start(context, 'loki-0', { 'cluster-label': 'prod' }),

@@ -283,7 +283,7 @@ describe.concurrent('hearsay doctor', () => {
     expect(await doctor(agent.address)).toMatchObject({ status: 0, notes: [], members: [{ name: 'serf-1' }] })
   })
 
-  test('leaves out another cluster that has taken over the host of a dead instance', async (context) => {
+  test('excludes another cluster that has reused the host of a dead instance', async (context) => {
     const { expect } = context
     const ours = await start(context, 'ours')
     const other = await start(context, 'other', { 'bind-addr': '127.0.0.2', 'bind-port': portOf(ours) })
@@ -294,7 +294,7 @@ describe.concurrent('hearsay doctor', () => {
     expect(await other.ring(RING)).toHaveProperty('c')
   })
 
-  test('finds a member that does not see another', async (context) => {
+  test('reports a member whose member list lacks another member', async (context) => {
     const { expect } = context
     const [near, far] = await Promise.all([
       start(context, 'go-1'),
@@ -327,7 +327,7 @@ describe.concurrent('hearsay doctor', () => {
     expect(findings[0]!.details[0]).toContain(detail)
   })
 
-  test('does not call a zone unbalanced while an instance that unregistered restarts', async (context) => {
+  test('does not report a zone as unbalanced while an unregistered instance restarts', async (context) => {
     const { expect } = context
     const go = await start(context, 'go-1')
     await register(go, { a: { zone: 'x' }, b: { zone: 'x' }, c: { zone: 'y' }, d: { zone: 'y' } })

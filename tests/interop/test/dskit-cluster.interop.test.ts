@@ -19,7 +19,7 @@ async function stateIn(go: DskitPeer, id: string): Promise<string | undefined> {
 }
 
 describe('a dskit cluster of three with a label and TLS', () => {
-  it('lists our member and its ACTIVE instance, and both as left when it stops', async () => {
+  it('lists a hearsay member and its ACTIVE instance, and marks both as left when it stops', async () => {
     const flags: DskitFlags = { ...certificate.flags, 'cluster-label': 'prod', 'pullpush-interval': '1s' }
     await using first = await DskitPeer.start('go-1', flags)
     await using second = await DskitPeer.start('go-2', flags)
@@ -52,7 +52,7 @@ describe('a dskit cluster of three with a label and TLS', () => {
   })
 })
 
-it('a dskit member that joins us has our state after the join, and we have its state', async () => {
+it('a dskit member that joins a hearsay member exchanges the full state with it', async () => {
   const never = { 'gossip-interval': '1h', 'pullpush-interval': '0s' }
   await using go = await DskitPeer.start('go-1', never)
   await using node = await ourNode('ts-1', {

@@ -67,7 +67,7 @@ const agree = (scope: { go: DskitPeer; node: HearsayNode }, codec: Codec, key: s
 describe('a partition ring', () => {
   const key = 'collectors/ingester-partitions'
 
-  it('that dskit and we edit ends equal on both sides, with the removed partitions and owners', async () => {
+  it('edited by both dskit and hearsay converges, including removed partitions and owners', async () => {
     await using scope = await pair()
     const { go, node } = scope
     await go.editPartitions(key, { partition: 1, state: 'Pending' })
@@ -166,7 +166,7 @@ describe('beacons of the propagation delay tracker', () => {
   it.each([
     { publisher: 'go-1', theirIntervalMs: 100, ourIntervalMs: 60_000 },
     { publisher: 'ts-1', theirIntervalMs: 60_000, ourIntervalMs: 100 },
-  ])('that $publisher publishes are measured by the other, and deleted in time', async (scene) => {
+  ])('published by $publisher are measured by the other member, and deleted after their lifetime', async (scene) => {
     await using scope = await pair(
       {
         'propagation-delay-tracker.enabled': true,

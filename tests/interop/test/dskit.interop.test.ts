@@ -142,7 +142,7 @@ describe('a cluster of dskit and our members', () => {
     expect(go.complaints()).toEqual([])
   })
 
-  it('has no instance of ours in dskit’s ring after we leave', async () => {
+  it('removes the hearsay instance from dskit’s ring when its member leaves', async () => {
     await using go = await DskitPeer.start('go-1')
     const node = await ourNode('ts-1', ours({ join: [go.address] }))
     await node.ring(key, { instanceId: 'ingester-ts' }).join({ tokens: 8 })

@@ -83,7 +83,7 @@ describe.each(['etcd', 'consul'] as const)('a ring in %s', (name) => {
     expect(await go.ring('ring')).toEqual({ [hostname()]: { ...before, timestamp: expect.anything() } })
   })
 
-  it('keeps entries dated 0 and entries in the state LEFT through our writes', async () => {
+  it('preserves entries with timestamp 0 and entries in the state LEFT when hearsay writes to it', async () => {
     await using server = await ringServers[name]()
     await using go = await StorePeer.start([`-ingester.ring.store=${name}`, ...server.flags])
     const store = closedAfterTest(server.open())
@@ -110,7 +110,7 @@ describe.each(['etcd', 'consul'] as const)('a ring in %s', (name) => {
 })
 
 describe('a ring that dskit gossips', () => {
-  it('keeps a silent instance of dskit, even if hearsayd joins it without the profile', async () => {
+  it('keeps a dskit instance with a stale heartbeat, even if hearsayd joins without the mimir profile', async () => {
     await using go = await DskitPeer.start('go')
     await go.register(KEY, 'go', [1])
     await go.register(KEY, 'go-down', [2], { heartbeatAge: DOWN_SECONDS })
@@ -132,7 +132,7 @@ describe('a ring that dskit gossips', () => {
     await daemon.stop()
   })
 
-  it('loses an instance with a stale heartbeat and a live member only by force: with a seed, the daemon, the API or the page', async () => {
+  it('requires force to forget a stale instance whose member is alive, through a seed, the daemon, the API or the page', async () => {
     await using go = await DskitPeer.start('ingester-0123abcd')
     const ways = ['seed', 'daemon', 'api', 'page'] as const
     for (const way of ways) {
@@ -257,7 +257,7 @@ describe("hearsayd with a server's file that fixes the member name", () => {
     },
   )
 
-  it('keeps a name that no member has, unless no seed can confirm that', async () => {
+  it('keeps a name that no member uses, but replaces it if no seed responds', async () => {
     await using seed = await DskitPeer.start('loki-2')
     const confirmed = await startWith(seed.address, 'node_name: watcher')
     expect(confirmed.node.name).toBe('watcher')

@@ -15,13 +15,13 @@ import { verdictsPage } from '../hostile/table.ts'
 const SEED = 20_261_126
 
 describe('the listed malformed inputs', () => {
-  it('include one for each kind that the wire format can have', () => {
+  it('cover every kind of wire format violation', () => {
     const played = new Set<string>([...rows.map(({ kind }) => kind), ...Object.keys(unplayed)])
     expect(kinds.length).toBeGreaterThanOrEqual(48 + 32 + 7)
     expect(kinds.filter((kind) => !played.has(kind))).toEqual([])
   })
 
-  it('are judged as docs/reference/verdicts.md says, by Go and by our member', async () => {
+  it('are handled by Go and hearsay as docs/reference/verdicts.md documents', async () => {
     const results = await runRows(rows)
     expect(results.filter(({ problem }) => problem !== undefined).map(describeProblem)).toEqual([])
     expect(verdictsPage(results)).toBe(readFileSync(PAGE, 'utf8'))
@@ -37,7 +37,7 @@ describe('generated malformed inputs', () => {
     expect(first(1)).not.toEqual(first(2))
   })
 
-  it('are judged the same by Go and by our member, except for the listed differences', async () => {
+  it('are handled identically by Go and hearsay, except for the documented differences', async () => {
     const result = await runCorpus({ seed: SEED, packets: DEFAULT_PACKETS, streams: DEFAULT_STREAMS })
     expect(result.surprises.map(describeSurprise)).toEqual([])
     // Rejected garbage alone would prove little, so many inputs must have had an effect.

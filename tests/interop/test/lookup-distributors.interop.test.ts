@@ -93,54 +93,57 @@ test.concurrent.for<Row>([
     { replicationFactor: 5, heartbeatTimeoutMs: 600_000, size: 8 },
     ['--zone-aware=false', '--rf=5', '--heartbeat-timeout=10m', '--shard-size=8'],
   ],
-])('with %s, lookup picks what the distributor of %s picks', async ([, hash, file, settings, argv = []], context) => {
-  const { expect } = context
-  const { node, ready } = await daemonWith(context, file)
-  const ring = ingesters()
-  await node.kv.mergeIn(RING, ringDesc, ring)
-  const labels = await oracle.labelTokens(
-    TENANT,
-    Array.from({ length: 24 }, (_, index) => ({ pod: `${index * 7919}-web` })),
-  )
-  const gets = labels.map(
-    (each): RingQuestion => ({
-      ask: 'get',
-      key: each[hash],
-      operation: operations['write-no-extend'],
-      replicationFactor: 0,
-    }),
-  )
-  const { size = 0, ...options } = settings
-  const defaults = {
-    replicationFactor: 3,
-    zoneAwareness: false,
-    heartbeatTimeoutMs: 60_000,
-    excludedZones: [],
-    ignoreUnhealthy: false,
-  }
-  const shard: RingQuestion = { ask: 'shard', identifier: TENANT, size, lookbackMs: 0, nowMs: 0, within: gets }
-  const answers = await oracle.askRing(ring, { ...defaults, ...options }, hash === 'mimir' ? [shard] : gets)
-  const theirs = (answers.flat() as OracleSet[]).map(({ instances, maxErrors, error }) =>
-    error ? 'fails' : { instances, maxErrors },
-  )
-  const ours = []
-  for (const { text } of labels) {
-    const query = [`--hash=${hash}`, `--tenant=${TENANT}`, `--labels=${text}`, ...argv]
-    const { out, err } = await hearsay('lookup', RING, '--json', `--http=${ready.http}`, ...query)
-    const found = out === '' ? undefined : (JSON.parse(out) as LookupJson)
-    ours.push(
-      found
-        ? { instances: found.replicas.map(({ id }) => id), maxErrors: found.maxErrors }
-        : /replicas/.test(err)
-          ? 'fails'
-          : err,
+])(
+  'with %s, lookup selects the same instances as the %s distributor',
+  async ([, hash, file, settings, argv = []], context) => {
+    const { expect } = context
+    const { node, ready } = await daemonWith(context, file)
+    const ring = ingesters()
+    await node.kv.mergeIn(RING, ringDesc, ring)
+    const labels = await oracle.labelTokens(
+      TENANT,
+      Array.from({ length: 24 }, (_, index) => ({ pod: `${index * 7919}-web` })),
     )
-  }
-  expect(ours).toEqual(theirs)
-  expect(theirs.some((each) => each !== 'fails')).toBe(true)
-})
+    const gets = labels.map(
+      (each): RingQuestion => ({
+        ask: 'get',
+        key: each[hash],
+        operation: operations['write-no-extend'],
+        replicationFactor: 0,
+      }),
+    )
+    const { size = 0, ...options } = settings
+    const defaults = {
+      replicationFactor: 3,
+      zoneAwareness: false,
+      heartbeatTimeoutMs: 60_000,
+      excludedZones: [],
+      ignoreUnhealthy: false,
+    }
+    const shard: RingQuestion = { ask: 'shard', identifier: TENANT, size, lookbackMs: 0, nowMs: 0, within: gets }
+    const answers = await oracle.askRing(ring, { ...defaults, ...options }, hash === 'mimir' ? [shard] : gets)
+    const theirs = (answers.flat() as OracleSet[]).map(({ instances, maxErrors, error }) =>
+      error ? 'fails' : { instances, maxErrors },
+    )
+    const ours = []
+    for (const { text } of labels) {
+      const query = [`--hash=${hash}`, `--tenant=${TENANT}`, `--labels=${text}`, ...argv]
+      const { out, err } = await hearsay('lookup', RING, '--json', `--http=${ready.http}`, ...query)
+      const found = out === '' ? undefined : (JSON.parse(out) as LookupJson)
+      ours.push(
+        found
+          ? { instances: found.replicas.map(({ id }) => id), maxErrors: found.maxErrors }
+          : /replicas/.test(err)
+            ? 'fails'
+            : err,
+      )
+    }
+    expect(ours).toEqual(theirs)
+    expect(theirs.some((each) => each !== 'fails')).toBe(true)
+  },
+)
 
-test.concurrent('lookup names what it assumes, and says why it cannot answer under ingest storage', async (context) => {
+test.concurrent('lookup lists its assumed settings, and explains why it has no result under ingest storage', async (context) => {
   const { expect } = context
   await using go = await DskitPeer.start('go-1')
   for (const index of [0, 1, 2])

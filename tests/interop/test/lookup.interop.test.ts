@@ -90,14 +90,14 @@ it('reads a metric name before the braces', async () => {
   expect(found.keyToken).toBe(answer!.mimir)
 })
 
-it('takes a numeric token as it is', async () => {
+it('uses a numeric token without hashing it', async () => {
   const tokens = [0, 123_456_789, 2 ** 32 - 1]
   const found = await Promise.all(tokens.map((token) => lookupJson(RING, `--token=${token}`)))
   expect(found.map(({ replicas }) => replicas.map(({ addr }) => addr))).toEqual(await go.pick(tokens, 'write'))
 })
 
 it.each([500, 1500, 2500])(
-  'names a dead replica and the reason, wherever it is in the order (token %i)',
+  'reports a dead replica and the reason, at any position in ring order (token %i)',
   async (token) => {
     const { replicas, skipped } = await lookupJson('sick', `--token=${token}`)
     expect(replicas).toHaveLength(2)

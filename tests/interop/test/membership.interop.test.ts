@@ -117,7 +117,7 @@ describe.concurrent.each(ways)('a cluster with memberlist v0.7.0, $title', ({ co
     expect(statusOf(node, 'go-1')).toBe('alive')
   })
 
-  it('has Go declare our node dead when it stops without leaving', async () => {
+  it('lets Go declare a hearsay node dead when it stops without leaving', async () => {
     await using go = await MemberlistPeer.start({ name: 'go-1', ...theirs })
     await using node = await ourNode('ts-1', { ...ours, join: [go.address] })
     const victim = await ourNode('ts-2', { ...ours, join: [go.address] })
@@ -129,7 +129,7 @@ describe.concurrent.each(ways)('a cluster with memberlist v0.7.0, $title', ({ co
 })
 
 describe('a member with another label', () => {
-  it('is refused on both sides, and counted by us', async () => {
+  it('is rejected on both sides, and hearsay counts the drops', async () => {
     await using go = await MemberlistPeer.start({ name: 'go-1', label: 'prod' })
     await using node = await ourNode('ts-1', {
       kvTraffic: false,
@@ -146,8 +146,8 @@ describe('a member with another label', () => {
   })
 })
 
-describe.concurrent('a member of ours that Go probes', () => {
-  it('refutes the suspicion of Go', async () => {
+describe.concurrent('a hearsay member that Go probes', () => {
+  it('refutes a suspicion raised by Go', async () => {
     const tap = new TappedTransport(udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 }))
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using _node = await ourNode('ts-1', { kvTraffic: false, tuning, transport: tap, join: [go.address] })

@@ -20,7 +20,7 @@ describe('encryption in a running cluster', () => {
     ours: { encryptionKeys: [key], gossipVerifyIncoming: verifyIncoming, gossipVerifyOutgoing: verifyOutgoing },
   })
 
-  it('is turned on in three steps without losing a member: keys, sending, receiving', async () => {
+  it('is enabled in three steps without losing a member: install keys, encrypt outgoing, verify incoming', async () => {
     await using cluster = await RollingCluster.form(plain)
     expect(await cluster.roll(switched(false, false)), 'keys are installed').toEqual([])
     expect(await cluster.roll(switched(false, true)), 'what is sent is encrypted').toEqual([])
@@ -31,8 +31,8 @@ describe('encryption in a running cluster', () => {
   })
 })
 
-describe('a member of ours that is not restarted', () => {
-  it('accepts keys and both switches while it runs', async () => {
+describe('a running hearsay member', () => {
+  it('applies new keys, verifyOutgoing and verifyIncoming without a restart', async () => {
     const tap = new TappedTransport(udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 }))
     const encryption = { keyring: new Keyring(), verifyIncoming: false, verifyOutgoing: false }
     const quick = { ...lan, probe: { ...lan.probe, intervalMs: 1000, timeoutMs: 900 } }
@@ -79,7 +79,7 @@ describe('a label in a running cluster', () => {
     ours: { label, labelMode: accept === 'any' ? 'ignore' : 'strict' },
   })
 
-  it('is turned on in three steps without losing a member: accept any, send ours, refuse others', async () => {
+  it('is enabled in three steps without losing a member: accept any label, send the new one, reject others', async () => {
     await using cluster = await RollingCluster.form(step('', 'own'))
     expect(await cluster.roll(step('', 'any')), 'any is accepted').toEqual([])
     expect(await cluster.roll(step('prod', 'any')), 'ours is sent').toEqual([])

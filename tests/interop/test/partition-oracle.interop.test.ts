@@ -21,7 +21,7 @@ describe('a ring of partitions', () => {
   )
 
   it(
-    'is merged as in dskit, with the same change',
+    'merges to the same state and change set as in dskit',
     async () => {
       const { equal, differences } = await mergePartitionsAlike(oracle(), casesTimes(1 / 40), firstSeed)
       console.log(`${equal} random merges of partition rings end as in dskit`)
@@ -42,7 +42,7 @@ describe('tokens', () => {
     PATIENCE_MS,
   )
 
-  it('are read from our file by dskit, and from its file by us', async () => {
+  it('round-trip between the token files of hearsay and dskit', async () => {
     const tokens = Uint32Array.of(0, 7, 4294967295)
     const text = await oracle().ask<string>('tokens-file', { text: formatTokensFile('ingester-1', tokens) })
     expect(parseTokensFile('ingester-1', text)).toEqual(tokens)

@@ -8,7 +8,7 @@ import { waitFor } from '../src/wait-for.ts'
 
 const key = 'collectors/ingester-partitions'
 
-it('a partition becomes Active when dskit and we own it, and each side removes what the other left behind', async () => {
+it('a partition owned by dskit and hearsay becomes Active, and each side deletes inactive partitions of the other', async () => {
   await using go = await DskitPeer.start('go-1')
   await using node = await ourNode('ts-1', { profile: 'mimir', join: [go.address] })
   const own = (partition: number, minOwners: number) =>

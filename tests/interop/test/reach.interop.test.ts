@@ -36,7 +36,7 @@ describe('300 broadcasts of two bytes in one tick', () => {
     return message[0] === COMPOUND ? message[1]! : 1
   }
 
-  it('all arrive from Go, 255 of them in one packet', async () => {
+  it('are all delivered from Go to hearsay, 255 of them in one packet', async () => {
     const tap = tapped()
     // Disables probes, because memberlist miscounts the parts when it piggybacks more than 255 on a ping or ack.
     const quiet = { probeIntervalMs: 60_000, compression: false, udpBufferSizeBytes: budgetBytes }
@@ -61,7 +61,7 @@ describe('300 broadcasts of two bytes in one tick', () => {
   it.each([
     ['by gossip', 50],
     ['on pings and acks', 0],
-  ])('all arrive from us, at most 255 in a packet, %s', async (_, intervalMs) => {
+  ])('are all delivered from hearsay to Go, at most 255 per packet, %s', async (_, intervalMs) => {
     const tap = tapped(budgetBytes)
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times, compression: false })
     await using node = await ourNode('ts-1', {
@@ -116,7 +116,7 @@ describe('a user message of 1 MiB', () => {
 })
 
 describe.concurrent('between two members whose packets are lost', () => {
-  it('pings by stream keep both alive', async () => {
+  it('stream pings keep both members alive', async () => {
     const tap = tapped()
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using node = await ourNode('ts-1', { ...common, transport: tap, join: [go.address] })
@@ -132,7 +132,7 @@ describe.concurrent('between two members whose packets are lost', () => {
     expect(go.logged(/Suspect ts-1|Refuting/)).toEqual([])
   })
 
-  it('Go lists us as left, not as dead, when we leave', async () => {
+  it('Go lists the hearsay member as left, not dead, when it leaves', async () => {
     const tap = tapped()
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times, pushPullIntervalMs: 600_000 })
     await using node = await ourNode('ts-1', { ...common, transport: tap, join: [go.address] })

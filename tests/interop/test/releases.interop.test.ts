@@ -160,7 +160,7 @@ describe('a cluster of Go members, nodes of two releases and two current nodes',
     for (const go of [go1, go2]) await waitFor('Go has all', async () => (await countIn(go, 'many')) === MANY, repair)
   })
 
-  it('discards what it knew about a member when another version takes over its name and address', async () => {
+  it('discards cached state about a member when another version takes over its name and address', async () => {
     // Probes are effectively off, so that no member is declared dead before its replacement starts.
     const tuning = { probe: { intervalMs: 600_000 } }
     const options = { profile: 'mimir', allowForeignCodecs: true, tuning } as const

@@ -19,7 +19,7 @@ describe('a ring of instances', () => {
   )
 
   it(
-    'is merged as in dskit, with the same change',
+    'merges to the same state and change set as in dskit',
     async () => {
       const merges = casesTimes(1 / 10)
       expect((await mergeAlike(oracle(), merges, firstSeed)).slice(0, 3)).toEqual([])

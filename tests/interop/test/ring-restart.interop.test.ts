@@ -63,7 +63,7 @@ function ourIngester(index: number): Ingester {
   }
 }
 
-it('twelve ingesters of Go and ours keep their tokens through a rolling restart, while every lookup has its quorum', async () => {
+it('twelve Go and hearsay ingesters keep their tokens through a rolling restart, and every lookup has a quorum', async () => {
   await using watcher = await DskitPeer.start('watcher')
   await using ours = await ourNode('our-watcher', { profile: 'mimir', join: [watcher.address] })
   const ring = ours.ring(key, reading)

@@ -198,7 +198,7 @@ describe('etcd', () => {
 })
 
 describe('consul', () => {
-  it('follows the ring when a restored snapshot takes the index backwards', async () => {
+  it('keeps watching the ring when restoring a snapshot resets the index to a lower value', async () => {
     await using server = await consulServer()
     const writer = closedAfterTest(server.open())
     const ring = ringOn(closedAfterTest(server.open()), 'reader')
@@ -282,7 +282,7 @@ describe('consul', () => {
     await expect(open('another').load(KEY)).rejects.toMatchObject({ code: 'TLS_FAILED' })
   })
 
-  it('reports a ring that is too large, a key that it cannot hold, and a server that is not Consul', async () => {
+  it('reports an oversized ring, an unsupported key name, and a server that is not Consul', async () => {
     await using server = await consulServer()
     await using etcd = await etcdServer()
     const store = closedAfterTest(server.open())

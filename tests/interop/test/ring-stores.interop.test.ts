@@ -22,7 +22,7 @@ import { waitFor } from '../src/wait-for.ts'
 useServerFolders()
 
 describe.each(['etcd', 'consul'] as const)('rings in %s', (name) => {
-  it('has our instances and those of dskit in one ring, with and without a node', async () => {
+  it('holds hearsay and dskit instances in one ring, with and without a node', async () => {
     await using server = await ringServers[name]()
     await using go = await StorePeer.start([`-ingester.ring.store=${name}`, ...server.flags])
     const alone = ringOn(closedAfterTest(server.open()), 'alone')
@@ -86,7 +86,7 @@ describe.each(['etcd', 'consul'] as const)('rings in %s', (name) => {
     expect(ringDesc.decode((await server.get(key))!).size).toBe(24)
   })
 
-  it("lets hearsayd show, join and edit the ring that a Mimir's file names", async () => {
+  it('lets hearsayd show, join and edit the ring that a Mimir file configures', async () => {
     await using server = await ringServers[name]()
     await using go = await StorePeer.start([
       `-ingester.ring.store=${name}`,

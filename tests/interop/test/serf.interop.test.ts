@@ -70,7 +70,7 @@ describe('a member among Serf agents', () => {
     expect([...first.complaints(), ...second.complaints()]).toEqual([])
   })
 
-  it('changes its keys when an operator changes those of the cluster', async () => {
+  it('updates its encryption keys when an operator rotates the keys of the cluster', async () => {
     const [old, next] = [1, 2].map((fill) => Buffer.alloc(32, fill)) as [Buffer, Buffer]
     const encryptionKey = old.toString('base64')
     await using first = await SerfAgent.start('serf-1', { encryptionKey })
@@ -88,7 +88,7 @@ describe('a member among Serf agents', () => {
     await waitFor('we still hear each other', () => heard.includes('after'))
   })
 
-  it('is refused, and the agents log it, under another profile', async () => {
+  it('is rejected and logged by the agents if it uses another profile', async () => {
     await using agent = await SerfAgent.start('serf-1')
     await using node = await ourNode('ours', { join: [agent.address] })
     expect(node.joined).toBe(false)

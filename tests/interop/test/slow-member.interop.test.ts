@@ -141,7 +141,7 @@ describe.concurrent.each([
   ['that does not know packet frames', WITHOUT_PACKET_FRAMES],
   ['of addca39', RELEASED_COMMITS.addca39],
 ])('a member %s', (_, commit) => {
-  it('shares a connection with a current member, and gets every packet', async ({ expect }) => {
+  it('shares a persistent connection with a current member, and receives every packet', async ({ expect }) => {
     using earlier = await buildProgram(commit)
     await using processes = new Processes()
     const options: NodeOptions = { transport: 'tcp', label: 'mixed' }

@@ -53,7 +53,7 @@ describe.each(['etcd', 'consul'] as const)('other keys in %s', (store) => {
     StorePeer.start([`-ingester.ring.store=${store}`, `-ingester.ring.prefix=${prefix}`, ...servers[store].flags])
   const seed = Buffer.from('{"UID":"0c9f3a52-7d41-4b6e-9a10-5e2f8c7d1b34","created_at":"2026-01-05T10:00:00Z"}')
 
-  it('neither shows nor reports what Loki, Mimir and Tempo keep beside their rings', async () => {
+  it('ignores the non-ring values that Loki, Mimir and Tempo store next to their rings', async () => {
     await using go = await peerFor('loki/')
     await servers[store].put('loki/usagestats_token', seed)
     // The bytes of "p1" are also a valid protobuf field, so that value resembles a ring with one entry.
@@ -84,7 +84,7 @@ describe.each(['etcd', 'consul'] as const)('other keys in %s', (store) => {
     expect(daemon.log()).not.toContain('HEARSAY_RING_STORE')
   })
 
-  it('reports another value in a key that is opened as a ring, without advice to delete it', async () => {
+  it('reports a non-ring value in a key that is opened as a ring, without suggesting its deletion', async () => {
     await servers[store].put('tempo/usagestats_token', seed)
     const remote = closedAfterTest(servers[store].open({ watchPrefix: 'tempo/' }))
     await remote.load('tempo/')
@@ -176,7 +176,7 @@ describe('runtime files', () => {
       'must be true or false',
       mirror(value),
     ]),
-  ])('rejects what dskit rejects: %s (%#)', async (message, ...contents) => {
+  ])('rejects the same files as dskit: %s (%#)', async (message, ...contents) => {
     const files = filesOf(contents)
     await expect(go.runtimeConfig(files)).rejects.toThrow('failed to load runtime config')
     expect(() => readMultiSwitch(files)).toThrow(message)
@@ -263,7 +263,7 @@ describe("Consul's settings", () => {
         return { environment, ignored: Object.keys(environment) }
       },
     ],
-  ])('sends what dskit sends with %s', async (_, row) => {
+  ])('sends the same requests as dskit with %s', async (_, row) => {
     const { flags = [], environment = {}, ignored = [] } = row()
     const all = [
       '-ingester.ring.store=consul',
@@ -296,7 +296,7 @@ describe("etcd's settings", () => {
     ['max-retries=3', ['-ingester.ring.etcd.max-retries']],
     ['tls-ca-path=missing.pem', ['-ingester.ring.etcd.tls-ca-path']],
     ['dial-timeout=2h', []],
-  ])('reads the ring that dskit reads with %s', async (flag, ignored) => {
+  ])('reads the same ring as dskit with %s', async (flag, ignored) => {
     await addInstance(closedAfterTest(servers.etcd.open()), 'a')
     const flags = ['-ingester.ring.store=etcd', ...servers.etcd.flags, `-ingester.ring.etcd.${flag}`]
     await using go = await StorePeer.start(flags)
@@ -305,7 +305,7 @@ describe("etcd's settings", () => {
     expect(config.ignored).toEqual(ignored)
   })
 
-  it('follows a named ring when the prefix holds more than one response can carry', async () => {
+  it('loads a ring by key when the values under the prefix exceed the response size limit', async () => {
     const value = Buffer.alloc(1024 * 1024, 'x')
     for (let at = 0; at < 33; at++) await servers.etcd.put(`crowded/${at}`, value)
     await addInstance(closedAfterTest(servers.etcd.open()), 'a', 'crowded/ring')

@@ -87,7 +87,7 @@ describe('TLS with dskit', () => {
     expect(go.complaints()).toEqual([])
   })
 
-  it('the certificate has to be for the address that is dialled, or for the name that is set', async () => {
+  it('the certificate must match the dialled address or the configured server name', async () => {
     using named = await member(ca, ca, { name: 'named', ips: [], names: ['member.cluster'] })
     await using go = await DskitPeer.start('go-1', { ...named.flags, 'tls-server-name': 'member.cluster' })
     expect(await failure({ tls: named.tls, join: [go.address] })).toContain(
@@ -133,7 +133,7 @@ describe('TLS with dskit', () => {
 describe('client certificates that we require', () => {
   const demanding = { ...good.tls, clientAuth: 'require' as const }
 
-  it('keep out a dskit member with a certificate of another authority', async () => {
+  it('reject a dskit member whose certificate is from another CA', async () => {
     const { logger, lines } = keptLog()
     await using node = await ourNode('ts-1', ours({ tls: demanding, logger }))
     await using go = await DskitPeer.start('go-1', stranger.flags)
@@ -143,7 +143,7 @@ describe('client certificates that we require', () => {
     expect(aliveIn(node)).toEqual(['ts-1'])
   })
 
-  it('are named in the error of a member of ours with a certificate of another authority', async () => {
+  it('are mentioned in the error of a hearsay member whose certificate is from another CA', async () => {
     const { logger, lines } = keptLog()
     await using node = await ourNode('ts-1', ours({ tls: demanding, logger }))
     expect(await failure({ tls: stranger.tls, join: [node.address] })).toMatch(
@@ -154,7 +154,7 @@ describe('client certificates that we require', () => {
     expect(aliveIn(node)).toEqual(['ts-1'])
   })
 
-  it('are named in the error of a member of ours without a certificate', async () => {
+  it('are mentioned in the error of a hearsay member without a certificate', async () => {
     const { logger, lines } = keptLog()
     await using node = await ourNode('ts-1', ours({ tls: demanding, logger }))
     // Neither a node nor dskit starts without a certificate, so this member gets a separately built transport.

@@ -127,7 +127,7 @@ describe('confirmed-updates', () => {
     const older = new KvHistory(confirmedUpdates).everywhere(reading([mark(1)])).confirmed([mark(2)])
     expect(older.end()).toHaveLength(3)
   })
-  it('is not checked when no store that had the change still runs', () => {
+  it('is not checked if all stores that had the change have stopped', () => {
     const each = new KvHistory(confirmedUpdates).confirmed([mark(1)])
     each.law.end?.([each.c])
     expect(each.law).toMatchObject({ evaluations: 0, violations: [] })
@@ -198,7 +198,7 @@ describe('exact-counters', () => {
 })
 
 describe('bounded-queues', () => {
-  it('holds with one change for each name', () => {
+  it('holds when at most one change is queued per entry name', () => {
     const each = new KvHistory(boundedQueues)
     each.a.waiting = { local: 6, relayed: 12, queuedBytes: 1000, inboxPairs: 72, inboxBytes: 1000 }
     expect(each.looked(each.a).end()).toEqual([])
@@ -271,7 +271,7 @@ describe('kv-news-queued', () => {
     expect(news('local', 'local')).toEqual([])
     expect(news('remote', 'relayed')).toEqual([])
   })
-  it('is violated when the queued change is missing, or has an older version, another class or other names', () => {
+  it('is violated when the queued change is missing, or has an older version, another queue class or other entry names', () => {
     expect(news('remote', undefined)).toHaveLength(1)
     expect(news('remote', 'relayed', 0)).toHaveLength(1)
     expect(news('remote', 'local')).toHaveLength(1)
@@ -282,14 +282,14 @@ describe('kv-news-queued', () => {
 
 describe('edit-scope', () => {
   const ofSet = { marks: [], removals: [removal(4, 'x', 'b')] }
-  it('holds when an edit changes only its own names', () => {
+  it('holds when an edit changes only the entries that it names', () => {
     const each = new KvHistory(editScope)
     each.edited(each.a, { marks: [mark(1)], removals: [] })
     each.edited(each.a, { marks: [], removals: [removal(1)] }, true)
     each.edited(each.a, ofSet, true, ['x'], { marks: [mark(4, 'x', 'b')], removals: [] })
     expect(each.end()).toEqual([])
   })
-  it('is violated when a removal from a set also removes an addition that it has not seen', () => {
+  it('is violated when a removal from a set also removes an addition that it has not observed', () => {
     const each = new KvHistory(editScope)
     each.edited(each.a, ofSet, true, ['x'], { marks: [mark(3, 'x', 'b')], removals: [] })
     expect(each.end()).toHaveLength(1)

@@ -10,8 +10,8 @@ const still: KvSystem = { now: () => 0, wallNow: () => asUnixMs(NOW_MS), arm: ()
 const store = () => new KvStore({ system: still, writer: 'me', types: [ringDesc], leftIngestersTimeoutMs: 1000 })
 const read = (each: KvStore): Reading => new EntryReading(each.entry('k')!)
 
-describe('the decomposed store entry', () => {
-  it('of a map has a mark for each name, and the removals', async () => {
+describe('the normalized view of a stored value', () => {
+  it('lists one write record per map entry, and the tombstones', async () => {
     const each = store()
     await each.update('k', lastWriterMap, (map) => map.set('a', 1).set('b', 2, { ttlMs: 50 }))
     const before = read(each)
@@ -27,7 +27,7 @@ describe('the decomposed store entry', () => {
     expect([holds(before, before.marks[0]!), holds(after, before.marks[0]!)]).toEqual([true, false])
   })
 
-  it('of a set has a mark for each writer that added an element', async () => {
+  it('lists one write record per set element and writer', async () => {
     const each = store()
     await each.update('k', orSet, (set) => set.add('a').add('b'))
     await each.update('k', orSet, (set) => set.delete('a'))
@@ -35,7 +35,7 @@ describe('the decomposed store entry', () => {
     expect(read(each).removals).toEqual([{ name: 'a', line: 'me', rank: NOW_MS, buriedAtMs: NOW_MS }])
   })
 
-  it('of a counter has the counts of each writer', async () => {
+  it('lists the increments and decrements of each writer of a counter', async () => {
     const each = store()
     await each.update('k', counter, (count) => count.add(5).add(-2))
     const { marks, tallies, value } = read(each)
@@ -44,7 +44,7 @@ describe('the decomposed store entry', () => {
     expect(value).toBe(3)
   })
 
-  it('of a register has its value, and that of a deleted key has the deletion time', async () => {
+  it('lists the write of a register, or the deletion time if the key was deleted', async () => {
     const each = store()
     await each.update('k', register, (one) => one.set('x'))
     expect(read(each).marks).toEqual([{ name: 'value', line: '', rank: NOW_MS }])
@@ -52,7 +52,7 @@ describe('the decomposed store entry', () => {
     expect(read(each)).toMatchObject({ deletedAtMs: NOW_MS, marks: [] })
   })
 
-  it('of a ring has a mark for each instance, in seconds', async () => {
+  it('lists one write record per ring instance, with timestamps in seconds', async () => {
     const each = store()
     const instance = (timestamp: number) => new InstanceDesc({ timestamp, tokens: [1] })
     await each.update('k', ringDesc, (ring) =>

@@ -48,7 +48,7 @@ describe('a run of the store simulation', () => {
 })
 
 describe('a case of the store simulation', () => {
-  it('is the same after it was written as JSON and read again', () => {
+  it('round-trips through JSON', () => {
     expect(JSON.parse(JSON.stringify(caseOf(8)))).toEqual(caseOf(8))
   })
   it('ends with enough idle time to check all invariants', () => {
