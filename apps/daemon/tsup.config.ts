@@ -9,7 +9,7 @@ const entry = ['src/index.ts']
 
 export default defineConfig({
   ...library(entry),
-  // A second configuration is not used, because it would run while this one cleans `dist`.
+  // Bundle in this hook, because a second tsup configuration would run while this one cleans `dist`.
   async onSuccess() {
     writeDeclarations(entry)
     await bundleCommands()

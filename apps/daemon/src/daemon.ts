@@ -204,7 +204,7 @@ function joinRing(node: HearsayNode, stores: RingStores, config: Config, log: Lo
     joining.then(
       () => log.info('joined the ring', { ring: key, instance: id }),
       (error: Error & { readonly code?: unknown }) => {
-        // The daemon was stopped before the instance had joined.
+        // These errors only mean that the daemon was stopped before the instance had joined.
         if (error.code === 'NOT_JOINED' || error.code === 'CLOSED') return
         reject(new StartError('NODE_FAILED', `cannot join the ring ${key}: ${error.message}`, { cause: error }))
       },
@@ -222,7 +222,7 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config): Rin
   const port = values['ring.instance-port'] || node.address.slice(cut + 1)
   const forgetAfter = values['ring.auto-forget-unhealthy-periods'] * values['ring.heartbeat-timeout']
   return node.ring(key, {
-    // The node's own name may have a random suffix, and then a restart would not find its entry.
+    // Avoid `node.name` as the default: with a random suffix, a restarted daemon would not find its previous ring entry.
     instanceId: values['ring.instance-id'] || values['memberlist.nodename'] || hostName(),
     ...(values['ring.instance-id'] === '' && withDefaultId),
     address: `${isIPv6(host) ? `[${host}]` : host}:${port}`,
@@ -231,9 +231,9 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config): Rin
     zoneAwareness: values['ring.zone-awareness-enabled'],
     excludedZones: values['ring.excluded-zones'],
     heartbeatPeriodMs: values['ring.heartbeat-period'],
-    // The API tolerates slower heartbeats only in a ring without a configured timeout.
+    // Leave the timeout unset by default, because the API extends it for slow heartbeats only if none is configured.
     heartbeatTimeoutMs: given.has('ring.heartbeat-timeout') ? values['ring.heartbeat-timeout'] : undefined,
-    // The node's default uses the same period, but never removes the instances of other programs.
+    // Override auto-forget only if the flag is set. The node's default has the same period, but spares instances of other programs.
     ...(given.has('ring.auto-forget-unhealthy-periods') && {
       autoForgetAfterMs: forgetAfter || Number.POSITIVE_INFINITY,
     }),
@@ -275,7 +275,7 @@ export function startError(cause: unknown): StartError {
   }
   if (code === 'CONFIG_INVALID' && problems)
     return new StartError('CONFIG_INVALID', problemLines(problems.map(flagProblem)).trimEnd(), { cause })
-  // The remedy is a flag of Node.js, which the message already names.
+  // A permission model error already names the Node.js flag that fixes it, so keep its message.
   if (isAccessDenied((cause as Error).cause)) return new StartError('NODE_FAILED', message, { cause })
   let sentence = message ?? String(cause)
   if (code === 'DATA_DIR_UNUSABLE' || code === 'DATA_DIR_IN_USE')

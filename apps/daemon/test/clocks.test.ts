@@ -75,7 +75,7 @@ describe.concurrent('an acknowledged write', { timeout: 90_000 }, () => {
       const reader = await startWithClockAhead(aheadMs, 'reader', seed)
       expect(await shows(reader, 'bans', 'permanent')).not.toContain('brief')
 
-      // The reader passes its state to a new member, and then compares it with a member that has the entry.
+      // The reader sends its state to a new member, and then runs anti-entropy with a member that has the entry.
       const late = await start('late', `-memberlist.join=${reader.ready.memberlist}`)
       await Promise.all([shows(late, 'bans', 'brief'), compares(reader)])
       for (const daemon of [writer, late]) expect(await read(daemon, 'bans')).toContain('brief')

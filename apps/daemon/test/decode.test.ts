@@ -67,7 +67,7 @@ describe('hearsay decode', () => {
   it('reads raw bytes from a file, even if they look like hex when --raw is given', async () => {
     expect(await decode(['--file', file('raw', Buffer.from(labelledAck, 'hex'))])).toEqual(explained)
     expect(await decode([file('raw', Buffer.from(labelledAck, 'hex'))])).toEqual(explained)
-    // The bytes of "02" are no packet: 0x30 is no type.
+    // With --raw, the text "02" starts with the byte 0x30, which is not a valid message type.
     expect(await decode(['--raw', '--file', file('text', '02')])).toMatchObject({ status: 1 })
     expect((await decode(['--raw'], '02')).err).toContain('type 48')
   })

@@ -27,7 +27,7 @@ export const drops = async ({ ready }: DaemonProcess): Promise<string[]> =>
     .filter((line) => /^hearsay_drops_by_peer_total\{.*(decrypt-failed|encrypted)"/.test(line))
 
 let writes = 0
-/** Waits until one member has a value that the other one wrote. */
+/** Writes a value on `from`, and waits until it has been replicated to `to`. */
 export async function gossips(from: DaemonProcess, to: DaemonProcess): Promise<void> {
   const name = `ring${++writes}`
   const ingesters = {
@@ -46,7 +46,7 @@ export async function gossips(from: DaemonProcess, to: DaemonProcess): Promise<v
 
 const joined = async ({ ready }: DaemonProcess) => (await json<{ joined: boolean }>(`${ready.http}/ready`)).joined
 
-/** Whether a member can join a new one with these flags, which then leaves again. */
+/** Starts a temporary member with these flags, and returns whether it could join `member`. */
 export async function lets(member: DaemonProcess, name: string, ...flags: string[]): Promise<boolean> {
   const newcomer = await start(name, `-memberlist.join=${member.ready.memberlist}`, ...flags)
   const isIn = await joined(newcomer)
@@ -56,7 +56,7 @@ export async function lets(member: DaemonProcess, name: string, ...flags: string
   return isIn
 }
 
-/** The output of the command. It runs asynchronously, so that this process notices connections that daemons close. */
+/** Runs `hearsay` against a daemon and returns its output. It is asynchronous, so that this process notices closed connections. */
 export const hearsay = async (member: DaemonProcess, ...argv: string[]) =>
   (await promisify(execFile)(process.execPath, [program('hearsay.js'), ...argv, '--http', member.ready.http])).stdout
 

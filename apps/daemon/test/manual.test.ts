@@ -1,5 +1,5 @@
-// Goal: the commands that the manual shows work as they are written. Method: `hearsay` runs against a daemon, with its address in place of those of
-// the manual. `hearsayd` checks its flags and files, since it would use the ports and the network of this machine.
+// Tests that the commands in the manual work as written. `hearsay` commands run against a local daemon. `hearsayd` commands only have
+// their flags and files validated, since they would otherwise use this machine's ports and network.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -46,7 +46,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** The arguments of a line, with files and addresses that exist. */
+/** Splits a documented command into arguments, substituting test files and loopback addresses. */
 const argumentsOf = (line: string): string[] =>
   line
     .replace(/\s+#.*|\s+&$/g, '')

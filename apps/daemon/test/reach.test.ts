@@ -9,7 +9,7 @@ type Ready = { ready: boolean; joined: boolean; problems?: { code: string; messa
 it('a daemon with an unreachable advertised address reports which flag to set, over UDP and TCP', {
   timeout: 300_000,
 }, async () => {
-  // It takes ten seconds, so both clusters run at the same time.
+  // Detection takes ten seconds, so test both transports concurrently.
   await Promise.all(['udp', 'tcp'].map(isSaid))
 })
 

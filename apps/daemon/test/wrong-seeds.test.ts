@@ -21,7 +21,7 @@ async function start(...flags: string[]): Promise<ReadyLine> {
   return JSON.parse(io.out) as ReadyLine
 }
 
-/** Why the only seed could not be joined. */
+/** Starts a daemon with one seed, and returns the reason that it reports for failing to join. */
 async function reason(seed: string, ...flags: string[]): Promise<string> {
   const { http } = await start(`-memberlist.join=${seed}`, '-memberlist.max-join-retries=1', ...flags)
   const { seeds } = (await (await fetch(`${http}/ready`)).json()) as { seeds: { reason: string }[] }

@@ -136,7 +136,7 @@ export class Cluster {
     this.log.expect(foundDead(name), () =>
       this.#running().every(({ statuses }) => (statuses.get(name) ?? 'dead') === 'dead'),
     )
-    // Another member serves the page at the same address.
+    // If the killed member served the live page, another member takes over on the same port.
     const port = this.page && member === this.#pageServer ? Number(new URL(this.page).port) : undefined
     void member.process.end('SIGKILL').then(() => (port === undefined ? undefined : this.#servePage(port)))
   }

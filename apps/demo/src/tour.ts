@@ -135,7 +135,7 @@ async function oneChange(cluster: TourCluster): Promise<void> {
   })
 }
 
-/** Uses a second cluster, because gossip and probes cannot be disabled in a running one. */
+/** Demonstrates replication over persistent connections only. It needs a second cluster, as gossip cannot be disabled at run time. */
 async function connectionsAlone(printer: Printer): Promise<void> {
   printer.chapter(
     '4. Replication without gossip',

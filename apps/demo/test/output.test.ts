@@ -1,4 +1,4 @@
-// Goal: the tour prints sentences with units for people, and unchanged fields for programs.
+// Tests that the tour prints sentences with units as text, and unchanged fields as JSON.
 import { expect, it } from 'vitest'
 import { jsonPrinter, type TourEvent, textPrinter } from '../src/output.ts'
 

@@ -35,7 +35,7 @@ async function expectAccessible(page: Page): Promise<void> {
   }
 }
 
-/** How much of a full turn each instance has in the drawing of the ring, in per cent. */
+/** Returns the percentage of the ring diagram that each instance's arc covers. */
 async function drawnPercents(page: Page): Promise<number[]> {
   const paths = await page
     .locator('#ring-drawing path.shares')

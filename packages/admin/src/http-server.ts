@@ -104,7 +104,7 @@ function refuse({ code = '', message }: NodeJS.ErrnoException, socket: Socket): 
   const problem = { type: 'urn:hearsay:problem:request-malformed', title, status, detail: message }
   const head = [`HTTP/1.1 ${status} ${title}`, 'Content-Type: application/problem+json', 'Connection: close']
   socket.end(`${head.join('\r\n')}\r\n\r\n${JSON.stringify(problem)}`)
-  // The client may never close its side.
+  // Destroy the socket after a grace period, because the client may never close its side.
   const cancelGrace = nodeClock.arm(REFUSAL_GRACE_MS, () => socket.destroy())
   socket.once('close', cancelGrace)
 }

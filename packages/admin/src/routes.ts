@@ -28,7 +28,7 @@ import { pageScript, pageStyle } from './page/generated/assets.ts'
 import { livePage, pageIcon } from './page/live-page.ts'
 import type { AdminSystem } from './system.ts'
 
-/** The logger of an application may lack `info`. */
+/** The logger that the routes use. `info` is optional, because an application's logger may not have it. */
 type AdminLogger = Pick<ProblemLogger, 'error'> & Partial<Pick<ProblemLogger, 'info'>>
 
 /** The dependencies of the route handlers. */

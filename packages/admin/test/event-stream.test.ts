@@ -186,7 +186,7 @@ describe('an event stream', () => {
     const tickAll = () => system.pass(HEARTBEAT_MS)
     const { call } = setUp({ system })
     const events = reader(await call('/api/v1/events'))
-    // Nothing was read yet: the first chunk still waits.
+    // The client has not read yet, so the first chunk still fills the buffer.
     for (let count = 1; count < MAX_MISSED_HEARTBEATS; count++) tickAll()
     expect(await events.next()).toBe('retry: 2000')
     let beats = 0

@@ -169,7 +169,7 @@ export class FakeNode implements AdminNode {
 /** Returns the current time in Unix seconds, for use as a heartbeat. */
 export const nowSeconds = () => Math.floor(Date.now() / 1000)
 
-/** Two healthy instances in the JSON form of a ring: tokens cut the key space into halves. */
+/** Returns the JSON form of a ring with two healthy instances that each own half of the key space. */
 export const halves = () => ({
   ingesters: {
     'i-1': {
@@ -198,7 +198,7 @@ export interface Call {
   readonly from?: string | null
 }
 
-/** A handler around a fake node, and a way to call it as a local client would. */
+/** Creates a handler for a fake node, and a function that sends it requests as a loopback client. */
 export function setUp(options: AdminOptions = {}) {
   const node = new FakeNode()
   const admin = createAdmin(node, options)

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { type Call, problemType, setUp } from './fake-node.ts'
 
-/** Keys that look random, so that a part of one would be noticed: 32, 24 and 16 bytes. */
+/** Derives a random-looking key from a name, so that a leaked fragment can be detected. */
 const keyOf = (name: string, sizeBytes = 32) => createHash('sha256').update(name).digest().subarray(0, sizeBytes)
 const base64 = (key: Uint8Array) => Buffer.from(key).toString('base64')
 const fingerprint = (key: Uint8Array) => createHash('sha256').update(key).digest('hex').slice(0, 16)
@@ -107,7 +107,7 @@ describe('POST /api/v1/keys', () => {
 })
 
 describe('an encryption key', () => {
-  /** The shortest part that would be a leak rather than a coincidence. */
+  /** Minimum length of a key fragment that counts as a leak rather than a coincidence. */
   const PART_LENGTH = 5
   const partOf = (text: string) => {
     const parts = [old, next, third].flatMap((key) => [base64(key), Buffer.from(key).toString('hex')])

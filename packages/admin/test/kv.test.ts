@@ -27,7 +27,7 @@ describe('PUT /api/v1/kv/{key}', () => {
     expect(Object.keys(value.ingesters)).toEqual(['i-1', 'i-2'])
   })
 
-  // RFC 9110, 9.3.4: no validator unless the resource is now what was sent; 201 only when there was none.
+  // RFC 9110, 9.3.4: send an ETag only if the stored value equals the request body, and 201 only if the key was created.
   it('returns an ETag only if the stored value equals the body, so that it cannot be used to remove entries of other writers', async () => {
     const { call } = setUp()
     const { 'i-1': first, 'i-2': second } = halves().ingesters
@@ -296,7 +296,7 @@ describe('DELETE /api/v1/kv/{key}', () => {
     expect(await response.json()).toMatchObject({ key: 'collectors/ring', changed: true })
     expect(node.kv.entry('collectors/ring')?.deleted).toBe(true)
     for (const method of ['GET', 'DELETE']) expect(await problemType(await call(ring, { method }))).toBe('key-deleted')
-    // The store would accept the value and then purge it together with the key.
+    // Writing to a deleted ring must fail, because the store would later purge the new value together with the key.
     const again = await call(`${ring}?codec=ringDesc`, put(halves()))
     expect([again.status, await problemType(again)]).toEqual([409, 'key-buried'])
   })

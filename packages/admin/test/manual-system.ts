@@ -5,7 +5,7 @@ export class ManualSystem implements AdminSystem {
   #now = 1_700_000_000_000
   readonly #timers = new Set<{ readonly periodMs: number; readonly tick: () => void; dueAt: number }>()
 
-  /** Timers that were not stopped. */
+  /** The number of active timers. */
   get running(): number {
     return this.#timers.size
   }

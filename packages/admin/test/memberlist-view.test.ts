@@ -1,9 +1,9 @@
-// `/memberlist` with parameters: the same parameters as in dskit.
+// Tests that `/memberlist` supports the same query parameters as in dskit.
 import { KvStore, lastWriterMap } from '@hearsay/kv'
 import { describe, expect, it } from 'vitest'
 import { setUp } from './fake-node.ts'
 
-/** A key with a value and a tombstone, as a peer sent it. */
+/** Sets up a node that has received a map with one live entry and one tombstone from a peer. */
 async function withMessages() {
   const made = setUp()
   const { node } = made

@@ -26,7 +26,7 @@ const listening = async (server: Server): Promise<string> => {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-/** Each returns the URL of the page. */
+/** Functions that mount the handler in each framework and resolve with the URL of the live page. */
 const mounts: Readonly<Record<string, (admin: Admin) => Promise<string>>> = {
   async 'node:http'(admin) {
     return `${await listening(createServer(requestListener(admin)).listen(0, '127.0.0.1'))}/`
@@ -51,7 +51,7 @@ const mounts: Readonly<Record<string, (admin: Admin) => Promise<string>>> = {
     const app = fastify()
     const answer = requestListener(admin, { prefix: '/gossip' })
     await app.register(async (scope) => {
-      // The handler reads bodies itself.
+      // Disable Fastify's body parsers, because the handler reads the request body itself.
       scope.removeAllContentTypeParsers()
       scope.addContentTypeParser('*', (_request, _payload, done) => done(null))
       const handler = async (request: { raw: never }, reply: { hijack(): void; raw: never }) => {

@@ -6,7 +6,7 @@ import { Changes } from '../src/overview/changes.ts'
 import { ringFacts, ringFindings } from '../src/overview/ring-findings.ts'
 import { PIECES, ringPictures } from '../src/overview/ring-picture.ts'
 
-/** The `versions` of an entry whose member is unknown. */
+/** The `versions` field of a hearsay ring entry, with a member marker that matches no known member. */
 const mark = { 1751474546: 7 }
 
 /** A node that has joined a ring with two instances that stopped an hour ago. */

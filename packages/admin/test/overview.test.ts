@@ -107,7 +107,7 @@ describe('/api/v1/overview', () => {
         { id: 'i-1', zone: 'a', ownership: 1 },
         { id: 'i-2', zone: 'b', ownership: 1 },
       ],
-      // The keys after 0 belong to the token in the middle, the rest to the one at 0.
+      // The token at 2^31 owns the first half of the key space, and the token at 0 owns the second half.
       arcs: [
         [1, PIECES / 2],
         [0, PIECES / 2],

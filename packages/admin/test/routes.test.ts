@@ -177,7 +177,7 @@ describe('/api/v1/rings', () => {
       method: 'PUT',
       body: { ingesters: { ...value.ingesters, 'i-3': third } },
     })
-    // 32-bit FNV-1a of "a" is 0xe40c292c, after 2^31: the ring wraps to token 0.
+    // The 32-bit FNV-1a hash of "a" is 0xe40c292c, which is above 2^31, so the lookup wraps around to token 0.
     const [one, two, three] = [
       { id: 'i-1', addr: '10.0.0.1:9095', zone: 'a', state: 'ACTIVE' },
       { id: 'i-2', addr: '10.0.0.2:9095', zone: 'b', state: 'ACTIVE' },
@@ -191,7 +191,7 @@ describe('/api/v1/rings', () => {
       maxErrors: 1,
       why: 'the first token after the key is 0, held by i-1; next in the ring: i-3, i-2',
     })
-    // There are zones: one replica in each.
+    // The ring has zones, so by default the lookup returns one replica per zone.
     expect(await ask()).toMatchObject({
       replicas: [one, two],
       maxErrors: 0,

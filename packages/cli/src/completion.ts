@@ -65,11 +65,11 @@ async function commandCandidates(
 
 interface Place {
   readonly command: Command
-  /** Number of arguments so far. */
+  /** Number of positional arguments typed so far. */
   readonly argumentCount: number
-  /** The option that needs a value next. */
+  /** The option whose value is expected next, if any. */
   readonly awaits: Option | undefined
-  /** Options with values, by the names that commander gives them. */
+  /** The values of the options typed so far, keyed by their commander attribute names. */
   readonly options: Readonly<Record<string, string>>
 }
 

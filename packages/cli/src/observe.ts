@@ -89,7 +89,7 @@ const recentEvents = ({ serf }: Observation) =>
     events.map(({ name, payload }) => ({ name, time, payload: new TextDecoder().decode(payload) })),
   )
 
-/** The gossiped values of a type, with those that were read from a configured store in place of their gossiped copies. */
+/** Returns all values of one type. A value read from etcd or Consul replaces the gossiped copy with the same key. */
 function valuesOf<State>(
   seen: Observation | undefined,
   type: ValueType<State>,

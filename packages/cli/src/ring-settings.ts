@@ -21,7 +21,7 @@ export interface RingFlags {
   readonly zoneAware?: readonly string[]
 }
 
-/** Values by ring key. The empty key holds the value that names no ring. */
+/** Option values by ring key. A value given without a ring name is stored under the empty key. */
 type ByRing<Value> = ReadonlyMap<string, Value>
 
 export interface RingOverrides {
@@ -84,7 +84,7 @@ export function ringSettings({ rings, values }: Config, key: string, overrides: 
       : (rings.find((ring) => ring.key === key) ?? { key })
   const settings: Partial<RingSettings> = configured
   const defaults = productDefaults(overrides.product, key)
-  // Components without a quorum, such as compactors, do not share the ingesters' replication.
+  // Replication options without a ring name apply only to rings that need a quorum, which excludes compactors, for example.
   const option = <Value>(values: ByRing<Value> | undefined, takesUnnamed = needsQuorum(key)): Value | undefined =>
     values?.get(key) ?? (takesUnnamed ? values?.get('') : undefined)
   const timeoutMs = option(overrides.heartbeatTimeoutMs, true) ?? settings.heartbeatTimeoutMs ?? 0

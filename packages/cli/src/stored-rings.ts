@@ -33,7 +33,7 @@ export function readStored(config: Config): Promise<Stored> {
   )
 }
 
-/** Like {@link readStored}, as if the servers had switched stores. Resolves with `undefined` if their primary store is known. */
+/** Like {@link readStored}, but reads the secondary store of `multi`. Resolves with `undefined` if the primary store is known. */
 export async function readSwitched(config: Config): Promise<Stored | undefined> {
   const { assumedPrimary } = readPrimary(config)
   if (!assumedPrimary) return undefined
@@ -62,7 +62,7 @@ async function readBlocks(blocks: readonly Block[], assumedPrimary: Stored['assu
       const { rings, partitionRings, invalid } = await readRings(block)
       for (const [key, ring] of own(rings)) stored.rings.set(key, ring)
       for (const [key, ring] of own(partitionRings)) stored.partitionRings.set(key, ring)
-      // Loki keeps other values under the prefix of its rings.
+      // Report decoding errors only for known ring keys, because Loki stores other values under the same prefix.
       for (const [key, error] of own(invalid))
         if (block.keys.includes(key) || key === `${block.prefix}ring`)
           stored.failures.set(key, describeStoreError(error))
@@ -88,7 +88,7 @@ export function assertPrimaryKnown({ assumedPrimary }: Stored): void {
   throw new CommandError(printable(message), exitCodes.usage)
 }
 
-/** The servers read `multi` from its primary store, which their runtime configuration may have switched. */
+/** Determines the primary store of `multi`, which the runtime configuration of the servers can override. */
 function readPrimary({ kvstores = [], runtimeConfigFiles = [] }: Config): {
   readonly primary?: string | undefined
   readonly assumedPrimary?: Survey['assumedPrimary']

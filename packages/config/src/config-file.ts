@@ -282,7 +282,7 @@ function parseYaml(text: string): Yaml {
       const keys = new Set<unknown>()
       for (const { key } of node.items) {
         if (!isScalar(key) || key.value === '<<') continue
-        // Go compares the text, so tenant ids such as 1 and 01 differ.
+        // Compare the source text of keys, as Go does, so that tenant IDs such as 1 and 01 are distinct.
         const written = `${typeof key.value} ${key.source}`
         if (keys.has(written))
           problems.push({ line: lineOf(key.range?.[0]), message: `${key.source} appears twice in the same block` })

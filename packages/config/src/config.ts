@@ -303,7 +303,7 @@ const unexpected = (argument: string, before = ''): string =>
 function suggestedFlag(table: FlagTable, name: string): string | undefined {
   const names = Object.keys(table)
   const letters = (text = '') => text.replaceAll(/[-_]/g, '')
-  // The key in a file often has another name: join_members for -memberlist.join.
+  // Match YAML key names too, since they often differ from the flag, such as join_members for -memberlist.join.
   const ofKey = names.find((flag) => letters(yamlPath(flag, table[flag]!)) === letters(name))
   // Limit the edit distance for short names, which would otherwise match unrelated flags.
   const maxChanges = Math.min(3, Math.floor(name.length / 2))

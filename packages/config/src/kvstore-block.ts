@@ -120,7 +120,7 @@ export function readBlock(
     used.add(setting)
     if (given?.isMalformed) problems.push(`${given.place} is not a valid ${kind.placeholder}`)
     if (!given?.text || given.isMalformed) return undefined
-    // A password may contain anything, so only a whole value counts as a variable.
+    // A password or token may contain `${`, so treat it as an unexpanded variable only if the whole value has that form.
     const hasVariable = /token|password/.test(setting) ? /^\$\{.*\}$/.test(given.text) : given.text.includes('${')
     const reading = kind.read(given.text)
     if (hasVariable) problems.push(`${given.place} contains a variable; set -config.expand-env=true to expand it`)

@@ -75,7 +75,7 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
         if (text && setting.includes('.')) ignored.push(place)
   }
 
-  // Loki's rings inherit from its common block. Without that and without memberlist, they use the store of the ingesters.
+  // Loki's rings inherit the store of its common block. If that has none and memberlist is unused, they use the ingesters' store.
   const common = textsAt('common.ring')
   const lokiIngester = fileTexts(root, LOKI_INGESTER)
   const shared = common.store || values['memberlist.join'].length > 0 ? common : lokiIngester

@@ -1,4 +1,4 @@
-/** Keeps a member that joins with a server's configuration file from taking that server's name. */
+/** Prevents a member that is started with a server's configuration file from using that server's member name. */
 import { type Logger, type Member, observe } from '@hearsay/node'
 import { isClockIncarnation } from '@hearsay/runtime/internal'
 import { type Config, nodeOptions } from './config.ts'

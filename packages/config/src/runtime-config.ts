@@ -126,7 +126,7 @@ export function watchMultiSwitch(
       const change = readMultiSwitch(files, warn)
       if (JSON.stringify(change) === applied) return
       applied = ''
-      // dskit changes the mirroring even if it has no such primary store.
+      // Apply the mirror setting first, because dskit applies it even if the named primary store is unknown.
       apply({ mirror: change.mirror })
       apply(change)
       applied = JSON.stringify(change)

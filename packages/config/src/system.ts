@@ -43,7 +43,7 @@ export function pollFile(file: string, intervalMs: number, onChange: () => void)
   try {
     watchFile(file, { interval: intervalMs, persistent: false }, onChange)
   } catch (error) {
-    // The caller reports the denial when it reads the file.
+    // Ignore permission errors here. The caller reports them when it reads the file.
     if (!isAccessDenied(error)) throw error
   }
   return () => unwatchFile(file, onChange)

@@ -1,4 +1,4 @@
-// Goal: the rings of Mimir, Loki and Tempo are shown as their components read them. Method: expectations from the sources of these programs.
+// Tests that the rings of Mimir, Loki and Tempo get the settings that their components use. Expected values come from their sources.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,7 +18,7 @@ const config = (content: string, ...flags: string[]) => {
 
 describe('rings of other components', () => {
   const rings = (content: string, ...flags: string[]) => config(content, ...flags).rings
-  /** The number of owners by ring. */
+  /** Returns the replication factor of each ring, by key. */
   const replicas = (content: string) =>
     Object.fromEntries(rings(content, '-profile=mimir').map(({ key, replicationFactor }) => [key, replicationFactor]))
 
@@ -71,7 +71,7 @@ describe('rings of other components', () => {
     expect(replicas(`${ofLoki}index_gateway: {ring: {replication_factor: 4}}`)).toMatchObject({
       'collectors/index-gateway': 4,
     })
-    // A common ring gives all of them its prefix, the rulers' too.
+    // With a common ring block, all rings use its prefix, including the ruler ring.
     const shared = replicas('common: {replication_factor: 2, ring: {kvstore: {store: memberlist}}}')
     expect(shared).toMatchObject({ 'collectors/ring': 2, 'collectors/rulers': 1 })
     expect(replicas('common: {ring: {kvstore: {prefix: loki/}}}')).toMatchObject({
@@ -97,7 +97,7 @@ describe('the list of settings without effect', () => {
       ['ingest_storage.kafka', 'ingest_storage.migration.b'],
     ],
     ['distributor: {ingester_writes_enabled: false}\nlimits: {ingestion_rate: 1}', ['limits']],
-    // Not a server's file, so lookups do not read it.
+    // This file does not belong to Mimir, Loki or Tempo, so lookups ignore its `limits` block.
     ['limits: {ingestion_tenant_shard_size: 3}', ['limits']],
   ])('omits the settings that ring lookups use, for %j', (content, ignored) => {
     expect(config(content, '-profile=mimir').ignored).toEqual(ignored)

@@ -83,7 +83,7 @@ export function compareText(a: string, b: string): number {
     const left = a.charCodeAt(index)
     const right = b.charCodeAt(index)
     if (left === right) continue
-    // UTF-16 and UTF-8 differ in the order of surrogates alone.
+    // UTF-16 code unit order differs from UTF-8 byte order only for surrogates.
     if ((left < 0xd800 && right < 0xd800) || left < 0x80 || right < 0x80) return left - right
     return compareBytes(encodeText(a), encodeText(b))
   }

@@ -345,7 +345,7 @@ class MemoryTransport implements Transport {
     for (const abandon of [...this.#abandonDials]) abandon()
     for (const stream of [...this.#streams]) stream.destroy()
     this.#closing = new Promise((resolve) => {
-      // This runs after the `onClose` handlers of the destroyed streams.
+      // The scheduled callback runs after the `onClose` handlers of the destroyed streams.
       this.#network.schedule(0, () => {
         this.#handler = undefined
         this.#counters.reportTo(undefined)

@@ -1,4 +1,4 @@
-// The order in which packets are written, with a virtual clock. Dials to dead peers take 2 s, to others 1 ms.
+// Tests the order of packet writes, using a virtual clock. Dials take 2 s to dead peers and 1 ms to live ones.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { WriterPool, type WriterPoolLimits } from '../src/node/writer-pool.ts'
 import { VirtualClock } from './virtual-clock.ts'

@@ -54,7 +54,7 @@ export class BodySealer {
 
 /** Decrypts the message bodies of one direction of a connection. Any nonce is accepted. */
 export class BodyOpener {
-  /** The successor of the last nonce. */
+  /** The nonce expected in the next body: the previous nonce plus 1. */
   readonly #expectedNonce = new Uint8Array(NONCE_BYTES)
   /** Whether the last body had the expected nonce. Peers that use random nonces get no prepared decipher. */
   #isCounting = false

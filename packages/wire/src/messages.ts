@@ -160,12 +160,12 @@ export interface Alive {
   readonly type: 'alive'
   readonly incarnation: number
   readonly node: string
-  /** 4 or 16 bytes. Forwarded exactly as received, since Go compares addresses bytewise. */
+  /** The member's IP address, 4 or 16 bytes. It is forwarded exactly as received, since Go compares addresses bytewise. */
   readonly address: Bytes
   /** The member's port. 0 means the port that the receiver listens on. */
   readonly port: number
   readonly meta: Bytes
-  /** `null` if fewer than six version bytes were received. Six bytes are always sent. */
+  /** The member's protocol versions, or `null` if fewer than six version bytes were received. Six bytes are always sent. */
   readonly versions: Versions | null
 }
 
@@ -251,7 +251,7 @@ export interface NodeState {
   readonly port: number
   readonly meta: Bytes
   readonly incarnation: number
-  /** 0 alive, 1 suspect, 2 dead, 3 left. Entries with other numbers are ignored. */
+  /** The member's state: 0 alive, 1 suspect, 2 dead, 3 left. Entries with other numbers are ignored. */
   readonly state: number
   readonly versions: Versions | null
 }

@@ -114,7 +114,7 @@ const looksPlain = (body: Uint8Array): boolean =>
 const isStruct = (header: number): boolean =>
   (header >= 0x80 && header <= 0x9f) || (header >= 0xdc && header <= 0xdf) || header === 0xc0
 
-/** Returns whether the body starts like a ping: a small map with a short, capitalized first key. One nonce in 4,500 also matches. */
+/** Returns whether the body starts like a plaintext ping: a small map with a short, capitalized key. 1 random nonce in 4,500 does too. */
 const isMapWithKey = (body: Uint8Array): boolean =>
   body[1]! >> 4 === 0x8 && body[2]! >= 0xa4 && body[2]! <= 0xac && body[3]! >= 0x41 && body[3]! <= 0x5a
 
@@ -163,7 +163,7 @@ export function decodePacket(payload: Uint8Array, limits?: PacketLimits): Decode
   return decoder
 }
 
-// Decodes messages by offset, since creating a view of each one costs more than decoding it.
+// Decodes the messages of one packet by offset, since creating a view of each message costs more than decoding it.
 class PacketDecoder implements DecodedPacket {
   readonly messages: PacketMessage[] = []
   readonly drops: Drop[] = []

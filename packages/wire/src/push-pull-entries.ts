@@ -269,7 +269,7 @@ export class PackedStates implements NodeStates {
   }
 }
 
-/** While the two member lists are ordered differently, only one lookup is made per this number of mismatched names. */
+/** Number of mismatched names per index lookup while the local and received member lists are in different orders. */
 const MISSES_PER_SEARCH = 16
 
 /**
@@ -344,7 +344,7 @@ export class ReceivedStates implements NodeStates {
       } else if (misses % MISSES_PER_SEARCH > 0) misses++
       else {
         const index = known.find(node.name)
-        // An unknown name says nothing about the order.
+        // Only a known name can resynchronize the position in the local member list.
         if (index >= 0) {
           next = index + 1
           misses++

@@ -140,7 +140,7 @@ function encodePushPull({ join, nodes, userState, membersOnly, clock = 0, broken
   return writer.since(0)
 }
 
-/** The acceptor reads requests, the initiator reads replies. */
+/** The side of a stream: the acceptor reads requests, and the initiator reads replies. */
 export type StreamRole = 'acceptor' | 'initiator'
 
 /** The state of a {@link StreamReader}. A message or a failure is final. */

@@ -8,7 +8,7 @@ import { aliveMessage, utf8 } from './samples.ts'
 const noise = (seed: number, sizeBytes: number): Buffer =>
   createHash('shake128', { outputLength: sizeBytes }).update(`${seed}`).digest()
 
-/** Sorted tokens as varints of five bytes, after the text with which a ring entry begins. */
+/** Builds an encoded ring entry: a text prefix followed by sorted random tokens as five-byte varints. */
 function ringEntry(seed: number, tokenCount: number): Uint8Array {
   const tokens = new Uint32Array(new Uint8Array(noise(seed, 4 * tokenCount)).buffer).sort()
   const varints = Array.from(tokens).flatMap((token) => [

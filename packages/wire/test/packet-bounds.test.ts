@@ -1,4 +1,4 @@
-// The cost of one packet is bounded. The packets are those that fuzzing found to cost the most.
+// Tests that the cost of decoding one packet is bounded, using the most expensive packets that fuzzing found.
 import { compressLzw } from '@hearsay/encoding'
 import { describe, expect, it } from 'vitest'
 import { MAX_DECOMPRESSED_BYTES, MAX_PACKET_MESSAGES } from '../src/limits.ts'

@@ -126,7 +126,7 @@ async function* valueThenChanges(
   if (entry && lastEventId !== idOf(node, entry.version)) yield valueEvent(node, entry)
   let shownVersion = entry?.version
   for await (const change of changes) {
-    // Skip a change that the initial value already included. The check then ends, because versions restart after a purge.
+    // Skip a change that the initial value already included. Stop comparing after the first new change, as a purge resets versions.
     if (change.version === shownVersion) continue
     shownVersion = undefined
     yield changeEvent(node, change)
@@ -191,7 +191,7 @@ function stateOf(type: AnyValueType, body: unknown): unknown {
     return type.fromJson(body)
   } catch (error) {
     const detail = (error as Error).message
-    // By contract the message begins with the path of the first problem.
+    // Codecs start their error messages with the path of the first invalid field.
     const path = /^\$\S*?(?=:? )/.exec(detail)?.[0]
     throw new ProblemError('value-invalid', detail, path === undefined ? {} : { path })
   }

@@ -35,7 +35,7 @@ export function lookup(
   query: URLSearchParams,
   distributors?: DistributorSettings,
 ): LookupJson {
-  // Rejects an unknown ring.
+  // Throws if the key does not hold a ring.
   viewOf(node, ringKey)
   const key = lookupKey(query)
   // The distributors of Loki and Mimir do not replace a replica that is leaving.
@@ -50,7 +50,7 @@ export function lookup(
   const view = shardOf(reading) ?? ring.view(reading)
   const owner = view.owner(key)
   if (!owner) throw new ProblemError('lookup-failed', 'no instance of the ring holds a token')
-  // With every state serving and no heartbeat timeout, the same search returns the unhealthy replicas, too.
+  // Repeat the lookup with all states allowed and no heartbeat timeout, to find the unhealthy replicas that were skipped.
   const lenient = { ...reading, followsMembership: false, heartbeatTimeoutMs: Number.POSITIVE_INFINITY }
   const candidates = explained(
     () => find(operationMasks[op] | operationMasks.reporting, lenient),

@@ -18,14 +18,14 @@ export interface RingSummaryJson {
 
 /** An instance of a ring. */
 export interface InstanceJson extends ReplicaJson {
-  /** Whether its last heartbeat is recent enough and its process is not known to be dead. */
+  /** Whether the instance has a recent heartbeat and its process is not known to be dead. */
   readonly healthy: boolean
-  /** Unix seconds of the last heartbeat. */
+  /** Time of the last heartbeat, in Unix seconds. */
   readonly timestamp: number
   /** Registration time in Unix seconds; 0 when unknown. */
   readonly registeredTimestamp: number
   readonly readOnly: boolean
-  /** Its tokens in ascending order, excluding any that another instance owns. */
+  /** The instance's tokens in ascending order, excluding any that another instance owns. */
   readonly tokens: readonly number[]
   /** Share of the whole ring, 0 to 1. */
   readonly ownership: number

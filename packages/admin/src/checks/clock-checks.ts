@@ -6,7 +6,7 @@ import type { MemberFacts, RingFacts } from './facts.ts'
 import { byUrgency, type Finding, limited } from './findings.ts'
 import { memberFinder } from './member-finder.ts'
 
-/** A heartbeat may be this far in the future. Quick successive changes of an entry are dated a few seconds ahead. */
+/** Tolerance for heartbeat timestamps in the future. Rapid updates of one entry can advance its timestamp by a few seconds. */
 const CLOCK_TOLERANCE_MS = 30_000
 /** dskit's default heartbeat timeout. */
 const USUAL_TIMEOUT_MS = 60_000
@@ -53,7 +53,7 @@ export function isOwnClockSuspect(
 
 function clockAhead(ring: RingFacts, ahead: readonly InstanceView[], ingesterRings: readonly RingFacts[]): Finding {
   const clockMs = ahead.reduce((latest, { heartbeatAtMs }) => Math.max(latest, heartbeatAtMs), 0)
-  // A distributor is not in the ingesters' ring, but judges their heartbeats by its own clock.
+  // Include the ingester rings, because a distributor evaluates their heartbeats against its own clock without being in them.
   const misjudged = [...ingesterRings, ring].find(({ view, heartbeatTimeoutMs = USUAL_TIMEOUT_MS }) =>
     view.instances.some((each) => each.isHeartbeatHealthy && clockMs - each.heartbeatAtMs > heartbeatTimeoutMs),
   )

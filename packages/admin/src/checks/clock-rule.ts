@@ -6,8 +6,8 @@ import { memberFinder } from './member-finder.ts'
 const OLD_HEARTBEAT_MS = 4 * 60_000
 
 /**
- * Returns why this member's clock seems to be far ahead, or `undefined`. Its store would drop a tombstone with the cluster's time as expired,
- * and one with its own time would keep the instance from starting again.
+ * Returns an error message if this member's clock seems far ahead, or `undefined`. A tombstone with the cluster's time would then expire
+ * immediately in the local store, and one with the local time would prevent the instance from registering again.
  */
 export function whyClockSeemsAhead(ring: RingFacts, otherMembers: readonly MemberFacts[]): string | undefined {
   const memberOf = memberFinder(ring, otherMembers)

@@ -7,7 +7,7 @@ export const prefixOf = (key: string): string => key.slice(0, key.lastIndexOf('/
 
 export const isIngesterRing = (key: string): boolean => baseName(key) === 'ring' && !key.startsWith('rulers/')
 
-/** Components that use their ring to find each other or to share work. One healthy replica is enough for them. */
+/** Components that use their ring only for discovery or work sharding, and therefore need one healthy replica instead of a quorum. */
 const withoutQuorum: ReadonlySet<string> = new Set([
   'backend-worker',
   'compactor',

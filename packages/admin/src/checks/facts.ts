@@ -69,7 +69,7 @@ export interface SurveyedRing extends RingFacts {
   /** The name of the store that the ring was read from, or `memberlist` for the merged copies of all members. */
   readonly store: string
   readonly heartbeatTimeoutMs: number
-  /** Whether the timeout is only a default, which a flag of the servers may have changed. */
+  /** Whether the heartbeat timeout is an assumed default, which the servers may override with a flag. */
   readonly isTimeoutAssumed: boolean
   /** The ring's entries by instance ID, including tombstones. */
   readonly entries: ReadonlyMap<string, EntryFacts>

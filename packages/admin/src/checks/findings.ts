@@ -36,7 +36,7 @@ export type FindingCode = (typeof findingCodes)[number]
 /** One result of a check. Its texts contain unescaped names received from the network. */
 export interface Finding {
   readonly code: FindingCode
-  /** A `note` is only advice and does not make the cluster unhealthy. */
+  /** The severity. A `note` is advisory and does not make the cluster unhealthy. */
   readonly severity: 'error' | 'warning' | 'note'
   /** The key of the affected ring. */
   readonly ring?: string

@@ -20,7 +20,7 @@ export function whyNotForgettable(
   const servers = liveMembers.filter(({ incarnation }) => !isClockIncarnation(incarnation))
   const extendedMs = ring.isTimeoutAssumed && !isDead ? extendedTimeoutMs(ring, servers) : undefined
   const isSlow = extendedMs !== undefined && ring.view.wallNow - heartbeatAtMs <= extendedMs
-  // A host whose clock is far ahead is unhealthy, but running.
+  // A heartbeat far in the future counts as unhealthy, but still shows that the instance is running.
   const hasHeartbeat = isHeartbeatHealthy || isSlow || heartbeatAtMs > ring.view.wallNow + MAX_CLOCK_DIFFERENCE_MS
   const member = memberFinder(ring, liveMembers)(instance)
   if (!hasHeartbeat && member === undefined) return undefined

@@ -40,7 +40,7 @@ function mixedProducts(rings: readonly RingFacts[]): string[] {
   return [`there are rings of ${names(products.map(([product, [ring]]) => `${product} (${ring?.key})`))}`]
 }
 
-/** Two clusters from the same chart have the same instance ids, and overwrite each other's entries. */
+/** Reports instance IDs used on several hosts. Two clusters deployed from one Helm chart share IDs and overwrite each other's entries. */
 function repeatedIds({ views, rings }: Survey): string[] {
   const ids = new Set(rings.flatMap(({ view }) => view.instances.map(({ id }) => id)))
   return [...groupBy(views, ({ name }) => stableName(name))].flatMap(([id, group]) => {

@@ -31,11 +31,11 @@ function checkMissing({ views, rings, expectedRings, otherStores, unreadableRing
   })
   const findings = expectedRings.flatMap((key) => {
     const ring = rings.find((each) => each.key === key)
-    // An empty ingester ring is reported whether it is expected or not.
+    // Skip ingester rings here, because another check reports them whenever they are empty.
     if (ring) return ring.view.instances.length === 0 && !isIngesterRing(key) ? [ringEmpty(ring)] : []
     return keys.includes(key) ? [] : [missing(key, `${otherStores.get(key) ?? 'memberlist'} has no ring ${key}`)]
   })
-  // The partition ring may be gossiped although the ingesters' ring is not.
+  // The partition ring may be in memberlist even if the ingester ring is in another store.
   if (views.length > 0 && unreadableRings.size === 0)
     for (const { key } of rings.filter(({ ingestStorage, partitionRing }) => ingestStorage && !partitionRing))
       findings.push(missing(undefined, `Ingest storage is enabled, but the instances of ${key} have no partition ring`))
@@ -59,7 +59,7 @@ function checkStores({ nowMs, views, rings, otherStores, unreadableRings }: Surv
     }),
   )
   const misplaced = [...otherStores].flatMap(([key, store]): Finding[] => {
-    // `multi` mirrors a ring to a second store on purpose.
+    // The `multi` store mirrors rings by design, so a second copy is not an error.
     if (store === 'multi') return []
     const ring = rings.find((each) => each.key === key)
     const isInStore = (id: string): boolean =>
@@ -102,7 +102,7 @@ function checkPrimary({ assumedPrimary }: Survey): Finding[] {
 /** Compares each member's copy of a ring with the merged copy. Heartbeats always lag, so only differences in health or presence count. */
 function checkCopies({ nowMs, views }: Survey, ring: SurveyedRing): Finding[] {
   const { key, view, entries, heartbeatTimeoutMs, isTimeoutAssumed } = ring
-  // A copy that has just missed one slow heartbeat is a whole period old.
+  // With slow heartbeats, a copy that missed only the latest one is already a full period old, so allow for that age.
   const staleAfterMs = Math.max(heartbeatTimeoutMs, isTimeoutAssumed ? SLOW_HEARTBEAT_AGE_MS : 0)
   const isSettled = (sinceMs: number): boolean => nowMs - sinceMs > PROPAGATION_GRACE_MS
   const healthy = view.instances.filter(({ isHeartbeatHealthy }) => isHeartbeatHealthy)

@@ -5,7 +5,7 @@ import type { RingFacts } from './facts.ts'
 import type { Quorum } from './findings.ts'
 import { usesPartitions } from './partition-checks.ts'
 
-/** The distributors of Mimir and Loki do not replace a replica that is leaving. */
+/** The ring operation for writes. The distributors of Mimir and Loki do not replace a replica that is leaving. */
 const write = operationMasks['write-no-extend']
 
 /** Returns a ring's quorum status, or `undefined` if the ring needs no quorum or its view does not support lookups. */
@@ -13,7 +13,7 @@ export function quorumOf(ring: RingFacts): Quorum | undefined {
   const { key, view, replicationFactor } = ring
   if (!needsQuorum(key) || usesPartitions(ring) || replicationFactor === 1 || view.tokenCount === 0) return undefined
   if (ring.isOwnerOnly || !view.get || !view.replicationSet) return undefined
-  // If any key lacks a quorum, so does the key just before a token of one of its failing replicas. Key 0 covers a ring that is too small.
+  // Testing the key just before each token of a failing instance finds any loss of quorum. Key 0 covers a ring with too few instances.
   const failing = view.instances.filter((instance) => !instance.serves(write))
   const keys = [0, ...failing.flatMap(({ tokens }) => Array.from(tokens, (token) => (token - 1) >>> 0))]
   return {

@@ -11,7 +11,7 @@ import { describeQuorum, quorumOf } from './quorum.ts'
 
 /** How long a LEAVING instance may go without a heartbeat before it is reported as a fault. */
 export const RESTART_GRACE_MS = 300_000
-/** The largest zone may have this many times the instances of the smallest. */
+/** Maximum ratio between the instance counts of the largest and the smallest zone. */
 const ZONE_RATIO_TOLERANCE = 1.25
 /** dskit's default replication factor. */
 const USUAL_REPLICAS = 3
@@ -44,7 +44,7 @@ const isStale = (ring: RingFacts, instance: InstanceView): boolean =>
 const isRestarting = (ring: RingFacts, instance: InstanceView): boolean =>
   instance.state === 'LEAVING' && ageOf(ring, instance) < RESTART_GRACE_MS
 
-/** A ring that is known to be zone-aware holds at most one replica in each zone. */
+/** Whether a zone-aware ring has fewer zones than replicas. Each zone holds at most one replica of a key. */
 const lacksZones = ({ view, zoneAwareness }: RingFacts, replicas: number): boolean =>
   zoneAwareness === true && view.zones.length < replicas && view.zones.some((zone) => zone !== '')
 
@@ -168,12 +168,12 @@ export const ringEmpty = ({ key, view }: RingFacts): Finding => ({
 })
 
 function checkAddresses(ring: RingFacts): Finding[] {
-  // Nothing connects to an instance with port 0, such as a distributor of Loki.
+  // Ignore instances with port 0, such as Loki distributors, which accept no connections.
   const reachable = ring.view.instances.filter(({ address }) => address !== '' && !address.endsWith(':0'))
   // During a rollout, a new instance may get the address of one that has just shut down.
   const present = reachable.filter((instance) => !isRestarting(ring, instance))
   const shared = [...groupBy(present, ({ address }) => address)].filter(
-    // One hearsay member may run several instances on purpose.
+    // Instances of the same hearsay member may legitimately share an address.
     ([, group]) => new Set(group.map(({ id, memberMark }) => memberMark ?? id)).size > 1,
   )
   if (shared.length === 0) return []

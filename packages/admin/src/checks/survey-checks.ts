@@ -37,7 +37,7 @@ function withConsequences(survey: Survey, findings: readonly Finding[]): readonl
   return [
     { ...cause, consequences },
     ...findings.filter((finding) => finding !== cause && !effects.includes(finding)),
-    // The label does not explain a split among the members that have it.
+    // Check the labelled members separately, because a missing label cannot explain a partition among them.
     ...checkConnections({ ...survey, views: survey.views.filter(({ lacksLabel }) => !lacksLabel) }),
   ]
 }

@@ -161,7 +161,7 @@ export function memberlistView(node: AdminNode, parameters: URLSearchParams): Re
     return entry === undefined ? refusal(404, 'value not found') : shown(entry.type, entry.state, format)
   }
   if (viewMsg) return message(node, viewMsg, format)
-  // dskit deletes on GET, which any web page in an operator's browser can send.
+  // Unlike dskit, require POST: any web page in an operator's browser could send a GET request (CSRF).
   if (parameters.get('deleteMessages') === 'true')
     throw new ProblemError('method-not-allowed', 'use POST to delete messages', { allow: ['POST'] }, { allow: 'POST' })
   return undefined

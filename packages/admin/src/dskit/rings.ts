@@ -61,8 +61,8 @@ ${table(
 }
 
 /**
- * The page's form sends `force=false`, and also `force=true` if its box is ticked. A script that sends no `force` removes any instance, as
- * on dskit's page and in earlier releases.
+ * Handles the Forget form, which sends `force=false`, plus `force=true` if its checkbox is ticked. A request without `force` removes any
+ * instance, as on dskit's page and in earlier releases.
  */
 async function forget(node: AdminNode, key: string, form: URLSearchParams, log: ForgetLog): Promise<void> {
   const id = form.get('forget')

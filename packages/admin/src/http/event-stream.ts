@@ -41,7 +41,7 @@ export class EventStreams {
         'too-many-streams',
         `the limit of ${MAX_STREAMS} open event streams is reached; close one and retry`,
       )
-    // The body of a HEAD is never read, so its stream would never end.
+    // A HEAD response has no body, so a stream opened for it would never be read or closed.
     if (request.method === 'HEAD') return new Response(null, { headers })
     const stop = new AbortController()
     this.#open.add(stop)
@@ -69,7 +69,7 @@ export class EventStreams {
       whenAborted(stop.signal, () => {
         stopHeartbeats()
         void events.return?.(undefined)
-        // Throws when the reader has closed the stream already.
+        // `close` throws if the reader has already cancelled the stream.
         try {
           controller.close()
         } catch {}
@@ -120,7 +120,7 @@ export class EventLog {
   #kept: ServerEvent[] = []
   /** Total number of events appended so far. */
   #end = 0
-  /** Wakes the readers that have read everything. */
+  /** Callbacks that wake the readers waiting for a new event. */
   readonly #waiting = new Set<() => void>()
 
   constructor(maxKept: number = MAX_KEPT_EVENTS) {

@@ -45,7 +45,7 @@ export function registerAll(
   const values = ({ name, read }: Definition) => {
     if (!snapshot) {
       snapshot = take()
-      // A scrape reads all metrics synchronously: they share one snapshot.
+      // Cache the snapshot until the next microtask, so that all metrics of one scrape share it.
       queueMicrotask(() => {
         snapshot = undefined
       })

@@ -1,6 +1,6 @@
 /**
- * `GET /api/v1/overview`: the data of the live page. Every item of a list has a key, so an update contains only items that are new or different,
- * and the keys of those that are gone.
+ * `GET /api/v1/overview`: the data of the live page. List rows have keys, so an update contains only the new or changed rows and the keys
+ * of removed rows.
  */
 import type { AdminNode, AdminNodeMetrics, SeedStatus } from '../admin-node.ts'
 import { type KeyJson, latestKeysJson } from '../api/kv.ts'
@@ -28,7 +28,7 @@ export interface NodeJson {
   readonly problems?: ReadyJson['problems'] | undefined
   /** Faults of the rings, the most urgent first. Absent when there are none. */
   readonly findings?: readonly FindingJson[] | undefined
-  /** 0 is healthy. It rises when this process is too slow. */
+  /** The local health score: 0 is healthy, and higher values mean that this process is responding too slowly. */
   readonly healthScore: number
   /** Number of keys in the store, including deleted ones. The overview's `keys` lists only the most recently changed. */
   readonly keyCount: number
@@ -37,7 +37,7 @@ export interface NodeJson {
 
 /** The average traffic of about one second. */
 export interface TrafficJson {
-  /** Unix milliseconds. */
+  /** The time of the sample, in Unix milliseconds. */
   readonly at: number
   readonly messagesIn: number
   readonly messagesOut: number

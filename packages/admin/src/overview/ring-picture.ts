@@ -12,7 +12,7 @@ const MAX_SHOWN_RINGS = 16
 /** An instance in the ring diagram. */
 export interface RingShareJson extends Pick<InstanceJson, 'id' | 'zone' | 'state' | 'healthy'> {
   readonly tokens: number
-  /** The share that its tokens cover: of the ring, or of the instance's zone if the ring has zones, from 0 to 1. */
+  /** The share of the key space that the instance's tokens cover, from 0 to 1. In a ring with zones, it is relative to the zone. */
   readonly ownership: number
   /** Like `ownership`, but as lookups route keys: they skip instances that are unhealthy or not ACTIVE. Absent in earlier releases. */
   readonly effectiveOwnership?: number

@@ -20,7 +20,7 @@ import { entriesOf, membersIn, partitionRingsIn, ringsIn } from './member-state.
 const MAX_ASKED_ADDRESSES = 5000
 /** Maximum number of requests in flight. Each one holds a member's full state in memory. */
 const MAX_CONCURRENT_REQUESTS = 32
-/** The time passed to merges, so that entries with future timestamps are kept, as in dskit. */
+/** The maximum date, passed to merges as the current time so that entries with future timestamps are kept, as in dskit. */
 const END_OF_TIME = asUnixMs(8.64e15)
 
 /** The combined responses of all members. */
@@ -137,7 +137,7 @@ class Crawler implements Crawl {
     )
       return true
     if (lead === 'member') return false
-    // After a long partition, the other side no longer lists our members, but it still runs the instance that is stale on our side.
+    // After a long partition, the other side no longer lists our members. Recognize it by a ring instance that is stale in our copy.
     return [...(ringsIn(state, this.rings) ?? [])].some(([key, ring]) =>
       this.#staleInstances(key).some(({ id, addr, registeredTimestamp }) => {
         const theirs = typeof ring === 'string' ? undefined : ring.get(id)

@@ -26,7 +26,7 @@ const transient: ReadonlySet<Finding['code']> = new Set([
 ])
 
 interface Reported extends Finding {
-  /** Shell commands that carry the remedy out. */
+  /** Shell commands that apply the remedy. */
   readonly commands: readonly string[]
 }
 
@@ -54,10 +54,10 @@ async function examine(
   const mayPass = (finding: Finding): boolean => isFault(finding) && transient.has(finding.code)
   if (!suspected.some(mayPass)) return { survey: first.survey, findings: suspected }
   await sleep(SECOND_SURVEY_DELAY_MS)
-  // The seeds may have restarted meanwhile.
+  // Also query members found by the first survey, because the seeds may have restarted since then.
   const seeds = [...connection.seeds, ...first.survey.views.slice(0, 3).map(({ address }) => address)]
   const { survey } = await takeSurvey({ ...connection, seeds }, expectedRings)
-  // One fault can change its code between the surveys, as when an unreachable member becomes suspect. Its members stay the same.
+  // Match findings by member, since a fault's code can change between surveys, as when an unreachable member becomes suspect.
   const before = new Set(suspected.filter(mayPass).flatMap(({ members = [] }) => members))
   const isConfirmed = (finding: Finding): boolean =>
     !mayPass(finding) || (finding.members ?? []).some((name) => before.has(name))

@@ -62,7 +62,7 @@ async function removeFromMembers(
 ): Promise<void> {
   const date = removalDate(entry, rings.values(), wallNow())
   const isKept = await spreadTombstone(survey, options, request, entry, date)
-  // Every member dropped the tombstone as expired, so the heartbeats are old by their clocks too. Retry with this machine's time.
+  // If every member dropped the backdated tombstone as expired, retry with the current time of this machine.
   if (!isKept && date < wallNow()) await spreadTombstone(survey, options, request, entry, wallNow())
 }
 

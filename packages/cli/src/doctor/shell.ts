@@ -5,7 +5,7 @@ function shellWord(text: string): string {
   if (/^[\w@+:,./-][\w@+:,./=-]*$/.test(text)) return text
   // Within single quotes, fish still interprets a backslash.
   if (/^[ -~]*$/.test(text) && !/['\\]/.test(text)) return `'${text}'`
-  // No quote remains inside, so a shell without $'…' also reads one harmless word.
+  // Quotes are hex-escaped too, so a shell that does not support $'…' still parses the result as one harmless word.
   const escaped = Array.from(Buffer.from(text), (byte) =>
     /[\w./-]/.test(String.fromCharCode(byte)) ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, '0')}`,
   )

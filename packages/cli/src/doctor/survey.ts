@@ -16,7 +16,7 @@ import { surveyedRing } from './surveyed-ring.ts'
 
 /** Maximum number of failed seeds listed in an error message. */
 const MAX_NAMED_SEEDS = 10
-/** How much the newest heartbeats in the two stores of `multi` may differ while both are written: dskit's default heartbeat period. */
+/** Maximum heartbeat lag between the two stores of `multi` while mirroring is active. It equals dskit's default heartbeat period. */
 const MAX_MIRROR_LAG_MS = 15_000
 
 /** A survey, and the responses that it was built from. */
@@ -45,7 +45,7 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
   const isGossiped = ([key]: readonly [string, unknown]): boolean => stored.blockOf(key) === undefined
   const found = ringsOf(stored, crawled)
   const keys = [...found.keys()].sort()
-  // Mimir's partition ring has its own block, so it may be gossiped although a block for another store covers its key.
+  // Mimir configures its partition ring separately, so it may be in memberlist even if another store's prefix covers its key.
   const partitionRings = new Map([...crawled.partitionRings, ...stored.partitionRings])
   const product = connection.overrides.product ?? config.servers?.product ?? productOfRings(keys)
   const context = {
@@ -93,7 +93,7 @@ function hasNewerHeartbeats(candidate: Stored, other: Stored, crawled: Crawl): b
     [...(ring ? entriesOf(ring).values() : [])].reduce((ms, { heartbeatAtMs }) => Math.max(ms, heartbeatAtMs), 0)
   const others = ringsOf(other, crawled)
   return [...ringsOf(candidate, crawled)].some(
-    // A mirror must not hide that the configured store is down.
+    // Ignore keys that could not be read, so that a working mirror does not hide an outage of the configured store.
     ([key, ring]) => !other.failures.has(key) && newestMs(ring) > newestMs(others.get(key)) + MAX_MIRROR_LAG_MS,
   )
 }

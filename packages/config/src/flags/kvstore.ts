@@ -11,7 +11,7 @@ const secretText: Kind<string> = { ...textAs('secret'), show: (value) => (value 
 const setting = (kind: Kind<string>, help: string, defaultText?: string): Omit<Flag<string>, 'group'> => ({
   kind,
   help,
-  // `kvstore.ts` reads the blocks of a file, since each ring can have its own.
+  // The YAML blocks are parsed separately in `kvstore.ts`, since each ring can have its own.
   yaml: false,
   ...(defaultText && { defaultText }),
 })

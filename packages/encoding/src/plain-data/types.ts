@@ -14,7 +14,7 @@ type PlainParts<T> = unknown extends T
         ? readonly PlainParts<Item>[]
         : { readonly [Name in keyof T]: PlainParts<T[Name]> }
 
-/** No value has this type. It appears in the compiler's error for a type that is not plain data. */
+/** An uninhabited marker type whose name appears in the compiler error for a type that is not plain data. */
 interface MustBePlainData {
   readonly 'functions, Map, Set and class instances are not plain data': never
 }

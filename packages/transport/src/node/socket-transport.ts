@@ -124,7 +124,7 @@ export abstract class SocketTransport implements Transport {
   /** Transport-specific counters. */
   protected abstract readonly metrics: { outgoing_stream_errors_total: number; accept_errors_total: number }
   protected tls: TlsIdentity | undefined
-  /** Set by a transport that receives packets as connections, and so has to keep up with its accept queue. */
+  /** Maximum number of connections accepted per event loop turn. Set only by a transport that receives one connection per packet. */
   protected readonly maxAcceptsPerTurn: number | undefined
   readonly #options: BindOptions
   readonly #ips: readonly string[]

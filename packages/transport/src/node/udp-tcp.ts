@@ -71,7 +71,7 @@ class UdpTcpTransport extends SocketTransport {
   }
 
   protected sendPacket(to: Address, packet: Uint8Array, lane: Lane): void {
-    // An invalid address is dropped by either sender.
+    // Both senders drop packets with an invalid address, so a prefix check is enough to choose one.
     const sender = to.startsWith('[') && !to.startsWith('[::ffff:') ? this.#ipv6 : this.#ipv4
     if (sender !== undefined) sender.send(to, packet, lane)
     else this.counters.dropped('send-failed', to, 'no address of this family is bound')

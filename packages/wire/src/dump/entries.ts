@@ -51,7 +51,7 @@ export interface Dump {
   readonly entries: readonly DumpEntry[]
   /** Number of entries omitted beyond {@link MAX_DUMP_ENTRIES}. */
   readonly omittedEntries: number
-  /** Empty if a member with the same settings would accept the whole input. */
+  /** The reasons why the input would be rejected. Empty if a member with the same settings would accept all of it. */
   readonly problems: readonly DumpProblem[]
   /** Number of problems omitted beyond {@link MAX_DUMP_PROBLEMS}. */
   readonly omittedProblems: number

@@ -67,7 +67,7 @@ describe.each(libraries)('$vectors', (library) => {
   })
 })
 
-// Go crashes on these, so there is nothing to record.
+// These inputs crash Go's memberlist, so they have no recorded vectors.
 describe('encrypted input that crashes Go', () => {
   it('a version 1 body marked as version 0 is unpadded by its last byte, or rejected', () => {
     const under0 = (plaintext: Uint8Array) => {

@@ -1,4 +1,4 @@
-/** Reads tests/interop/vectors: the results of five versions of memberlist for the same inputs. */
+/** Reads the test vectors in tests/interop/vectors, which record how five versions of memberlist handle the same inputs. */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
