@@ -113,7 +113,7 @@ const aborted = (signal: AbortSignal): NodeError =>
 
 const joinError = ({ code, message, seeds }: JoinFailure): NodeError => new NodeError(code, message, { seeds })
 
-/** In plain JavaScript, a missing `await` would otherwise fail with "node.members is not a function". */
+/** Makes node methods called on the promise throw `NOT_AWAITED`, instead of "node.members is not a function" in plain JavaScript. */
 function explainMissingAwait(node: Promise<HearsayNode>): Promise<HearsayNode> {
   const get = (): never => {
     throw new NodeError('NOT_AWAITED', 'createNode() returns a promise, not a node. Write `await createNode(…)`.')
@@ -235,11 +235,11 @@ class ClusterNode implements HearsayNode {
     const failure = await this.#seeds.joinFirst()
     if (failure) throw joinError(failure)
     if (this.#routing) this.#routing.hasJoined = true
-    // With a skewed clock, peers would reject the first write, or it would lose to older writes.
+    // If clocks are skewed, measure the offset first. Otherwise peers would reject the first write, or it would lose to older writes.
     if (this.#settings.kvTraffic && hasMetFarClock(this.#memberlist)) await this.#messages.clocks.measured()
-    // The seeds' state is merged in slices. Wait for all of them, so that the application sees the full state after a join.
+    // The seeds' state is merged incrementally. Wait for the merge, so that the application sees the full state after a join.
     await this.kv.idle()
-    // With no other members, no peer can have newer values than an old snapshot.
+    // A node without peers uses the values of an old snapshot, because no other member can have newer ones.
     if (this.members().length === 1) this.kv.useHints()
     this.kv.finishJoin()
     this.#delays?.start()
@@ -494,7 +494,7 @@ class ClusterNode implements HearsayNode {
     const advice = isForbidden
       ? 'grant the user of this process read and write access to all of its contents'
       : 'use a directory that this process can write to'
-    // Without the wildcard, the permission model treats a directory that does not exist yet as a single file.
+    // The suggested path needs a wildcard, because the Node.js permission model treats a missing directory as a single file.
     const reason = isAccessDenied(cause)
       ? permissionRemedy(`--allow-fs-read=${dataDir}/* --allow-fs-write=${dataDir}/*`)
       : `${messageOf(cause)}; ${advice}`

@@ -12,7 +12,7 @@ export type { GapEvent, NodeMessage, RejoinEvent }
 export interface NodeEvents {
   /** A message that another member sent or broadcast. */
   message: NodeMessage
-  /** A membership change, with the evidence for it. */
+  /** A membership change, with the reason why the member's status changed. */
   member: TaggedMemberEvent
   /** Broadcasts from a member may have been lost. Reload any state that depends on them. */
   gap: GapEvent

@@ -22,7 +22,7 @@ const leaveChecks: Checks<LeaveOptions> = {
   signal: abortSignal,
 }
 
-/** Throws `CONFIG_INVALID`. */
+/** Validates the options of `node.leave`. Throws `CONFIG_INVALID` if any is invalid. */
 export function checkLeaveOptions(options: LeaveOptions): void {
   const problems = new OptionProblems()
   checkOptions(problems, options, leaveChecks)
@@ -72,13 +72,13 @@ export async function leaveCluster(
   const timeoutMs = limit.atMost(goodbyeTimeoutMs)
   const left = memberlist.leave({ timeoutMs })
   await (timeoutMs === 0 ? left : limit.allows(left))
-  // If a partition healed just before the leave, peers would mistake the leave for proof that no message was lost.
+  // Retry an unacknowledged handover: if a partition has just healed, peers would take the leave as proof that no broadcast was lost.
   if (witness.isHandoverUnconfirmed) await handOver()
   await within(flushLimit, (signal) => messaging.drain.finishLateArrivals(signal))
   return failure
 }
 
-/** Drains this member's pending work, even if it has no peers. Each step admits less new work than the previous one. */
+/** Drains this member's pending work, even if it has no peers. New requests are restricted first, and then rejected. */
 async function flush({ topics, store, memberlist, messaging }: LeavingParts, limit: TimeLimit): Promise<void> {
   const { drain } = messaging
   const others = (): string[] =>
@@ -103,7 +103,7 @@ async function flush({ topics, store, memberlist, messaging }: LeavingParts, lim
   if (others().length === 0) drain.endLocalCalls()
   await within(limit, finishStarted)
   await within(limit, (signal) => drain.finishCalls(signal))
-  // Handlers and listeners may have changed the store.
+  // Flush the store again if handlers or listeners ran during the drain, because they may have changed it.
   await (drain.hasAwaitedCallbacks ? stored.then(flushStore) : stored)
 }
 

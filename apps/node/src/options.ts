@@ -184,8 +184,8 @@ export interface NodeOptions
   /** Whether to replicate values with codecs that dskit does not know. Default: false under `mimir`, otherwise true. */
   readonly allowForeignCodecs?: boolean | undefined
   /**
-   * How long tombstones of keys, entries and counts are retained. Keep it well above the push/pull interval. Default 30 000 under `mimir`, as in dskit,
-   * otherwise 300 000.
+   * How long the tombstones of deleted keys, map and set entries, and per-writer counts are retained. Keep it well above the push/pull
+   * interval. Default 30 000 under `mimir`, as in dskit, otherwise 300 000.
    */
   readonly obsoleteEntriesTimeoutMs?: number | undefined
   /** How long `leave` waits for pending store changes, messages, requests and handlers to finish, in milliseconds; 0 means no limit. Default 10 000. */
@@ -233,7 +233,7 @@ export const profiles: Readonly<Record<Profile, ProfileSettings>> = {
     ...memberlist,
     tuning: mimir,
     transport: 'tcp',
-    // Mimir's defaults since 2.17. Loki and Tempo use dskit's, with which a dead member blocks the few writers for longer.
+    // The TCP defaults of Mimir 2.17 and later. Loki and Tempo use dskit's, with which a dead member blocks outgoing packets for longer.
     tcp: { packetDialTimeoutMs: 500, packetWriteTimeoutMs: 500, maxConcurrentWrites: 5, acquireWriterTimeoutMs: 1000 },
     waitingPackets: 1024,
     allowForeignCodecs: false,
@@ -443,11 +443,11 @@ export const withZone = ({ zoneAwareRouting }: NodeOptions, meta: Uint8Array | u
 export const zoneRouting = ({ zoneAwareRouting }: NodeOptions): ZoneRouting | undefined =>
   zoneAwareRouting && new ZoneRouting(zonePlace(zoneAwareRouting))
 
-/** The foreign program whose cluster the node joins. Its members parse every message and state as their own protocol. */
+/** Returns the third-party program whose cluster the node joins, if any. Its members parse all messages and state as their own. */
 export const otherProgram = ({ profile }: NodeOptions): 'serf' | 'alertmanager' | undefined =>
   profile === 'serf' || profile === 'alertmanager' ? profile : undefined
 
-/** Reports the options that are incompatible with the members of a foreign program. */
+/** Reports the options that are incompatible with the members of a Serf or Alertmanager cluster. */
 export function checkProgram(problems: OptionProblems, options: NodeOptions): void {
   const { tags, meta, zoneAwareRouting, kvTraffic } = options
   const program = otherProgram(options)

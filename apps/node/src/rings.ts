@@ -19,7 +19,7 @@ import { isWildcard, parseAddress, type Transport } from '@hearsay/transport'
 import type { HearsayNode, RingOptions } from './node.ts'
 import type { Settings } from './options.ts'
 
-/** Heartbeat timeouts after which an unresponsive instance is removed, as in most of Mimir's rings. */
+/** Number of heartbeat timeouts after which an unresponsive instance is removed, as in most of Mimir's rings. */
 const FORGET_AFTER_TIMEOUTS = 10
 
 type RingNode = Pick<HearsayNode, 'name' | 'address' | 'kv' | 'member' | 'members' | 'rings'>
@@ -32,7 +32,7 @@ export class Rings {
   readonly #settings: Settings
   readonly #deaths: MemberDeathWatch
   readonly #dataDir: DataDir | undefined
-  /** Whether Go programs can register in these rings: through etcd, Consul or dskit's transport, the only one that they gossip over. */
+  /** Whether Go programs can register in these rings, which requires etcd, Consul, or gossip over dskit's TCP transport. */
   readonly #isShared: boolean
   readonly #rings = new RingCache()
   readonly #partitionRings = new Map<string, PartitionRing>()
@@ -56,7 +56,7 @@ export class Rings {
       ...partOfNode,
       memberlist,
       store: node.kv,
-      // An external store may hold instances of other clusters, where a marked instance would count as dead.
+      // Entries in an external store do not record their member: readers in other clusters would not know it, and treat it as dead.
       writesMarks: settings.allowForeignCodecs && this.store === node.kv,
       logger: settings.logger,
       system: settings.system,
@@ -96,13 +96,13 @@ export class Rings {
       const member = this.#deaths.memberOf(instance)
       if (this.#node.member(member)?.status !== 'suspect')
         return this.#messages.request(member, name, body, time, undefined, { ring, token: token! })
-      // The connection to a vanished host stays open, and a request written to it could not be retried on the next owner.
+      // Fail fast: a connection to a crashed host stays open, and a request sent on it could not be retried on the next owner.
       const message = `${member} is suspected of having failed, so the request was not sent`
       return Promise.reject(new MessagingError('UNREACHABLE', message))
     }
   }
 
-  /** Only members write to a gossiped ring, so without Go members all its entries are hearsay's. */
+  /** Whether other programs may have ring entries: true if the ring store is external or the cluster has Go members. */
   readonly #sharesRings = (): boolean =>
     this.store !== this.#node.kv || this.#node.members().some(({ incarnation }) => !isClockIncarnation(incarnation))
 

@@ -32,7 +32,7 @@ export function createStore(
     maySend,
     system: { ...(settings.system ?? nodeSystem), ...clocks },
     logger,
-    // Limit the gossip queue to about one full round, so that a new change does not wait behind a backlog.
+    // Limit the gossip queue to about what one gossip round can send, so that a new change does not wait behind a backlog.
     maxGossipedBytes: Math.max(packetBytes, MAX_BURST_BYTES),
     ...pick(
       settings,

@@ -21,7 +21,7 @@ async function startMember(name: string, network: MemoryNetwork, seeds: readonly
   return { memberlist, store }
 }
 
-/** Joins the ring under an id and an address that do not reveal the member. The watch starts after the memberlist has joined. */
+/** Joins the ring with an id and address unrelated to the member's name. `watchDeaths` is called after the memberlist has joined. */
 async function joinRing({ memberlist, store }: Awaited<ReturnType<typeof startMember>>, id: string) {
   const deaths = watchDeaths({ memberlist, store })
   const ring = new Ring({ key: 'workers', store, deaths, instance: { id, address: `${id}.internal:80` } })

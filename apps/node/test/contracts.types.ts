@@ -62,23 +62,23 @@ export async function requests(): Promise<void> {
   await node.rpc(getUsr).request('a', { id: '1' })
   // @ts-expect-error: a key is not a request
   await node.rpc(defineKey<string>('user.get')).request('a', { id: '1' })
-  // @ts-expect-error: wrong body
+  // @ts-expect-error: the body has the wrong type
   await node.rpc(getUser).request('a', { id: 1 })
   // @ts-expect-error: missing body
   await node.rpc(getUser).request('a')
   // @ts-expect-error: unknown field
   await node.rpc(getUser).request('a', { id: '1', ids: [] })
-  // @ts-expect-error: wrong body
+  // @ts-expect-error: the body has the wrong type
   await node.rpc(getUser).notify('a', '1')
-  // @ts-expect-error: wrong body
+  // @ts-expect-error: the body has the wrong type
   await node.ring('r').rpc(getUser).request('k', { id: 1 })
   // @ts-expect-error: the handler expects another body
   node.rpc(getUser).handle((_body: { id: number }) => user)
-  // @ts-expect-error: wrong answer
+  // @ts-expect-error: the response has the wrong type
   node.rpc(getUser).handle(() => ({ id: '1' }))
-  // @ts-expect-error: missing answer
+  // @ts-expect-error: the handler returns no response
   node.rpc(getUser).handle(async () => {})
-  // @ts-expect-error: the answer is used as another type
+  // @ts-expect-error: the response is assigned to an incompatible type
   const _count: number = await node.rpc(getUser).request('a', { id: '1' })
 
   const flush = defineRequest('flush')
@@ -122,15 +122,15 @@ export async function keys(): Promise<void> {
   expectTypeOf(node.kv.key(owner).get()).toEqualTypeOf<User | undefined>()
   expectTypeOf((await node.kv.key(owner.for(1)).set(user)).value).toEqualTypeOf<User>()
   for await (const value of node.kv.key(owner).watch()) expectTypeOf(value).toEqualTypeOf<User | undefined>()
-  // @ts-expect-error: wrong value
+  // @ts-expect-error: the value has the wrong type
   await node.kv.key(owner.for('a')).set('ann')
-  // @ts-expect-error: wrong value
+  // @ts-expect-error: the value has the wrong type
   await node.kv.key(owner).update(() => 1)
-  // @ts-expect-error: one key read as another type
+  // @ts-expect-error: the type arguments contradict the key's definition
   node.kv.key<string, string>(owner)
-  // @ts-expect-error: one key read as another value type
+  // @ts-expect-error: the value type contradicts the key's definition
   node.kv.get(owner, counter)
-  // @ts-expect-error: a wider type would allow wrong writes
+  // @ts-expect-error: a wider type would allow invalid writes
   const _wider: KeyDefinition<User | string> = owner
 
   const hits = defineKey('hits', { type: counter })
@@ -140,7 +140,7 @@ export async function keys(): Promise<void> {
   expectTypeOf(node.kv.key(users).get()).toEqualTypeOf<LastWriterMap<User>>()
   // @ts-expect-error: a counter is not a map
   await node.kv.key(hits).update((map: LastWriterMap<User>) => map)
-  // @ts-expect-error: wrong entry
+  // @ts-expect-error: the map entry has the wrong type
   await node.kv.key(users).update((map) => map.set('ann', 1))
 
   const limits = node.kv.key(defineKey('limits', { value: z.object({ max: z.number().default(1) }) }))
@@ -154,34 +154,34 @@ export async function plainData(): Promise<void> {
   await node.publish('nobody', null)
   defineRequest<User[] | undefined, unknown>('ok')
   defineRequest<PlainValue, { extra: unknown }>('ok')
-  // @ts-expect-error: a Map
+  // @ts-expect-error: a Map is not plain data
   await node.publish('me', new Map<string, string>())
-  // @ts-expect-error: undefined
+  // @ts-expect-error: undefined cannot be published
   await node.publish('me', undefined)
-  // @ts-expect-error: a nested function
+  // @ts-expect-error: a nested function is not plain data
   await node.publish('me', { ...user, greet: () => 'hello' })
-  // @ts-expect-error: a Map body
+  // @ts-expect-error: a Map body is not plain data
   defineRequest<Map<string, string>, void>('bad')
-  // @ts-expect-error: a Map in a union
+  // @ts-expect-error: a Map in a union is not plain data
   defineRequest<string | Map<string, string>, void>('bad')
-  // @ts-expect-error: a nested Set in the answer
+  // @ts-expect-error: a nested Set in the response is not plain data
   defineRequest<void, { list: { ids?: Set<string> }[] }>('bad')
-  // @ts-expect-error: a function
+  // @ts-expect-error: a function is not plain data
   defineRequest<() => void>('bad')
-  // @ts-expect-error: a class instance with methods
+  // @ts-expect-error: a class instance with methods is not plain data
   defineRequest<Account>('bad')
-  // @ts-expect-error: a schema for a Map
+  // @ts-expect-error: the schema describes a Map, which is not plain data
   defineRequest('bad', { body: z.map(z.string(), z.string()) })
   defineTopic<User>('ok')
-  // @ts-expect-error: a Map as the body of a topic
+  // @ts-expect-error: a topic's body must be plain data, not a Map
   defineTopic<Map<string, string>>('bad')
-  // @ts-expect-error: a schema for a Set
+  // @ts-expect-error: the schema describes a Set, which is not plain data
   defineTopic('bad', { body: z.set(z.string()) })
-  // @ts-expect-error: a Map value
+  // @ts-expect-error: a Map value is not plain data
   defineKey<Map<string, string>>('bad')
-  // @ts-expect-error: a schema for a Set
+  // @ts-expect-error: the schema describes a Set, which is not plain data
   defineKey('bad', { value: z.set(z.string()) })
-  // @ts-expect-error: a set of class instances
+  // @ts-expect-error: class instances in a set are not plain data
   defineKey('bad', { type: orSet<Account>() })
 }
 

@@ -147,7 +147,7 @@ describe('a Zod schema with functions', () => {
 })
 
 describe('an asynchronous schema', () => {
-  /** Each validation waits until the test calls its entry in `verdicts`. */
+  /** Creates an asynchronous schema whose validations stay pending until the test calls their resolvers in `verdicts`. */
   function gated(): { schema: StandardSchema<number>; verdicts: ((isValid: boolean) => void)[] } {
     const verdicts: ((isValid: boolean) => void)[] = []
     const check = (): Promise<boolean> => new Promise((resolve) => verdicts.push(resolve))
@@ -171,7 +171,7 @@ describe('an asynchronous schema', () => {
     await soon(() => expect(verdicts).toHaveLength(3))
     verdicts[2]!(true)
     verdicts[1]!(false)
-    // Another sender is not held up.
+    // A notification from another sender is not blocked by the pending validations.
     await b.notify('b', 'plain', 0)
     await soon(() => expect(started).toEqual([0]))
     verdicts[0]!(true)

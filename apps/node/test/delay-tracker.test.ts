@@ -25,7 +25,7 @@ describe('the propagation delay tracker', () => {
     // Beacons published while the other nodes were starting are not measured by them.
     const early = sum('beaconsPublished')
     await new Promise((resolve) => setTimeout(resolve, 3000))
-    // The node that is first in every interval may publish all beacons, and measure none.
+    // The node whose timer fires first in every interval may publish all beacons, and measure none.
     const measured = () => all.filter((node) => node.metrics().propagationDelay!.count > 0).length
     await soon(() => expect(measured()).toBeGreaterThanOrEqual(2))
     // Ten intervals have passed. Two nodes whose timers fire within one gossip round may both publish.

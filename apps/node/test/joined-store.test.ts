@@ -6,7 +6,7 @@ import { soon, start, statuses } from './nodes.ts'
 
 it('a member that joins three seeds receives the store once, before createNode resolves', async () => {
   const transport = memoryNetwork()
-  // No periodic push/pull happens during the test, but the exchanges that discover further members do.
+  // No periodic push/pull happens during the test, only the push/pulls that discover further members.
   const options = { transport, tuning: { gossip: { intervalMs: 10 }, pushPull: { intervalMs: 1e7 } } }
   const seeds = [await start({ name: 'a', ...options })]
   for (const name of ['b', 'c']) seeds.push(await start({ name, ...options, join: [seeds[0]!.address] }))

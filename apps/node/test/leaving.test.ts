@@ -10,11 +10,11 @@ const numbers = lastWriterMap<number>()
 /** Tuning that disables gossip, probes and push/pull. */
 const mute = { probe: { intervalMs: 0 }, gossip: { intervalMs: 0 }, pushPull: { intervalMs: 0 } }
 
-/** Whether a leave ends within a bound that is far above what a slow machine needs. */
+/** Reports whether a leave completes within a timeout that is generous even for a slow machine. */
 const outcomeOf = (leaving: Promise<void>, limitMs = 5000) =>
   Promise.race([leaving.then(() => 'left'), sleep(limitMs, 'still waiting', { ref: false })])
 
-/** Two members. A leave of `a` never ends by itself: it waits without a limit for a handler that never returns. */
+/** Starts two members. `a.leave()` never completes, because it waits without a timeout for a handler that never returns. */
 async function withStuckHandler() {
   const network = memoryNetwork()
   const a = await start({ name: 'a', transport: network, tuning: mute, flushTimeoutMs: 0 })
@@ -43,7 +43,7 @@ describe('leaving', () => {
       await a.kv.update(`k${key}`, numbers, (state) => state.set('x'.repeat(200), key))
     await a.leave()
     await soon(() => expect(events).toContain('leave a'))
-    // The changes have arrived, but are merged in slices.
+    // The changes have arrived, but are merged incrementally.
     await soon(() => expect(b.kv.entries()).toHaveLength(200))
   })
 
@@ -150,6 +150,6 @@ it('heartbeats in a ring reach other nodes', async () => {
   const seen = () => b!.ring('workers').instances()[0]?.heartbeatAtMs ?? 0
   await soon(() => expect(seen()).toBeGreaterThan(0))
   const first = seen()
-  // Heartbeats are whole seconds.
+  // Heartbeat timestamps have one-second resolution.
   await soon(() => expect(seen()).toBeGreaterThan(first))
 })

@@ -1,4 +1,4 @@
-// Goal: the tags of a member are known as soon as the member is, and leave the other uses of metadata as they are.
+// Goal: a member's tags are available from its first membership event, and do not interfere with other uses of metadata.
 // Method: nodes on a memory network. The expected metadata is written by hand from dskit's zone layout and the MessagePack specification.
 import { decodeZoneMeta } from '@hearsay/membership'
 import { expect, it } from 'vitest'
@@ -63,7 +63,7 @@ it.each([
 })
 
 it('accepts tags that take exactly 512 bytes', async () => {
-  // Marker 4, map 1, name 2, string header 3.
+  // The encoding adds 10 bytes: 4 for the tags prefix, 1 for the map header, 2 for the key and 3 for the string header.
   expect((await seen({ tags: { n: 'x'.repeat(502) } })).meta).toHaveLength(512)
 })
 

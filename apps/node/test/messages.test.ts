@@ -215,7 +215,7 @@ it('to a ring reach an instance whose ID differs from its member name', async ()
   b!.handle('who', () => 'b')
   const ring = a!.ring('jobs')
   await soon(() => expect(ring.owner('x')?.instance.id).toBe('worker-0'))
-  // Neither the instance's ID nor its address identifies the member, but the mark in its entry does.
+  // Neither the instance's ID nor its address identifies the member, but its ring entry contains a hash that does.
   expect(await ring.request('x', 'who')).toBe('b')
   await b!.ring('others', { instanceId: 'worker-0' }).join({ tokens: 1 })
   const other = a!.ring('others')

@@ -32,7 +32,7 @@ it('without requireJoin, a process with a duplicate name stays unjoined and repo
   const [one, two] = [warnings(), warnings()]
   const db = await start({ name: 'db', transport: at(9).transport })
   const first = await start({ name: 'api', transport: at(1).transport, join: [db.address], logger: one.logger })
-  // The seed is a third member, so the first process learns of the second only through it. Another seed has no peers.
+  // The two processes detect the conflict only through the seed `db`. The other seed, `stranger`, has no peers.
   const stranger = await start({ name: 'stranger', transport: at(8).transport })
   const second = await start({
     name: 'api',

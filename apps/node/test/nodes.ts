@@ -32,7 +32,7 @@ export async function cluster(...names: string[]): Promise<HearsayNode[]> {
   return made
 }
 
-/** Waits for a state. The bound is below the default push/pull interval of 30 s, so that repair cannot hide a lost change. */
+/** Polls until `check` passes. The timeout is below the default push/pull interval of 30 s, so anti-entropy cannot mask a lost change. */
 export const soon = (check: () => void | Promise<void>): Promise<void> =>
   vi.waitFor(check, { timeout: 20_000, interval: 10 })
 

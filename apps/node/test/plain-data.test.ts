@@ -1,4 +1,4 @@
-// Goal: every way to pass a value treats it alike: truncated text, data of another realm, many rows.
+// Goal: all APIs that accept plain data handle edge cases alike, such as lone surrogates and data from another realm.
 import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from 'vitest'
 import { cluster, soon } from './nodes.ts'

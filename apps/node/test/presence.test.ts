@@ -100,7 +100,7 @@ describe('presence', () => {
 
   it.each([
     ['entries', 250_000, undefined],
-    // With the name, the key and the header of the string, each entry has 4 KiB.
+    // Each entry takes 4 KiB, including the presence name, the key and the string header.
     ['bytes', 8192, 'x'.repeat(4091)],
   ])('limits the %s of a member, and frees them on untrack', async (_, count, meta) => {
     const room = (await start()).node.presence('r')

@@ -82,7 +82,7 @@ describe('published state', () => {
     await b.close()
     expect(await ended.next()).toEqual({ done: true, value: undefined })
     expect(await b.watchPublished('load').next()).toEqual({ done: true, value: undefined })
-    // Publish after the close, as a forgotten timer would.
+    // Publish after the close, as a leaked application timer would.
     void b.publish('load', 3)
     void b.unpublish('load')
   })

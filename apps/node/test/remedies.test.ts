@@ -1,4 +1,5 @@
-// Goal: a remedy names the options and methods of the entry point in use. Method: each mistake is made with a node and with the layer below.
+// Goal: the advice in an error or warning names the options and methods of the API in use.
+// Method: each mistake is made once with a node and once with the underlying component.
 import { KvStore, register } from '@hearsay/kv'
 import { Memberlist, nodeSystem } from '@hearsay/membership'
 import { encodeBody, Messaging } from '@hearsay/messaging'

@@ -1,5 +1,5 @@
 // Goal: `ring.request` starts a handler only on a member that owns the key in its own view. Method: nodes whose rings are in separate stores, so
-// that the test decides when each member learns of a change.
+// that the test decides when each member sees a ring change.
 import { KvStore } from '@hearsay/kv'
 import { defineRequest } from '@hearsay/messaging'
 import { Ring, ringDesc } from '@hearsay/ring'
@@ -13,7 +13,7 @@ const refusals = (node: HearsayNode): number => node.metrics().messaging.drops.g
 async function pair() {
   const transport = memoryNetwork()
   const stores = { a: new KvStore({ types: [ringDesc] }), b: new KvStore({ types: [ringDesc] }) }
-  // No probes: a member that is suspected on a busy machine would change the outcome.
+  // Probes are effectively disabled, because a member that is suspected on a busy machine would change the outcome.
   const options = { transport, tuning: { probe: { intervalMs: 600_000 } } }
   const a = await start({ ...options, name: 'a', ringStore: stores.a })
   const b = await start({ ...options, name: 'b', ringStore: stores.b, join: [a.address] })

@@ -1,5 +1,5 @@
 // Goal: with default options, members reconnect through their seed after it leaves or crashes.
-// Method: nodes on loopback sockets, all with one node as their seed, which ends and starts again.
+// Method: nodes on loopback sockets, all with one node as their seed, which stops and restarts.
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
 import { createNode } from '../src/create-node.ts'

@@ -130,7 +130,7 @@ it.each([[[3]], [[{}]], [[{ name: 'x' }]], ['host:1'], [['']]])('%j is rejected 
   expect(error.problems.map(({ path }) => path)).toEqual(['join'])
 })
 
-// dskit's dns/provider.go and dns/resolver.go, of July 2026: one lookup for each seed with a "+"; a name that is not found is no failure.
+// As in dskit's dns/provider.go and dns/resolver.go (July 2026), each seed with a "+" is one lookup, and "not found" is not a failure.
 it('DNS lookups are counted as in dskit, with the last result of each seed', async () => {
   const answers = [
     ['10.0.0.1', '10.0.0.2'],

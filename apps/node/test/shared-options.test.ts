@@ -24,7 +24,7 @@ type Argument<Call extends (...args: never) => unknown, Index extends number = 0
 type Mismatch<Upper, Lower> = {
   [Name in keyof Upper & keyof Lower]-?: NonNullable<Upper[Name]> extends Lower[Name] ? never : Name
 }[keyof Upper & keyof Lower]
-/** A value for each option that both have. */
+/** A value for each option that `Upper` and `Lower` have in common. */
 type Shared<Upper, Lower> = { [Name in Extract<keyof Upper, keyof Lower>]: NonNullable<Upper[Name] & Lower[Name]> }
 
 /** `'udp'` and `'tcp'` stand for a transport together with options such as `bindPort`, which a Memberlist does not have. */
@@ -48,7 +48,7 @@ expectTypeOf<Mismatch<Argument<HearsayNode['leave']>, Argument<Memberlist['leave
 expectTypeOf<Mismatch<Argument<HearsayNode['send'], 2>, Argument<Memberlist['send'], 2>>>().toBeNever()
 expectTypeOf<Mismatch<Argument<HearsayNode['request'], 3>, Argument<Messaging['request'], 3>>>().toBeNever()
 
-/** The sample of docs/members.md. */
+/** The tuning example from docs/members.md. */
 const tuning = { probe: { intervalMs: 100, timeoutMs: 50 } }
 const common = { logger: false, system: nodeSystem() } as const
 const newMemberlist = () => new Memberlist({ name: 'a', transport: memoryNetwork() })

@@ -161,7 +161,7 @@ describe('atomic file replacement', () => {
   it('keeps the old file and removes the partial one when the disk is full', async () => {
     const path = join(await directory(), 'file')
     await writeFile(path, 'old')
-    // Every write to this device fails as on a full disk. Where there is none, opening it fails.
+    // Every write to /dev/full fails as on a full disk. On systems without that device, opening it fails instead.
     await symlink('/dev/full', `${path}.new`)
     await expect(replaceFile(host.disk, path, 'new')).rejects.toThrow(/^E/)
     expect(await readFile(path, 'utf8')).toBe('old')

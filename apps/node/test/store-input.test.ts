@@ -32,7 +32,7 @@ const pair = (key: string, codecId: string, value: Uint8Array | string) =>
     updateTimeMs: 0 as never,
   })
 const good = (key: string) => pair(key, 'test.fragile', 'good')
-/** Truncates a state, so that the length of its last pair points past the end. */
+/** Truncates a state, so that the length of its last key-value pair points past the end. */
 const cut = (state: Uint8Array) => state.subarray(0, state.length - 3)
 
 function setUp() {

@@ -1,4 +1,4 @@
-// Goal: the calls of topics, their limits and their errors. Delivery under faults is tested on virtual time, in tests/experiments.
+// Goal: topics deliver messages, enforce limits and report errors. Delivery under faults is tested on virtual time, in tests/experiments.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setImmediate } from 'node:timers/promises'
 import { assert, describe, expect, it, onTestFinished } from 'vitest'
@@ -83,7 +83,7 @@ describe.each(['remote', 'local'])('a %s subscriber', (where) => {
     const news = b.topic<{ text: string }>('news')
     await Promise.all(upTo(3000).map(() => news.subscribe(listener)))
     const heapBefore = process.memoryUsage().heapUsed
-    // The second message waits in every queue of an asynchronous listener.
+    // The second message is queued for every asynchronous listener.
     await Promise.all([text, text].map((text) => a.topic('news').publish({ text })))
     await soon(() => expect(bodies.length).toBe(6000))
     expect(b.metrics().messaging.topicGaps).toBe(0)

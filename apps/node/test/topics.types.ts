@@ -21,24 +21,24 @@ void node.topic(chat).publish({ text: 1 })
 void node.topic(chat.for(7)).publish('hello')
 // @ts-expect-error: the body is missing
 void node.topic(chat).publish()
-// @ts-expect-error: a listener of another type
+// @ts-expect-error: the listener expects a different body type
 void node.topic(chat).subscribe((body: number) => body)
-// @ts-expect-error: a definition of another type
+// @ts-expect-error: the type argument contradicts the definition
 void node.topic<number>(chat)
 // @ts-expect-error: a handle cannot be widened, since it would then publish anything
 void (node.topic(chat) satisfies Topic<unknown>)
-// @ts-expect-error: a request is no topic
+// @ts-expect-error: a request definition cannot be used as a topic
 void node.topic(defineRequest<Chat, void>('chat'))
 // @ts-expect-error: header values are strings
 void node.topic(chat).publish({ text: '' }, { headers: { count: 1 } })
 
-// Publishers give the input of a schema, and listeners get its output.
+// Publishers pass the schema's input type, and listeners receive its output type.
 const lengths = defineTopic('lengths', { body: z.string().transform((text) => text.length) })
 void node.topic(lengths.for(1)).publish('four')
 void node.topic(lengths).subscribe((body) => expectTypeOf(body).toEqualTypeOf<number>())
-// @ts-expect-error: the output in place of the input
+// @ts-expect-error: `publish` takes the schema's input type, not its output type
 void node.topic(lengths).publish(4)
 
 void node.topic('plain').subscribe((body) => expectTypeOf(body).toEqualTypeOf<unknown>())
-// @ts-expect-error: a type argument binds a plain name, too
+// @ts-expect-error: a type argument also constrains a topic that is given by name
 void node.topic<Chat>('plain').publish(1)

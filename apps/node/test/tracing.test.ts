@@ -22,7 +22,7 @@ function registerSdk(...more: SpanProcessor[]) {
 }
 
 async function pair() {
-  // The default timing, since a busy machine must not make a member fail.
+  // Use the default timing, so that no member is declared dead on a busy machine.
   const options = { bindAddress: '127.0.0.1', bindPort: 0, tuning: {} }
   const a = await start({ name: 'a', ...options })
   return { a, b: await start({ name: 'b', ...options, join: [a.address] }) }

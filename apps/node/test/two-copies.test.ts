@@ -28,12 +28,12 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
 let folder: string
 let a: Copy
 let b: Copy
-/** A later version, whose values have another layout. */
+/** A simulated later release, whose values have an incompatible layout. */
 let later: Copy
-/** A version from before values were marked. */
+/** A simulated earlier release, whose classes carry no version brand. */
 let unmarked: Copy
 
-/** Bundles every package into one file, with a change to the module that marks classes, and loads it. */
+/** Bundles all packages into one file and loads it. `edit` patches the module that brands classes with their version. */
 async function load(name: string, edit: (source: string) => string = (source) => source): Promise<Copy> {
   const packages = await readdir(join(root, 'packages'))
   const lines = packages.map((each) => `export * as ${each.replace(/\W/g, '')} from './packages/${each}/src/index.ts'`)

@@ -1,4 +1,4 @@
-// Goal: options that do not exist are refused, with the name that was probably meant. A misspelt option would have no effect otherwise.
+// Goal: unknown options are rejected with a suggested name, because a misspelt option would otherwise be silently ignored.
 // Method: one misspelt option for every API that accepts options.
 import { SeedJoiner } from '@hearsay/discovery'
 import { counter, KvStore, lastWriterMap, orSet, register } from '@hearsay/kv'

@@ -178,7 +178,7 @@ export class Connection {
     const { code = '', message, reason } = (this.#error ?? streamError) as NodeJS.ErrnoException & { reason?: string }
     // A TLS error on an established connection does not prove that a request in flight went unprocessed.
     const isHandshake = TLS_ERROR.test(code) && !this.#hasPeerSettings
-    // OpenSSL's message is mostly source locations, and an `AggregateError` of several addresses has none.
+    // Prefer OpenSSL's `reason`, since its message is mostly source locations. An `AggregateError` has no message, so its code is used.
     return new AttemptFailure(isHandshake ? 'tls' : kind, (code.startsWith('ERR_SSL_') && reason) || message || code)
   }
 }

@@ -10,8 +10,8 @@ import type { Decoder } from './responses.ts'
 import { clock } from './system.ts'
 
 /**
- * Initial delay before a repeatable request is resent to a healthy member, which may have forwarded it to a dead leader. It then
- * doubles.
+ * Initial delay before an idempotent request is resent to a healthy member, which may have forwarded it to a dead leader. The delay
+ * doubles with each resend.
  */
 const RESEND_AFTER_MS = 1000
 /** Backoff range after a failed attempt. */
@@ -81,7 +81,7 @@ export async function sendWithFailover<Result>(
         else members.suspect()
       }
     }
-    // A failed member search does not determine the outcome of a write that is still in flight.
+    // If no healthy member is found while a write is still in flight, the outcome of that write is unknown.
     sendUntilDone().catch((error) => reject(isRepeatable || inFlight.size === 0 ? error : outcomeUnknown(lastFailure)))
   })
 
@@ -90,11 +90,11 @@ export async function sendWithFailover<Result>(
   } catch (error) {
     if (!deadline.aborted || error !== deadline.reason) throw error
     const failure = members.problem ?? lastFailure
-    // The caller's deadline may expire before the connection's response timeout would suspect the member.
+    // Start a failover now, because a short deadline may expire before the connection's response timeout would start one.
     if (inFlight.size > 0) members.suspect()
     throw inFlight.size > 0 && !isRepeatable ? outcomeUnknown(lastFailure) : unavailable(failure)
   } finally {
-    // A shared reason saves building an exception with a stack trace for every call.
+    // A shared abort reason avoids building an exception with a stack trace for every call.
     done.abort(ENDED)
     attemptFailed.abort(ENDED)
     for (const attempt of inFlight) attempt.abort(ENDED)

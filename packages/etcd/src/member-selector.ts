@@ -8,23 +8,23 @@ import { healthRequest } from './requests.ts'
 import { revisionResponse } from './responses.ts'
 import { clock, type Endpoint } from './system.ts'
 
-/** Delay after the head start before a search opens a second connection to the current member, in case only the first is broken. */
+/** Delay after the first health check times out before a failover reconnects to the same member, in case only the connection broke. */
 const RECONNECT_AFTER_MS = 750
-/** Duration of a search. The next search starts over with new connections. */
+/** Timeout of one failover attempt. The next attempt starts over with new connections. */
 const SEARCH_MS = 5000
 /** Backoff range between health checks of a member that failed the first one. */
 const RECHECK_MS = [25, 400] as const
-/** Interval between heartbeats while a watch is open. Without them, a silent member looks like a key that does not change. */
+/** Interval between heartbeats while a watch is open. They distinguish an unresponsive member from a key without changes. */
 const HEARTBEAT_MS = 1000
 
 /**
- * Maintains one connection. When it is suspect, a search health-checks it and then the other members, and the first to pass is used. A
- * search outlives the call that started it, so that callers with short deadlines fail over too.
+ * Maintains one connection. If it seems unhealthy, a failover health-checks it and then the other members, and uses the first to pass.
+ * A failover outlives the call that started it, so that callers with short deadlines fail over too.
  */
 export class MemberSelector {
   readonly #endpoints: readonly Endpoint[]
   readonly #closing: AbortSignal
-  /** The last health check failure of each endpoint since the last successful search. */
+  /** The last health check failure of each endpoint since the last successful failover. */
   readonly #failures = new Map<Endpoint, unknown>()
   #current: Connection | undefined
   #search: Promise<void> | undefined
@@ -54,7 +54,7 @@ export class MemberSelector {
     return this.#current?.retired.aborted ? undefined : this.#current
   }
 
-  /** Waits for a connection that is not suspect. */
+  /** Resolves with a usable connection, after any failover in progress has finished. */
   async connection(signal: AbortSignal): Promise<Connection> {
     for (;;) {
       signal.throwIfAborted()
@@ -65,7 +65,7 @@ export class MemberSelector {
     }
   }
 
-  /** Starts a search, unless one is running. */
+  /** Starts a failover, which searches for a healthy member, unless one is already running. */
   suspect(): void {
     if (this.#search || this.#closing.aborted) return
     this.#search = droppable(this.#findMember().finally(() => (this.#search = undefined)))
@@ -85,7 +85,7 @@ export class MemberSelector {
 
   async #findMember(): Promise<void> {
     const former = this.#usable
-    // Each candidate is checked alone for this long before the next check starts.
+    // Health checks are staggered: the next endpoint is tried after this delay, or as soon as the previous check fails.
     const headStartMs = former?.responseTimeoutMs ?? MIN_RESPONSE_TIMEOUT_MS
     const done = new AbortController()
     const stopListening = whenAborted(this.#closing, () => done.abort())
@@ -143,7 +143,7 @@ export class MemberSelector {
   }
 }
 
-/** etcd confirms its quorum before it checks permissions, so a denial also proves that the member is healthy. */
+/** Health-checks a member. An authorization error counts as healthy, because etcd confirms its quorum before it checks permissions. */
 async function checkHealth(connection: Connection, signal: AbortSignal): Promise<void> {
   try {
     await connection.call(healthRequest(), revisionResponse, '', signal)

@@ -70,7 +70,7 @@ function writeKeys(out: FieldWriter, keys: Keys): void {
   assertArgument((key === undefined) !== (prefix === undefined), 'either key or prefix must be given')
   if (key !== undefined) return out.bytes(1, keyOf(key))
   const start = bytesOf(prefix, 'prefix')
-  // A single zero byte is the smallest key, and as the end of a range it means that there is no end.
+  // A single zero byte is the smallest key, and as a range end it means that the range is unbounded.
   out.bytes(1, start.length > 0 ? start : Uint8Array.of(0))
   const last = start.findLastIndex((byte) => byte < 0xff)
   out.bytes(2, last < 0 ? Uint8Array.of(0) : Buffer.concat([start.subarray(0, last), Uint8Array.of(start[last]! + 1)]))

@@ -53,7 +53,7 @@ function connect({ url, host, port, tls }: Endpoint): { socket: Socket; session:
   const session = connectHttp2(url, {
     createConnection: () => socket,
     settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },
-    // In megabytes. Queued requests count, and Node.js resets streams above the limit.
+    // The session's memory limit in megabytes, including queued requests. Node.js resets streams once it is exceeded.
     maxSessionMemory: 256,
   })
   session.once('connect', () => session.destroyed || session.setLocalWindowSize(WINDOW_BYTES))

@@ -14,7 +14,7 @@ import type { Keys, RangeResult, WatchUpdate } from './types.ts'
 const RESUME_MS = [5, 1000] as const
 /** A stream that lasted this long resets the resume backoff. */
 const STABLE_MS = 2000
-/** The gRPC status under which an unknown reason for a cancellation is classified. The watch is then retried. */
+/** The gRPC status UNKNOWN, used to classify a watch cancellation. A watch cancelled for an unrecognized reason is retried. */
 const UNKNOWN_STATUS = 2
 
 /** The parts of the client that a watch uses. */
@@ -58,7 +58,7 @@ export async function* watchKeys(
       // Resumes one revision early. If history is compacted at the start revision, etcd 3.4 omits a deletion at that revision without an error.
       stream = await openStream(context, keys, isResuming ? revision : revision + 1, signal)
       hasRetriedDenial = false
-      // The cluster was restored from a backup, and would send nothing until it reached the known revision again.
+      // A lower revision means a restore from a backup. Take a new snapshot, as the watch would be silent until the revision caught up.
       if (stream.revision < revision) revision = undefined
       else {
         if (isReportedUnavailable) yield { type: 'changes', revision, changes: [] }

@@ -7,7 +7,7 @@ export type Scope = { readonly key: string } | { readonly prefix: string }
 export const covers = (scope: Scope, key: string): boolean =>
   'key' in scope ? scope.key === key : key.startsWith(scope.prefix)
 
-/** The state of a key at one time. */
+/** The value and revision of a key at one point in time. */
 export interface KeyState {
   readonly key: string
   /** The stored value, or `undefined` if the key does not exist. */
@@ -18,7 +18,7 @@ export interface KeyState {
   readonly isLowerBound?: boolean
 }
 
-/** The existing keys of a scope. */
+/** All keys that exist in a {@link Scope} at one revision. */
 export interface Snapshot {
   readonly revision: number
   readonly states: readonly KeyState[]
@@ -26,20 +26,20 @@ export interface Snapshot {
 
 export type SwapResult =
   | { readonly isWritten: true; readonly state: KeyState }
-  /** `state` is the competing value, if the server returns it. */
+  /** The compare-and-swap failed. `state` is the key's current value, if the server returns it. */
   | { readonly isWritten: false; readonly state?: KeyState }
 
 export interface WatchListener {
   /** Receives the full state. `isRewound` means that the revision went backwards, as after a restore from a backup. */
   onSnapshot(snapshot: Snapshot, isRewound: boolean): void
   onChanges(states: readonly KeyState[]): void
-  /** Reports whether the next change would be delivered without delay. */
+  /** Reports whether the watch is caught up, so that the next change would be delivered without delay. */
   onLive(isLive: boolean): void
   /** Reports a failure. The watch keeps retrying. */
   onFailure(error: RingStoreError): void
 }
 
-/** Calls reject with a {@link RingStoreError}, or with any error once their signal has aborted. */
+/** A client for etcd or Consul. Its calls reject with a {@link RingStoreError}, or with any error once their signal has aborted. */
 export interface Backend {
   /** The store's name in logs. Contains no secrets. */
   readonly name: string

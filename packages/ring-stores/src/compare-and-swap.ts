@@ -22,7 +22,7 @@ export interface Edit<State> {
   readonly signal: AbortSignal
 }
 
-/** Resolves with whether a new value was written. */
+/** Applies an edit with compare-and-swap, retrying on conflicts. Resolves with whether a new value was written. */
 export async function compareAndSwap<State>(backend: Backend, replica: Replica, edit: Edit<State>): Promise<boolean> {
   const { key, signal } = edit
   const nextPauseMs = backoff(...CONFLICT_PAUSE_MS, clock.random)
@@ -83,8 +83,8 @@ function plan<State>(base: ReplicaEntry, { key, type, fn }: Edit<State>): Write 
 }
 
 /**
- * Plans a write from the replica. The server verifies only writes, so an edit that fails or changes nothing may have seen stale data,
- * and runs again after a read.
+ * Prepares a write from the local replica, without a read. Returns `undefined` if the edit throws or changes nothing: it may have seen
+ * stale data, which the server detects only for writes, so the caller runs it again after a read.
  */
 function planFromReplica<State>(entry: ReplicaEntry | undefined, edit: Edit<State>): Write | undefined {
   try {

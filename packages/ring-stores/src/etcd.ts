@@ -63,12 +63,12 @@ function backendOf(client: EtcdClient, name: string): Backend {
 
     async swap({ key, bytes: former, revision: formerRevision }, bytes, signal) {
       const transaction = {
-        // dskit compares the version, which starts again when a key is deleted. A revision is never reused.
+        // Compare the revision, which is never reused. dskit compares the key's version, which resets when the key is deleted.
         compare: [{ key, modRevision: former ? formerRevision : 0 }],
         success: [{ type: 'put', key, value: bytes }],
         failure: [{ type: 'range', key }],
       } as const
-      // A duplicate fails its comparison, and edits of rings are idempotent.
+      // The transaction is safe to retry: a duplicate fails its comparison, and ring edits are idempotent.
       const { succeeded, revision, results } = await client
         .txn(transaction, { signal, repeatable: true })
         .catch(rethrow)

@@ -94,7 +94,7 @@ export function routeKvstores(
     start() {
       for (const { settings, store } of routes) {
         const { coversPrefix, prefix, keys } = settings
-        // The ingesters' ring is loaded by name, so that it is reported if it is damaged.
+        // The ingesters' ring is loaded explicitly, because a prefix watch would skip a corrupt value without reporting it.
         const usual = coversPrefix ? [prefix, `${prefix}ring`] : []
         for (const key of [...usual, ...keys]) store?.load(key).catch(() => {})
       }
@@ -115,7 +115,7 @@ export function routeKvstores(
       if (!store) return ring.join(joinOptions)
       const { signal } = shutdown
       for (; !signal.aborted; await pause(clock, JOIN_RETRY_MS, signal)) {
-        // Without a registration in progress, a shutdown need not wait for a store that is down. The store logs why it cannot load.
+        // Join only after the ring has loaded, so that a shutdown need not wait for a store that is down. The store logs load errors.
         const isLoaded = await store.load(ring.key).then(
           () => true,
           () => false,

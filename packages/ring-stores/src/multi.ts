@@ -128,7 +128,7 @@ export class MultiRingStore implements RingStore {
       if (value === undefined) return { changed }
       // A partition ring has no heartbeats, so it would never be mirrored if only changes were copied.
       const targets = [...this.#stores].filter(([, store]) => store !== primary && (changed || !store.get(key, type)))
-      // Unlike dskit's plain copy, `replace` keeps a newer heartbeat of an instance that has switched already.
+      // dskit overwrites the mirror. `replace` instead keeps newer heartbeats from instances that already use it as their primary.
       const copy = (current: State): State =>
         changed || type.names(current).length === 0
           ? type.dropTombstones(type.replace(current, value, clock.wallNow() as UnixMs).state, undefined).state

@@ -56,7 +56,7 @@ export function openRingStore(settings: KvstoreSettings, { gossip, logger }: Ope
     ringKeys: () => ringKeysOf(store),
     async load(key) {
       const primary = multi?.metrics().primary ?? names[0]
-      // The secondary store is followed too, so that it is current at a switch. Its failures are logged.
+      // The secondary store is watched too, so that it is current when it becomes the primary. Its failures are logged.
       await Promise.all(
         [...remotes].map(([name, remote]) =>
           name === primary ? remote.load(key) : void remote.load(key).catch(() => {}),

@@ -77,7 +77,7 @@ export class RemoteRingStore implements RingStore {
   load(key: string): Promise<void> {
     return cancellable(undefined, async () => {
       await this.#feedOf(key)?.started
-      // If the prefix feed cannot deliver the key, the key has its own feed by now.
+      // If the prefix watch cannot deliver the key, a dedicated watch has been started for it, so wait for that too.
       await this.#feedOf(key)?.started
       if (this.#closing.signal.aborted) throw stopped()
       const problem = this.problem(key)
@@ -174,7 +174,7 @@ export class RemoteRingStore implements RingStore {
     this.#backend.close()
   }
 
-  /** Returns the feed for a key, starting it on first use. Returns `undefined` after {@link close}. */
+  /** Returns the {@link Feed} that watches a key, starting it on first use. Returns `undefined` after {@link close}. */
   #feedOf(key: string): Feed | undefined {
     const { signal } = this.#closing
     if (signal.aborted) return undefined
@@ -193,12 +193,12 @@ export class RemoteRingStore implements RingStore {
     return feed
   }
 
-  /** The feed of a single key is newer than that of its prefix, and takes precedence. */
+  /** Returns the newest watch that covers a key, so a watch of the key itself takes precedence over a watch of its prefix. */
   #runningFeed(key: string): Feed | undefined {
     return this.#feeds.findLast(({ scope }) => covers(scope, key))
   }
 
-  /** Whether a key needs its own feed. A prefix feed does not repeat a skipped value, and delivers nothing if the prefix is too large. */
+  /** Whether a key needs a dedicated watch. A prefix watch does not redeliver a skipped value, and fails if the response is too large. */
   #needsOwnFeed(key: string, { scope, problem }: Feed): boolean {
     if ('key' in scope || !this.#replica.requested.has(key)) return false
     return problem?.code === 'TOO_LARGE' || this.#replica.mayHaveSkipped(key)

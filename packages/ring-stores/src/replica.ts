@@ -28,7 +28,7 @@ export interface ReplicaListener {
 export class Replica {
   readonly #entries = new Map<string, ReplicaEntry>()
   readonly #requested = new Set<string>()
-  /** The revisions of watched keys that have no entry. Most hold the values of other programs. */
+  /** The revisions of watched keys whose values were not kept. Most of them hold the values of other programs. */
   readonly #skipped = new Map<string, number>()
   readonly #listener: ReplicaListener
 
@@ -63,7 +63,7 @@ export class Replica {
     for (const state of states) this.applyWatched(state, isRewound)
   }
 
-  /** Applies a watched state. A watch can lag behind a local write, so an older revision is ignored unless the store was rewound. */
+  /** Applies a watch event. A watch can lag behind a local write, so an older revision is ignored unless the store was restored. */
   applyWatched(state: KeyState, isRewound = false): void {
     const known = this.#entries.get(state.key)
     if (known) {
@@ -73,7 +73,7 @@ export class Replica {
     else if (isRewound || this.#skipped.get(state.key) !== state.revision) this.#discover(state)
   }
 
-  /** Keeps an unrequested key only if it holds a ring. Loki, Mimir and Tempo store other values next to their rings. */
+  /** Adds a key found by a prefix watch, but only if it holds a ring. Loki, Mimir and Tempo store other values next to their rings. */
   #discover(state: KeyState): void {
     const entry = this.#entryOf(state)
     if (entry.lastGood && this.#entries.size < MAX_FOLLOWED_KEYS) this.#set(entry)
@@ -86,7 +86,7 @@ export class Replica {
   /**
    * Applies the response to a read or a write, and returns its entry.
    *
-   * @param before The entry when the request was sent. If it is still there, the response is newer whatever its revision.
+   * @param before The key's entry when the request was sent. If it is unchanged, the response is applied regardless of its revision.
    * @param written The value that was encoded into `state`, which saves decoding it.
    */
   applyResponse(state: KeyState, before: ReplicaEntry | undefined, written?: RingValue): ReplicaEntry {

@@ -7,7 +7,7 @@ import { messageOf } from '@hearsay/runtime/internal'
 import { RingStoreError } from './errors.ts'
 import { type HiddenEntries, hiddenEntries } from './hidden-entries.ts'
 
-/** A decoded value. A ring without entries has no `type`, since both kinds then have the same bytes. */
+/** A decoded value. A ring without entries has no `type`, since empty instance and partition rings have the same bytes. */
 export interface RingValue {
   readonly type: AnyValueType | undefined
   readonly state: unknown
@@ -23,7 +23,7 @@ const BYTES_FIELD_2 = 0x12
 /** Scratch buffer for decompressing a value to inspect it, which saves an allocation for most rings. */
 const scratch = new Uint8Array(64 * 1024)
 
-/** Detects the ring type. Both start with a map in field 1, keyed by name or by partition id. Only a partition ring has a field 2. */
+/** Detects the ring type. Both types start with a map in field 1, keyed by name or by partition id. Only a partition ring has a field 2. */
 function typeOf(message: Uint8Array): AnyValueType {
   if (message[0] === BYTES_FIELD_2) return partitionRingDesc
   let lengthEnd = 1

@@ -65,8 +65,8 @@ function isGreater<Value>(a: Value, b: Value, fields: readonly (keyof Value)[]):
 }
 
 /**
- * Applies dskit's rule. For the same replica, later samples win, then a deletion mark. For different replicas, the later election wins,
- * then later samples. Ties that dskit leaves open go to the larger value, so that all members agree.
+ * Applies dskit's rule. For the same replica, later samples win, then the value flagged as deleted. For different replicas, the
+ * later election wins, then later samples. Ties that dskit leaves open go to the larger value, so that all members agree.
  */
 const winsElection = (theirs: ReplicaDesc, ours: ReplicaDesc): boolean =>
   theirs.replica === ours.replica
@@ -87,7 +87,7 @@ export const replicaDesc: ValueType<ReplicaDesc, ReplicaDescJson> = {
   decode: (bytes) => replicaRecord.decode(uncompressSnappy(bytes, MAX_REPLICA_BYTES)),
   merge: mergeReplicas,
   replace: mergeReplicas,
-  // As in dskit, the name covers the whole value, so successive updates never replace each other in the broadcast queue.
+  // As in dskit, the broadcast name includes every field, so successive updates never invalidate each other in the broadcast queue.
   names: (value) =>
     value.replica === ''
       ? []

@@ -28,7 +28,7 @@ export class DeadInstances {
   readonly #deaths: DeathWatch | undefined
   #version = 0
   #known = new WeakMap<RingView, RingView>()
-  /** The most recently computed result, from which the result after a heartbeat is derived. */
+  /** The most recently filtered view, from which the next one is derived incrementally after a heartbeat. */
   #latest: RingMoment | undefined
 
   constructor(deaths: DeathWatch | undefined) {
@@ -60,7 +60,7 @@ function withoutDead(view: RingView, deaths: DeathWatch): RingView {
   return dead.length === 0 ? view : view.without(new Set(dead))
 }
 
-/** Checks only the instances that have written since `before`. Returns `undefined` unless the same instances are dead. */
+/** Filters a view incrementally, checking only entries changed since `before`. Returns `undefined` if a full pass is needed. */
 function withSameDead(before: RingMoment, view: RingView, deaths: DeathWatch): RingView | undefined {
   if (!routeAlike(before.view, view)) return undefined
   const renewed = rosterOf(view).renewedSince(rosterOf(before.view))

@@ -262,7 +262,7 @@ export class Ring {
     if (reading === undefined) return view
     const { followsMembership, ...rules } = reading
     const deaths = followsMembership ? this.#options.deaths : undefined
-    // Tools that read with other options probe the ring by token, so numeric keys cause no warning.
+    // Views with custom options skip the numeric key warning, because diagnostic tools use them to look up raw tokens.
     const options = { ...this.#viewOptions, ...rules, deaths, marks: deaths?.marks, onNumericKey: undefined }
     return new RingView(ring, wallNow, options, view)
   }
@@ -295,7 +295,7 @@ export class Ring {
   /** A tombstone dated by the heartbeats of other processes, or `undefined` to let the store date the removal. */
   #backdatedTombstone(ring: RingDesc, id: string): InstanceDesc | undefined {
     const entry = ring.get(id)
-    // Only a store with `entry` keeps tombstones.
+    // Only a store that implements `entry` keeps tombstones.
     if (entry === undefined || this.#options.store.entry?.(this.key) === undefined) return undefined
     const wallNow = this.#system.wallNow()
     const date = removalDate(entry, [ring.with([[this.instance.id, undefined]])], wallNow)

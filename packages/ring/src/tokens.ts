@@ -147,7 +147,7 @@ export class SpreadTable {
       const steps = Math.floor(gap / PLACES)
       const length = steps * MAX_SPREAD_ZONES
       if (length <= step) {
-        // This donor owns many keys, but its gaps are too small to split.
+        // Skip this instance: it owns the most keys, but its token ranges are too small to split.
         aside.push(donor)
         donorCount--
         replaceHead(donors, donorCount, donors[donorCount]!)

@@ -79,7 +79,7 @@ describe('a token that several instances claim', () => {
         for (const id of names) {
           const generator = { generate: () => new Uint32Array(0) }
           const own = new OwnEntry({ instance: { id, address: '' }, tokenCount: 0, generator, heartbeatPeriodMs: 1000 })
-          // The entry reuses its cached comparisons from one ring to the next.
+          // The same `OwnEntry` is used for several rings, which exercises its cache of token comparisons.
           for (const any of [one, other, one])
             if (any.get(id)?.isTombstone === false)
               expect([...own.renewed(any, false, NOW).get(id)!.tokens]).toEqual(held(any)[id])
@@ -89,7 +89,7 @@ describe('a token that several instances claim', () => {
   })
 
   it('has the same holder after an incremental update as after a full rebuild', () => {
-    // Most tokens stay, few move and some are contested, which exercises the incremental update.
+    // Most tokens are unchanged, a few move and some conflict, which exercises the incremental update.
     const instance = fc.record({
       tokens: fc.uniqueArray(fc.integer({ min: 0, max: 60_000 }), { minLength: 20, maxLength: 40 }),
       state: fc.constantFrom(0, 0, 1),
@@ -118,7 +118,7 @@ describe('a token that several instances claim', () => {
           }
           const comparable = ({ lost, change: _, ...settled }: TokenOwnership) => ({
             ...settled,
-            // The losers of one token may be in any order.
+            // The instances that lost a conflict over one token may be in any order.
             lost: Array.from(lost.tokens, (token, index) => `${token} ${lost.owners[index]}`).sort(),
           })
           const derived = resolveTokens(entries, former)

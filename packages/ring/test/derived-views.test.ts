@@ -19,17 +19,17 @@ const entryOf = (index: number, timestamp = START_S): InstanceDesc =>
 const ringOf = (size: number): RingDesc =>
   RingDesc.of(Array.from({ length: size }, (_, index) => [nameOf(index), entryOf(index)] as const))
 
-/** The instances that steps change. In a ring of 66 they are on both sides of a page boundary. */
+/** Indexes of the instances that the random steps modify. They lie on both sides of the boundary between two 64-instance pages. */
 const changing = [0, 1, 2, 63, 64, 65]
 const keys = [5, 625, 5005, 9000]
 
-/** A ring, a clock and membership, which steps change. */
+/** The simulated ring, clock and membership that the random steps modify. */
 class World {
   ring: RingDesc
   wallNow = at(START_S)
-  /** Members by mark. */
+  /** The identifiers (marks) of the suspect members. */
   readonly suspects = new Set<number>()
-  /** An instance is dead until it writes a heartbeat after this time, by id. */
+  /** Time of death by instance id. An instance counts as dead until it writes a later heartbeat. */
   readonly diedAtMs = new Map<string, number>()
   readonly deaths = {
     version: 1,

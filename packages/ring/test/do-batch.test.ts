@@ -14,7 +14,7 @@ interface Server {
 const server = (address: string): Server => ({ address })
 const status = (code: number): Error => Object.assign(new Error(String(code)), { code })
 
-/** Every key has the same replicas. */
+/** Creates a stub ring in which every key has the same replicas. */
 const ringOf = (set: Replicas<Server>): BatchRing<Server> => ({ instances: set.instances, get: () => set })
 const three = ringOf({ instances: ['a', 'b', 'c'].map(server), maxErrors: 1 })
 

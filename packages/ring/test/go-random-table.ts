@@ -15,7 +15,7 @@ const SLOT_MASK = (1n << SLOT) - 1n
 export function constantsOfGo(): bigint[] {
   const history = startingHistory()
   const jump = powerOfX(STEPS)
-  // y(N + m) for m = -606 ... 0, each from 607 neighbours of the start.
+  // Computes y(N + m) for m = -606 ... 0, each as a linear combination of 607 consecutive values of the initial sequence.
   const table = new Array<bigint>(LAG)
   for (let m = -(LAG - 1); m <= 0; m++) {
     let sum = 0n

@@ -1,4 +1,4 @@
-// The JSON of a ring has dskit's names and loses nothing; errors have the path of the problem.
+// Checks that a ring's JSON form uses dskit's property names and round-trips, and that errors report the path of the invalid value.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RingError } from '../src/errors.ts'

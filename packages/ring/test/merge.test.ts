@@ -108,7 +108,7 @@ describe('merging rings', () => {
   it('a timestamp tie goes to the larger encoding on every node, whereas dskit keeps its local entry', () => {
     const active = ring({ a: I(10, 'ACTIVE', [1]) })
     const leaving = ring({ a: I(10, 'LEAVING', [1]) })
-    // 10 0a 18 01 32 01 01 against 10 0a 32 01 01: 0x18 is less than 0x32.
+    // The encodings are 10 0a 18 01 32 01 01 and 10 0a 32 01 01. The second is larger, because 0x32 exceeds 0x18.
     for (const [x, y] of [
       [active, leaving],
       [leaving, active],

@@ -1,4 +1,4 @@
-// The ranges that moved between two rings are exact: the owner of each key around a token is compared, in random small rings.
+// Checks the key ranges that moved between two random small rings, by comparing the owner of each key around a token.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

@@ -1,4 +1,4 @@
-// Operators and lifecyclers can change partition rings as in dskit, and no change gets lost.
+// Checks that edits of partition rings follow dskit's rules, and survive a merge with the versions of peers.
 import { asUnixMs, KvStore } from '@hearsay/kv'
 import { describe, expect, it } from 'vitest'
 import { RingError } from '../src/errors.ts'

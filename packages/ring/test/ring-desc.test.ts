@@ -1,4 +1,4 @@
-// A ring is an immutable map in byte order of its names, whose versions share what did not change.
+// Checks that RingDesc behaves as an immutable map sorted by name in byte order, and that its versions share unchanged entries.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { InstanceDesc, tokenList } from '../src/instances/instance-desc.ts'

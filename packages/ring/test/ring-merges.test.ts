@@ -1,4 +1,4 @@
-// Goal: rings show that two clusters of Go members have merged, and a first join, a start or a healed partition do not look like that.
+// Goal: a merge of two clusters of Go members is detected from their rings, but a first join, a startup or a healed partition is not.
 import { expect, it } from 'vitest'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'

@@ -13,7 +13,7 @@ const WAIT_MS = 10_000
 
 export interface ReadOptions {
   readonly consistency?: 'stale' | 'consistent'
-  /** Blocks until the index differs from this one. */
+  /** Makes the read a blocking query, which returns once Consul's index differs from this one. */
   readonly index?: number
 }
 
@@ -141,7 +141,7 @@ export class ConsulApi {
 
 type TextResponse = HttpResponse & { readonly text: string }
 
-/** Consul redirects a path with an empty segment, `.` or `..` to another key. */
+/** Encodes a key as a URL path. Rejects keys with an empty, `.` or `..` segment, which Consul would redirect to another key. */
 function pathOf(key: string): string {
   if (/^\/|\/\/|(^|\/)\.\.?(\/|$)|\p{Surrogate}/u.test(key))
     throw new RingStoreError(
@@ -157,7 +157,7 @@ interface Entry {
   readonly ModifyIndex: number
 }
 
-/** Node.js skips characters that are not base64, and would decode a value that was never stored. */
+/** Validates a Consul entry. The base64 check is needed because Node.js skips invalid characters, and would decode a different value. */
 const isEntry = ({ Key, Value, ModifyIndex }: Entry): boolean =>
   typeof Key === 'string' &&
   (Value === null || (typeof Value === 'string' && !/[^A-Za-z0-9+/=]/.test(Value))) &&

@@ -123,7 +123,7 @@ class RingReader {
   /** Returns the decoded ring. Call it after {@link next} has returned false. */
   finish(): RingDesc {
     const ring = RingDesc.ofColumns(this.#names, this.#entries, this.#known)
-    // `RingDesc.empty` is shared, so it must not be flagged.
+    // `RingDesc.empty` is shared, so `isAbridged` must not be set on it.
     if (ring.size > 0 && ring.size < this.#entries.length) ring.isAbridged = true
     if (this.#sharesMessage) this.#release(ring)
     return ring
@@ -264,7 +264,7 @@ function readInto(tokens: Uint32Array, first: number, view: DataView, start: num
   return index - first
 }
 
-/** Decodes a five-byte varint whose first four bytes are `word`: merges the 7-bit groups into pairs, then merges the pairs. */
+/** Decodes a five-byte varint whose first four bytes are `word`: combines their 7-bit groups into 14 bits, then into 28. */
 function joined(word: number, last: number): number {
   const pairs = (word & 0x007f_007f) | ((word >>> 1) & 0x3f80_3f80)
   return ((pairs & 0x3fff) | ((pairs >>> 2) & 0x0fff_c000) | (last << 28)) >>> 0

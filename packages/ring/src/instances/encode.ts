@@ -119,7 +119,7 @@ function isCanonical(bytes: Uint8Array, { tokensStart, tokensEnd }: Places, entr
   )
 }
 
-/** Whether every token has its shortest encoding: the sizes add up, and no fifth byte has bits beyond the 32nd. */
+/** Whether every token has its shortest encoding: the field has the expected size, and no fifth byte has bits beyond the 32nd. */
 function isCanonicallyPacked(field: Uint8Array, tokens: Uint32Array): boolean {
   if (tokens.length === 0 || (field[0]! & 7) !== WireType.bytes) return false
   const size = packedUint32Size(tokens)

@@ -155,7 +155,7 @@ export class InstanceDesc implements InstanceFields {
   }
 }
 
-/** Comparing the received bytes is faster than comparing the tokens. */
+/** Whether two entries have equal tokens. Compares the received bytes where possible, which is faster than comparing the arrays. */
 const haveSameTokens = (a: InstanceDesc, b: InstanceDesc): boolean =>
   (a.received && b.received?.hasTokensOf(a.received)) || sameTokens(a.tokens, b.tokens)
 
@@ -299,7 +299,7 @@ export class ReceivedEntry implements Places {
     )
   }
 
-  /** Returns a copy in `pages` that does not retain the source message. */
+  /** Copies the entry's bytes into the pooled buffers `pages`, so that the copy does not retain the source message. */
   in(pages: BytePages): ReceivedEntry {
     return new ReceivedEntry(pages.copy(this.bytes), 0, this.size, this)
   }

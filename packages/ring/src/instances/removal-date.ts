@@ -7,7 +7,7 @@ import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from './instance-desc.ts'
 import type { RingDesc } from './ring-desc.ts'
 
-/** Maximum age of a new tombstone by the local clock. Stores drop tombstones after 5 minutes by default, leaving one to gossip it. */
+/** Maximum backdating of a new tombstone. Stores drop tombstones after 5 minutes by default, which leaves one minute to gossip it. */
 export const MAX_BACKDATING_MS = 4 * 60_000
 
 /**

@@ -163,7 +163,7 @@ export class RingDesc implements Census {
   readonly tombstoneCount: number
   /** Timestamp of the oldest tombstone in Unix seconds, or `Infinity` if there is none. */
   readonly oldestTombstone: number
-  /** Whether the decoded bytes contained additional entries that stores reject. Set by the decoder. */
+  /** Whether the decoded bytes contained additional invalid entries (`InstanceDesc.isVoid`). Set by the decoder. */
   isAbridged = false
   readonly #index: NameIndex
   readonly #chunks: readonly Chunk[]

@@ -44,7 +44,7 @@ const allowedChanges: { readonly [from: number]: readonly number[] } = {
 type Stage =
   /** `activating`: the tokens were observed, and ACTIVE is being written. `settled`: the state changes only on request. */
   | { readonly name: 'starting' | 'claiming' | 'activating' | 'settled' }
-  /** The instance is PENDING until it may claim its tokens. */
+  /** The instance is PENDING until it may register its tokens. */
   | { readonly name: 'pending'; readonly checkAt: number; readonly joinBy: number }
 
 /**

@@ -9,7 +9,7 @@ const SHARES_RING = Symbol.for('hearsay.ring.sharesRing')
 /** Ring options for an instance with a default id. `sharesRing` returns whether other programs may have entries in the ring. */
 export const guardDefaultId = (sharesRing: () => boolean): object => ({ [SHARES_RING]: sharesRing })
 
-/** Returns the error for a join that would take over such an entry, or `undefined` if the join may proceed. */
+/** Returns the error for a join that would take over another program's entry, or `undefined` if the join may proceed. */
 export function defaultIdConflict(
   options: RingOptions & { readonly [SHARES_RING]?: () => boolean },
   ring: RingDesc,

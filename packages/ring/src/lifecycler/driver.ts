@@ -119,7 +119,7 @@ export function driveLifecycler<
   return driver
 }
 
-/** Returns the advice appended to a failed join's message. A failure without a `cause` means that every write lost the merge. */
+/** Returns the advice appended to a failed join's message. A failure without a `cause` means that every write lost to a newer entry. */
 export const joinAdvice = (cause: unknown): string =>
   cause === undefined
     ? ": the ring keeps another entry or tombstone with this id, probably dated ahead of this host's clock. Correct the clock if it is behind; otherwise wait until it has passed that date, or use another instance id"

@@ -1,4 +1,4 @@
-/** Auto-forget for one registration: selects the silent instances that may be removed, and logs each removal. */
+/** Auto-forget: selects the instances that stopped sending heartbeats and may be removed from the ring, and logs each removal. */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'

@@ -51,7 +51,7 @@ export type LifecyclerEffect =
   | { readonly kind: 'heartbeat-failed'; readonly cause: unknown }
   /** The instance lost tokens, usually to another instance. */
   | { readonly kind: 'tokens-lost'; readonly count: number }
-  /** The result of `claim-tokens`. The claim is denied if `from` was not LEAVING. */
+  /** The result of `claim-tokens`. The token takeover is denied if `from` was not LEAVING. */
   | { readonly kind: 'claimed'; readonly from: string; readonly isGranted: boolean }
   /** Another instance, at this address, is writing an entry with the same id. */
   | { readonly kind: 'id-in-use'; readonly address: string }
@@ -101,9 +101,9 @@ type Phase =
   | { readonly name: 'idle' | 'running' | 'gone' }
   | { readonly name: 'registering'; readonly by: Registration; readonly attempts: number; readonly retryAt?: number }
   | { readonly name: 'observing'; readonly periodMs: number; readonly until: number }
-  /** `isWritten`: the stored entry has the stopping state. `isShown`: the `leaving` effect was emitted. */
+  /** Leaving. `isWritten` is true once the stored entry has the stopping state, and `isShown` once the `leaving` effect was emitted. */
   | { readonly name: 'leaving'; readonly isWritten: boolean; readonly isShown: boolean; readonly until?: number }
-  /** `keeps`: the entry stays in the ring, but its LEAVING state has not been written yet. */
+  /** The final write. If `keeps` is true, it writes the LEAVING state instead of removing the entry. */
   | { readonly name: 'removing'; readonly keeps: boolean; readonly attempts: number; readonly retryAt?: number }
 
 /** What to register, and how long to observe the tokens. */

@@ -39,7 +39,7 @@ export interface WrittenEntry {
   readonly lostCount: number
   /** The invalid fields that the write repaired. */
   readonly repairs: readonly Repair[]
-  /** The token claims included in the write. */
+  /** The token takeovers attempted in the write. */
   readonly claims: readonly Claim[]
   /** The address that another instance with the same id had put in the entry before the write. */
   readonly otherAddress: string | undefined
@@ -48,7 +48,7 @@ export interface WrittenEntry {
 /** What was invalid in the instance's entry: a registration time in the future, or an unknown state. */
 export type Repair = 'registered-timestamp' | 'state'
 
-/** A claim of another instance's tokens. It is granted if that instance was LEAVING. */
+/** A request to take over another instance's tokens. It is granted if that instance was LEAVING. */
 interface Claim {
   readonly from: string
   readonly isGranted: boolean
@@ -67,9 +67,9 @@ export class OwnEntry {
   #hasWritten = false
   /** The pending read-only flag, cleared once the ring has it. */
   #readOnly: boolean | undefined
-  /** Instances whose tokens the next write claims. */
+  /** Instances whose tokens the next write takes over. */
   readonly #predecessors = new Set<string>()
-  /** What the edit in flight wrote. If the store runs the edit several times, the last run counts. */
+  /** The entry that the edit in flight wrote. If the store runs the edit several times, the last run counts. */
   #attempt:
     | (Pick<WrittenEntry, 'repairs' | 'claims' | 'otherAddress'> & { readonly entry: InstanceDesc | undefined })
     | undefined
@@ -106,7 +106,7 @@ export class OwnEntry {
     const found = isNew ? undefined : { state: known?.state ?? this.state, tokens: this.#held(ring) }
     const { tokenCount } = this.#options
     const place = register({ ring, found, fillUp: (tokens) => this.#filledUp(ring, tokens, tokenCount) })
-    // A store without `entry` may hide a tombstone dated ahead of the local clock. Exponentially growing offsets get past it.
+    // A store without `entry` may hide a tombstone with a future timestamp. The timestamp offset doubles per attempt to exceed it.
     return this.#written(ring, place, 2 ** (attempt - 1) - 1, wallNow)
   }
 
@@ -163,7 +163,7 @@ export class OwnEntry {
     const known = liveEntry(ring, id)
     const before = known ?? this.#last
     const now = Math.floor(wallNow / 1000)
-    // Uses the smallest timestamp that wins, because an entry dated in the future looks healthy until then, even after a crash.
+    // Use the smallest timestamp that supersedes the stored entry, because a future timestamp keeps a crashed instance healthy.
     const timestamp =
       existing === undefined
         ? Math.max(now + aheadSeconds, nextSecond(this.#last?.timestamp ?? 0, wallNow))
@@ -324,7 +324,7 @@ export const autoForget = (
   next: LifecyclerDelegate,
   witness?: { silentFor(durationMs: number, ring: RingDesc, wallNow: UnixMs): ReadonlySet<string> },
 ): LifecyclerDelegate => {
-  /** When all other instances were first seen to be silent. `lookedAt` is the time of the previous check. */
+  /** When the heartbeats of all other instances were first seen to be overdue. `lookedAt` is the time of the previous check. */
   let aloneSince: number | undefined
   let lookedAt = Number.NEGATIVE_INFINITY
   const heartbeat = (ring: RingDesc, wallNow: UnixMs): RingDesc => {
@@ -337,7 +337,7 @@ export const autoForget = (
     if (!isAlone) aloneSince = undefined
     else if (aloneSince === undefined || wasSuspended) aloneSince = wallNow
     const isUncertain = aloneSince !== undefined && wallNow - aloneSince < periodMs / 2
-    // Half of the period is used, because the witness observes other heartbeats only at each local heartbeat.
+    // The second check uses half of the period, because it samples other instances' heartbeats only at each local heartbeat.
     const confirmed = witness?.silentFor(periodMs / 2, ring, wallNow)
     const forgotten = isUncertain
       ? []

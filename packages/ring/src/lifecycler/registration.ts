@@ -159,7 +159,7 @@ export class Registration {
       // Without a tokens file nothing is awaited, so the first write is already in flight when `join` returns.
       if (this.#tokenSaver !== undefined) savedTokens = await this.#tokenSaver.load()
     } catch (cause) {
-      // Joining now would overwrite a file that may still be needed.
+      // Fail the join if the tokens file cannot be loaded, because joining would overwrite a file that may still be needed.
       this.#end(new RingError('JOIN_FAILED', `${instance.id}: ${stringOf(cause)}`, { cause }))
     }
     if (this.isOver) return
@@ -176,7 +176,7 @@ export class Registration {
         this.#forgetter,
       ),
       withOwnTombstones: (ring, stored) => {
-        // Checked within the edit, since a remote store may not have been read before it.
+        // Id conflicts are checked inside the edit, because a remote store may not have been read before the first edit.
         if (this.#entry === undefined) this.#idConflict = defaultIdConflict(this.#options, ring, savedTokens)
         if (this.#idConflict) throw this.#idConflict
         return withTombstoneOf(instance.id, ring, stored)
@@ -320,7 +320,7 @@ export class Registration {
   }
 }
 
-/** Creates the error for claiming the tokens of an instance that is not LEAVING. */
+/** Creates the error for an attempt to take over the tokens of an instance that is not LEAVING. */
 export const notLeaving = (id: string, key: string): RingError =>
   new RingError('INSTANCE_HEALTHY', `instance ${id} of ${key} is not LEAVING, so its tokens cannot be claimed`)
 
@@ -371,7 +371,7 @@ class PendingRequests {
     )
   }
 
-  /** Settles the claims for the tokens of `from`, rejecting them if `error` is set. */
+  /** Settles the `claimTokens` calls for instance `from`, rejecting them if `error` is set. */
   claimed(from: string, error: Error | undefined): void {
     this.#settle((request) => request.kind === 'claim-tokens' && request.from === from, error)
   }

@@ -1,4 +1,4 @@
-/** Finds a ring's silent instances using the monotonic clock and membership, so that clock skew never removes a live instance. */
+/** Finds instances without heartbeats by the monotonic clock and membership, so that clock skew never removes a live instance. */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { Int64 } from '../instances/instance-desc.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'

@@ -60,7 +60,7 @@ export function replicaRanges(topology: Topology, instance: number, rules: ViewR
   const groupOf = (one: number): number => (zoneAwareness && hasLimit(zoneOf[one]!) ? -1 - zoneOf[one]! : one)
   const own = groupOf(instance)
   return rangesFrom(topology, held[instance]!, (at) => {
-    // Walks backwards until `replicationFactor` other groups take precedence, or a token of the same group is reached.
+    // Walks the ring backwards until it has passed `replicationFactor` other zones or instances, or reaches the instance's own.
     const preferred = new Set<number>()
     let position = at
     for (let step = 0; step < owners.length; step++) {

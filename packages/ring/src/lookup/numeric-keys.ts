@@ -1,11 +1,11 @@
 /** Detects numeric keys that are ids rather than hashes. A number is a position in the ring, so similar numbers share one owner. */
 import type { ProblemLogger } from '@hearsay/runtime'
 
-/** Number of distinct suspicious keys in a row required for a warning. Fewer may just be probes. */
+/** Number of distinct consecutive id-like keys required for a warning. Fewer may just be test lookups. */
 const SAMPLE_SIZE = 32
-/** Keys below this value are suspiciously small: only one hash in 256 is. */
+/** Keys below this value look like ids, because only one hash in 256 is so small. */
 const SMALL = 2 ** 24
-/** Keys within this distance are suspiciously close. Sorted hashes are this close only if there are many millions of them. */
+/** Consecutive keys within this distance look like ids. Sorted hashes are this close only if there are many millions of them. */
 const NEAR = 256
 
 export class NumericKeys {
@@ -21,7 +21,7 @@ export class NumericKeys {
     this.#logger = logger
   }
 
-  /** Exempts the next lookup of this token, which the local application has not chosen. */
+  /** Excludes the next lookup of this token from the detection, because the local application did not choose it. */
   skip(token: number): void {
     this.#last = token
   }
@@ -44,7 +44,7 @@ export class NumericKeys {
     const [lowest, highest] = [Math.min(...keys), Math.max(...keys)]
     const isSorted = new Set(keys.slice(1).map((key, at) => key > keys[at]!)).size === 1
     this.#run.clear()
-    // A scan of sorted hashes or tokens also has a run of small numbers.
+    // Do not warn about a scan of sorted hashes or tokens, which also starts with a run of small numbers.
     if (isSorted && highest - lowest > SAMPLE_SIZE * NEAR) return
     this.#hasWarned = true
     this.#logger.warn(

@@ -203,12 +203,12 @@ export class ReplicaLookup {
   readonly #rules: ViewRules
   readonly #part: Roster
   readonly #isEmpty: boolean
-  /** The topology and roster that are searched. `#places` maps the subring into them, or is `undefined` if they are its own. */
+  /** The topology to search. `#places` maps a subring's positions into it, and is `undefined` if the subring has its own index. */
   readonly #topology: Topology
   readonly #roster: Roster
   readonly #places: readonly number[] | undefined
   #search: ReplicaSearch | undefined
-  /** Cached plans for {@link replicas}. `#preferences` holds those for {@link preferred}. */
+  /** Cached lookup plans for {@link replicas}. `#preferences` holds those for {@link preferred}. */
   readonly #plans: KnownPlan<ReplicationSet>[] = []
   readonly #preferences: KnownPlan<readonly InstanceView[]>[] = []
 
@@ -268,7 +268,7 @@ export class ReplicaLookup {
     return views
   }
 
-  /** Returns the lazily created search, or `undefined` if there are no tokens. */
+  /** Returns the lazily created {@link ReplicaSearch}, or `undefined` if there are no tokens. */
   #ringSearch(): ReplicaSearch | undefined {
     if (this.#search === undefined && !this.#isEmpty) this.#search = this.#topology.search(this.#rules.zoneAwareness)
     return this.#search
@@ -296,7 +296,7 @@ export class ReplicaLookup {
     return remember(this.#preferences, { operation: takesWork, replicationFactor, plan, found: this.#memory() })
   }
 
-  /** Returns a plan shared with other views. Results are not shared, because they contain heartbeat times. */
+  /** Returns a lookup plan shared with other views. Results are not shared, because they contain heartbeat times. */
   #sharedPlan(purpose: SharedPlan['purpose'], wanted: number, create: () => LookupPlan): LookupPlan {
     const plans = this.#part.sharedPlans()
     const known = plans.find((one) => one.purpose === purpose && one.plan.wanted === wanted)
@@ -353,22 +353,22 @@ interface LookupPlan {
   readonly roles: Uint8Array
   /** Number of replicas to find. */
   readonly wanted: number
-  /** Maximum number of replicas from each group that has a limit. */
+  /** Maximum number of replicas per zone. It does not apply to the group `ReplicaSearch.unlimited`. */
   readonly perGroup: number
-  /** Number of eligible instances in each group. A group with 0 is ignored. */
+  /** Number of eligible instances in each replica group (zone). The search skips groups with 0. */
   readonly holders: Uint32Array
-  /** Number of groups that are not ignored. */
+  /** Number of replica groups (zones) that the search visits. */
   readonly openGroups: number
-  /** Number of candidates in the ignored groups. They are the same for every key, and none of them serves. */
+  /** Number of candidate replicas in the zones that the search skips. They are the same for every key, and none of them can serve. */
   readonly certainCandidates: number
-  /** Bitmask of the groups when the lookup needs one instance per group, otherwise 0. */
+  /** Bitmask of the zones when the lookup needs one instance per zone, otherwise 0. */
   readonly firstOfEach: number
 }
 
-/** The requirements from which a plan is built. */
+/** The requirements from which a {@link LookupPlan} is built. */
 type Wanted = Pick<LookupPlan, 'roles' | 'wanted' | 'perGroup'>
 
-/** A plan that ignores no group, for callers that need every candidate. */
+/** Builds a lookup plan that searches all zones, for callers that need every candidate replica. */
 function completePlan(search: ReplicaSearch, { roles, wanted, perGroup }: Wanted): LookupPlan {
   const holders = new Uint32Array(search.groupCount)
   for (let instance = 0; instance < roles.length; instance++)
@@ -379,16 +379,16 @@ function completePlan(search: ReplicaSearch, { roles, wanted, perGroup }: Wanted
   return { roles, wanted, perGroup, holders, openGroups: openAmong(holders), certainCandidates: 0, firstOfEach }
 }
 
-/** Maximum number of replica groups tracked in a bit mask. */
+/** Maximum number of zones tracked in a bit mask. */
 const MAX_BITS = 30
 
-/** Whether an instance with this role extends the set or is skipped, which rules out the fast path. */
+/** Whether an instance with this role extends the replica set or is skipped, which rules out the fast path. */
 const needsFullSearch = (role: number): boolean => (role & ~Role.SERVES) !== 0
 
 /**
- * Builds a plan that ignores zones in which every instance extends the set and none serves, such as a LEAVING zone for writes. If the
- * other zones have too few instances, every instance of such a zone becomes a candidate for every key. dskit walks them for each key;
- * this plan counts them once.
+ * Builds a lookup plan that skips zones in which every instance extends the replica set and none can serve, such as a LEAVING zone for
+ * writes. If the other zones have too few instances, every instance of such a zone becomes a candidate for every key. dskit walks them
+ * for each key; this plan counts them once.
  */
 function shortPlan(search: ReplicaSearch, request: Wanted): LookupPlan {
   const plan = completePlan(search, request)
@@ -425,17 +425,17 @@ export class ReplicaSearch {
   /** The group of each instance: its zone, or one group for all instances if the ring is not zone-aware. */
   readonly groupOf: Uint32Array
   readonly groupCount: number
-  /** The group without a replica limit, or -1 if there is none. */
+  /** The replica group (zone) without a replica limit, or -1 if there is none. */
   readonly unlimited: number
   readonly #held: readonly Uint32Array[]
   /** The instance positions from the last {@link find}. The next search overwrites them. */
   readonly found: Uint32Array
   readonly #owners: Uint32Array
   readonly #index: TokenIndex
-  /** Number of the last search that selected each instance. `#groupSearch` is the same for visited groups. */
+  /** Per instance, the sequence number of the last search that selected it, so that the array need not be cleared between searches. */
   readonly #instanceSearch: Uint32Array
   readonly #groupSearch: Uint32Array
-  /** Per group, the number of eligible instances not yet visited. `#lacking` is the number of replicas still needed. */
+  /** Per zone, the number of eligible instances not yet visited. `#lacking` is the number of replicas still needed. */
   readonly #unmet: Uint32Array
   readonly #lacking: Uint32Array
   #search = 0
@@ -470,7 +470,7 @@ export class ReplicaSearch {
     return plan.firstOfEach === 0 ? this.#searchAll(start, plan) : this.#firstOfEach(start, plan)
   }
 
-  /** Fast path, twice as fast as {@link #searchAll}, for the common case of one instance per zone and no extension. */
+  /** Fast path, twice as fast as {@link #searchAll}, for the common case of one instance per zone and no extended replica set. */
   #firstOfEach(start: number, { firstOfEach, wanted }: LookupPlan): number {
     const { groupOf } = this
     const found = this.found

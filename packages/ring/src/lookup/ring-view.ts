@@ -62,7 +62,7 @@ export class RingView {
   /** The time at which heartbeats were evaluated. */
   readonly wallNow: UnixMs
   readonly #rules: ViewRules
-  /** The roster including excluded zones, whose instances still take part in token conflicts. */
+  /** All instances, including those in excluded zones, which still take part in token conflicts. */
   readonly #whole: Roster
   readonly #topology: Topology
   readonly #roster: Roster
@@ -80,7 +80,7 @@ export class RingView {
     this.#rules = viewRules(options)
     const isDesc = ring instanceof RingDesc
     if (!isDesc) assertCompatible(ring, RingDesc.empty)
-    // A view from another copy of this package has other private members.
+    // A view from another copy of this package has inaccessible private fields, so it cannot be reused.
     const earlier = previous !== undefined && #whole in previous ? previous : undefined
     this.#whole = isDesc ? Roster.of(ring, wallNow, this.#rules, earlier ? earlier.#whole : undefined) : ring
     this.#roster = isDesc && this.#rules.excludedZones.length > 0 ? this.#withoutExcluded(earlier) : this.#whole

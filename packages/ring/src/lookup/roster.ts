@@ -8,7 +8,7 @@ import type { SharedPlan } from './replicas.ts'
 import type { ViewRules } from './ring-view.ts'
 import { type NamedInstance, type Topology, topologyOf } from './topology.ts'
 
-/** The data that determines key placement. Rosters share one object while only heartbeats arrive. */
+/** The data that determines key placement. Ring snapshots that differ only by heartbeats share one object. */
 interface Routing {
   readonly topology: Topology
   /** The `InstanceState` value of each instance. */
@@ -19,7 +19,7 @@ interface Routing {
   readonly plans: WeakMap<Topology, SharedPlan[]>
 }
 
-/** Base-2 logarithm of the number of instances per page. A heartbeat copies one page. */
+/** Base-2 logarithm of the number of instance views per copy-on-write page. A heartbeat copies only one page. */
 const PAGE_BITS = 6
 const PAGE_SIZE = 1 << PAGE_BITS
 
@@ -37,7 +37,7 @@ interface Moment {
   readonly routing: Routing
   readonly pages: readonly Page[]
   readonly expiry: Readonly<Expiry>
-  /** Member marks by position, for the instances whose health depends on membership. */
+  /** By instance position, the member identifiers (marks) of instances with a stale heartbeat, which are healthy if the member is alive. */
   readonly excusable: ReadonlyMap<number, number>
 }
 
@@ -45,7 +45,7 @@ interface Moment {
 export class Roster {
   readonly topology: Topology
   readonly size: number
-  /** The larger roster that this is a part of. */
+  /** For a subring, the instance list of the parent ring. */
   readonly whole: Roster | undefined
   readonly #moment: Moment
   readonly #pages: readonly Page[]
@@ -58,7 +58,7 @@ export class Roster {
     this.#pages = moment.pages
   }
 
-  /** The roster of a whole ring. `previous` only saves time, and is not retained. */
+  /** Creates the instance list of a whole ring. `previous`, an earlier version, only saves time, and is not retained. */
   static of(ring: RingDesc, wallNow: UnixMs, rules: ViewRules, previous?: Roster): Roster {
     const before = previous ? previous.#moment : undefined
     const moment =
@@ -67,7 +67,7 @@ export class Roster {
     return new Roster(moment, moment.routing.topology)
   }
 
-  /** Returns the roster of a subring. `topology` must be derived from this roster's. */
+  /** Returns the instance list of a subring. `topology` must be derived from this list's topology. */
   part(topology: Topology): Roster {
     return new Roster(this.#moment, topology, this)
   }
@@ -105,14 +105,14 @@ export class Roster {
     return rules.deaths ? this.at(position).isHeartbeatHealthy : routing.hasHeartbeat[position]!
   }
 
-  /** The lookup plans of all rosters that {@link routesLike} this one. The caller adds to the list. */
+  /** Returns the lookup plan cache that is shared by all snapshots for which {@link routesLike} is true. The caller adds plans to it. */
   sharedPlans(): SharedPlan[] {
     const { plans } = this.#moment.routing
     if (!plans.has(this.topology)) plans.set(this.topology, [])
     return plans.get(this.topology)!
   }
 
-  /** Whether both rosters are known to have the same instances, with the same addresses, tokens, states and health. */
+  /** Whether both snapshots are known to have the same instances, with the same addresses, tokens, states and health. */
   routesLike(other: Roster): boolean {
     return this.topology === other.topology && this.#moment.routing === other.#moment.routing
   }
@@ -225,7 +225,7 @@ const isHeartbeat = (entry: InstanceDesc, former: InstanceDesc): boolean =>
   entry.readOnly === former.readOnly &&
   entry.readOnlyUpdatedTimestamp === former.readOnlyUpdatedTimestamp
 
-/** Whether two sets of rules give the same health and plans. Views with `deaths` never share, because its results can change silently. */
+/** Whether views with these options can share health and lookup plans. Never with `deaths`, whose results can change at any time. */
 const routeAlike = (a: ViewRules, b: ViewRules): boolean =>
   a.heartbeatTimeoutMs === b.heartbeatTimeoutMs &&
   a.replicationFactor === b.replicationFactor &&

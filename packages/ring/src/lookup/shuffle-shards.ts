@@ -16,9 +16,9 @@ interface ShardRequest {
 }
 
 /**
- * Returns the sorted positions of the instances in a tenant's shard, or `undefined` if it is the whole ring. Each draw starts at a
+ * Returns the sorted positions of the instances in a tenant's shard, or `undefined` if it is the whole ring. Repeatedly starts at a
  * random token and selects the next eligible instance not yet in the shard, separately for each zone. With `sinceS`, instances that
- * registered or changed `isReadOnly` since then are included but not counted, so that their predecessors are found too.
+ * registered or changed `isReadOnly` since then do not count toward the size, so that the instances they displaced are included too.
  */
 export function drawShard(topology: Topology, request: ShardRequest): readonly number[] | undefined {
   const { size, sinceS, isZoneAware } = request
@@ -62,7 +62,7 @@ class ShardDraw {
       if (this.#isIn(position, zone) && this.#isAllowed(position)) this.#take(position)
   }
 
-  /** Draws `size` counted instances, or all eligible ones if there are fewer. */
+  /** Randomly selects eligible instances until `size` of them count toward the shard size, or none is left. */
   draw(random: GoRandom, size: number, zone?: number): void {
     const { index, owners } = this.#topology
     let left = this.#allowedCount(zone)
@@ -266,7 +266,7 @@ const DISCARDED = 20
 const WORDS = 607
 const LAG = 273
 
-/** For each word, the power of the multiplier that maps the seed to the first of the word's three numbers. */
+/** For each state word, the power of the multiplier that advances the seeding generator to the first of the word's three outputs. */
 const leaps = leapsToWords()
 
 /**
@@ -276,7 +276,7 @@ const leaps = leapsToWords()
 export class GoRandom {
   readonly #seed: number
   #drawn = 0
-  /** The full generator state, built at the 274th draw. */
+  /** The full generator state, built when the 274th number is requested. */
   #words: Words | undefined
 
   /** `seed` must be a result of {@link reduceSeed}. */
@@ -291,7 +291,7 @@ export class GoRandom {
       this.#words ??= new Words(this.#seed, LAG)
       return this.#words.next()
     }
-    // The first draws read no word that an earlier one has written.
+    // The first 273 numbers depend only on the initial state words, so they can be computed directly from the seed.
     const fed = WORDS - LAG - draw
     const tapped = WORDS - draw
     const first = firstNumber(this.#seed, fed)
@@ -311,7 +311,7 @@ export function reduceSeed(high: number, low: number): number {
   return rest < 0 ? rest + MODULUS : rest
 }
 
-/** The full generator state, advanced past the first `drawn` draws. */
+/** The full generator state, advanced past the first `drawn` random numbers. */
 class Words {
   readonly #high = new Int32Array(WORDS)
   readonly #low = new Uint32Array(WORDS)
@@ -341,7 +341,7 @@ class Words {
 
 const carryOf = (low: number): number => (low >= 2 ** 32 ? 1 : 0)
 
-/** Bits 62 to 31 of a sum of two words, given the sums of their halves. */
+/** Returns bits 62 to 31 of the sum of two 64-bit words, given the sums of their upper and lower halves. */
 const drawOf = (high: number, low: number): number => (((high + carryOf(low)) << 1) | ((low | 0) >>> 31)) >>> 0
 
 /** Computes a word's upper half. A word is the XOR of a constant and three 31-bit numbers shifted left by 40, 20 and 0 bits. */
@@ -351,7 +351,7 @@ const highHalf = (first: number, second: number, word: number): number =>
 const lowHalf = (second: number, word: number): number =>
   ((second << 20) ^ afterNumber(second) ^ goConstants.low[word]!) >>> 0
 
-/** The first of a word's three numbers. */
+/** Returns the first of the three outputs of the seeding generator that make up a state word. */
 function firstNumber(seed: number, word: number): number {
   const leap = leaps[word]!
   // The product has up to 62 bits and JavaScript numbers have 53, so it is computed in two halves.

@@ -229,7 +229,7 @@ export function splice(
 const firstNotBelow = (tokens: Uint32Array, token: number, start: number): number =>
   start + firstWhere(tokens.length - start, (at) => tokens[start + at]! >= token)
 
-/** Base-2 logarithm of the buckets per block, and roughly of its tokens. Both then fit in the CPU's L1 cache. */
+/** Base-2 logarithm of the number of buckets per block, which holds about as many tokens. A block then fits in the CPU's L1 cache. */
 const BUCKET_BITS = 12
 const BUCKETS = 1 << BUCKET_BITS
 /**

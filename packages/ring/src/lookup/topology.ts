@@ -285,20 +285,20 @@ function formerPositions(names: readonly string[], former: readonly string[]): I
  * Several entries may claim one token. The entries are left unchanged, and every reader resolves the conflict in the same way.
  */
 
-/** The holders of all tokens. */
+/** The owner of every token in a ring, after conflict resolution. */
 export interface TokenOwnership extends OwnedTokens {
   /** The tokens that each instance holds. An instance that lost none shares its entry's array. */
   readonly held: readonly Uint32Array[]
-  /** The claims that lost a token conflict. */
+  /** The tokens that an instance lists but lost in a conflict, each with the position of that instance. */
   readonly lost: OwnedTokens
-  /** The difference from the former ownership, or `undefined` after a full rebuild or if any claim lost a conflict. */
+  /** The difference from the former ownership, or `undefined` after a full rebuild or if any token is in conflict. */
   readonly change: TokenChange | undefined
 }
 
 /** The token ownership before some instances changed. */
 export interface FormerOwnership {
   readonly ownership: TokenOwnership
-  /** The tokens that each instance claimed. */
+  /** The tokens listed in each instance's entry, before conflict resolution. */
   readonly claimed: readonly Uint32Array[]
   /** The former position of each current instance, or -1 for a new one. */
   readonly positions: Int32Array
@@ -327,14 +327,14 @@ export function resolveTokens(instances: readonly InstanceDesc[], former?: Forme
   return { ...settled, held: withoutLost(claimed, lost), lost: columnsOf(lost), change }
 }
 
-/** Input to conflict resolution: tokens with one holder each, the tokens to remove, and additional claims. */
+/** Input to conflict resolution: tokens with one owner each, the tokens to remove, and the tokens to add, which may conflict. */
 interface Claims {
   readonly from: OwnedTokens
   readonly without: Uint32Array
   readonly claims: OwnedTokens
 }
 
-/** Collects all claims: the first for each token in `from`, and the rest in `claims`. */
+/** Collects the tokens of all instances. The first occurrence of each token goes into `from`, and duplicates go into `claims`. */
 function allClaims(claimed: readonly Uint32Array[]): Claims {
   const { tokens, owners } = ownedTokens(claimed)
   const repeated: [number, number][] = []
@@ -351,7 +351,10 @@ function allClaims(claimed: readonly Uint32Array[]): Claims {
   return { from, without: new Uint32Array(0), claims: columnsOf(repeated) }
 }
 
-/** Returns the claims for an incremental update, or `undefined` if too much changed. Lost claims are repeated, as they may win now. */
+/**
+ * Returns the tokens to remove and add in an incremental update, or `undefined` if too many changed. Tokens that lost an earlier
+ * conflict are added again, because they may win now.
+ */
 function changesSince({ ownership, claimed: before, positions }: FormerOwnership, claimed: readonly Uint32Array[]) {
   const places = new Int32Array(before.length).fill(-1)
   const changed: number[] = []

@@ -33,12 +33,11 @@ interface Known {
 /**
  * Reports dead and departed members to rings. Membership detects them within seconds, whereas ring heartbeats time out after a minute.
  *
- * An instance with a mark belongs to the member with that mark, and is dead unless that member is known to be alive. The member of any
- * other
- * instance (of a Go program, an older release or the profile `mimir`) is inferred from names and addresses, and must be known to be dead.
+ * An entry that identifies its member (see `marks.ts`) is dead unless that member is known to be alive. For any other entry (written by
+ * a Go program, an older release or the profile `mimir`), the member is inferred from names and addresses, and must be known to be dead.
  */
 export class DeadMembers {
-  /** Starts at 1, because 0 means that no instance can be dead, and one may have died before this member joined. */
+  /** Change counter. Starts at 1: 0 would mean that no instance is dead, but one may have died before this member joined. */
   version = 1
   /** Known members by name, ordered from least to most recently changed. */
   readonly #members = new Map<string, Known>()
@@ -48,7 +47,7 @@ export class DeadMembers {
   readonly #runsHearsay: (incarnation: number) => boolean
   readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
   #deadCount = 0
-  /** Whether a result since the last version depends on a member being unknown or not suspect. Joins and suspicions matter only then. */
+  /** Whether a result returned since the last change could be invalidated by a join or a suspicion, so that those must notify watchers. */
   #dependsOnLiving = false
   #graceTimer: { readonly endsAtMs: number; readonly disarm: Disarm } | undefined
   #isClosed = false
@@ -97,13 +96,13 @@ export class DeadMembers {
     return !this.#isInGrace(instance) // mutant: unknown-is-dead
   }
 
-  /** Whether the member with this mark is alive and not suspect. */
+  /** Whether the member with this identifier (see `markOfMember`) is alive and not suspect. */
   isAlive(mark: number): boolean {
     this.#dependsOnLiving = true
     return this.#byMark.get(mark)?.status === 'alive'
   }
 
-  /** The name of the member with this mark, if it is alive and not suspect. */
+  /** Returns the name of the member with this identifier (see `markOfMember`), if it is alive and not suspect. */
   nameIfAlive(mark: number): string | undefined {
     const known = this.#byMark.get(mark)
     return known?.status === 'alive' ? known.name : undefined
@@ -136,12 +135,12 @@ export class DeadMembers {
   }
 
   /**
-   * Infers whether an unmarked instance is dead. Its port and name often differ from its member's, so it is attributed to the member
-   * with its address, or else to the hearsay members on its host: the one with its name, or all of them.
+   * Infers whether an instance is dead when its entry does not identify its member. Its port and name often differ from the member's, so
+   * it is attributed to the member with its address, or else to the hearsay members on its host: the one with its name, or all of them.
    */
   #seemsDead({ id, address, heartbeatAtMs }: Instance): boolean {
     const here = this.#onHostOf(address)
-    // A successor at the same address does not run the instance, unless it has written a heartbeat since the death.
+    // An instance named after a dead member stays dead until it writes a heartbeat, even if a new member now has the same address.
     const namesake = here.find(({ name, isOurs }) => isOurs && name === id)
     if (namesake && hasDied(namesake) && heartbeatAtMs <= namesake.sinceMs) return true
     const atAddress = here.filter((member) => member.address === address)
@@ -151,7 +150,7 @@ export class DeadMembers {
     return here.length > 0 && here.every((member) => member.isOurs && hasDied(member))
   }
 
-  /** Whether an instance's heartbeat is recent enough to prove its unknown member alive. Watchers are notified when that period ends. */
+  /** Whether an unknown member's instance is within the grace period after its last heartbeat. Watchers are notified when it ends. */
   #isInGrace({ heartbeatAtMs }: Instance): boolean {
     const wallNow = this.#system.wallNow()
     if (Math.abs(wallNow - heartbeatAtMs) >= NEW_MEMBER_GRACE_MS) return false

@@ -1,32 +1,32 @@
 /**
- * A mark in a ring entry identifies the member that runs the instance, which neither its id nor its address does. It is one item in the
- * entry's `versions`, which dskit and older releases forward unchanged, and replace when they take over an entry.
+ * A mark is a hash of a member's name and address, stored in a ring entry to identify the member that runs the instance. It is one item
+ * in the entry's `versions` map, which dskit and older releases forward unchanged, and replace when they take over an entry.
  */
 import { createHash } from 'node:crypto'
 
 type Versions = ReadonlyMap<bigint, bigint>
 
-/** The component id in `versions`: "hear" in ASCII. Mimir numbers its own components from 0. */
+/** The key of the member identifier in an entry's `versions` map: "hear" in ASCII. Mimir numbers its own components from 0. */
 const MARK_COMPONENT = 0x6865_6172n
-/** The component id that records only that hearsay wrote the entry. Used where a mark would be misread or may be removed. */
+/** The `versions` key that flags an entry as written by hearsay. Used where a member identifier would be misread or may be removed. */
 const ORIGIN_COMPONENT = MARK_COMPONENT + 1n
-/** Size of a mark in bytes, small enough to be exact as a JSON number. */
+/** Size of a member identifier (mark) in bytes, small enough to be exact as a JSON number. */
 const MARK_BYTES = 6
 
-/** The mark of an instance whose process has ended while its member continues in a new process. */
+/** Reserved member identifier that flags an instance as dead because it was left behind by the member's previous process. */
 export const ENDED_MARK = 0
 
-/** The mark of a member. The address is part of it, so that two members with one name never claim each other's instances. */
+/** Hashes a member's name and address into its identifier (mark). The address distinguishes two members that have the same name. */
 export const markOfMember = ({ name, address }: { readonly name: string; readonly address: string }): number =>
   createHash('sha256').update(`${address} ${name}`).digest().readUIntBE(0, MARK_BYTES) || 1
 
-/** The mark in the `versions` of an entry. */
+/** Returns the member identifier (mark) stored in an entry's `versions` map, if any. */
 export function markIn(versions: Versions): number | undefined {
   const mark = versions.size === 0 ? undefined : versions.get(MARK_COMPONENT)
   return mark === undefined ? undefined : Number(mark)
 }
 
-/** Returns a copy of `versions` with the mark replaced, or removed if `mark` is `undefined`. */
+/** Returns a copy of `versions` with the member identifier set to `mark`, or removed if `mark` is `undefined`. */
 export function withMark(versions: Versions | undefined, mark: number | undefined): Versions {
   const next = new Map(versions)
   if (mark === undefined) next.delete(MARK_COMPONENT)
@@ -34,12 +34,12 @@ export function withMark(versions: Versions | undefined, mark: number | undefine
   return next
 }
 
-/** `versions` that identify an entry as hearsay's in a ring that other programs may share. */
+/** Returns `versions` plus a flag that identifies the entry as hearsay's, for a ring that other programs may share. */
 export const withOrigin = (versions: Versions | undefined): Versions => new Map(versions).set(ORIGIN_COMPONENT, 1n)
 
 /**
  * Whether hearsay is known to have written an entry. Entries of earlier releases and of the `mimir` profile are recognized only by
- * their member.
+ * their id and address matching those of a hearsay member.
  */
 export const isOfHearsay = (
   id: string,
@@ -50,7 +50,7 @@ export const isOfHearsay = (
 
 /** Links ring entries to cluster members through an opaque number, the member's mark. */
 export interface MemberMarks {
-  /** Whether the member with this mark is alive and not suspect. */
+  /** Whether the member with the identifier `mark` is alive and not suspect. */
   isAlive(mark: number): boolean
   /** Whether a hearsay member, alive or dead, has this address and is named after this instance id. */
   isHearsayMember?(id: string, address: string): boolean

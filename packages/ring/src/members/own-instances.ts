@@ -1,6 +1,6 @@
 /**
- * Tracks the instances that this process runs. Other members treat every instance with the local member's mark as alive, so this
- * process corrects the marks of those that it does not run. No other member can identify them.
+ * Tracks the ring instances that this process runs. Other members treat every entry with the local member's identifier (mark) as alive,
+ * so this process rewrites those entries that it does not run. No other member can detect that they are stale.
  */
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
@@ -9,21 +9,21 @@ import type { RingStore } from '../ring-options.ts'
 import type { Disarm, RingSystem } from '../system.ts'
 import { ENDED_MARK, type MemberMarks, markIn, withMark } from './marks.ts'
 
-/** Delay between a change of a ring and its check. A process that restarts and joins within it keeps its keys throughout. */
+/** Delay between a ring change and the check for stale entries. A process that restarts and rejoins within it never loses its keys. */
 const CHECK_DELAY_MS = 500
 
 export class OwnInstances {
   readonly #store: RingStore
   readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
   readonly #ownMark: () => number | undefined
-  /** The number of open claims, by ring and instance id. 0 means that this process ran the instance earlier. */
+  /** The number of active registrations, by ring and instance id. 0 means that this process ran the instance earlier. */
   readonly #claims = new Map<string, number>()
-  /** Keys of the rings awaiting a check. */
+  /** Keys of the rings awaiting a check for stale entries. */
   readonly #toCheck = new Set<string>()
   #disarm: Disarm | undefined
   #isClosed = false
 
-  /** `ownMark` returns `undefined` while the member has no address, and if it writes no marks. */
+  /** `ownMark` returns `undefined` while the member has no address, and if `writesMarks` is off. */
   constructor(store: RingStore, system: Pick<RingSystem, 'wallNow' | 'arm'>, ownMark: () => number | undefined) {
     this.#store = store
     this.#system = system
@@ -42,13 +42,13 @@ export class OwnInstances {
     return { mark: this.#ownMark(), release }
   }
 
-  /** Schedules a check of a ring. Call it on every change of the ring. */
+  /** Schedules a check of a ring for this member's stale entries. Call it on every change of the ring. */
   checkSoon(key: string): void {
     this.#toCheck.add(key)
     this.resume()
   }
 
-  /** Checks the rings that changed before the member had an address. */
+  /** Schedules the pending checks, including those of rings that changed before the member had an address. */
   resume(): void {
     if (this.#isClosed || this.#toCheck.size === 0) return
     this.#disarm ??= this.#system.arm(CHECK_DELAY_MS, () => this.#check())
@@ -64,7 +64,7 @@ export class OwnInstances {
     if (this.#ownMark() === undefined) return
     const keys = [...this.#toCheck]
     this.#toCheck.clear()
-    // A rejected correction is retried on the ring's next change, such as any heartbeat.
+    // A failed write is retried on the ring's next change, such as any heartbeat.
     for (const key of keys) this.#correct(key).catch(() => {})
   }
 
@@ -82,9 +82,9 @@ export class OwnInstances {
       if (entry.isTombstone || markIn(entry.versions) !== ownMark) return
       const claimCount = this.#claims.get(claimName(key, id))
       if (claimCount) return
-      // An instance of a previous process is marked dead. One that this process stopped loses its mark and times out normally.
+      // A previous process's instance is flagged as dead. One that this process stopped is unlinked from the member and times out.
       const versions = withMark(entry.versions, claimCount === undefined ? ENDED_MARK : undefined)
-      // Uses the smallest timestamp that wins, because the current time would look like a heartbeat.
+      // Use the smallest timestamp that supersedes the entry, because the current time would look like a fresh heartbeat.
       const timestamp = Math.min(Number(entry.timestamp) + 1, nextSecond(entry.timestamp, this.#system.wallNow()))
       corrections.push([id, entry.with({ versions, timestamp })])
     })

@@ -4,17 +4,15 @@ import { RingDesc } from '../instances/ring-desc.ts'
 import type { Disarm, RingSystem } from '../system.ts'
 import type { MemberEvent } from './dead-members.ts'
 
-/**
- * Registration age from which an instance is assumed to be known throughout its cluster. Discovery within a cluster may take this long.
- */
+/** Time after its registration by which an instance is assumed to be known to every member of its own cluster. */
 const OLD_INSTANCE_SECONDS = 60
-/** Time after which a new member is assumed to have sent its rings. Until then, every instance looks new. */
+/** Time after the first peer joins by which its rings are assumed to have arrived. Until then, unknown instances are expected. */
 const SETTLED_MS = 5000
 /** Window in which another cluster's members and instances arrive. Rings may lag until a heartbeat or a push/pull. */
 const MERGE_WINDOW_MS = 60_000
 /** Delay before the warning. If a failed member returns meanwhile, the event is treated as a healed partition. */
 const WARNING_DELAY_MS = 2000
-/** Minimum fraction of all members that counts as another cluster. In a large cluster, gossip about a few members may just be late. */
+/** Minimum fraction of all members that must be new to report a merge. In a large cluster, gossip about a few may just be late. */
 const LEAST_SHARE = 0.25
 /**
  * Maximum number of failed members remembered in order to distinguish a healed partition from a merge with another

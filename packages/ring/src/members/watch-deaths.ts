@@ -28,7 +28,7 @@ import { RingMerges } from './ring-merges.ts'
 type Member = MemberEvent['member'] & { readonly status: keyof typeof eventOfStatus }
 type StoreChange = { readonly key: string; readonly value: unknown; readonly deleted?: boolean }
 
-/** The part of a `Memberlist` that a watch uses. This package does not depend on membership. */
+/** The part of a `Memberlist` that {@link watchDeaths} uses. This package does not depend on membership. */
 interface WatchedMemberlist {
   readonly name: string
   members(): readonly Member[]
@@ -37,7 +37,7 @@ interface WatchedMemberlist {
   off(type: 'member', listener: (event: MemberEvent) => void): unknown
 }
 
-/** The part of a `KvStore` that a watch uses. */
+/** The part of a `KvStore` that {@link watchDeaths} uses. */
 type WatchedStore = RingStore & {
   readonly isAttached?: boolean | undefined
   keys(): readonly string[]
@@ -83,7 +83,7 @@ const checks: Checks<WatchDeathsOptions> = {
 
 const eventOfStatus = { alive: 'join', suspect: 'suspect', dead: 'fail', left: 'leave' } as const
 
-/** Memberlists with an open watch. Two watches would each mark the other's instances as left over from an earlier process. */
+/** Memberlists that `watchDeaths` is watching. A second watch would flag the first one's instances as left over from a dead process. */
 const watched = new WeakSet<object>()
 
 /**
@@ -132,7 +132,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     late?.storeChanged(change.key, change.deleted ? undefined : change.value)
     if (writesMarks && change.value instanceof RingDesc) own.checkSoon(change.key)
   }
-  // An instance whose member is unknown counts as dead, so a watch that starts late must catch up.
+  // An instance whose member is unknown counts as dead, so the existing members and rings are replayed first.
   for (const member of memberlist.members()) onMember({ type: eventOfStatus[member.status], member })
   for (const key of store.keys()) onChange({ key, value: store.get(key) })
   memberlist.on('member', onMember)

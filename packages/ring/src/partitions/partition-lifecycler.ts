@@ -180,7 +180,7 @@ export class PartitionLifecycler {
     const { partition, createPartition = true } = this.#options
     const complete = createPartition ? addPartition(ring, partition, wallNow) : ring
     const next = addOwner(complete, this.ownerName, partition, wallNow)
-    // Recorded now, because an operator may remove the entry before the store reports this write.
+    // The timestamp is recorded inside the edit, because an operator may remove the entry before the store reports this write.
     this.#ownedSince = Number(next.owners.get(this.ownerName)!.updatedTimestamp)
     return next
   }

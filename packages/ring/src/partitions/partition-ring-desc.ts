@@ -93,7 +93,7 @@ export const isDeletedPartition = ({ state }: PartitionDesc): boolean => state =
 /** Whether an owner is a tombstone. */
 export const isDeletedOwner = ({ state }: OwnerDesc): boolean => state === OwnerState.Deleted
 
-/** Whether every store would reject an owner. A missing owner counts as timestamp 0, and only a later one or a removal replaces it. */
+/** Whether an owner entry is invalid because it would not supersede a missing entry, which counts as having timestamp 0. */
 const isVoidOwner = (each: OwnerDesc): boolean =>
   each.updatedTimestamp < 0 || (each.updatedTimestamp === 0 && !isDeletedOwner(each))
 

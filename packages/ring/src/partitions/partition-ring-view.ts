@@ -71,7 +71,7 @@ export class PartitionRingView {
     this.#owners = isDesc ? ownersByPartition(ring) : undefined
     this.partitions = isDesc ? livePartitions(ring, this.#owners!) : ring
     this.activeCount = this.partitions.reduce((count, { isActive }) => count + Number(isActive), 0)
-    // A view from another copy of this package has other private members.
+    // A view from another copy of this package has inaccessible private fields, so it cannot be reused.
     if (previous !== undefined && #tokens in previous && haveSameTokens(this.partitions, previous.partitions))
       this.#tokens = previous.#tokens
   }
@@ -206,7 +206,7 @@ function ownersByPartition(ring: PartitionRingDesc): Map<number, string[]> {
   return owners
 }
 
-/** Merging keeps one array for equal lists, so comparing the arrays themselves is enough. */
+/** Whether two partition lists have the same tokens. Comparing by identity is enough, because merging reuses equal token arrays. */
 const haveSameTokens = (some: readonly PartitionView[], others: readonly PartitionView[]): boolean =>
   some.length === others.length &&
   some.every(({ id, tokens }, at) => id === others[at]!.id && tokens === others[at]!.tokens)
@@ -272,8 +272,8 @@ interface ShardRequest {
 }
 
 /**
- * Returns the sorted positions of the partitions in a tenant's shard. Each draw starts at a random token and selects the next Active
- * partition not yet in the shard. Partitions passed on the way that changed since `changedSinceMs` are included but not counted.
+ * Returns the sorted positions of the partitions in a tenant's shard. Repeatedly starts at a random token and selects the next Active
+ * partition not yet in the shard. Partitions on the way that changed since `changedSinceMs` are included without counting toward `size`.
  */
 function drawShard(
   partitions: readonly PartitionView[],
@@ -284,7 +284,7 @@ function drawShard(
   const isSeen = new Uint8Array(partitions.length)
   const taken: number[] = []
   let unseen = partitions.filter((each) => each.tokens.length > 0).length
-  /** Visits a partition, and returns whether that completes the current draw. */
+  /** Visits a partition, and returns whether it was selected and counts toward the shard size. */
   const take = (position: number): boolean => {
     isSeen[position] = 1
     unseen--
@@ -391,7 +391,7 @@ function isPreferred(later: InstanceView, best: InstanceView): boolean {
   return trailingNumber(later.id) >= trailingNumber(best.id)
 }
 
-/** Ids without a number count as the highest. */
+/** Returns the numeric suffix of an id. An id without one gets `Infinity`, so that it ranks highest. */
 const trailingNumber = (id: string): number => Number(/\d+$/.exec(id)?.[0] ?? Number.POSITIVE_INFINITY)
 
 /** A partition presented as an instance. Its id and address are the partition id in decimal. */

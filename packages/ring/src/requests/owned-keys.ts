@@ -2,7 +2,7 @@
 import { fnv1a32, type InstanceView } from '../lookup/ring-view.ts'
 import { ownerOfToken, type Ring } from '../ring.ts'
 
-/** Identifies a ring in a request, in a fixed size however long its key is. */
+/** Hashes a ring's key into the fixed-size id that identifies the ring in a request. */
 export const ringIdOf = (key: string): number => fnv1a32(key)
 
 export interface OwnedKeysHost {
@@ -37,7 +37,7 @@ export class OwnedKeys {
   /** Whether this member owns a token. Joined rings take precedence, because a lookup-only ring may have different options. */
   owns(ringId: number, token: number): boolean {
     const rings = this.#opened.get(ringId) ?? this.#readerOf(ringId)
-    // The application keeps this ring in a store of its own, so the member has no view that could disagree.
+    // Accept the request if the ring is unknown: the application keeps it in a separate store, so ownership cannot be checked.
     if (rings === undefined) return true
     const hasJoined = rings.some(isJoined)
     for (const ring of rings) {
@@ -49,7 +49,7 @@ export class OwnedKeys {
 
   #isLocal(owner: InstanceView, rings: readonly Ring[], hasJoined: boolean): boolean {
     for (const { instance } of rings) if (instance.id === owner.id) return true
-    // The owner may be a `Ring` that the application constructed. Without a mark, its member is inferred and may be any on its host.
+    // The owner may be a standalone `Ring`. Unless its entry identifies its member, it could belong to any member on its host.
     const isCertain = owner.memberMark !== undefined || owner.address === this.#host.address()
     return (isCertain || !hasJoined) && this.#host.receivesFor(owner)
   }

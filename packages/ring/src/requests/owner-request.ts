@@ -41,8 +41,8 @@ const DEFAULT_TIMEOUT_MS = 30_000
 const RETRY_MS = 50
 
 /**
- * Time allowed for an instance to register its handler after its first NO_HANDLER. A restarted process that does not join releases its
- * keys sooner.
+ * How long requests are retried after an instance's first NO_HANDLER, so that it can register its handler. A restarted process that does
+ * not rejoin the ring loses its keys within this time.
  */
 const HANDLER_WAIT_MS = 1000
 

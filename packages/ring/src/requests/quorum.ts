@@ -243,7 +243,7 @@ class QuorumRun<Instance extends InZone, Result> {
   }
 }
 
-/** The call may have settled already, so a failure can only be reported as a warning. */
+/** Runs the `cleanup` callback. Its errors become process warnings, because the caller's promise may have settled already. */
 const cleanUp = <Result>({ cleanup }: Pick<QuorumOptions<never, Result>, 'cleanup'>, result: Result): void =>
   void guarded(
     () => cleanup?.(result),
@@ -273,7 +273,7 @@ class Quorum {
   #completed = 0
   #failed = 0
 
-  /** `zones` lists the instance positions in each zone, in call order. With `holdsBack`, `maxUnavailable` zones are held in reserve. */
+  /** `zones` lists the instance positions per zone, in call order. With `holdsBack`, the last `maxUnavailable` zones are deferred. */
   constructor(zones: readonly (readonly number[])[], maxUnavailable: number, holdsBack: boolean) {
     const all = zones.map((positions): Zone => ({ positions, waiting: positions.length, hasFailed: false }))
     for (const zone of all) for (const position of zone.positions) this.#zones.set(position, zone)
@@ -287,7 +287,7 @@ class Quorum {
     return this.#completed >= this.#needed
   }
 
-  /** Whether too many zones have failed to reach a quorum. */
+  /** Whether a quorum has become impossible because too many zones have failed. */
   get isLost(): boolean {
     return this.#failed > this.#maxUnavailable
   }
@@ -297,7 +297,7 @@ class Quorum {
     return this.#first.flatMap(({ positions }) => positions)
   }
 
-  /** Returns the instances of the next reserve zone, or none if all have been called. */
+  /** Returns the instances of the next zone that has not been called yet, or none if all have been called. */
   next(): readonly number[] {
     return this.#held.shift()?.positions ?? []
   }
