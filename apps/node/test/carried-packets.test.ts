@@ -46,7 +46,7 @@ it('passes tcp.maxAcceptsPerTurn to the transport, although no profile sets it',
 })
 
 describe('packets between two nodes', () => {
-  it('use the open connection with a label and keys, and count in the metrics of the transport', async () => {
+  it("reuse the open TCP connection when a label and encryption are set, and are counted in the transport's metrics", async () => {
     const options: NodeOptions = { ...anyPort, transport: 'tcp', label: 'x', encryptionKeys: [new Uint8Array(16)] }
     const [a] = await pair(options, options)
     await soon(() => expect(a.metrics().messaging.packetsReceived).toBeGreaterThan(2))

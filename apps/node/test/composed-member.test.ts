@@ -35,7 +35,7 @@ async function joinRing({ memberlist, store }: Awaited<ReturnType<typeof startMe
 
 const working = (ring: Ring): string[] => ring.working().map(({ id }) => id)
 
-it('a composed member and a node skip a crashed composed member in the event that declares it dead', async () => {
+it("a standalone Ring and a node's ring both exclude a crashed member by the time its fail event is emitted", async () => {
   const network = memoryNetwork()
   const node = await start({ name: 'node', transport: network })
   await node.ring('workers').join()
@@ -54,7 +54,7 @@ it('a composed member and a node skip a crashed composed member in the event tha
   expect(atDeath).toEqual(rings.map(() => ['node', 'one']))
 })
 
-it('a death watch that starts after the join knows the existing members', async () => {
+it('watchDeaths called after the memberlist has joined maps instances to the existing members', async () => {
   const network = memoryNetwork()
   const first = await startMember('first', network)
   await joinRing(first, 'one')
@@ -62,7 +62,7 @@ it('a death watch that starts after the join knows the existing members', async 
   expect(ring.instances().map(deaths.memberOf)).toEqual(['first', 'second'])
 })
 
-it('a death watch that starts after the join releases the keys of an earlier process of its member', async () => {
+it("watchDeaths called after the memberlist has joined marks an instance of the member's previous process as dead", async () => {
   const member = await startMember('member', memoryNetwork())
   const earlier = await joinRing(member, 'earlier')
   const entry = member.store.get('workers', ringDesc)!
@@ -98,7 +98,7 @@ it('watchDeaths and Ring reject components passed as the wrong option', async ()
   )
 })
 
-it('a node gossips its store changes to a composed member that has Messaging, whose connections do not reach the store', async () => {
+it('a node gossips store changes to a member built from Memberlist, KvStore and Messaging, whose store does not use connections', async () => {
   const options = { transport: memoryNetwork(), tuning: { ...tuning, pushPull: { intervalMs: 0 } } }
   const node = await start(options)
   const store = new KvStore()
@@ -126,7 +126,7 @@ it.each([
   { isUsed: false, startsFirst: false, codes: ['HEARSAY_STORE_NOT_REPLICATED'] },
   { isUsed: true, startsFirst: true, codes: [] },
   { isUsed: true, startsFirst: false, codes: [] },
-])('a watch warns once if the store is not replicated: %j', async ({ isUsed, startsFirst, codes }) => {
+])('watchDeaths warns once if the store is not replicated: %j', async ({ isUsed, startsFirst, codes }) => {
   const network = memoryNetwork()
   const seed = await startMember('seed', network)
   const store = new KvStore({ logger: false })

@@ -86,7 +86,7 @@ describe('the dataDir lock', () => {
     await Promise.all([left(elsewhere), '', '{"pid":1'].map(takeOver))
   })
 
-  it('stays with a process in another container that keeps refreshing it', async () => {
+  it('cannot be taken over while a process in another container keeps refreshing it', async () => {
     const dataDir = await directory()
     await writeFile(fileOf(dataDir), left({ ...elsewhere, pid: 1, host: 'far' }))
     const beating = setInterval(() => void utimes(fileOf(dataDir), new Date(), new Date()), 500)
@@ -112,13 +112,13 @@ describe('the dataDir lock', () => {
 })
 
 describe('the holder of a dataDir lock', () => {
-  it('is dead if its PID does not exist, but cannot be judged from another container', () => {
+  it('is considered dead if its PID does not exist, unless it ran in another container', () => {
     const own = ownProcess()
     expect(isSurelyDead(own)).toBe(false)
     expect(isSurelyDead({ ...own, pid: 2 ** 30 })).toBe(true)
     expect(isSurelyDead({ ...own, pid: 2 ** 30, ...elsewhere })).toBe(false)
   })
-  it.runIf(linux)('is dead if its PID has been reused', () => {
+  it.runIf(linux)('is considered dead if its PID has been reused', () => {
     const own = ownProcess()
     expect(isSurelyDead({ ...own, began: '1' })).toBe(true)
     expect(isSurelyDead({ ...own, began: undefined })).toBe(false)

@@ -13,7 +13,7 @@ const coded = (code: string, message = /./): Error =>
 const next = async <T>(values: AsyncIterator<T>): Promise<T> => (await values.next()).value
 const quietStore = (): KvStore => new KvStore({ logger: false })
 
-it('replicates a value, and watches it from its current state to its deletion', async () => {
+it('a defined key replicates its value, and a watcher receives the current value, an update and the deletion', async () => {
   const [a, b] = await cluster('a', 'b')
   const flags = defineKey<{ beta: boolean }>('flags')
   const [writer, reader] = [a!.kv.key(flags), b!.kv.key(flags)]
@@ -27,7 +27,7 @@ it('replicates a value, and watches it from its current state to its deletion', 
   expect(reader.get()).toBeUndefined()
 })
 
-it('ends a pending watch on return, abort and close', async () => {
+it('a pending watch of a defined key ends on return, abort and close', async () => {
   const store = quietStore()
   const key = store.key(defineKey<number>('n'))
   const abort = new AbortController()
@@ -42,7 +42,7 @@ it('ends a pending watch on return, abort and close', async () => {
   expect(await pending[2]).toMatchObject({ done: true })
 })
 
-it('gives each concurrent update its own new value', async () => {
+it('concurrent updates of a defined key each resolve with the value that they wrote', async () => {
   await using store = quietStore()
   const key = store.key(defineKey<number>('n'))
   const results = await Promise.all(Array.from({ length: 200 }, () => key.update((n = 0) => n + 1)))
@@ -50,7 +50,7 @@ it('gives each concurrent update its own new value', async () => {
   expect((await key.update(async (n = 0) => -n)).value).toBe(-200)
 })
 
-it('expires values that set and update wrote with ttlMs', async () => {
+it('a defined key expires when set or update wrote it with ttlMs', async () => {
   await using store = quietStore()
   const session = defineKey<string>('session')
   await store.key(session.for('a')).set('x', { ttlMs: 1 })
@@ -59,7 +59,7 @@ it('expires values that set and update wrote with ttlMs', async () => {
   await soon(() => expect(store.keys()).toEqual(['session/c']))
 })
 
-it('binds a family of keys to a CRDT', async () => {
+it('keys derived with for() from a counter definition are replicated as counters', async () => {
   const nodes = await cluster('a', 'b')
   const hits = defineKey('hits', { type: counter })
   const counts = nodes[0]!.kv.key(hits.for(7)).watch()
@@ -71,13 +71,13 @@ it('binds a family of keys to a CRDT', async () => {
   expect(() => nodes[0]!.kv.key(defineKey('hits/7')).get()).toThrow(coded('CODEC_MISMATCH'))
 })
 
-it('declares the value type of an application', async () => {
+it('a key defined with a custom value type registers that type with the store', async () => {
   await using store = quietStore()
   const own = store.key(defineKey('own', { type: { ...counter, codecId: 'test.counter' } }))
   expect((await own.update((count) => count.add(1))).value.value).toBe(1)
 })
 
-it('adds the merged value to the result of kv.update without affecting deep equality', async () => {
+it('the result of kv.update exposes the merged value without affecting deep equality', async () => {
   await using store = quietStore()
   const numbers = lastWriterMap<number>()
   await store.update('m', numbers, (map) => map.set('a', 1).set('b', 2))
@@ -96,7 +96,7 @@ const schemas: [string, StandardSchema<{ text: string }, { text: string; times: 
   ['ArkType', type({ text: type('string').pipe(shout), times: 'number = 2' })],
 ]
 
-describe.each(schemas)('with %s', (_, value) => {
+describe.each(schemas)('a key defined with a %s schema', (_, value) => {
   const greeting = defineKey('greeting', { value })
 
   it('applies transforms and defaults once', async () => {
@@ -130,14 +130,14 @@ describe.each(schemas)('with %s', (_, value) => {
   })
 })
 
-it('rejects an asynchronous schema, and writes nothing', async () => {
+it('a key defined with an asynchronous schema rejects set, and writes nothing', async () => {
   await using store = quietStore()
   const key = store.key(defineKey('k', { value: z.string().refine(async () => true) }))
   await expect(key.set('a')).rejects.toEqual(coded('OPTION_INVALID', /synchronous schema/))
   expect(store.keys()).toEqual([])
 })
 
-it('rejects invalid definitions, ids and options', async () => {
+it('invalid key definitions, ids and options are rejected', async () => {
   await using store = quietStore()
   expect(() => defineKey('')).toThrow(coded('KEY_EMPTY'))
   for (const id of ['', undefined, Number.NaN, {}])

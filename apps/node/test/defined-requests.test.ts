@@ -29,10 +29,10 @@ const schemas: [string, StandardSchema<{ text: string }, { text: string; times: 
   ['ArkType', type({ text: type('string').pipe(shout), times: 'number = 2' })],
 ]
 
-describe.each(schemas)('with %s', (_, schema) => {
+describe.each(schemas)('a request defined with a %s schema', (_, schema) => {
   const echo = defineRequest('echo', { body: schema, answer: schema })
 
-  it.each(['a', 'b'])('applies transforms and defaults once, when %s handles it', async (to) => {
+  it.each(['a', 'b'])('applies transforms and defaults once when member %s handles it', async (to) => {
     const nodes = await pair()
     nodes[to as 'a' | 'b'].rpc(echo).handle(({ text, times }) => ({ text: `<${text.repeat(times)}>` }))
     expect(await nodes.a.rpc(echo).request(to, { text: 'hi' })).toEqual({ text: '<hi!hi!>!', times: 2 })
@@ -48,7 +48,7 @@ describe.each(schemas)('with %s', (_, schema) => {
     expect(handler).not.toHaveBeenCalled()
   })
 
-  it('rejects an invalid answer', async () => {
+  it('rejects a response that fails validation', async () => {
     const { a, b } = await pair()
     b.handle('echo', () => ({ text: 1 }))
     await expect(a.rpc(echo).request('b', { text: '' })).rejects.toMatchObject({
@@ -84,7 +84,7 @@ describe.each(schemas)('with %s', (_, schema) => {
   })
 })
 
-it('sends a request that has only types, and no body', async () => {
+it('a request defined without schemas can be sent without a body', async () => {
   const { a, b } = await pair()
   const whoAsks = defineRequest<void, string>('who')
   const remove = b.rpc(whoAsks).handle((_, { from }) => from)
@@ -93,7 +93,7 @@ it('sends a request that has only types, and no body', async () => {
   await expect(a.rpc(whoAsks).request('b')).rejects.toMatchObject({ code: 'NO_HANDLER' })
 })
 
-it("reports a handler's own BODY_INVALID as HANDLER_FAILED", async () => {
+it('a BODY_INVALID error thrown inside a handler reaches the caller as HANDLER_FAILED', async () => {
   const { a, b } = await pair()
   const outer = defineRequest('outer', { body: z.string() })
   a.rpc(defineRequest('inner', { body: z.number() })).handle(() => {})
@@ -104,14 +104,14 @@ it("reports a handler's own BODY_INVALID as HANDLER_FAILED", async () => {
   })
 })
 
-it('reports a validation failure with the maximum number of issues', async () => {
+it('a validation failure with the maximum number of issues is reported to the caller', async () => {
   const { a, b } = await pair()
   const list = defineRequest('list', { body: z.array(z.string('€'.repeat(300))) })
   b.rpc(list).handle(() => {})
   await expect(a.request('b', 'list', Array(1000).fill(1))).rejects.toMatchObject({ code: 'BODY_INVALID' })
 })
 
-it('rejects with a coded error when a schema throws', async () => {
+it('a defined request rejects with a coded error when its schema throws', async () => {
   const { a, b } = await pair()
   const broken = z.string().transform((text) => JSON.parse(text))
   b.rpc(defineRequest('body', { body: broken })).handle(() => {})
@@ -123,8 +123,8 @@ it('rejects with a coded error when a schema throws', async () => {
   })
 })
 
-describe('a Zod schema with functions', () => {
-  it("runs each function once, and reports Zod's messages", async () => {
+describe('a Zod schema with user-defined callbacks', () => {
+  it("runs each callback once, and reports Zod's error messages", async () => {
     const { a } = await pair()
     const calls: string[] = []
     const isFree = async (name: string) => calls.push(name) > 0 && name !== 'root'
@@ -135,7 +135,7 @@ describe('a Zod schema with functions', () => {
     expect(calls).toEqual(['ada', 'root'])
   })
 
-  it('still throws synchronously in the parse calls of the application', async () => {
+  it('still throws synchronously when the application calls parse itself', async () => {
     const { a } = await pair()
     const body = z.string().refine((text) => JSON.parse(text))
     const parse = a.rpc(defineRequest('parse', { body }))
@@ -199,13 +199,13 @@ it.each([
   ['a', { body: {} }, /body.*Standard Schema/],
   ['a', { anwser: z.string() }, /anwser/],
   ['a', z.string(), /\{ body: schema \}/],
-])('rejects the invalid definition %#', (name, schemas, message) => {
+])('defineRequest rejects invalid arguments (case %#)', (name, schemas, message) => {
   expect(() => defineRequest(name, schemas as never)).toThrow(
     expect.objectContaining({ code: 'INVALID_ARGUMENT', message: expect.stringMatching(message) }),
   )
 })
 
-it('rejects a name in place of a definition', async () => {
+it('rpc() rejects a name passed in place of a request definition', async () => {
   const { a } = await pair()
   const message = expect.stringContaining('defineRequest()')
   expect(() => a.rpc('name' as never)).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT', message }))

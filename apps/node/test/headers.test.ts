@@ -14,16 +14,19 @@ describe.each([
     return { a: nodes[0]!, seen }
   }
 
-  it.each(['request', 'notify'] as const)('with %s carries the headers as they were at the call', async (call) => {
-    const { a, seen } = await pair()
-    const headers = { 'X-Tenant': 'é' }
-    const calls = [a[call](to, 'log', 1), a[call](to, 'log', 2, { headers }), a[call](to, 'log', 3, { headers: {} })]
-    headers['X-Tenant'] = 'changed'
-    await Promise.all(calls)
-    await soon(() => expect(seen).toEqual([{}, { 'X-Tenant': 'é' }, {}]))
-  })
+  it.each(['request', 'notify'] as const)(
+    'made with %s() delivers the headers as they were at the time of the call',
+    async (call) => {
+      const { a, seen } = await pair()
+      const headers = { 'X-Tenant': 'é' }
+      const calls = [a[call](to, 'log', 1), a[call](to, 'log', 2, { headers }), a[call](to, 'log', 3, { headers: {} })]
+      headers['X-Tenant'] = 'changed'
+      await Promise.all(calls)
+      await soon(() => expect(seen).toEqual([{}, { 'X-Tenant': 'é' }, {}]))
+    },
+  )
 
-  it('carries the largest headers with the largest body', async () => {
+  it('delivers headers and a body that both have the maximum size', async () => {
     const { a, seen } = await pair()
     const headers = { a: 'x'.repeat(16 * 1024 - 1) }
     await a.request(to, 'log', new Uint8Array(MAX_BODY_BYTES), { headers })
@@ -31,7 +34,7 @@ describe.each([
     await soon(() => expect(seen).toEqual([headers, headers]))
   })
 
-  it.each(['request', 'notify'] as const)('with %s rejects invalid headers', async (call) => {
+  it.each(['request', 'notify'] as const)('made with %s() rejects invalid headers', async (call) => {
     const { a, seen } = await pair()
     const send = (headers: unknown) => a[call](to, 'log', 1, { headers: headers as never })
     await expect(send({ count: 1 })).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' })

@@ -24,7 +24,7 @@ describe('the first join round', () => {
     expect(a.seeds().filter(({ outcome }) => outcome === 'failed')).toHaveLength(19)
   })
 
-  it('fails when it has to join two members and reaches one, and closes the port', async () => {
+  it('fails and closes the port when two members are required but only one is reachable', async () => {
     const { at, seed } = network()
     await start({ name: 'b', transport: at(40) })
     const options = { name: 'a', join: twenty.map(seed), requireJoin: true, joinMinNodes: 2 }
@@ -48,7 +48,7 @@ describe('the first join round', () => {
     ).toMatchObject({ code: 'JOIN_FAILED' })
   })
 
-  it('leaves a node that is one of several seeds unjoined until another member joins it', async () => {
+  it('does not count a node as joined if it reaches only itself among several seeds, until another member contacts it', async () => {
     const { at, seed } = network()
     const errors: NodeError[] = []
     const options = { joinRetry: { minBackoffMs: 1, maxBackoffMs: 2, maxRetries: 2 }, rejoinIntervalMs: 20 }
@@ -106,7 +106,7 @@ describe('later join rounds', () => {
     expect(errors).toEqual([])
   })
 
-  it('join rejoinSeeds every rejoinEveryMs, also when other members are known and after a failure', async () => {
+  it('contact rejoinSeeds every rejoinEveryMs, even when other members are known or an earlier attempt failed', async () => {
     const { at, seed } = network()
     await start({ name: 'b', transport: at(2) })
     const a = await start({

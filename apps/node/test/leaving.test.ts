@@ -30,7 +30,7 @@ async function withStuckHandler() {
   return { a, b }
 }
 
-describe('leaving', () => {
+describe('node.leave()', () => {
   it('sends the last changes before it leaves the cluster', async () => {
     const network = memoryNetwork()
     const gossipOnly = { ...mute, gossip: { intervalMs: 10 } }

@@ -16,7 +16,7 @@ async function seen(options: NodeOptions, ofBoth: NodeOptions = {}) {
   return a.member('b')!
 }
 
-it('exposes tags in the first event, in member() and in members()', async () => {
+it("a member's tags are available in its first event, in member() and in members()", async () => {
   const transport = memoryNetwork()
   const a = await start({ name: 'a', transport })
   const heard: TaggedMemberEvent[] = []
@@ -36,7 +36,7 @@ it('exposes tags in the first event, in member() and in members()', async () => 
   await soon(() => expect(a.member('b')).toMatchObject({ status: 'left', tags }))
 })
 
-it('puts tags after the zone, and announces no zone without one', async () => {
+it('tags follow the zone in the metadata, and are not mistaken for a zone when none is set', async () => {
   const encoded = [...MARKER, 0x81, 0xa1, 0x6e, 7]
   const zoned = await seen({ tags: { n: 7 }, zoneAwareRouting: { zone: 'z', role: 'bridge' } })
   expect([[...zoned.meta], zoned.tags]).toEqual([[1, 2, 1, 0x7a, ...encoded], { n: 7 }])
@@ -44,7 +44,7 @@ it('puts tags after the zone, and announces no zone without one', async () => {
   expect([[...meta], decodeZoneMeta(meta).zone]).toEqual([encoded, ''])
 })
 
-it("exposes Serf's tags under the serf profile", async () => {
+it("member.tags contains Serf's tags under the serf profile", async () => {
   const member = await seen({ tags: { role: 'web' } }, { profile: 'serf' })
   expect([member.meta[0], member.tags]).toEqual([0xff, { role: 'web' }])
 })
@@ -57,12 +57,12 @@ it.each([
   ['truncated tags', [...MARKER, 0x81, 0xa1]],
   ['a list after the marker', [...MARKER, 0x91, 7]],
   ['nil after the marker', [...MARKER, 0xc0]],
-])('finds no tags in %s, and keeps that metadata', async (_, bytes) => {
+])('metadata that contains %s yields no tags, and is left unchanged', async (_, bytes) => {
   const member = await seen({ meta: Uint8Array.from(bytes) })
   expect([[...member.meta], member.tags]).toStrictEqual([bytes, {}])
 })
 
-it('accepts tags that take exactly 512 bytes', async () => {
+it('tags that encode to exactly 512 bytes are accepted', async () => {
   // The encoding adds 10 bytes: 4 for the tags prefix, 1 for the map header, 2 for the key and 3 for the string header.
   expect((await seen({ tags: { n: 'x'.repeat(502) } })).meta).toHaveLength(512)
 })
@@ -76,14 +76,14 @@ it.each<[NodeOptions, RegExp]>([
   [{ tags: ['api'] }, /plain object/],
   [{ tags: null as never }, /plain object/],
   [{ tags: { port: 1 }, profile: 'serf' }, /string/],
-])('rejects invalid tags %#', async (options, message) => {
+])('createNode rejects invalid tags (case %#)', async (options, message) => {
   expect(await failure({ transport: memoryNetwork(), ...options })).toMatchObject({
     code: 'CONFIG_INVALID',
     problems: [{ path: 'tags', message: expect.stringMatching(message) }],
   })
 })
 
-it('does not let updateMeta erase tags', async () => {
+it('updateMeta is rejected on a node with tags, because it would erase them', async () => {
   const node = await start({ name: 'a', transport: memoryNetwork(), tags })
   await expect(node.updateMeta(new Uint8Array(1))).rejects.toMatchObject({ code: 'CONFIG_INVALID' })
   expect(node.member('a')?.tags).toEqual(tags)

@@ -184,7 +184,7 @@ describe('requests', () => {
   })
 })
 
-it("to a ring go to the key's owner, and to the next owner when it is gone", async () => {
+it("ring.request goes to the key's owner, and to the next owner after that one has crashed", async () => {
   const network = memoryNetwork()
   const nodes = [await start({ name: 'a', transport: network })]
   for (const name of ['b', 'c']) nodes.push(await start({ name, transport: network, join: [nodes[0]!.address] }))
@@ -209,7 +209,7 @@ it("to a ring go to the key's owner, and to the next owner when it is gone", asy
   expect(later.length).toBe(keys.length)
 })
 
-it('to a ring reach an instance whose ID differs from its member name', async () => {
+it('ring.request reaches an instance whose ID differs from its member name', async () => {
   const [a, b] = await cluster('a', 'b')
   await b!.ring('jobs', { instanceId: 'worker-0', address: 'worker-0.internal:80' }).join({ tokens: 1 })
   b!.handle('who', () => 'b')
@@ -223,7 +223,7 @@ it('to a ring reach an instance whose ID differs from its member name', async ()
   expect(await other.request('x', 'who')).toBe('b')
 })
 
-it('to a ring succeed if the owner adds its handler just after joining the ring', async () => {
+it('ring.request succeeds if the owner adds its handler just after joining the ring', async () => {
   const [a, b] = await cluster('a', 'b')
   await b!.ring('jobs').join()
   const ring = a!.ring('jobs')

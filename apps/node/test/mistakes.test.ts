@@ -59,7 +59,7 @@ it('using two value types for one key fails with an explanation', async () => {
   await expect(written).rejects.toThrow('Use one value type per key')
 })
 
-it('gossiping text or data instead of bytes fails with a remedy', async () => {
+it('gossiping text or data instead of bytes fails with an error that explains the fix', async () => {
   const node = await start({ transport })
   expect(() => node.broadcast('hello' as never)).toThrow('such as new TextEncoder().encode(text), not "hello"')
   expect(() => node.broadcast({ text: 'hello' } as never)).toThrow("broadcast(body, { to: 'all' }) to send plain data")
@@ -197,7 +197,7 @@ it('the stack of a failed request includes the caller', async () => {
   expect((error as Error).stack).toContain('askAround')
 })
 
-it('using the result of createNode without await throws a hint', async () => {
+it('using the result of createNode without await throws an error that suggests await', async () => {
   const node = createNode({ transport, logger: false })
   for (const name of ['members', 'kv', 'on', 'leave', 'address'])
     expect(() => (node as never)[name], name).toThrow('Write `await createNode(…)`')
@@ -231,7 +231,7 @@ it("a seed without a port at the node's own dedicated loopback address causes no
   expect(warned).not.toHaveBeenCalled()
 })
 
-it('a firewalled seed and a stopped seed get different remedies', async () => {
+it('join failures give different advice for a firewalled seed and a stopped seed', async () => {
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   const network = memoryNetwork()
   const silent = await start({ transport: network.transport('10.0.0.1:7946') })
@@ -248,7 +248,7 @@ it('a firewalled seed and a stopped seed get different remedies', async () => {
   ])
 })
 
-it('a dataDir that is a file fails with a remedy', async () => {
+it('a dataDir that is a file fails with an error that explains the fix', async () => {
   const { message } = await failure({ transport, dataDir: import.meta.filename })
   expect(message).toContain('use a directory that this process can write to')
 })

@@ -60,7 +60,7 @@ it('without requireJoin, a process with a duplicate name stays unjoined and repo
   await soon(() => expect(db.members().find(({ name }) => name === 'api')?.address).toBe(second.address))
 })
 
-it('an unjoined duplicate that leaves does not remove the member with the same name', async () => {
+it('leave() on a process rejected for a duplicate name does not remove the live member with that name', async () => {
   const at = places()
   const db = await start({ name: 'db', transport: at(9).transport })
   await start({ name: 'api', transport: at(1).transport, join: [db.address] })

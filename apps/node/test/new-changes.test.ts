@@ -18,7 +18,7 @@ it('thousands of changes arrive without waiting for a periodic push/pull', async
   await soon(() => expect(b.kv.keys('old/')).toHaveLength(5000))
 })
 
-it("a hundred changes are gossiped together, without waiting for each other's retransmissions", async () => {
+it('a burst of 100 changes is gossiped without waiting for the retransmissions of earlier changes', async () => {
   const network = memoryNetwork()
   const node = await start({
     name: 'a',

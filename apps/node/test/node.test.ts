@@ -46,7 +46,7 @@ describe('a cluster', () => {
     expect(b.kv.get('flags', flags)?.get('on')).toBe(true)
   })
 
-  it('agrees on the owners in a ring, and has none after the last instance left', async () => {
+  it('agrees on key owners in a ring, and finds no owner after the last instance has left', async () => {
     const [a, b] = await cluster('a', 'b')
     await a!.ring('workers').join({ tokens: 64 })
     await b!.ring('workers').join({ tokens: 64 })
@@ -84,7 +84,7 @@ describe('a cluster', () => {
     expect(joined).toContain('b')
   })
 
-  it('does not call listeners for messages of the store', async () => {
+  it('does not call message listeners for store gossip', async () => {
     const [a, b] = await cluster('a', 'b')
     const heard: unknown[] = []
     b!.on('message', (message) => void heard.push(message))

@@ -86,7 +86,7 @@ describe('requests', () => {
     },
   )
 
-  it('that are slow do not delay a quick one', async () => {
+  it('to a slow handler do not delay a request to a fast one', async () => {
     const [a, b] = await cluster('a', 'b')
     b!.handle('slow', () => new Promise(() => {}))
     b!.handle('quick', () => 'done')
@@ -94,7 +94,7 @@ describe('requests', () => {
     expect(await a!.request('b', 'quick')).toBe('done')
   })
 
-  it('are rejected and reported only for the handlers that never finish', async () => {
+  it('are rejected as overload only for handlers that never finish, which problems() lists', async () => {
     const [a, b] = await cluster('a', 'b')
     b!.handle('quick', () => 'done')
     for (const name of ['first', 'second', 'third']) {
@@ -142,7 +142,7 @@ describe('a large body', () => {
   const large = Uint8Array.from({ length: 5_000_000 }, (_, index) => index % 251)
 
   it.each(['send', 'notify', 'request', 'answer'])(
-    'in a %s is overtaken by a small request, but not by a message',
+    'sent by %s does not block a later small request, and messages stay in order',
     async (kind) => {
       const [a, b] = await cluster('a', 'b')
       const order: string[] = []

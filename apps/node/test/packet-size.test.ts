@@ -18,7 +18,7 @@ it.each([
   [600, 700, true],
   [8000, 7000, false],
 ])(
-  'with packetSizeBytes %s a broadcast of %i bytes arrives, on a stream: %s',
+  'with packetSizeBytes %s a broadcast of %i bytes is delivered (over a stream: %s)',
   async (packetSizeBytes, length, isOnStream) => {
     const { sender, lengths } = await pair({ packetSizeBytes })
     sender.broadcast(randomBytes(length))

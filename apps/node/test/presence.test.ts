@@ -33,7 +33,7 @@ describe('presence', () => {
     room.track('bob', { device: 1 })
   })
 
-  it('copies meta, and untracks on disposal', async () => {
+  it('copies the metadata passed to track(), and removes the entry when its handle is disposed', async () => {
     const { room } = await start()
     const meta = { ...phone }
     const handle = room.track('ann', meta)
@@ -43,7 +43,7 @@ describe('presence', () => {
     expect(room.size).toBe(0)
   })
 
-  it('marks the first join and the last leave of a key, and neither in an update', async () => {
+  it("sets isFirst on a key's first join and isLast on its last leave, but neither on an update", async () => {
     const { room } = await start()
     const diffs = room.watch()
     const next = async () => (await diffs.next()).value
@@ -66,7 +66,7 @@ describe('presence', () => {
     expect(await next()).toMatchObject({ joins: [], leaves: [{ isLast: false }, { isLast: true }] })
   })
 
-  it('ends watchers on abort and on close, after which only track throws', async () => {
+  it('ends watchers on abort and on close, and track() is the only method that throws after close', async () => {
     const { node, room } = await start()
     const handle = room.track('ann')
     const abort = new AbortController()
@@ -102,7 +102,7 @@ describe('presence', () => {
     ['entries', 250_000, undefined],
     // Each entry takes 4 KiB, including the presence name, the key and the string header.
     ['bytes', 8192, 'x'.repeat(4091)],
-  ])('limits the %s of a member, and frees them on untrack', async (_, count, meta) => {
+  ])('enforces the per-member limit on %s, and frees capacity on untrack()', async (_, count, meta) => {
     const room = (await start()).node.presence('r')
     const handles = Array.from({ length: count }, () => room.track('k', meta))
     expect(() => room.track('k')).toThrow(coded('PRESENCE_LIMIT'))

@@ -22,7 +22,7 @@ describe('published state', () => {
     expect(seen(c, 'nothing')).toEqual({})
   })
 
-  it('keeps large numbers', async () => {
+  it('preserves numbers as large as a nanosecond timestamp', async () => {
     const node = await start({ name: 'a', transport: memoryNetwork() })
     const nanoseconds = Date.now() * 1e6
     await node.publish('load', nanoseconds)
@@ -87,7 +87,7 @@ describe('published state', () => {
     void b.unpublish('load')
   })
 
-  it('keeps no listeners of earlier changes', async () => {
+  it('can be watched without leaking an abort listener per change', async () => {
     const [node] = (await cluster('a')) as [Node]
     const { signal } = new AbortController()
     const views = node.watchPublished('load', { signal })

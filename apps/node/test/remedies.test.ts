@@ -24,14 +24,14 @@ async function startMemberlist(options: ConstructorParameters<typeof Memberlist>
   return memberlist
 }
 
-it('a write of an undeclared type names `types` in a store and `values` in a node', async () => {
+it('the error for writing an undeclared value type suggests `types` for a KvStore and `values` for a node', async () => {
   const node = await start({ transport: memoryNetwork() })
   const write = (store: KvStore) => store.mergeIn('key', custom, custom.empty())
   await expect(write(new KvStore())).rejects.toThrow('with the `types` option or `store.declare`.')
   await expect(write(node.kv)).rejects.toThrow('with the `values` option or `kv.declare`.')
 })
 
-it('a received value of an undeclared type names `types` in a store and `values` in a node', async () => {
+it('the warning for receiving an undeclared value type suggests `types` for a KvStore and `values` for a node', async () => {
   const [ofStore, ofNode] = [warningLog(), warningLog()]
   const writer = new KvStore({ types: [custom] })
   await writer.update('key', custom, (state) => state.set(1))
@@ -44,7 +44,7 @@ it('a received value of an undeclared type names `types` in a store and `values`
   expect(ofNode.messages.get('HEARSAY_VALUE_REFUSED')).toMatch(/the `values` option or `kv.declare`$/)
 })
 
-it('a wait for an unreplicated store names the delegate in a store and `kvTraffic` in a node', async () => {
+it('the whenPropagated error of an unreplicated store suggests delegate() for a KvStore and `kvTraffic` for a node', async () => {
   const node = await start({ transport: memoryNetwork(), kvTraffic: false })
   const wait = async (store: KvStore) => {
     await store.update('key', register, (state) => state.set(1))
@@ -54,7 +54,7 @@ it('a wait for an unreplicated store names the delegate in a store and `kvTraffi
   await expect(wait(node.kv)).rejects.toThrow('only with kvTraffic')
 })
 
-it('a shared instance id names `instance.id` in a Ring and `instanceId` in a node', async () => {
+it('the warning for a duplicate instance id suggests `instance.id` for a Ring and `instanceId` for a node', async () => {
   const [ofRing, ofNode] = [warningLog(), warningLog()]
   const node = await start({ transport: memoryNetwork(), logger: ofNode.logger })
   const timing = { heartbeatPeriodMs: 50 }
@@ -69,7 +69,7 @@ it('a shared instance id names `instance.id` in a Ring and `instanceId` in a nod
   })
 })
 
-it('invalid options of node.ring are reported and corrected with its own names', async () => {
+it('errors for invalid node.ring options use the option names of node.ring, not those of Ring', async () => {
   const node = await start({ transport: memoryNetwork() })
   expect(() => node.ring('ring', { instanceId: '' })).toThrow(/^instanceId: must be a non-empty string/)
   expect(() => node.ring('ring', { instanceID: 'a' } as never)).toThrow('did you mean instanceId?')
@@ -82,7 +82,7 @@ it('invalid options of node.ring are reported and corrected with its own names',
   )
 })
 
-it('blocked packets name tcpTransport() in a Memberlist and the transport option in a node', async () => {
+it('the advice for blocked packets suggests tcpTransport() for a Memberlist and the transport option for a node', async () => {
   const network = memoryNetwork()
   const withoutPackets = () => Object.assign(network.transport(), { send() {} })
   const memberlist = await startMemberlist({ name: 'a', transport: withoutPackets() })
@@ -93,7 +93,7 @@ it('blocked packets name tcpTransport() in a Memberlist and the transport option
   })
 })
 
-it("a loopback address names the transport's advertiseAddress in a Memberlist and its own in a node", async () => {
+it("the advice for a loopback address suggests the transport's advertiseAddress for a Memberlist and the node option for a node", async () => {
   const system = { ...nodeSystem(), hostAddresses: () => ['127.0.0.1', '10.0.0.1'] }
   const options = (network: MemoryNetwork) => ({
     name: 'a',
@@ -108,7 +108,7 @@ it("a loopback address names the transport's advertiseAddress in a Memberlist an
   ])
 })
 
-it("an undeliverable call names the memberlist's methods in Messaging and the node's methods in a node", async () => {
+it('the error for an undeliverable call suggests memberlist methods for Messaging and node methods for a node', async () => {
   const transport = memoryNetwork()
   const plain = await startMemberlist({ name: 'plain', transport })
   const memberlist = new Memberlist({ name: 'a', transport, logger: false })

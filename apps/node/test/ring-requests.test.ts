@@ -38,7 +38,7 @@ it.each([
     new Uint8Array(100_000),
     Object.fromEntries(Array.from({ length: 32 }, (_, at) => [`h${at}`, 'v'])),
   ],
-])('%s waits until its receiver owns the key', async (_, body, headers) => {
+])('%s is retried until its receiver owns the key', async (_, body, headers) => {
   const { a, b, ran, tell } = await pair()
   await b.ring('r').join({ tokens: 1 })
   await tell()
@@ -92,7 +92,7 @@ it.each(['a', 'b'] as const)(
   },
 )
 
-it('ownership is decided by the ring that the member has joined, which keeps serving while it drains', async () => {
+it('a receiver checks key ownership in the ring that it has joined, and keeps serving requests during onDrain', async () => {
   const { a, b, tell } = await pair()
   const ring = b.ring('r', { instanceId: 'worker', zone: 'z' })
   const answers: unknown[] = []

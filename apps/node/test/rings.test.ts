@@ -119,7 +119,7 @@ describe('in a ring with other members', () => {
     await b.close()
   })
 
-  it('a hook that never ends does not keep an instance in the ring after the timeout', async () => {
+  it('a shutdown hook that never resolves does not keep an instance in the ring after the leave timeout', async () => {
     const network = memoryNetwork()
     const a = await createNode({ name: 'a', transport: network })
     const b = await createNode({ name: 'b', transport: network, join: [a.address] })

@@ -50,8 +50,8 @@ describe('a seed that restarts', () => {
   })
 })
 
-describe('a seed that crashes and is back before the others notice', () => {
-  it('rejoins through their next pings, since they do not consider it lost', async () => {
+describe('a seed that crashes and restarts before the failure is detected', () => {
+  it('rejoins the cluster when the other members next ping it', async () => {
     const bindPort = await freePort()
     const first = await start({ name: 'a', bindPort })
     const join = [first.address]

@@ -91,7 +91,7 @@ describe('a seed file', () => {
     expect(() => seedFile(5 as never)).toThrow(invalid('path'))
   })
 
-  it('may have comments, and is a failed seed when it does not exist', async () => {
+  it('may contain comments, and is reported as a failed seed when it does not exist', async () => {
     const path = join(await folder(), 'seeds')
     await writeFile(path, `# the old ones\r\n${seed(2)}, ${seed(3)}  # north\n\n${seed(4)}\n`)
     const { signal } = new AbortController()

@@ -59,7 +59,7 @@ async function expectBothAccept<Options extends NodeOptions>(options: Options, c
   expect(() => create(options)).not.toThrow()
 }
 
-describe('accepts the options that it shares with createNode:', () => {
+describe('options shared with createNode are accepted by', () => {
   it('Memberlist', async () => {
     const options: Shared<NodeOptions, Init<typeof Memberlist>> = {
       ...common,
@@ -184,6 +184,9 @@ it('a Memberlist and a node report the same problems of a partial tuning', async
 it.each([
   ['udp', 'udpTcpTransport'],
   ['tcp', 'tcpTransport'],
-])('a Memberlist that is given the transport %s names the function to call', (transport, factory) => {
-  expect(() => new Memberlist({ name: 'a', transport: transport as never })).toThrow(`pass ${factory}({ bindPort })`)
-})
+])(
+  'a Memberlist rejects the transport name %s with an error that suggests the factory function',
+  (transport, factory) => {
+    expect(() => new Memberlist({ name: 'a', transport: transport as never })).toThrow(`pass ${factory}({ bindPort })`)
+  },
+)

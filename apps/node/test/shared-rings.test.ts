@@ -38,25 +38,28 @@ describe('a join with the default instance id', () => {
     expect(entryIn(ringStore, 'host')).toEqual(theirs)
   })
 
-  it.each(['same address', 'saved tokens', 'marker', 'explicit id'])('reclaims an entry by its %s', async (proof) => {
-    const { node, ringStore } = await setUp()
-    const folder = mkdtempSync(join(tmpdir(), 'shared-rings-'))
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
-    const tokensFile = join(folder, 'tokens.json')
-    if (proof === 'marker') {
-      const earlier = await start({ name: 'host', transport: memoryNetwork(), ringStore })
-      await earlier.ring(key, { address: elsewhere }).join({ tokens: 4 })
-      await earlier.close()
-    } else await leaveUnmarkedEntry(ringStore, 'host', proof === 'same address' ? '127.0.0.3:9095' : elsewhere)
-    const { tokens } = entryIn(ringStore, 'host')!
-    if (proof === 'saved tokens') writeFileSync(tokensFile, JSON.stringify({ tokens: [...tokens] }))
-    const instanceId = proof === 'explicit id' ? 'host' : undefined
-    await node.ring(key, { address: '127.0.0.3:9095', tokensFile, instanceId }).join({ tokens: 4 })
-    expect(entryIn(ringStore, 'host')).toMatchObject({ addr: '127.0.0.3:9095', tokens })
-    await node.close()
-  })
+  it.each(['same address', 'saved tokens', 'marker', 'explicit id'])(
+    'takes over its own previous entry, recognized by: %s',
+    async (proof) => {
+      const { node, ringStore } = await setUp()
+      const folder = mkdtempSync(join(tmpdir(), 'shared-rings-'))
+      onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+      const tokensFile = join(folder, 'tokens.json')
+      if (proof === 'marker') {
+        const earlier = await start({ name: 'host', transport: memoryNetwork(), ringStore })
+        await earlier.ring(key, { address: elsewhere }).join({ tokens: 4 })
+        await earlier.close()
+      } else await leaveUnmarkedEntry(ringStore, 'host', proof === 'same address' ? '127.0.0.3:9095' : elsewhere)
+      const { tokens } = entryIn(ringStore, 'host')!
+      if (proof === 'saved tokens') writeFileSync(tokensFile, JSON.stringify({ tokens: [...tokens] }))
+      const instanceId = proof === 'explicit id' ? 'host' : undefined
+      await node.ring(key, { address: '127.0.0.3:9095', tokensFile, instanceId }).join({ tokens: 4 })
+      expect(entryIn(ringStore, 'host')).toMatchObject({ addr: '127.0.0.3:9095', tokens })
+      await node.close()
+    },
+  )
 
-  it('reclaims any entry of a ring that only hearsay members gossip', async () => {
+  it('takes over any entry with that id if the ring is gossiped and all members run hearsay', async () => {
     const node = await start({ name: 'host', profile: 'mimir', bindAddress: '127.0.0.1', bindPort: 0 })
     const { tokens } = await leaveUnmarkedEntry(node.kv, 'host', elsewhere)
     await node.ring(key).join({ tokens: 4 })
@@ -65,7 +68,7 @@ describe('a join with the default instance id', () => {
 })
 
 describe('auto-forget', () => {
-  it('removes an unmarked entry only if a hearsay member had its id and address', async () => {
+  it('removes an entry of unknown origin only if its id and address match those of a hearsay member', async () => {
     const { node, ringStore, transport } = await setUp()
     const old = await start({ name: 'old-0123abcd', transport, join: [node.address] })
     const neighbour = await start({ name: 'server', transport, join: [node.address] })

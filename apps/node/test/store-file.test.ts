@@ -98,7 +98,7 @@ describe('a node with dataDir', () => {
     expect(names(await start({ name: 'a', transport: memoryNetwork(), dataDir }))).toEqual(['y'])
   })
 
-  it('keeps every damaged file that it has set aside', async () => {
+  it('never overwrites a damaged snapshot that it has moved aside', async () => {
     const dataDir = await directory()
     for (const content of ['one', 'two']) {
       await writeFile(fileOf(dataDir), content)
@@ -139,7 +139,7 @@ describe('a node with dataDir', () => {
     expect(await readdir(dataDir)).not.toContain('store.snapshot.new')
   })
 
-  it('uses an old snapshot when it is alone, and otherwise keeps only the values that no member has deleted', async () => {
+  it('restores the values of an old snapshot that no member has deleted, both with and without peers', async () => {
     const dataDir = await directory()
     const old = new KvStore({ system: longAgo() })
     await old.update('k', lastWriterMap, (map) => map.set('old', 1))

@@ -75,20 +75,23 @@ describe.each(['remote', 'local'])('a %s subscriber', (where) => {
     expect([odd, echoes]).toEqual([upTo(10_000).map((n) => 2 * n + 1), upTo(10_000).map((n) => 2 * n)])
   })
 
-  it.each(['synchronous', 'asynchronous'])('with 3,000 %s listeners gets 100 kB without a gap', async (kind) => {
-    const [a, b] = await nodes()
-    const text = 'x'.repeat(100_000)
-    const bodies: { text: string }[] = []
-    const listener = (body: { text: string }) => bodies.push(body) && (kind === 'asynchronous' ? setImmediate() : 0)
-    const news = b.topic<{ text: string }>('news')
-    await Promise.all(upTo(3000).map(() => news.subscribe(listener)))
-    const heapBefore = process.memoryUsage().heapUsed
-    // The second message is queued for every asynchronous listener.
-    await Promise.all([text, text].map((text) => a.topic('news').publish({ text })))
-    await soon(() => expect(bodies.length).toBe(6000))
-    expect(b.metrics().messaging.topicGaps).toBe(0)
-    expect(process.memoryUsage().heapUsed - heapBefore).toBeLessThan((bodies.length * text.length) / 3)
-  })
+  it.each(['synchronous', 'asynchronous'])(
+    'with 3,000 %s listeners delivers 100 kB messages to all of them without a gap event',
+    async (kind) => {
+      const [a, b] = await nodes()
+      const text = 'x'.repeat(100_000)
+      const bodies: { text: string }[] = []
+      const listener = (body: { text: string }) => bodies.push(body) && (kind === 'asynchronous' ? setImmediate() : 0)
+      const news = b.topic<{ text: string }>('news')
+      await Promise.all(upTo(3000).map(() => news.subscribe(listener)))
+      const heapBefore = process.memoryUsage().heapUsed
+      // The second message is queued for every asynchronous listener.
+      await Promise.all([text, text].map((text) => a.topic('news').publish({ text })))
+      await soon(() => expect(bodies.length).toBe(6000))
+      expect(b.metrics().messaging.topicGaps).toBe(0)
+      expect(process.memoryUsage().heapUsed - heapBefore).toBeLessThan((bodies.length * text.length) / 3)
+    },
+  )
 
   it('receives a large body unchanged, even if another listener has mutated it', async () => {
     const [a, b] = await nodes()
@@ -157,7 +160,7 @@ it.each(['nobody', 'itself'])('a loop that publishes to %s yields to the event l
   expect(hasYielded).toBe(true)
 })
 
-describe('a schema', () => {
+describe('a topic schema', () => {
   const chat = defineTopic('chat', { body: z.object({ text: z.string().transform((text) => text.length) }) })
 
   it('rejects an invalid body at publish, and gives listeners its output', async () => {
@@ -183,7 +186,7 @@ describe('a schema', () => {
     expect(warnings).toMatchObject([{ code: 'HEARSAY_TOPIC_MESSAGE_INVALID', topic: 'chat', from: 'a' }])
   })
 
-  it('that is asynchronous keeps the order', async () => {
+  it('that is asynchronous preserves message order', async () => {
     const { a, b } = await pair()
     const slowForSmall = async (number: number) => {
       for (let turn = number; turn < 10; turn++) await setImmediate()
@@ -215,7 +218,7 @@ describe('topic errors:', () => {
     expect(() => defineTopic('room', { body: {} as never })).toThrow(code('INVALID_ARGUMENT'))
   })
 
-  it('the longest name with the largest message arrives, and one byte more is rejected', async () => {
+  it('a maximum-size message on a topic with a maximum-length name is delivered, and one byte more is rejected', async () => {
     const { a, b } = await pair()
     const name = `${'é'.repeat(127)}x`
     const heard = await listen(b, name)

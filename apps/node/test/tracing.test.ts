@@ -98,7 +98,7 @@ it('failures set the status of both spans', async () => {
   expect(spans(SpanKind.SERVER)[0]).toMatchObject({ status: { message: 'too far' }, events: [{ name: 'exception' }] })
 })
 
-it('a handler inherits nothing from other requests or from the creator of its connection', async () => {
+it('a handler inherits no trace context from other requests or from the call that opened the connection', async () => {
   registerSdk()
   const secret = createContextKey('secret')
   const creator = await inTrace('creator', () =>
@@ -142,7 +142,7 @@ it('a call whose headers leave no space for the trace context is sent without it
   expect(a.metrics().messaging.drops.get('trace-headers-invalid')).toBe(1)
 })
 
-it('a span processor that throws fails no request', async () => {
+it('a span processor that throws does not fail the request', async () => {
   const done = async () => {}
   registerSdk({ onStart() {}, onEnd: () => expect.fail(), forceFlush: done, shutdown: done })
   const { a, b } = await pair()
@@ -150,7 +150,7 @@ it('a span processor that throws fails no request', async () => {
   expect(await Promise.all([a.request('b', 'echo', 1), a.request('b', 'echo', 2)])).toEqual([1, 2])
 })
 
-it('a body or an answer that its schema rejects fails the span', async () => {
+it('a request or response body that fails schema validation sets the span status to error', async () => {
   const spans = registerSdk()
   const { a, b } = await pair()
   const never = {
@@ -166,7 +166,7 @@ it('a body or an answer that its schema rejects fails the span', async () => {
 })
 
 describe('a topic', () => {
-  it('continues the trace of each message in each listener, also from its queue', async () => {
+  it('propagates the trace context of each message to each listener, including queued messages', async () => {
     const { a, b } = await pair()
     const seen: Record<string, unknown[]> = { a: [], b: [] }
     for (const node of [a, b])
@@ -208,7 +208,7 @@ describe('a topic', () => {
   })
 })
 
-it('the API without an SDK adds no headers', async () => {
+it('no trace headers are added when no OpenTelemetry SDK is registered', async () => {
   const { a, b } = await pair()
   b.handle('names', (_body, { headers }) => Object.keys(headers!))
   expect((await inTrace('ada', () => a.request('b', 'names'))).result).toEqual([])

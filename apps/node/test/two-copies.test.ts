@@ -151,7 +151,7 @@ describe('rings from another copy of the packages', () => {
     for (const ring of rings) await ring.close()
   })
 
-  test('can be viewed, even after the other copy has viewed them', () => {
+  test('can be read by a RingView whose previous view comes from the other copy', () => {
     const now = a.kv.asUnixMs(Date.now())
     const ring = a.ring.RingDesc.of([['p', instanceOf(a, 'p', 1)]])
     const before = new a.ring.RingView(ring, now)

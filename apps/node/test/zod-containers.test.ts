@@ -40,22 +40,25 @@ const containers: Record<string, Container> = {
 }
 const leaves = [() => z.string().refine(reject), () => z.string().transform(reject), () => z.string().refine(fail)]
 
-it.each(Object.entries(containers))('%s leaves no rejection unhandled', async (_, outer) => {
-  const unhandled: string[] = []
-  for (const [name, inner] of Object.entries(containers)) {
-    const note = () => unhandled.push(name)
-    process.on('unhandledRejection', note)
-    for (const leaf of leaves) {
-      const [schema, value] = outer(...inner(leaf(), 'text'))
-      await (async () => validate(schema, value))().catch(() => {})
+it.each(Object.entries(containers))(
+  'a failing Zod callback nested in %s causes no unhandled rejection',
+  async (_, outer) => {
+    const unhandled: string[] = []
+    for (const [name, inner] of Object.entries(containers)) {
+      const note = () => unhandled.push(name)
+      process.on('unhandledRejection', note)
+      for (const leaf of leaves) {
+        const [schema, value] = outer(...inner(leaf(), 'text'))
+        await (async () => validate(schema, value))().catch(() => {})
+      }
+      await nextTurn()
+      process.off('unhandledRejection', note)
     }
-    await nextTurn()
-    process.off('unhandledRejection', note)
-  }
-  expect(unhandled).toEqual([])
-})
+    expect(unhandled).toEqual([])
+  },
+)
 
-it('a union accepts a later option without waiting for an earlier one, as Zod does', () => {
+it('a Zod union matches a later option without awaiting an earlier asynchronous one', () => {
   expect(validate(z.union([z.string().refine(reject), z.string()]), 'text')).toEqual({ ok: true, value: 'text' })
 })
 

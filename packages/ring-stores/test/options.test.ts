@@ -12,7 +12,7 @@ it.each([
   ['tls.key must be PEM content', () => consulRingStore({ address: 'consul', tls: { key: 's3cret' } })],
   ['must start with https://', () => consulRingStore({ address: 'http://consul', tls: {} })],
   ['must not contain credentials', () => etcdRingStore({ endpoints: ['http://user:s3cret@etcd'] })],
-])('rejects options without showing a secret: %s', (message, open) => {
+])('ring stores reject invalid options without revealing a secret: %s', (message, open) => {
   let error: unknown
   try {
     open()

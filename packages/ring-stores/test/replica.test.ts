@@ -36,7 +36,7 @@ it('the replica keeps a newer watched value when the response to a local write a
   expect(names()).toEqual(['newer'])
 })
 
-it('the replica accepts a lower revision from a read that started after the last update, as after a restore', () => {
+it('the replica accepts a lower revision from a read that started after its last update, as happens after a backup is restored', () => {
   const { replica, names } = start()
   replica.applyWatched(stateOf('lost', 100))
   replica.applyResponse(stateOf('restored', 3), replica.entries.get(key))

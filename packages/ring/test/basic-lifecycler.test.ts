@@ -71,7 +71,7 @@ describe('BasicLifecycler joining', () => {
     expect(it.me!.state).toBe(InstanceState.ACTIVE)
   })
 
-  it('replaces its own tombstone of the same second without waiting', () => {
+  it('replaces its own tombstone from the current second without a retry delay', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(1000, 'LEFT') })
     it.send({ kind: 'start' })
@@ -81,7 +81,7 @@ describe('BasicLifecycler joining', () => {
     expect(it.me).toMatchObject({ timestamp: 1001, state: InstanceState.ACTIVE })
   })
 
-  it('replaces a tombstone from a clock that is minutes ahead after some attempts', () => {
+  it('succeeds after retries when its tombstone is dated minutes in the future', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(1300, 'LEFT') })
     it.send({ kind: 'start' })
@@ -187,7 +187,7 @@ describe('BasicLifecycler heartbeat', () => {
     expect(it.machine.nextDeadline()).toEqual({ at: (1100 + 15) * 1000, reason: 'heartbeat' })
   })
 
-  it('continues from the stored time after the clock was set back', () => {
+  it('keeps increasing its timestamp after the clock was set back', () => {
     const it = SimulatedLifecycler.basic()
     it.send({ kind: 'start' })
     it.wallAhead = -20
@@ -274,7 +274,7 @@ describe('BasicLifecycler heartbeat', () => {
     expect(it.me).toMatchObject({ state: InstanceState.ACTIVE, timestamp: 1001 })
   })
 
-  it('carries a state that was set during the registration', () => {
+  it('includes a state change that was requested during registration', () => {
     const { machine } = SimulatedLifecycler.basic({ state: InstanceState.JOINING })
     const [start] = machine.handle({ kind: 'start' }, 0, at(1))
     expect(machine.handle({ kind: 'set-state', state: InstanceState.ACTIVE }, 0, at(1))).toEqual([])
@@ -362,7 +362,7 @@ describe('BasicLifecycler read-only flag', () => {
 })
 
 describe('BasicLifecycler delegates', () => {
-  it('autoForget removes an instance only after it was silent for longer than the period', () => {
+  it('autoForget removes an instance only when its last heartbeat is older than the period', () => {
     const it = SimulatedLifecycler.basic({}, (next) => autoForget('me', 600_000, next))
     it.ring = ring({ b: I(990, 'ACTIVE', [9]), c: I(400, 'ACTIVE', [10]), d: I(399, 'ACTIVE', [11]) })
     it.time = 985

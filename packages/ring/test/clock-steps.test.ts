@@ -51,22 +51,25 @@ const winsInDskit = (next: InstanceDesc, old: InstanceDesc): boolean =>
   next.timestamp > old.timestamp || (next.timestamp === old.timestamp && next.isTombstone && !old.isTombstone)
 
 describe.each([30, 600, 3500])('an instance whose tombstone is %i s ahead of its clock', (ahead) => {
-  it.each(['basic', 'classic'] as const)('joins at once, and each later write wins (%s)', async (lifecycler) => {
-    const { advance, ring, now, receive, entry } = member()
-    let previous = I(now + ahead, 'LEFT')
-    await receive(previous)
-    const join = () => ring.join({ lifecycler, tokens: 4 })
-    const steps = [join, () => advance(15_000), () => ring.setReadOnly(true), () => ring.leave(), join]
-    for (const step of steps) {
-      // Time advances only explicitly, so a step that waits for a retry would hang.
-      await step()
-      expect(winsInDskit(entry(), previous)).toBe(true)
-      previous = entry()
-    }
-    expect(ring.owner('job')).toMatchObject({ isLocal: true })
-    // Each write adds one second. A larger step would keep a crashed instance healthy for longer.
-    expect(entry().timestamp).toBeLessThanOrEqual(now + ahead + 10)
-  })
+  it.each(['basic', 'classic'] as const)(
+    'joins without a retry, and each later write supersedes the previous entry in dskit (%s lifecycler)',
+    async (lifecycler) => {
+      const { advance, ring, now, receive, entry } = member()
+      let previous = I(now + ahead, 'LEFT')
+      await receive(previous)
+      const join = () => ring.join({ lifecycler, tokens: 4 })
+      const steps = [join, () => advance(15_000), () => ring.setReadOnly(true), () => ring.leave(), join]
+      for (const step of steps) {
+        // Time advances only explicitly, so a step that waits for a retry would hang.
+        await step()
+        expect(winsInDskit(entry(), previous)).toBe(true)
+        previous = entry()
+      }
+      expect(ring.owner('job')).toMatchObject({ isLocal: true })
+      // Each write adds one second. A larger step would keep a crashed instance healthy for longer.
+      expect(entry().timestamp).toBeLessThanOrEqual(now + ahead + 10)
+    },
+  )
 
   it('re-registers with its next heartbeat if the tombstone arrives after the join', async () => {
     const { advance, ring, now, receive, entry } = member()
@@ -87,7 +90,7 @@ const hidingTombstones = (store: KvStore): RingStore => ({
   watch: (key, options) => store.watch(key, options),
 })
 
-it('a forgotten instance whose entry was ahead of its clock re-registers, even if its tombstone is hidden', async () => {
+it('a removed instance whose entry had a future timestamp re-registers, even if the store hides tombstones', async () => {
   const { advance, ring, now, receive, entry } = member(hidingTombstones)
   await receive(I(now + 600, 'ACTIVE', [5]))
   await ring.join({ tokens: 4 })
@@ -97,7 +100,7 @@ it('a forgotten instance whose entry was ahead of its clock re-registers, even i
   expect(entry().state).toBe(InstanceState.ACTIVE)
 })
 
-it('a join that keeps losing to a hidden tombstone rejects with an error that names the clock', async () => {
+it('a join whose writes all lose to a tombstone that the store hides rejects with an error that mentions the clock', async () => {
   const { advance, ring, now, receive } = member(hidingTombstones)
   await receive(I(now + 600, 'LEFT'))
   let failure: unknown

@@ -14,13 +14,13 @@ const held = (any: RingDesc): Record<string, number[]> => {
   return Object.fromEntries(live.map(([name], index) => [name, [...held[index]!]]))
 }
 
-describe('a token that several instances claim', () => {
-  it('goes to the instance that is not LEAVING, and the loser keeps its other tokens', () => {
+describe('a token conflict between instances', () => {
+  it('is won by the instance that is not LEAVING, and the loser keeps its other tokens', () => {
     expect(held(ring({ a: I(1, 'ACTIVE', [30, 40]), b: I(1, 'LEAVING', [30, 50]) }))).toEqual({ a: [30, 40], b: [50] })
     expect(held(ring({ a: I(1, 'LEAVING', [30, 40]), b: I(1, 'ACTIVE', [30, 50]) }))).toEqual({ a: [40], b: [30, 50] })
   })
 
-  it('goes to the smaller name when both are LEAVING, or neither is', () => {
+  it('is won by the smaller name when both instances are LEAVING, or neither is', () => {
     const three = ring({ a: I(1, 'LEAVING', [5]), b: I(2, 'JOINING', [5]), c: I(2, 'ACTIVE', [5]) })
     expect(held(three)).toEqual({ a: [], b: [5], c: [] })
     expect(held(ring({ a: I(1, 'LEAVING', [5]), b: I(2, 'LEAVING', [5]) }))).toEqual({ a: [5], b: [] })
@@ -39,16 +39,16 @@ describe('a token that several instances claim', () => {
     expect(held(two)).toEqual({ a: [5], b: [] })
   })
 
-  it('changes owner when only a state changes, unlike in dskit', () => {
+  it("is re-evaluated when only an instance's state changes, unlike in dskit", () => {
     expect(held(ring({ a: I(2, 'LEAVING', [5]), b: I(1, 'ACTIVE', [5]) }))).toEqual({ a: [], b: [5] })
   })
 
-  it('does not copy the token list of an instance that lost nothing', () => {
+  it('is resolved without copying the token list of an instance that lost no token', () => {
     const a = I(1, 'ACTIVE', [30, 40])
     expect(resolveTokens([a]).held[0]).toBe(a.tokens)
   })
 
-  it('goes to the instance that wins against every other', () => {
+  it('has the same winner as a naive pairwise comparison, for random rings', () => {
     fc.assert(
       fc.property(anyRing, (any) => {
         const live = [...any].filter(([, entry]) => !entry.isTombstone)
@@ -73,7 +73,7 @@ describe('a token that several instances claim', () => {
     )
   })
 
-  it('is released by the lifecycler of every instance that readers do not see as its holder', () => {
+  it('makes the lifecycler of each losing instance drop the token from its entry', () => {
     fc.assert(
       fc.property(anyRing, anyRing, (one, other) => {
         for (const id of names) {
@@ -88,7 +88,7 @@ describe('a token that several instances claim', () => {
     )
   })
 
-  it('has the same holder after an incremental update as after a full rebuild', () => {
+  it('has the same winner after an incremental update as after a full rebuild', () => {
     // Most tokens are unchanged, a few move and some conflict, which exercises the incremental update.
     const instance = fc.record({
       tokens: fc.uniqueArray(fc.integer({ min: 0, max: 60_000 }), { minLength: 20, maxLength: 40 }),

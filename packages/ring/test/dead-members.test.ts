@@ -68,7 +68,7 @@ it('rings are notified only of membership changes that can affect them', () => {
   expect([calls, members.version]).toEqual([2, 3])
 })
 
-it("an instance named after a dead member stays dead until the member's successor writes a heartbeat", () => {
+it('an instance named after a dead member stays dead until its next heartbeat, even if another member has the same address', () => {
   const { tell, isDead, system } = membership()
   tell('join', 'a', '10.0.0.1:7946')
   tell('join', 'b', '10.0.0.1:7946')
@@ -77,7 +77,7 @@ it("an instance named after a dead member stays dead until the member's successo
   expect(isDead('a', '10.0.0.1:7946', undefined, system.epoch + 1000)).toBe(false)
 })
 
-it('a marked instance of an unknown member is alive while its heartbeat is fresh, and again once the member joins', async () => {
+it('an instance whose entry identifies an unknown member is alive for a grace period, then dead until that member joins', async () => {
   const { tell, isDead, members, system } = membership()
   const mark = markOfMember({ name: 'a', address: '10.0.0.1:7946' })
   const answers = [isDead('x', 'app:80', mark)]
@@ -88,7 +88,7 @@ it('a marked instance of an unknown member is alive while its heartbeat is fresh
   expect(system.armed).toBe(0)
 })
 
-it('rings are notified when a live member changes address, which orphans the instances with its former mark', () => {
+it('when a live member changes address, rings are notified and the instances that it registered before count as dead', () => {
   const { tell, isDead, members } = membership()
   const mark = markOfMember({ name: 'a', address: '10.0.0.1:7946' })
   tell('join', 'a', '10.0.0.1:7946')

@@ -129,7 +129,7 @@ function changeOf(before: RingMoment, now: RingMoment): string {
   return JSON.stringify(change && [change.joined, change.left, change.changed])
 }
 
-describe('a view derived from its predecessor', () => {
+describe('a RingView derived incrementally from the previous view', () => {
   const settings = fc.record({
     isLarge: fc.constantFrom(false, false, false, true),
     heartbeatTimeoutMs: fc.constantFrom(20_000, 60_000),

@@ -114,7 +114,7 @@ describe('doUntilQuorum', () => {
     expect(scene.log).toEqual(['0:a1', '0:a2', '0:a3', '0:b1', '10:c1'])
   })
 
-  it('with hedging, calls another zone each second until none is left', async () => {
+  it('with hedging, calls one more zone each second until all have been called', async () => {
     const scene = new Replies({})
     const options = scene.options({ minimizeRequests: true, hedgeAfterMs: 1000, sortZones })
     const outcome = doUntilQuorum({ replicas: inZones(2, 'a1', 'b1', 'c1', 'd1'), ...options })

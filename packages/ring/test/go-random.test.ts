@@ -16,7 +16,7 @@ const draws = (seed: number, count: number): number[] => {
 }
 
 describe('GoRandom', () => {
-  it('has the constants that follow from their definition', () => {
+  it("has a constant table equal to the one computed from the generator's definition", () => {
     const bytes = Buffer.alloc(607 * 8)
     for (const [word, constant] of constantsOfGo().entries()) {
       bytes.writeBigUInt64BE(constant, word * 8)
@@ -41,7 +41,7 @@ describe('GoRandom', () => {
     expect(draws(seedOf(seed), expected.length)).toEqual(expected)
   })
 
-  it('matches Go beyond the first 273 draws', () => {
+  it('matches Go after the first 273 numbers, when it switches to the full state', () => {
     expect(draws(seedOf(1n), 1000).at(-1)).toBe(1935624125)
   })
 

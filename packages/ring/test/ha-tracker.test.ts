@@ -34,7 +34,7 @@ const value = (replica: string, receivedAt: number, electedAt: number, deletedAt
 const winner = (a: ReplicaDesc, b: ReplicaDesc) => replicaDesc.merge(a, b, NOW).state
 
 describe('the HA tracker value', () => {
-  it('for the same replica, merges by later samples, then by deletion mark', () => {
+  it('for the same replica, keeps the value with the later samples, then the one flagged as deleted', () => {
     const [old, late, marked] = [value('a', 10, 5), value('a', 20, 5), value('a', 10, 5, 15)]
     expect([winner(old, late), winner(late, old)]).toEqual([late, late])
     expect([winner(old, marked), winner(marked, old)]).toEqual([marked, marked])
@@ -44,7 +44,7 @@ describe('the HA tracker value', () => {
     expect([winner(first, second), winner(second, first)]).toEqual([second, second])
   })
 
-  it('for different replicas, merges by later election, then by later samples, then by name', () => {
+  it('for different replicas, keeps the later election, and breaks ties by sample time, then by name', () => {
     const [a, b] = [value('a', 99, 5), value('b', 10, 6)]
     expect([winner(a, b), winner(b, a)]).toEqual([b, b])
     const [c, d] = [value('a', 20, 5), value('b', 10, 5)]
@@ -53,7 +53,7 @@ describe('the HA tracker value', () => {
     expect([winner(e, f), winner(f, e)]).toEqual([f, f])
   })
 
-  it('has a distinct broadcast name per value, none without an election, and no tombstones', () => {
+  it('has a distinct broadcast queue name for each non-empty value, and never has tombstones', () => {
     expect(replicaDesc.names(value('a', 10, 5))).not.toEqual(replicaDesc.names(value('a', 11, 5)))
     expect(replicaDesc.names(replicaDesc.empty())).toEqual([])
     expect(replicaDesc.dropTombstones(value('a', 1, 1, 1), undefined).removedCount).toBe(0)

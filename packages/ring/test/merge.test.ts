@@ -32,7 +32,7 @@ describe('merging rings', () => {
     expect(merge(R, stale).change?.names()).toEqual(['z'])
   })
 
-  it('a message with an entry that every store rejects is not forwarded as received', () => {
+  it('an entry with timestamp 0 is dropped from a message before the change is forwarded', () => {
     // The message has entry z, plus an entry v whose fields are all zero.
     const message = Buffer.concat([
       encodeRingMessage(ring({ z: I(1, 'ACTIVE', [9]) })),
@@ -74,9 +74,12 @@ describe('merging rings', () => {
     expect(merge(left, ring({ a: I(10, 'LEFT', [5]) })).change).toBeUndefined()
   })
 
-  it.each([0, -1, -(2n ** 62n)])('an entry dated %s is not accepted into an empty slot', (timestamp) => {
-    expect(merge(RingDesc.empty, ring({ a: I(timestamp, 'ACTIVE', [1]) })).change).toBeUndefined()
-  })
+  it.each([0, -1, -(2n ** 62n)])(
+    'an entry with timestamp %s is rejected even if the ring has no entry with that name',
+    (timestamp) => {
+      expect(merge(RingDesc.empty, ring({ a: I(timestamp, 'ACTIVE', [1]) })).change).toBeUndefined()
+    },
+  )
 
   it('a tombstone dated 0 is accepted, an earlier one is not', () => {
     expect(merge(RingDesc.empty, ring({ a: I(0, 'LEFT') })).state.get('a')?.isTombstone).toBe(true)
@@ -88,18 +91,18 @@ describe('merging rings', () => {
     expect([...state.get('a')!.tokens]).toEqual([30, 40, 50])
   })
 
-  it('timestamps are compared as 64 bits', () => {
+  it('timestamps are compared with full 64-bit precision', () => {
     const far = ring({ a: I(2n ** 62n + 1n) })
     expect(merge(ring({ a: I(2n ** 62n) }), far).state.get('a')?.timestamp).toBe(2n ** 62n + 1n)
     expect(merge(far, ring({ a: I(2n ** 62n) })).change).toBeUndefined()
   })
 
-  it('an equal token list keeps the same array', () => {
+  it('a newer entry with equal tokens reuses the existing token array', () => {
     const { state } = merge(R, ring({ a: I(11, 'ACTIVE', [1]) }))
     expect(state.get('a')!.tokens).toBe(R.get('a')!.tokens)
   })
 
-  it('a contested token stays in both entries: the owner is derived, not written', () => {
+  it('a token listed by two instances stays in both entries, because readers resolve the conflict', () => {
     const { state, change } = merge(R, ring({ b: I(10, 'ACTIVE', [1, 2]) }))
     expect([...state.get('b')!.tokens]).toEqual([1, 2])
     expect([...change!.get('b')!.tokens]).toEqual([1, 2])
@@ -186,7 +189,7 @@ describe('replacing a ring in a local edit', () => {
     expect(replaceRing(state, ring({ a: I(10, 'ACTIVE', [1]) }), at(20)).change).toBeUndefined()
   })
 
-  it('its change, merged into any replica of the old ring, gives the new ring', () => {
+  it('the resulting delta, merged into a replica of the old ring, gives the new ring', () => {
     fc.assert(
       fc.property(anyRing, anyRing, (old, next) => {
         const { state, change } = replaceRing(old, next, NOW)
@@ -209,7 +212,7 @@ describe('ring tombstones', () => {
     expect(dropTombstones(two, at(200.001)).removedCount).toBe(2)
   })
 
-  it('are all dropped without a limit', () => {
+  it('are all dropped when no age limit is given', () => {
     expect(dropTombstones(two, undefined)).toMatchObject({ removedCount: 2, remainingCount: 0 })
   })
 

@@ -257,7 +257,7 @@ describe('the partition ring codec', () => {
     expect([...partitionRingDesc.fromJson(json).owners.keys()]).toEqual(['__proto__'])
   })
 
-  it('reads a partition without a key as 0, and one with a negative key', () => {
+  it('decodes a missing map key as partition 0, and accepts a negative partition id', () => {
     const bytes = (hex: string) => compressSnappy(Buffer.from(hex, 'hex'))
     expect([...partitionRingDesc.decode(bytes('0a021200')).partitions.keys()]).toEqual([0])
     const [[id, value]] = [...partitionRingDesc.decode(bytes('0a0d08ffffffffffffffffff011200')).partitions] as [
@@ -266,7 +266,7 @@ describe('the partition ring codec', () => {
     expect({ id, ...value }).toMatchObject({ id: -1, state: PartitionState.Unknown, stateTimestamp: 0 })
   })
 
-  it('writes partition 0 with its key, and the empty ring as one byte', () => {
+  it('encodes the map key of partition 0 explicitly, and the empty ring as one byte', () => {
     const bytes = uncompressSnappy(partitionRingDesc.encode(ring(at(0, Pending, 0))), 100)
     expect(Buffer.from(bytes).toString('hex')).toBe('0a0608001202' + '1001')
     expect(partitionRingDesc.encode(PartitionRingDesc.empty)).toEqual(Uint8Array.of(0))

@@ -67,7 +67,7 @@ describe('edits of a partition ring', () => {
     expect(stateOf(changePartitionState(lockPartition(locked, 7, false, NOW), 7, Active, NOW)).state).toBe(Active)
   })
 
-  it('win against the versions of peers, even twice in one second, and replace far-future timestamps', () => {
+  it('win a merge with the previous version even within the same second, and reset far-future timestamps', () => {
     const active = changePartitionState(withOne, 7, Active, NOW)
     const inactive = changePartitionState(active, 7, Inactive, NOW)
     expect(stateOf(partitionRingDesc.merge(active, inactive, NOW).state).state).toBe(Inactive)
@@ -94,7 +94,7 @@ describe('edits of a partition ring', () => {
     expect(removePartition(owned, 8)).toBe(owned)
   })
 
-  it('give an owner of several partitions one name per partition', () => {
+  it('use one owner name per partition for an instance that owns several', () => {
     expect(ownerName('ingester-1', 7)).toBe('ingester-1/7')
     expect(ownerInstanceId('a/b/7')).toBe('a/b')
     expect(ownerInstanceId('ingester-1')).toBe('ingester-1')

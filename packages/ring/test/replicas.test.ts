@@ -29,13 +29,13 @@ describe('ring operations', () => {
     expect(makeOperation([0, 2, 1], (state) => [2, 3, 4].includes(state))).toBe(operations.read)
   })
 
-  it('distinguish serving from extending: for read, PENDING does both and JOINING only extends', () => {
+  it('for read, let PENDING instances serve and extend the replica set, and JOINING instances only extend it', () => {
     expect([servesIn(operations.read, 2), extendsIn(operations.read, 2)]).toEqual([true, true])
     expect([servesIn(operations.read, 3), extendsIn(operations.read, 3)]).toEqual([false, true])
     expect([servesIn(operations.read, 1), extendsIn(operations.read, 1)]).toEqual([true, false])
   })
 
-  it('neither serve nor extend for states above 15', () => {
+  it('let no instance with a state above 15 serve or extend the replica set', () => {
     for (const state of [16, 31, 32, -1])
       expect([servesIn(0xffff_ffff, state), extendsIn(0xffff_ffff, state)]).toEqual([false, false])
   })
@@ -227,7 +227,7 @@ describe('the replicas of a key', () => {
     expect(shapes.partial).toBeGreaterThan(20)
   })
 
-  it('are the same as in a ring without the skipped instances', () => {
+  it('returned by preferred() are the same as in a ring that has only the ACTIVE instances', () => {
     fc.assert(
       fc.property(anyInstances, fc.integer({ min: 0, max: 41 }), fc.boolean(), (instances, key, zoneAwareness) => {
         const toRing = (some: readonly NaiveInstance[]) =>
@@ -265,16 +265,22 @@ describe('the quorum', () => {
     [3, 2, 1, 0],
     [3, 4, 0, 1],
     [3, 3, 1, 0],
-  ])('factor %i with %i healthy and %i unhealthy tolerates %i errors', (rf, healthy, unhealthy, maxErrors) => {
-    const found = view(rf, healthy, unhealthy).get(0, op)
-    expect(found.maxErrors).toBe(maxErrors)
-    expect(ids(found.instances)).toEqual(Array.from({ length: healthy }, (_, index) => `i-${index}`))
-  })
+  ])(
+    'for replication factor %i with %i healthy and %i unhealthy instances tolerates %i errors',
+    (rf, healthy, unhealthy, maxErrors) => {
+      const found = view(rf, healthy, unhealthy).get(0, op)
+      expect(found.maxErrors).toBe(maxErrors)
+      expect(ids(found.instances)).toEqual(Array.from({ length: healthy }, (_, index) => `i-${index}`))
+    },
+  )
 
   it.each([
     [3, 1, 2, 'at least 2 live replicas required, could only find 1 - unhealthy instances: addr-1,addr-2'],
     [3, 2, 2, 'at least 3 live replicas required, could only find 2 - unhealthy instances: addr-2,addr-3'],
-  ])('factor %i with %i healthy and %i unhealthy is an error', (rf, healthy, unhealthy, message) => {
-    expect(() => view(rf, healthy, unhealthy).get(0, op)).toThrow(message)
-  })
+  ])(
+    'for replication factor %i with %i healthy and %i unhealthy instances cannot be reached',
+    (rf, healthy, unhealthy, message) => {
+      expect(() => view(rf, healthy, unhealthy).get(0, op)).toThrow(message)
+    },
+  )
 })

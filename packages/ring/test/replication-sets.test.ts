@@ -56,7 +56,7 @@ describe('the replication set of a whole ring', () => {
     expect(setOf(zoned({ a: 2 }), { replicationFactor: 3 })).toMatchObject({ maxErrors: 0 })
   })
 
-  it('requires tokens, whereas allHealthy requires only instances', () => {
+  it('cannot be computed for a ring without tokens, whereas allHealthy can', () => {
     const tokenless = new RingView(ring({ b: I(1000), a: I(1000), c: I(1), d: I(1000, 'LEAVING') }), now)
     expect(() => tokenless.replicationSet(operations.read)).toThrow(expect.objectContaining({ code: 'EMPTY_RING' }))
     const ids = (op?: number) => tokenless.allHealthy(op).instances.map(({ id }) => id)

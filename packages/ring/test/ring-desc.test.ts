@@ -19,7 +19,7 @@ const edits = fc.array(
 )
 
 describe('RingDesc', () => {
-  it('equals a map with the same edits, in every version', () => {
+  it('matches a reference Map after random edits, and leaves earlier versions unchanged', () => {
     fc.assert(
       fc.property(fc.array(edits, { maxLength: 6 }), (batches) => {
         const versions: [RingDesc, Map<string, InstanceDesc>][] = [[RingDesc.empty, new Map()]]
@@ -54,7 +54,7 @@ describe('RingDesc', () => {
     expect(one.with([['b', undefined]])).toBe(one)
   })
 
-  it('copies one chunk for one entry of a thousand', () => {
+  it('shares all other entries with the previous version when one of 1,000 entries is replaced', () => {
     const many = RingDesc.of(Array.from({ length: 1000 }, (_, index) => [`i-${index}`, I(1)] as const))
     const read: string[] = []
     const changed = many.with([['i-500', I(2)]])

@@ -251,7 +251,7 @@ describe('Ring.join', () => {
     expect(a.isJoined).toBe(true)
   })
 
-  it('is cancelled by a second leave while it waits for the first', async () => {
+  it('is cancelled by another leave() while it waits for an earlier leave() to finish', async () => {
     const { member } = world()
     const a = member('a')
     await a.join()
@@ -456,7 +456,7 @@ describe('Ring.claimTokens while another write is in flight', () => {
 })
 
 describe('Ring.forget', () => {
-  it('removes a silent instance for all members, and a running one reappears with its next heartbeat', async () => {
+  it('removes an instance without heartbeats for all members, and a running one reappears with its next heartbeat', async () => {
     const { member, system } = world()
     const [a, b, c] = [member('a'), member('b'), member('c')]
     await Promise.all([a.join(), b.join(), c.join()])

@@ -109,7 +109,7 @@ describe('a shuffle shard', () => {
     expect(third.shard('tenant-1', 3).counts().instances).toBe(3)
   })
 
-  it('differs when the lookback starts before a registration', () => {
+  it('gains an instance when the lookback window includes the registration of one of its instances', () => {
     const young = four.with([['ingester-zone-a-1', four.get('ingester-zone-a-1')!.with({ registeredTimestamp: 500 })]])
     const view = new RingView(young, now, zoneAware)
     const since = (seconds: number) => view.shard('tenant-1', 3, { since: at(seconds) })
@@ -180,7 +180,7 @@ describe('a shuffle shard', () => {
     expect(shard.shard('tenant-2', 3).counts().instances).toBe(3)
   })
 
-  it('is empty in a ring without tokens, and the whole ring when all instances are new', () => {
+  it('is empty in a ring without tokens, and is the whole ring if all instances registered within the lookback window', () => {
     expect(ids(new RingView(ring({ a: I(1000) }), now).shard('t', 1))).toEqual([])
     const young = new RingView(evenRing([2, 2, 2], { registeredTimestamp: 990 }), now, zoneAware)
     expect(young.shard('t', 3, { since: at(900) })).toBe(young)

@@ -60,7 +60,7 @@ describe('spread-minimising tokens', () => {
     expect(digest(tokens)).toBe(sha)
   })
 
-  it('in zone 2 equal those of zone 0 plus two', () => {
+  it('of zone 2 are those of zone 0 offset by two', () => {
     const other = new SpreadTable(2)
     for (let index = 0; index < 128; index++)
       expect(other.tokensOf(index)).toEqual(table.tokensOf(index).map((token) => token + 2))
@@ -94,7 +94,7 @@ describe('spread-minimising tokens', () => {
     [4294967136, 416, 240, 88],
     [4294967137, 417, 240, 89],
     [4294967136, 416, 120, 4294967256],
-  ])('split the gap from %i to %i after %i keys at %i', (from, token, step, placed) => {
+  ])('in the range from %i to %i at an offset of %i keys are placed at %i', (from, token, step, placed) => {
     expect(placeToken(from, token, step)).toBe(placed)
   })
 
@@ -102,7 +102,7 @@ describe('spread-minimising tokens', () => {
     [31, 90, 80],
     [80, 240, 42],
     [80, 240, 400],
-  ])('cannot split the gap from %i to %i after %i keys', (from, token, step) => {
+  ])('cannot be placed in the range from %i to %i at an offset of %i keys', (from, token, step) => {
     expect(() => placeToken(from, token, step)).toThrow(RingError)
   })
 
