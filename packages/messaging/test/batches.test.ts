@@ -5,7 +5,7 @@ import { Keyring } from '@hearsay/wire'
 import { beforeEach, expect, it, vi } from 'vitest'
 import { BatchReader, BatchSealer, type Sealing } from '../src/wire/batches.ts'
 
-// Not `vi.mock`, which misses modules that another test file has loaded.
+// Avoids `vi.mock`, which does not affect modules that another test file has already loaded.
 beforeEach(() => {
   vi.spyOn(crypto, 'createCipheriv')
   vi.spyOn(crypto, 'createDecipheriv')
@@ -52,6 +52,6 @@ it('batch ciphers are created ahead of time after each write, not while a batch 
       )
       await Promise.resolve()
     }
-  // A reader needs two batches to see that the nonces count up.
+  // A reader needs two batches to detect that the nonces are sequential.
   expect(createdOnTheWay).toEqual([2, 2, 1, 1, 0, 0, 0, 0])
 })

@@ -211,9 +211,9 @@ describe('a call queued for a connection', () => {
     send('before')
     expect(each.do({ kind: 'gone', member: 'b' })).toMatchObject([{ kind: 'not-taken', calls: ['before'] }])
     expect(send('after')).toEqual([{ kind: 'connect', member: 'b', attempt: 2 }])
-    // The first attempt ends only now.
+    // The first connection attempt fails only now, after the second has started.
     expect(each.do({ kind: 'not-opened', member: 'b', attempt: 1, problem: 'unreachable', detail: '' })).toEqual([])
-    // The member returns, and membership reports it only now.
+    // Membership now reports that the member has rejoined.
     expect(each.do({ kind: 'restarted', member: 'b' })).toEqual([{ kind: 'connect', member: 'b', attempt: 3 }])
     each.open(1, { attempt: 3 })
     expect(each.flush()).toEqual([message('x')])

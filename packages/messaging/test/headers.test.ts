@@ -11,7 +11,7 @@ import {
 } from '../src/wire/headers.ts'
 
 const numbered = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, at) => [`h${at}`, '']))
-/** Encodes without any check. */
+/** Encodes headers without validation, so that tests can build invalid input. */
 const wire = (entries: readonly (readonly [string, string])[]) =>
   Buffer.concat([
     Uint8Array.of(entries.length),

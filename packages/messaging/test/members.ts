@@ -19,7 +19,7 @@ interface Member {
   readonly received: (readonly [from: string, text: string])[]
 }
 
-/** One end of a stream. What is written arrives at the other end in a later turn, in pieces of `pieceBytes`. */
+/** One end of an in-memory stream. Written data arrives at the other end in a later event loop turn, in chunks of `pieceBytes`. */
 class End implements TransportStream {
   readonly remote: string
   other!: End
@@ -91,9 +91,9 @@ export class Members {
   readonly links: Link[] = []
   pieceBytes = 65_536
   keys: readonly Uint8Array[] = []
-  /** Names that speak only memberlist's protocol. */
+  /** The names of members that support only memberlist's protocol. */
   readonly memberlistOnly = new Set<string>()
-  /** Names that offer no sessions, as older releases. */
+  /** The names of members that simulate an older release without session support. */
   readonly older = new Set<string>()
   readonly unreachable = new Set<string>()
   readonly #accepts = new Map<string, Accept>()
@@ -136,7 +136,7 @@ export class Members {
     return messaging
   }
 
-  /** Byte 25 of a hello has the features, and 2 is the flag for sessions. */
+  /** Clears the session flag (value 2 in feature byte 25) in the hello of a member that simulates an older release. */
   #greeting(name: string, hello: Uint8Array): Uint8Array {
     return this.older.has(name) ? hello.map((byte, at) => (at === 25 ? byte & ~2 : byte)) : hello
   }

@@ -49,7 +49,7 @@ describe('invalid input from a member', () => {
     expect(b.metrics().drops.get(reason)).toBe(1)
     await Promise.all([a.send('b', text('next')), c.send('b', text('of c'))])
     expect(members.received('b').length).toBe(4)
-    // The connection of c is still the first one.
+    // The connection to c is unaffected: it was never reopened.
     expect(members.links.filter(({ far }) => far.remote === 'c').length).toBe(1)
   })
 

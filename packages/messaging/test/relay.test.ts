@@ -6,7 +6,7 @@ import { Messaging, type MessagingHost } from '../src/index.ts'
 import { MAX_RELAYED_CONNECTIONS, MAX_RELAYED_CONNECTIONS_PER_MEMBER } from '../src/sessions/relaying/relay.ts'
 import { MAX_OPENING_HOPS } from '../src/sessions/relaying/router.ts'
 
-// The bytes are those of docs/protocol.md.
+// The handshake bytes follow docs/protocol.md.
 const hopHello = Buffer.alloc(17, 0x81)
 const hello = Buffer.concat([Buffer.of(1), Buffer.alloc(24), Buffer.of(2)])
 const connect = (name: string) => Buffer.concat([Buffer.of(1, hello.length), hello, Buffer.from(name)])
@@ -18,7 +18,7 @@ const credit = (sizeBytes: number) => Buffer.of(6, 0, sizeBytes >> 16, sizeBytes
 
 const settled = () => new Promise((resolve) => setImmediate(resolve))
 
-/** The far side of a hop. */
+/** A scripted peer at the remote end of a relay stream. */
 class Far implements TransportStream {
   readonly remote = 'far'
   readonly frames: Buffer[] = []

@@ -5,7 +5,7 @@ import { Subscriptions } from '../src/topics/subscriptions.ts'
 import { TopicWriter } from '../src/topics/wire.ts'
 import { FRAME_HEADER_BYTES } from '../src/wire/frames.ts'
 
-/** One subscription, whose listener takes 10 ms of a clock that only it advances. */
+/** Creates one subscription whose listener advances a fake clock by 10 ms on each call. */
 function subscribed() {
   const heard: unknown[] = []
   const afterIo: (() => void)[] = []

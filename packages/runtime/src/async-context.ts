@@ -1,6 +1,6 @@
 /**
- * Work that serves every caller runs in an empty `AsyncLocalStorage` context. Otherwise a listener, a shared timer or a connection would
- * inherit the tenant or the trace of whichever caller happened to trigger it.
+ * Runs shared background work in an empty `AsyncLocalStorage` context. Otherwise a listener, a shared timer or a connection would inherit
+ * the tenant or the trace of whichever caller happened to trigger it.
  */
 
 interface Scope {
@@ -45,7 +45,7 @@ export const inCurrentContext = (run: () => void): (() => void) => hooks?.AsyncR
 /** Calls `run(a, b)` synchronously in a fixed context. */
 export type Detached = <A, B, T>(run: (a: A, b: B) => T, a: A, b: B) => T
 
-/** Returns a {@link detached} whose context holds nothing but `store` in `storage`. */
+/** Returns a variant of {@link detached} whose context contains only `store` in `storage`. */
 export function detachedWith<S>(storage: { run<T>(store: S, run: () => T): T }, store: S): Detached {
   const scope = detached(() => storage.run(store, newScope))
   return (run, a, b) =>
@@ -62,8 +62,8 @@ const OPENTELEMETRY_API: unique symbol = Symbol.for('opentelemetry.js.api.1')
 const SUPPRESS_TRACING = Symbol.for('OpenTelemetry SDK Context Key SUPPRESS_TRACING')
 
 /**
- * Like {@link detached}, and OpenTelemetry's instrumentations record no spans. For background I/O, which would otherwise start a trace with
- * each connection. The sockets inherit the suppression, so their events must reach the application through {@link detached}.
+ * Like {@link detached}, but also suppresses OpenTelemetry's automatic spans. Use it for background I/O, which would otherwise start a
+ * trace for each connection. The sockets inherit the suppression, so their events must reach the application through {@link detached}.
  */
 export function untraced<T>(run: () => T): T {
   const contexts = (globalThis as { [OPENTELEMETRY_API]?: { context?: TraceContexts } })[OPENTELEMETRY_API]?.context

@@ -9,7 +9,7 @@
  */
 const LAYOUT = 1
 
-/** The end of the message of each COPY_INCOMPATIBLE error. */
+/** The suffix of every COPY_INCOMPATIBLE error message. */
 export const INCOMPATIBLE_COPY =
   'this process has loaded two versions of hearsay, whose values cannot be mixed; install one version of all @hearsay packages, or import the value types from the package that created the node'
 

@@ -1,4 +1,4 @@
-/** The incarnation of a hearsay member starts from the clock, and that of a Go member from 1. */
+/** Distinguishes hearsay members, whose initial incarnation is derived from the clock, from Go members, whose incarnation starts at 1. */
 
 /** Lower bound of clock-derived incarnations. A working clock always gives more, and a member that starts from 1 never reaches it. */
 const MIN_CLOCK_INCARNATION = 100_000_000

@@ -3,7 +3,7 @@
 /** Whether the permission model refused the operation. */
 export const isAccessDenied = (error: unknown): boolean => Object(error).code === 'ERR_ACCESS_DENIED'
 
-/** The remedy for an operation that the permission model refused. `flags` are those of Node.js that allow it. */
+/** Returns the advice for an operation that the permission model denied. `flags` are the Node.js flags that allow it. */
 export const permissionRemedy = (flags: string): string =>
   `the permission model of Node.js denies access; start Node.js with ${flags}`
 

@@ -1,4 +1,4 @@
-/** Lets one `system` object serve every layer. */
+/** Types that allow the same `system` object to be passed to every package. */
 
 /** A `System` whose wall clock returns a plain number instead of a branded one, like the system of the membership package. */
 type PlainClock<System> = Omit<System, 'wallNow'> & { wallNow(): number }

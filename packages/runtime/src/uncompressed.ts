@@ -1,4 +1,4 @@
-/** States that a delegate has marked for the membership layer to send without compression. */
+/** The push/pull state buffers that a delegate has marked to be sent without compression. */
 const marked = new WeakSet<Uint8Array>()
 
 /** Marks a state whose compression would block the event loop and save little. */

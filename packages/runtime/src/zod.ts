@@ -1,5 +1,5 @@
 /**
- * Runs Zod 4 schemas that contain functions of the application. Zod drops promises, so one check that rejects would end the process:
+ * Runs Zod 4 schemas that call application functions. Zod leaves some promises unhandled, so one rejected check would crash the process:
  *
  * - `~standard.validate` runs a schema synchronously first, and drops the promises of that run when it starts again.
  * - The checks of one schema start together, but are awaited one by one, and only until the first rejects.
@@ -49,7 +49,7 @@ const hasFunctions = new WeakMap<Internals, boolean>()
 
 const internalsOf = (schema: unknown): Internals | undefined => (schema as { _zod?: Internals } | undefined)?._zod
 
-/** Whether this is a Zod 4 schema that needs {@link runZod}. The first call prepares it. */
+/** Whether this is a Zod 4 schema that needs {@link runZod}. The first call installs the wrappers on the schema. */
 export function needsZodWorkaround(schema: unknown): boolean {
   const root = internalsOf(schema)
   if (typeof root?.run !== 'function') return false

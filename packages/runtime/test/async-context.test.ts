@@ -6,7 +6,7 @@ import { nodeClock } from '../src/driver.ts'
 const tenant = new AsyncLocalStorage<string>()
 const current = (): string | undefined => tenant.getStore()
 
-// Before Node.js 24, an enabled storage slows down every promise of the worker, which later files share.
+// Disables the storage, because before Node.js 24 it slows down every promise in the worker, which later test files share.
 afterAll(() => tenant.disable())
 
 describe('detached', () => {

@@ -1,4 +1,4 @@
-/** Bounds on messages from other members, and on what is remembered of them. */
+/** Limits on messages from other members, and on the state that is kept about them. */
 
 /** Total size of the encoded tags, which is memberlist's metadata limit. */
 export const MAX_TAGS_BYTES = 512

@@ -120,7 +120,7 @@ export type SerfMessage = {
   [Type in keyof SerfMessages]: { readonly type: Type } & SerfMessages[Type]
 }[keyof SerfMessages]
 
-/* Values of MessagePack, as Serf writes them. */
+/* MessagePack values in Serf's encoding. */
 
 /** Counts the values in all maps and arrays of a message, which take memory even if they are empty. */
 class SerfReader extends ByteReader {
@@ -133,7 +133,7 @@ class SerfReader extends ByteReader {
   }
 }
 
-/** How a type is read and written. */
+/** The MessagePack encoder and decoder of one type. */
 export interface Kind<T> {
   /** The value of a missing field, as in Go. */
   readonly zero: T
@@ -141,7 +141,7 @@ export interface Kind<T> {
   write(out: ByteWriter, value: T): void
 }
 
-/** Reserves `room` bytes, and lets one of the `put` functions write into them. */
+/** Reserves `room` bytes in the output, and calls `write` to fill them. */
 function put(out: ByteWriter, room: number, write: (target: Uint8Array, at: number) => number): void {
   const target = out.claim(room)
   out.seek(write(target, out.size))
@@ -207,7 +207,7 @@ const writeHeader = (out: ByteWriter, kind: 'map' | 'array', length: number): vo
 /** Maps each property to its Go field name and type. */
 export type Fields<T> = { readonly [Name in keyof T]: readonly [string, Kind<T[Name]>] }
 
-/** A struct of Go. Fields are written in the order of their names, and read in any order. Unknown ones are skipped. */
+/** The codec of a Go struct. Fields are written sorted by name, and read in any order. Unknown fields are skipped. */
 export function record<T extends object>(fields: Fields<T>): Kind<T> {
   const all = Object.entries(fields as Record<string, readonly [string, Kind<unknown>]>)
     .map(([name, [key, kind]]) => ({ name: name as keyof T, key, kind }))

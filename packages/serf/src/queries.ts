@@ -28,7 +28,7 @@ export function matchesQuery(
 export const concerns = matchesQuery
 
 function matches(expression: string, value: string): boolean {
-  // A `.*` at either end changes nothing.
+  // Strips a leading or trailing `.*`, which does not affect whether the expression matches.
   const core = expression.replace(/^\^?\.\*/, '').replace(/\.\*\$?$/, '')
   if (/[()\\{}]/.test(core) || (core.match(/[*+?]/g)?.length ?? 0) > 1) return false
   try {

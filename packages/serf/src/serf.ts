@@ -182,7 +182,7 @@ export class Serf {
     this.#clock.witness(time)
     if (node !== this.#options.name || !isLeaving || this.#isLeaving)
       return this.#intents.addIfNew(node, time, isLeaving)
-    // This member has not left. The intent is from before a restart, or an operator made a mistake.
+    // Refutes a leave intent about this running member. It dates from before a restart, or an operator made a mistake.
     if (time > this.#intents.timeOf(node)) this.#announce()
     return false
   }
@@ -368,7 +368,7 @@ class Recent<T> {
     this.#isSame = isSame
   }
 
-  /** Ignores everything before this time from now on. */
+  /** Sets the minimum Lamport time. Items with an earlier time are ignored. */
   startAt(time: number): void {
     this.#since = Math.max(this.#since, time)
   }

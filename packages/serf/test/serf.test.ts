@@ -265,7 +265,7 @@ describe('intents', () => {
       return (user + system) / 1000
     }
     const firstMs = round()
-    // A full garbage collection may fall into one round.
+    // Uses the faster of two rounds, because a full garbage collection may occur during one.
     expect(Math.min(round(), round())).toBeLessThan(3 * firstMs)
   })
 })

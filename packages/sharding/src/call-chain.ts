@@ -1,9 +1,9 @@
-/** Tracks which method is making a call, so that a key that waits for itself gets an error instead of a deadlock. */
+/** Tracks which method is making a call, so that a call cycle back to the same key fails instead of deadlocking. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 
 let lastFrameId = 0
 
-/** One run of a method or of `load`. */
+/** One invocation of a method or of `load`. */
 export class Frame {
   readonly #name: string
   readonly #key: string

@@ -60,7 +60,7 @@ class Call {
   }
 }
 
-/** The unfinished calls of one caller for one key. */
+/** The pipeline of unfinished calls from one caller to one key. */
 class Lane {
   readonly key: string
   readonly shard: number
@@ -85,7 +85,9 @@ export class Caller {
   readonly #placement: Placement
   readonly #requestName: string
   readonly #lanes = new Map<string, Lane>()
-  /** Separate lanes for calls made by each running method. Otherwise such a call could queue behind one that waits for that method. */
+  /**
+   * Separate pipelines for the calls made by each running method. Otherwise such a call could queue behind one that awaits that method.
+   */
   readonly #nestedLanes = new WeakMap<Frame, Map<string, Lane>>()
   /** The member that last served each shard. It keeps serving after a ring change until the handover. */
   readonly #holders = new Array<string | undefined>(SHARD_COUNT)
@@ -239,7 +241,7 @@ export class Caller {
     lane.waiting.push(call)
   }
 
-  /** Once nothing is in flight, sends the waiting calls or ends the lane. */
+  /** When no call for the key is in flight, resends the queued calls with backoff, or removes the pipeline if there are none. */
   #continue(lane: Lane): void {
     if (lane.inFlight > 0) return
     if (lane.waiting === undefined) lane.table.delete(lane.key)

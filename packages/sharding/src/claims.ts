@@ -1,6 +1,6 @@
 /**
- * Claims shards without a holder, at startup and after a crash. The owner polls every live member twice. If none was using a shard at
- * either poll or in between, there was an instant at which it had no holder and was not in transit.
+ * Acquires (claims) shards that have no holder, at startup and after a crash. The owner polls every live member twice. If none was using a
+ * shard at either poll or in between, there was an instant at which it had no holder and was not in transit.
  */
 import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { backoff, pause } from '@hearsay/runtime/internal'
@@ -12,7 +12,7 @@ const CLAIM_TIMEOUT_MS = 5000
 const FIRST_RETRY_MS = 10
 const LAST_RETRY_MS = 500
 
-/** The reply assumed for a member that does not use this state. */
+/** The reply assumed for a member that has not registered this sharded state. */
 const uninvolved: ClaimReply = { busy: [], bootId: '', version: 0, isHost: false }
 
 export class Claims {
@@ -31,7 +31,7 @@ export class Claims {
     this.#closed = closed
   }
 
-  /** Keeps claiming until this member holds every shard that it owns. */
+  /** Retries until this member has acquired every shard that the ring assigns to it. */
   async run(): Promise<void> {
     const { system } = this.#settings
     this.#nextDelayMs = backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())
@@ -50,15 +50,15 @@ export class Claims {
     const { shards, members, since = Number.POSITIVE_INFINITY } = parseClaim(body)
     const { all, version, placement } = this.#shards
     const asked = new Set(members)
-    // The claimant must be known here and must poll every known member. Otherwise it could miss a holder, or a later claimant could
-    // miss it.
+    // All shards are reported as busy unless the requester is a live member here and is polling every live member. Otherwise it could
+    // overlook a holder, or a member that later acquires the same shard could overlook it.
     const isComplete = placement.isLive(from) && placement.liveMembers().every((member) => asked.has(member))
     const isBusy = (shard: Shard): boolean => shard.isClaiming || isInUse(shard, since) || shard.isPresent // mutant: deny-held
     const busy = isComplete ? shards.filter((index) => isBusy(all[index]!)) : shards
     return { busy, bootId: this.#node.bootId, version, isHost: this.#settings.host && !this.isLeaving }
   }
 
-  /** Whether no other member is a host. The ring may not list one that has just joined. */
+  /** Whether no other member is a host. Polls the members directly, because the ring may not yet list a host that has just joined. */
   async isLastHost(): Promise<boolean> {
     const members = this.#shards.placement.liveMembers()
     const others = members.filter((member) => member !== this.#node.name)
@@ -67,7 +67,7 @@ export class Claims {
     return replies.every((reply) => (reply ? !reply.isHost : this.#settings.save !== undefined))
   }
 
-  /** Returns the `hosts` that are leaving or unresponsive. They may have notified their callers before this member started. */
+  /** Returns the `hosts` that are leaving or unresponsive. They may have announced their departure before this member started. */
   async findLeaving(hosts: readonly string[]): Promise<string[]> {
     const replies = await Promise.all(hosts.map((host) => this.#request(host, { shards: [], members: [] })))
     return hosts.filter((_, at) => replies[at] !== uninvolved && !replies[at]?.isHost)
@@ -102,7 +102,7 @@ export class Claims {
     }
   }
 
-  /** Sends a claim request. Resolves with `undefined` if the member does not respond. */
+  /** Requests a member's use of the given shards. Resolves with `undefined` if the member does not respond. */
   async #request(member: string, claim: Claim): Promise<ClaimReply | undefined> {
     try {
       const name = requestName(this.#settings.name, 'claim')
@@ -115,6 +115,6 @@ export class Claims {
   }
 }
 
-/** Whether a shard is in transit, or has been acquired or released after a version of the table. */
+/** Whether a shard is in transit, or has been acquired or released since the shard table's version `since`. */
 const isInUse = ({ isFrozen, outgoingCount, version }: Shard, since: number): boolean =>
   isFrozen || outgoingCount > 0 || version > since

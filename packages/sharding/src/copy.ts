@@ -81,7 +81,7 @@ export class Copy {
   }
 }
 
-/** Without this check, a state that cannot move would work until the first member joins. */
+/** Validates that a state is plain data. Otherwise a state that cannot be serialized would fail only at its first handover. */
 const assertPlain = (state: object): void =>
   void encodeData(state, 'state', (message) => new TypeError(`${message}. Provide snapshot and restore`))
 

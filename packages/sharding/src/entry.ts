@@ -15,7 +15,7 @@ export interface EntryShard {
   /** Whether methods may start. */
   readonly isServing: boolean
   readonly isClosed: boolean
-  /** Called when an entry has neither a copy nor work. */
+  /** Called when an entry has neither state nor pending work. */
   remove(entry: Entry): void
 }
 
@@ -54,7 +54,7 @@ export class Entry {
   /** Number of handovers that have announced a copy of the key but not yet delivered it. */
   #awaitedCopies = 0
   #arrived: Copy[] | undefined
-  /** The pending handover or retirement. It runs once the key is idle, and no call runs afterwards. */
+  /** The pending handover or final save. It runs once the key is idle, and no call runs afterwards. */
   #depart: (() => void) | undefined
   /** Whether a timed-out method still holds the live object, because taking a snapshot failed. */
   #isStuck = false
@@ -117,7 +117,7 @@ export class Entry {
     this.#awaitedCopies++
   }
 
-  /** Completes an {@link expectCopy}, with or without a copy. */
+  /** Ends the wait started by {@link expectCopy}. `copy` is `undefined` if no state was delivered. */
   receiveCopy(copy: Copy | undefined): void {
     this.#awaitedCopies--
     if (copy) this.#arrived = [...(this.#arrived ?? []), copy]
@@ -167,7 +167,7 @@ export class Entry {
     })
   }
 
-  /** Starts the next operation: an arrived copy, a departure, or a queued call. */
+  /** Starts the next operation: installing a received copy, a handover or final save, or a queued call. */
   advance(): void {
     while (!this.#isRunning) {
       const arrived = this.#arrived?.shift()
@@ -225,7 +225,7 @@ export class Entry {
     try {
       const result = isThenable(pending) ? await inTime(pending, this.#settings) : pending
       if (typeof result !== 'object' || result === null) return result === undefined ? [] : [result]
-      // The result may be part of the state, which the next method changes before the reply is encoded.
+      // Encodes the result now, because it may reference the state, which the next method could modify before the reply is encoded.
       return encodeData(result, 'result', (message) => new TypeError(message)) // mutant: copy-result
     } catch (error) {
       if (!(error instanceof TimeoutError)) throw error

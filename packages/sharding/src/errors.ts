@@ -40,7 +40,7 @@ export class ShardingError extends Error {
   }
 }
 
-/** Distinguishes the holder's own errors from a `ShardingError` that a method passes on, after it has run. */
+/** The code prefix of the holder's own errors. It distinguishes them from a `ShardingError` that a method rethrows after it has run. */
 const HOLDER_PREFIX = 'SHARDING_'
 
 /** An error for the request handler to throw. The caller gets it as a {@link ShardingError}. */

@@ -1,4 +1,4 @@
-/** Holds a member's keys. It follows the ring, claiming or accepting the shards that it owns and handing over the rest. */
+/** Holds a member's keys. It watches the ring, acquires or accepts the shards that this member owns, and hands over the rest. */
 import type { HearsayNode, RequestHandler } from '@hearsay/node'
 import { pause } from '@hearsay/runtime/internal'
 import { CallHandler } from './call-handler.ts'
@@ -62,7 +62,7 @@ export class Host {
     )
   }
 
-  /** Starts the handovers and claims that the placement requires. Call it after refreshing the placement. */
+  /** Starts handing over and acquiring shards to match the ring. Call it after refreshing the placement. */
   rebalance(): void {
     this.shards.review()
     this.#incoming.review()
@@ -90,7 +90,7 @@ export class Host {
       }
       this.#incoming.review()
       void this.#unloading.run()
-      // Refusing makes callers resend, so that on a timeout they know that the method did not run.
+      // Rejects the queued calls so that their callers resend them. A later timeout then guarantees that the method did not run.
       for (const shard of this.shards.all) if (!shard.isHeld) shard.refuseWaiting({ refused: 'unclaimed' })
     }
   }
@@ -123,7 +123,7 @@ export class Host {
   }
 
   /**
-   * Asks other members to drain their calls and deliveries, whose outcome would be unknown if this member closed while they were in
+   * Requests that other members drain their calls and deliveries, whose outcome would be unknown if this member closed while they were in
    * flight.
    */
   async #stopCallers(): Promise<void> {

@@ -8,7 +8,7 @@ import type { Shards } from './shards.ts'
 
 /** Maximum number of finished handovers remembered, so that a repeated offer or delivery gets the same response. */
 export const MAX_REMEMBERED_HANDOVERS = 4096
-/** Idle time after which the sender is asked whether a handover is still active, since it may have restarted. */
+/** Idle time after which the receiver checks with the sender whether a handover is still active, since the sender may have restarted. */
 const STATUS_AFTER_MS = 1000
 
 interface Transfer {
@@ -63,7 +63,7 @@ export class Incoming {
     return accepted
   }
 
-  /** Returns false if the keys are not expected, so that the sender keeps them. */
+  /** Handles a delivery of snapshots. Returns false if the keys are not expected, so that the sender keeps them. */
   delivered(body: unknown): boolean {
     const { id, keys } = parseDelivery(body)
     const transfer = this.#unfinished.get(id)

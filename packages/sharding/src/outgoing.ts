@@ -181,7 +181,7 @@ export class Outgoing {
     this.#changed()
   }
 
-  /** Restores an undelivered copy for the shard's next owner, which cannot claim the shard while this member reports it as busy. */
+  /** Restores an undelivered copy locally, to be handed to the next owner. That owner cannot acquire the shard while it is busy here. */
   #takeBack(key: string, copy: Copy | undefined): void {
     const entry = this.#shards.of(key).entry(key)
     entry.expectCopy()

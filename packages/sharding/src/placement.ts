@@ -1,4 +1,6 @@
-/** The owner of each shard according to this member's view of the ring. Claims and handovers determine the actual holder. */
+/**
+ * The owner of each shard according to this member's view of the ring. The actual holder differs until the owner has acquired the shard.
+ */
 import type { HearsayNode, Ring } from '@hearsay/node'
 import { SHARD_COUNT } from './protocol.ts'
 

@@ -15,7 +15,7 @@ export type RequestKind = 'call' | 'claim' | 'offer' | 'deliver' | 'status' | 'l
 
 export const requestName = (name: string, kind: RequestKind): string => `sharding/${name}/${kind}`
 
-/** FNV-1a with a final mix, since its low bits alone spread similar keys badly. */
+/** Returns the shard of a key. Uses FNV-1a with a final mixing step, since its low bits alone distribute similar keys poorly. */
 export function shardOf(key: string): number {
   let hash = 0x811c_9dc5
   for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 0x0100_0193)
@@ -35,7 +35,7 @@ export type CallBody = readonly [
   chain?: readonly string[],
 ]
 
-/** The method did not run, and the call may be sent again. */
+/** The reply to a rejected call. The method did not run, so the call may be resent. */
 export interface Refusal {
   readonly refused: 'moved' | 'order' | 'unclaimed' | 'minority' | 'unjoined'
   /** The member to which the shard was handed over. */
@@ -48,7 +48,7 @@ export type CallReply = readonly [result?: unknown] | Uint8Array | Refusal
 /** A request that checks whether a member is using any of these shards. */
 export interface Claim {
   readonly shards: readonly number[]
-  /** The live members in the claimant's view. */
+  /** The live members in the requester's view. */
   readonly members: readonly string[]
   /** Shards that have changed after this value of the receiver's `version` count as busy. */
   readonly since?: number | undefined
@@ -62,7 +62,7 @@ export interface ClaimReply {
   readonly isHost: boolean
 }
 
-/** `isHeld` is false for copies that the sender has kept from a failed handover. */
+/** A shard in a handover offer. `isHeld` is false for copies that the sender has kept from a failed handover. */
 export type OfferedShard = readonly [index: number, isHeld: boolean, keys: readonly string[]]
 
 /** A request that offers shards to their new owner. The reply lists the accepted shards. */

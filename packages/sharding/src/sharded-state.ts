@@ -63,7 +63,7 @@ async function start(node: HearsayNode, settings: Settings): Promise<{ caller: C
   const closed = new AbortController()
   const placement = new Placement(node, ring, settings.minMembers)
   const caller = new Caller(node, settings, placement)
-  // A call-only member also responds to claims, since it may know of a host that the claimant does not.
+  // A call-only member also responds to shard acquisition polls, since it may list a host that the requester does not.
   const host = new Host(node, settings, placement, closed.signal)
   const changes = ring.changes({ signal: closed.signal })
   let isHosting = false
@@ -89,7 +89,7 @@ async function start(node: HearsayNode, settings: Settings): Promise<{ caller: C
     cleanups.push(...host.listen(caller))
     node.on('member', memberChanged)
     follow().then(close, close)
-    // A claim is safe only if the other members know this one.
+    // Acquiring a shard is safe only once every other member has this one in its member list.
     await node.announce()
     const hosts = ring.instances().flatMap(({ id }) => (id !== node.name && placement.isLive(id) ? [id] : []))
     for (const member of await host.findLeaving(hosts)) caller.avoid(member)
@@ -109,7 +109,7 @@ async function start(node: HearsayNode, settings: Settings): Promise<{ caller: C
   return { caller, host }
 }
 
-/** A lone surrogate would be replaced in transit, and the key would then belong to another shard. */
+/** Matches a lone surrogate, which would be replaced in transit so that the key would hash to another shard. */
 const LONE_SURROGATE = /\p{Surrogate}/u
 
 function assertValidKey(key: unknown): void {

@@ -9,7 +9,10 @@ export class Shard implements EntryShard {
   readonly settings: Settings
   readonly entries = new Map<string, Entry>()
   readonly #table: Shards
-  /** Whether this member holds the shard. Only the holder runs methods, and there is at most one barring crashes or false deaths. */
+  /**
+   * Whether this member holds the shard. Only the holder runs methods, and there is at most one unless a member crashes or is wrongly
+   * declared dead.
+   */
   isHeld = false
   /** Whether the shard is being offered to another member or saved by the last host. No method starts while it is frozen. */
   isFrozen = false

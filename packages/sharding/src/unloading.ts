@@ -45,7 +45,10 @@ export class Unloading {
     this.#isStuck = this.#shards.keyCount >= keyCount && this.#isFull
   }
 
-  /** Saves and releases shards that no member can accept. Until they are saved, a new host cannot claim them and load stale state. */
+  /**
+   * Saves and releases shards that no member can accept. A new host cannot acquire them until they are saved, so it never loads stale
+   * state.
+   */
   async retire(shards: readonly Shard[]): Promise<void> {
     for (const shard of shards) {
       shard.isFrozen = true
@@ -59,7 +62,7 @@ export class Unloading {
         if (await entry.retire(savedAtMs + HANDOVER_TIMEOUT_MS)) savedAtMs = system.now()
       shard.isFrozen = false
     }
-    // A running method may be waiting for a key of another shard, which a new host can claim once it is released.
+    // Idle shards are released separately, because a running method may be awaiting a key in one of them, which a new host can then serve.
     const busy = new Set(shards.filter((shard) => shard.liveEntries().some(({ isBusy }) => isBusy)))
     const idle = shards.filter((shard) => !busy.has(shard))
     await Promise.all([inParallel(idle, retire), inParallel(Array.from(busy), retire)])

@@ -62,11 +62,11 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     }
     Object.assign(this, { encoder: once })
     server.add(namespace.name, this)
-    // A client that connected before the other servers know this one would miss their broadcasts.
+    // Delays connections until the other servers have discovered this one, because a client would otherwise miss their broadcasts.
     if (!server.isReady) namespace.use((_socket, next) => (server.isReady ? next() : void server.ready.then(next)))
   }
 
-  /** Resolves when the other servers know this one, and this one knows them. May be called any number of times. */
+  /** Resolves when this server and the other servers have discovered each other. May be called any number of times. */
   override init(): Promise<void> {
     return this.#server.ready
   }
@@ -83,7 +83,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
   }
 
   override broadcast(packet: EventPacket, options: BroadcastOptions): Promise<void> {
-    // With connection state recovery, `socket.emit` comes here too. Only this server knows the id of its acknowledgement.
+    // With connection state recovery, `socket.emit` also calls this method. A packet with an ack id stays local, where its callback is.
     if (packet.id !== undefined) Adapter.prototype.broadcast.call(this, packet, options)
     else {
       const target = { nsp: this.#namespace.name, options }
@@ -97,7 +97,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     return Promise.resolve()
   }
 
-  /** Throws what listeners of outgoing packets throw. */
+  /** Sends an event to the matching local clients. Exceptions from listeners of outgoing packets propagate to the caller. */
   deliver(payload: Payload, options: BroadcastOptions, offset: string | undefined): void {
     const { rooms } = options
     if (rooms.size > 0 && ![...rooms].some((room) => this.rooms.has(room))) return
@@ -118,7 +118,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     const { outbox, link } = this.#server
     const ask = ({ data }: Payload): void => {
       const requestId = link.questions.nextId()
-      // Socket.IO reports a timeout with a timer of its own.
+      // The result is ignored, because Socket.IO reports timeouts with its own timer.
       void link.questions.ask(outbox, {
         requestId,
         timeoutMs: options.flags?.timeout || DEFAULT_TIMEOUT_MS,
@@ -176,7 +176,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     return new Set(sockets.flatMap(({ rooms }) => [...rooms]))
   }
 
-  /** Throws synchronously for arguments that cannot be encoded, because Socket.IO does not await the result. */
+  /** Sends an event to the other servers. Throws synchronously for unencodable arguments, because Socket.IO does not await the result. */
   override serverSideEmit(packet: unknown[]): Promise<void> {
     const callback = packet.at(-1)
     if (typeof callback !== 'function') {
@@ -244,7 +244,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     return Promise.resolve()
   }
 
-  /** Clients reconnect by themselves after their transport is closed, but not after `socket.disconnect()`. */
+  /** Forces a client to reconnect by closing its transport. Clients do not reconnect automatically after `socket.disconnect()`. */
   #reconnect(socket: ServerSocket): void {
     this.#outOfSync.add(socket)
     socket.conn.close()

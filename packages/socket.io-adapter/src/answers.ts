@@ -104,7 +104,7 @@ export class Answers {
 }
 
 function describeSockets(sockets: readonly ServerSocket[], reply: Reply): void {
-  // express-session adds its store to the handshake. The store contains itself, and the sessions of all users.
+  // Omits the store that express-session adds to the handshake, because it is circular and contains the sessions of all users.
   const described = sockets.map(({ id, handshake: { sessionStore, ...handshake }, rooms, data }) => ({
     id,
     handshake,

@@ -14,17 +14,17 @@ import { legacyReplyTo, type Reply, replyTo } from './replies.ts'
 import { NO_RESULT } from './slots.ts'
 import type { SocketIoServer } from './socket-io-types.ts'
 
-/** A namespace, as its server sees it. */
+/** The interface through which a server dispatches messages to a namespace. */
 export interface Receiver {
   /** Sends an event to the matching clients of this server. */
   deliver(payload: Payload, options: BroadcastOptions, offset: string | undefined): void
   receive(message: ClusterMessage): void
   answer(question: ClusterMessage, reply: Reply): void
-  /** Makes the clients that had connected by a wall-clock time reconnect, without recovery. */
+  /** Forces the clients that connected at or before a wall-clock time to reconnect, without state recovery. */
   reconnectClients(connectedBy: number): void
 }
 
-/** The state of reading one body. */
+/** The decoding state of one message body. */
 interface Reading {
   readonly context: RequestContext
   /** The body's header, or `undefined` for a body in the legacy format. */
@@ -38,7 +38,7 @@ interface Reading {
 export class ClusterServer {
   readonly link: Link
   readonly outbox: Outbox
-  /** Resolves when the other servers know this one, and this one knows them. Never rejects. */
+  /** Resolves when this server and the other servers have discovered each other. Never rejects. */
   readonly ready: Promise<void>
   readonly number: number
   /** The recovery state, present only with `connectionStateRecovery`. */
@@ -87,7 +87,7 @@ export class ClusterServer {
     if (!this.#isClosed) this.#namespaces.set(namespace, receiver)
   }
 
-  /** The server closes with its last namespace. It no longer receives or counts then, but can still send. */
+  /** Removes a namespace. Removing the last one closes the server, which then stops receiving and being counted, but can still send. */
   remove(namespace: string, receiver: Receiver): void {
     if (this.#namespaces.get(namespace) !== receiver) return
     this.#namespaces.delete(namespace)
@@ -100,7 +100,7 @@ export class ClusterServer {
     this.#report(this.link.directory.remove(this.number))
   }
 
-  /** Calls an acknowledgement callback of the application. Socket.IO has no caller to pass its errors to. */
+  /** Calls an application's acknowledgement callback and logs its errors, because Socket.IO has no caller to pass them to. */
   callBack(call: () => unknown): void {
     guarded(call, (error) => this.callbackFailed(error))
   }

@@ -28,15 +28,15 @@ const FIRST_BYTES = 1024
 
 const encoder = new Encoder()
 
-/** Throws what `JSON.stringify` throws, for instance for a value that contains itself. */
+/** Encodes a Socket.IO packet. Errors from `JSON.stringify`, such as for a circular value, propagate to the caller. */
 export const encodePacket = (packet: Packet): EncodedPacket =>
   encoder.encode(packet).map((part) => (typeof part === 'string' ? part : bytesOf(part)))
 
-/** Encodes values as JSON with binary attachments. Throws what `JSON.stringify` throws. */
+/** Encodes values as JSON with binary attachments. Errors from `JSON.stringify` propagate to the caller. */
 export const encodeValues = (values: readonly unknown[]): EncodedPacket =>
   encodePacket({ type: PacketType.ACK, nsp: '/', data: values as unknown[] })
 
-/** Size in bytes. */
+/** Returns the size of an encoded packet in bytes. */
 export const sizeOf = (parts: EncodedPacket): number => parts.reduce((sum, part) => sum + Buffer.byteLength(part), 0)
 
 /** Copies the binary parts, which may be views of a network buffer or of memory that the application reuses. */

@@ -8,7 +8,7 @@ import { codeOf } from '@hearsay/runtime/internal'
 import { type ClusterNode, canResume, notifyRetained } from './cluster-node.ts'
 import { type Listing, type LocalServer, type Peer, parseListing, publishedForm } from './listing.ts'
 
-/** Time for which a `hello` overrides the store. Longer than the interval of the store's repair. */
+/** How long a `hello` takes precedence over the store. It is longer than the store's anti-entropy interval. */
 const HELLO_VALID_MS = 60_000
 
 /** How long the servers of a member that was declared dead remain broadcast targets. The node normally rejects messages to them sooner. */
@@ -55,18 +55,18 @@ export class Directory {
     void this.#follow()
   }
 
-  /** The name of the handler of a server. */
+  /** Returns the request handler name of a server. */
   handlerOf(number: number): string {
     return `${this.#key}/${number}`
   }
 
-  /** Calls back after each change. Returns a function that stops it. */
+  /** Calls `listener` after each directory change. Returns a function that removes the listener. */
   watch(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
 
-  /** Lists a server of this member. Rejects if the store refuses it. */
+  /** Publishes a local server in the directory. Rejects if the store write fails. */
   add(server: LocalServer): Promise<void> {
     this.#local.set(server.number, server)
     return this.#publish()
@@ -108,7 +108,7 @@ export class Directory {
     return others.filter((_, index) => !answered[index])
   }
 
-  /** Resolves with false if the member may have a server and did not answer. */
+  /** Sends the local server listing to a member. Resolves with false if the member may have a server and did not respond. */
   async #sendHello(member: string, timeoutMs: number): Promise<boolean> {
     try {
       this.#onHello(member, await this.#node.request(member, `${this.#key}/hello`, this.#ownListing(), { timeoutMs }))

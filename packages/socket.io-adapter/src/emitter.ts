@@ -27,7 +27,7 @@ const RESERVED_EVENTS: ReadonlySet<unknown> = new Set([
   'removeListener',
 ])
 
-/** The server number of an emitter, which needs none because it receives no responses. */
+/** The placeholder server number of an emitter, which receives no responses. */
 const NO_NUMBER = 0
 
 /** A selection of clients in one namespace. Each method that narrows it returns a new one. */
@@ -101,7 +101,7 @@ export class BroadcastOperator<Events extends object = AnyEvents> {
   }
 }
 
-/** One outbox for each node and key, so that the events of all emitters stay in order, and a discarded emitter leaves nothing behind. */
+/** One outbox for each node and key, so that the events of all emitters stay in order, and a discarded emitter leaks no resources. */
 const outboxes = new WeakMap<object, Outbox>()
 
 /**

@@ -30,7 +30,7 @@ export interface Peer extends LocalServer {
 }
 
 export interface Listing {
-  /** Identifies the process. `undefined` for the first release. */
+  /** Identifies the member's process. It is `undefined` if the member runs the first release of this package. */
   readonly epoch: string | undefined
   readonly revision: number
   readonly servers: readonly Peer[]

@@ -15,7 +15,7 @@ export const MAX_TRACKED_SENDERS = 4096
 /** Allowance for a header's transit time, so that a broadcast from just before this server started is not mistaken for a loss. */
 const TRANSIT_MS = 500
 
-/** Time for the connections to come back after this member was declared dead, and again for retained messages to arrive. */
+/** Time allowed for reconnecting after this member was declared dead. The same time is then allowed for retained messages to arrive. */
 const CATCH_UP_MS = 2500
 
 interface Position {
@@ -26,7 +26,7 @@ interface Position {
   readonly receivedAt: number | undefined
 }
 
-/** A position as another server reports it. */
+/** The progress of one sender's sequence numbers, as reported by another server. */
 type Reported = Pick<Header, 'sender' | 'next'> & { readonly member: string; readonly idleMs: number }
 
 /** @param agoMs Time since the last broadcast that may have been lost. */
@@ -83,7 +83,7 @@ export class LossDetector {
     if (this.#positions.size > MAX_TRACKED_SENDERS) this.#positions.delete(this.#positions.keys().next().value!)
   }
 
-  /** Answers a server that compares its positions with those of this one. */
+  /** Responds to another server with the next expected sequence number of each sender. */
   report(reply: Reply): void {
     const now = nodeClock.now()
     const positions = [...this.#positions].flatMap(([sender, { member, next, receivedAt }]): Reported[] =>
@@ -106,7 +106,8 @@ export class LossDetector {
   }
 
   /**
-   * Compares positions with the other servers. A sender that has stopped has lost its retained messages, and cannot report that itself.
+   * Compares the received sequence numbers with those of the other servers. A sender that has stopped has lost its retained messages, and
+   * cannot report that itself.
    */
   async #compareWithOthers(): Promise<void> {
     const { link, outbox, number } = this.#server
@@ -129,7 +130,7 @@ export class LossDetector {
     })
     await pause(nodeClock, CATCH_UP_MS, signal, false)
     if (signal.aborted) return
-    // A server that is still listed reports a loss itself.
+    // Skips senders that are still in the directory, because they report their own losses.
     const listed = new Set(link.directory.all.map(({ id }) => id))
     for (const { member, sender, next, idleMs, reportedAt } of reported)
       if (!listed.has(sender)) this.check(member, { sender, next, idleMs: idleMs + nodeClock.now() - reportedAt })

@@ -23,7 +23,7 @@ export const MAX_EVENT_BYTES = 20 * 1024 * 1024 - 65_536
 /** Maximum size of the messages buffered while a server or emitter starts. Beyond it, they are sent to the servers known so far. */
 export const MAX_HELD_BYTES = 32 * 1024 * 1024
 
-/** Estimate of the memory that a held message takes besides its content. */
+/** Estimated memory overhead of a held message, excluding its content. */
 const HELD_OVERHEAD_BYTES = 1024
 
 /** The first message of each body, except in the format `legacy`. */
@@ -123,7 +123,7 @@ export class Outbox {
     const isVolatile = Boolean(target.options.flags?.volatile)
     const sequence = isVolatile ? undefined : this.#lastSequence + 1
     this.withPayload(payload, (current) => {
-      // A held event could not be encoded. Receivers count the events of a batch, so a new batch has to state the next number.
+      // Starts a new batch after a held event failed to encode, because receivers derive sequence numbers by counting a batch's events.
       if (sequence !== undefined && sequence !== this.#lastBatched + 1) {
         this.flush()
         this.#lastBatched = sequence - 1
@@ -148,12 +148,12 @@ export class Outbox {
     this.inOrder(() => this.sendNow(outgoing), this.#held ? sizeOf(parts) : 0)
   }
 
-  /** Adds a message to the batches. Only for callbacks of {@link inOrder}. */
+  /** Adds a message to the current batches. Must only be called from a callback of {@link inOrder}. */
   sendNow(outgoing: Outgoing): void {
     this.#write(outgoing, (batch, parts) => batch.addEncodedValues(parts), false)
   }
 
-  /** Hands the batches to the node. */
+  /** Sends the current batches through the node. */
   flush(): void {
     if (this.#batches.size === 0) return
     const bodies = new Map([...this.#batches].map(([format, batch]) => [format, batch.finish()]))

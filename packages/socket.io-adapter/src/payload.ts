@@ -37,7 +37,7 @@ export class Payload {
     return this.#data
   }
 
-  /** Throws for a value that the encoding cannot represent. */
+  /** Encodes the event. Throws for a value that the encoding cannot represent. */
   encode(encoding: Encoding): EncodedPacket {
     this.#encoded[encoding] ??=
       encoding === 'json'
@@ -46,7 +46,7 @@ export class Payload {
     return this.#encoded[encoding]
   }
 
-  /** A copy that later changes of the arguments do not affect. */
+  /** Returns a copy that is unaffected by later changes to the arguments. */
   snapshot(): Payload {
     const copy = Payload.decode(this.#nsp, 'tagged', copyOf(this.encode('tagged')))
     if (this.#encoded.json) copy.#encoded.json = copyOf(this.#encoded.json)

@@ -202,7 +202,9 @@ function firstValue(body: Uint8Array): unknown {
   return message?.kind === 'values' ? message.values[0] : undefined
 }
 
-/** A timeout has the message of Socket.IO's other adapters, which applications match. */
+/**
+ * Creates the error for missing responses. The timeout message is that of Socket.IO's other adapters, because applications match on it.
+ */
 function incomplete(answered: number, asked: number, cause: unknown): Error {
   const counts = `only ${answered} responses received out of ${asked}`
   const isLate = cause === undefined || codeOf(cause) === 'TIMEOUT'

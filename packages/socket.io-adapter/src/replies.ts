@@ -58,7 +58,7 @@ const LEGACY_ANSWER_TYPES: Partial<Record<MessageType, MessageType>> = {
   [MessageType.SERVER_SIDE_EMIT]: MessageType.SERVER_SIDE_EMIT_RESPONSE,
 }
 
-/** Answers the first release, which waits for the result of its request. `result` is what the handler returns. */
+/** Creates a reply for the legacy protocol, in which the requester awaits the result of a node request. The handler returns `result`. */
 export function legacyReplyTo(
   responder: Responder,
   { from, signal }: RequestContext,
@@ -100,7 +100,7 @@ function notify(
   body: Uint8Array,
   fail?: Reply['fail'],
 ): void {
-  // What this server emitted before it answered must arrive first.
+  // Flushes first, so that events emitted before the response also arrive before it.
   outbox.flush()
   link.node.notify(member, handler, body).catch((error: unknown) => {
     if (isGone(error) || codeOf(error) === 'CLOSED') return

@@ -18,12 +18,12 @@ export class Slots {
     this.#directory = directory
   }
 
-  /** Returns the lowest free number. */
+  /** Registers a server's message handler under the lowest free server number, and returns that number. */
   take(receiver: RequestHandler<Uint8Array>): number {
     let index = this.#receivers.indexOf(undefined)
     if (index === -1) {
       index = this.#receivers.length
-      // The handler outlives its server, or the node would warn of each broadcast that was in flight when the server closed.
+      // The handler stays registered after its server closes. Otherwise the node would log a warning for each broadcast still in flight.
       this.#node.handle<Uint8Array>(
         this.#directory.handlerOf(index + 1),
         (body, context) => this.#receivers[index]?.(body, context) ?? NO_RESULT,

@@ -1,6 +1,7 @@
 /**
- * A form of values that survives JSON with binary attachments. It keeps what a custom Socket.IO parser may distinguish and JSON does not:
- * dates, `undefined`, non-finite numbers, big integers, kinds of binary data, maps and sets. Every array of this form starts with a tag.
+ * A tagged representation of values that can be encoded as JSON with binary attachments. It preserves types that a custom Socket.IO parser
+ * may support and JSON does not: dates, `undefined`, non-finite numbers, big integers, binary types, maps and sets. Every array in this
+ * representation starts with a type tag.
  */
 
 /** Maximum nesting depth of a value. It also stops the traversal of a circular value. */
@@ -8,7 +9,7 @@ export const MAX_VALUE_DEPTH = 200
 
 const Tag = { array: 0, object: 1, undefined: 2, number: 3, bigint: 4, date: 5, binary: 6, map: 7, set: 8 } as const
 
-/** The only classes that are constructed by a name that was received. */
+/** The allowlist of classes that may be constructed from a received name. */
 const VIEWS = new Map<string, new (buffer: ArrayBuffer) => ArrayBufferView>(
   [
     DataView,
@@ -26,7 +27,9 @@ const VIEWS = new Map<string, new (buffer: ArrayBuffer) => ArrayBufferView>(
   ].map((view) => [view.name, view]),
 )
 
-/** Instances of other classes become the result of their `toJSON`, or else their own enumerable properties. */
+/**
+ * Converts a value to its tagged form. Instances of unsupported classes become their `toJSON` result or their own enumerable properties.
+ */
 export function toTagged(value: unknown, depth = 0): unknown {
   switch (typeof value) {
     case 'string':

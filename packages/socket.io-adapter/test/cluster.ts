@@ -42,7 +42,7 @@ export class Nodes {
   }
 }
 
-/** A cluster that ends with the test. */
+/** Creates a cluster that is closed when the test finishes. */
 export function cluster(): Nodes {
   const nodes = new Nodes()
   onTestFinished(() => nodes.close())
@@ -60,7 +60,7 @@ export interface Site {
   readonly warnings: readonly unknown[]
 }
 
-/** Starts a server that ends with the test. */
+/** Starts a server with one client. Both are closed when the test finishes. */
 export async function site(
   node: ClusterNode,
   options: AdapterOptions = {},
@@ -81,14 +81,14 @@ export async function site(
   return { io, url, client, socket: io.sockets.sockets.get(client.id!)!, warnings }
 }
 
-/** Three new nodes with a site each. */
+/** Creates three nodes, each with a server and a client. */
 export const threeSites = async (nodes: Nodes): Promise<[Site, Site, Site]> => [
   await site(await nodes.add()),
   await site(await nodes.add()),
   await site(await nodes.add()),
 ]
 
-/** Waits until each server counts all of them. */
+/** Waits until every server's `serverCount()` equals `count`. */
 export async function settled(servers: readonly Server[], count = servers.length): Promise<void> {
   for (const server of servers)
     await vi.waitFor(async () => expect(await server.of('/').adapter.serverCount()).toBe(count), WAIT)

@@ -41,11 +41,11 @@ it('a request does not wait for the response of a server that dies', async () =>
   const hasAsked = Promise.all([client, second].map((each) => once(each, 'question')))
   const hasHeard = once(server, 'hello')
 
-  // A timeout would be an error.
+  // The timeout is long, so the test fails if the call waits for the dead server.
   const ofClients = servers[0]!.timeout(60_000).emitWithAck('question')
   const ofServers = servers[0]!.serverSideEmitWithAck('hello')
   await Promise.all([hasAsked, hasHeard])
-  // The answer of the dying server follows the acknowledgement of its second client.
+  // Waits for the second client's acknowledgement, which the server needs before it can respond.
   await expect.poll(() => Object(server.sockets.sockets.get(second.id!)).acks.size).toBe(0)
   await servers[0]!.fetchSockets()
   await nodes.kill(dying)

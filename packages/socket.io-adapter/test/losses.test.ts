@@ -1,4 +1,4 @@
-// Goal: a lost message is never silent, and a short outage loses none. Method: nodes whose calls fail, and cuts in the network.
+// Goal: every lost message is reported, and a short outage loses none. Method: injected call failures and network partitions.
 import type { HearsayNode } from '@hearsay/node'
 import { expect, it } from 'vitest'
 import { type ClusterNode, Emitter } from '../src/index.ts'

@@ -1,4 +1,4 @@
-// Goal: the programs of the README make one chat of two servers and a worker. Method: they run in this process, on loopback.
+// Goal: the README's example programs form one chat with two servers and a worker. Method: they run in this process, on loopback.
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import * as http from 'node:http'
@@ -45,7 +45,7 @@ async function start(seeds: readonly string[]): Promise<Server> {
 }
 
 it('runs the programs of the README', async () => {
-  // A program that kept the addresses of the README would dial them.
+  // Verifies that the README's example addresses were replaced, so that the test never dials them.
   expect(`${serverProgram}${workerProgram}`).not.toContain('10.0.0.')
   const one = await start([])
   const two = await start([one.node.address])
@@ -63,7 +63,7 @@ it('runs the programs of the README', async () => {
   await new AsyncFunction('modules', 'seeds', 'process', workerProgram!)(modules, [two.node.address], { env })
   expect(await finished).toEqual([[{ id: 7 }], [{ id: 7 }]])
 
-  // What a server emits while it stops still arrives.
+  // Events that a server emits during shutdown are still delivered.
   for (const socket of one.io.sockets.sockets.values()) socket.on('disconnect', () => one.io.emit('left'))
   const left = once(clients[1] as never, 'left')
   await one.stop()

@@ -69,7 +69,7 @@ it('emit throws synchronously for a value that cannot be encoded', async () => {
   }
   const other = new Server({ adapter: await adapter() })
   const own = await adapter()
-  // Without another server, nothing would be sent.
+  // Waits until the other server is published, because otherwise no event would be sent to it.
   await expect.poll(() => nodes.all.at(-1)!.published('socket.io/default').size).toBeGreaterThan(0)
   await seen(steps, { adapter: own })
   await other.of('/').adapter.close()

@@ -1,4 +1,4 @@
-// Goal: a new server gets everything, in order and encoded once, and groups of servers in one cluster do not mix.
+// Goal: a new server receives all events, in order and encoded once, and server groups in one cluster are isolated.
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Server } from 'socket.io'
 import { Decoder, Encoder } from 'socket.io-parser'
@@ -135,7 +135,7 @@ it('a process without clients can emit to the clients of other servers', async (
   await settled([emitter], 4)
   const heard = clients().map((socket) => once(socket, 'news'))
   emitter.emit('news', 'from outside')
-  // What was emitted before is still sent.
+  // Events emitted before the adapter closes are still sent.
   await emitter.of('/').adapter.close()
   expect(await Promise.all(heard)).toEqual([['from outside'], ['from outside'], ['from outside']])
 })

@@ -1,4 +1,4 @@
-// Goal: values for a custom parser survive JSON. Method: `structuredClone` as the second implementation.
+// Goal: values for a custom parser round-trip through JSON. Method: comparison with `structuredClone`.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeValues, encodeValues } from '../src/codec.ts'

@@ -5,10 +5,13 @@
 
 export type CallbackKind = 'handler' | 'listener'
 
-/** Depth of the chain of `await` in which `leave()` looks for a handler or listener that awaits it. */
+/** Maximum depth of the async stack trace that `leave()` searches for a handler or listener that is awaiting it. */
 const MAX_AWAIT_DEPTH = 200
 
-/** Must be called after an `await`. V8 follows only promises with a single consumer, so a result of `undefined` is inconclusive. */
+/**
+ * Returns the kind of callback that awaits the caller. Must be called after an `await`. V8 follows only promises with a single consumer,
+ * so a result of `undefined` is inconclusive.
+ */
 export function awaitingCallback(): CallbackKind | undefined {
   const { stackTraceLimit, prepareStackTrace } = Error
   // `Reflect.set` does not throw if `Error` is frozen.

@@ -1,6 +1,6 @@
 /**
- * The clock of the request metrics. Reading the time costs about as much as decoding a small request, so the frames of a batch share readings:
- * its answers arrive at the same time, and one handler starts when the one before it has returned.
+ * A cached clock for request metrics. Reading the time costs about as much as decoding a small request, so the frames of a batch share
+ * timestamps: its answers arrive at the same time, and each handler starts when the previous one returns.
  */
 export class BatchClock {
   readonly #system: { now(): number }
@@ -12,18 +12,18 @@ export class BatchClock {
     this.#system = system
   }
 
-  /** Readings are only shared while a batch is being read. */
+  /** Sets whether a batch is being processed. Timestamps are cached only during a batch. */
   setInBatch(isInBatch: boolean): void {
     this.#isInBatch = isInBatch
     this.#isCurrent = false
   }
 
-  /** Discards the cached reading. Call it after work of unknown duration. */
+  /** Discards the cached timestamp. Call it after work of unknown duration. */
   invalidate(): void {
     this.#isCurrent = false
   }
 
-  /** The last reading if it is still current, and a new one otherwise. */
+  /** Returns the cached timestamp if it is still valid, and otherwise reads the clock. */
   recent(): number {
     return this.#isCurrent ? this.#lastMs : this.now()
   }

@@ -4,10 +4,10 @@ import { invalidArgument, MessagingError, type MessagingErrorCode } from '../err
 import type { SendProblem } from '../sessions/inputs-effects.ts'
 import { type FailureFrame, MAX_BODY_BYTES, MAX_REQUEST_NAME_BYTES } from '../wire/frames.ts'
 
-/** Why a handler gave no answer. */
+/** The error that is sent to the caller in place of a handler's answer. */
 export type HandlerError = Pick<FailureFrame, 'code' | 'cause' | 'message'>
 
-/** Codes that another member may answer with. Later versions may have more. */
+/** The error codes that another member may respond with. Later versions may add more. */
 const remoteCodes: Readonly<Record<string, MessagingErrorCode>> = {
   NO_HANDLER: 'NO_HANDLER',
   TOO_MANY_REQUESTS: 'TOO_MANY_REQUESTS',
@@ -17,10 +17,13 @@ const remoteCodes: Readonly<Record<string, MessagingErrorCode>> = {
   MEMBER_SLOW: 'MEMBER_SLOW',
 }
 
-/** The answer of a member that is leaving. Older releases ignore the cause, and NO_HANDLER is the only answer after which their rings retry. */
+/**
+ * The error response of a leaving member. It uses NO_HANDLER because older releases ignore the cause, and their ring requests retry only
+ * after that code.
+ */
 export const leavingRefusal: HandlerError = { code: 'NO_HANDLER', cause: 'LEAVING', message: 'the member is leaving' }
 
-/** The answer of a member that does not own the request's ring key. Only callers that know this code send such keys. */
+/** The error response of a member that does not own the request's ring key. Only callers that support this code send ring keys. */
 export const notOwnerRefusal: HandlerError = {
   code: 'NOT_OWNER',
   cause: '',
@@ -49,7 +52,7 @@ export function failureError(member: string, name: string, { code, cause, messag
   return new MessagingError(known, text, { cause: thrown })
 }
 
-/** Why a frame was not acknowledged, as an error. Only a node's `send` falls back to memberlist's protocol, hence `isOfNode`. */
+/** Converts a send failure to an error. `isOfNode` is needed because only a node's `send` falls back to memberlist's protocol. */
 export function sendError(member: string, problem: SendProblem, detail: string, isOfNode: boolean): MessagingError {
   switch (problem) {
     case 'memberlist-only':
@@ -111,7 +114,9 @@ export function assertValidRequestName(name: unknown): void {
     )
 }
 
-/** The key of a request moved away while the request waited for its handler to start. A handler's own NOT_OWNER is a `MessagingError`. */
+/**
+ * Thrown when a request's ring key changes owner before the handler starts. A NOT_OWNER thrown by a handler is a `MessagingError` instead.
+ */
 export class KeyMoved extends Error {
   readonly code = 'NOT_OWNER'
 }

@@ -25,7 +25,7 @@ export interface RequestSchemas<Body = unknown, Answer = unknown, BodyInput = Bo
   readonly answer?: StandardSchema<AnswerInput, Answer> | undefined
 }
 
-/** Where no answer is expected, an arrow function may still return what its expression yields, provided that can be encoded. */
+/** The return type of a handler. If no answer is expected, a concise arrow function may still return any encodable value. */
 // biome-ignore lint/suspicious/noConfusingVoidType: a request without an answer is declared with void
 type Returned<Answer> = [Answer] extends [void] ? Answer | PlainValue : Answer
 

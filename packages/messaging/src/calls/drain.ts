@@ -1,6 +1,6 @@
 /**
- * How a leaving member winds down its messaging. Each wait for handlers covers only the work that exists when it begins, so that steady traffic
- * from other members cannot prolong it, and each stage admits less new work than the one before.
+ * Drains the messaging of a leaving member in stages. Each wait for handlers covers only the work that exists when it begins, so that
+ * steady traffic from other members cannot prolong it, and each stage admits less new work than the previous one.
  */
 import { pause } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
@@ -12,7 +12,7 @@ import type { Handlers } from './handlers.ts'
 import type { TopicsPort } from './options.ts'
 import type { Requests } from './requests.ts'
 
-/** Interval at which a wait checks its work. */
+/** Polling interval while waiting for pending work to finish. */
 const POLL_MS = 10
 
 export interface DrainHost {
@@ -22,7 +22,7 @@ export interface DrainHost {
   readonly receiver: { readonly isEmpty: boolean; markWaiting(): () => boolean }
   readonly connections: Pick<Connections<Call>, 'unacknowledged' | 'connected'>
   topics(): TopicsPort | undefined
-  /** Queues the open batch of messages, so that no later call joins it. */
+  /** Closes and queues the current message batch, so that no later call is added to it. */
   endBatch(): void
   /** Pauses the messages and notifications from a member. */
   pauseSender(member: string): void
@@ -38,9 +38,9 @@ export class Drain {
   admits: 'all' | 'callbacks' | 'none' = 'all'
   /** The error for calls to the local member. Set by {@link endLocalCalls}. */
   localError: MessagingError | undefined
-  /** Whether a handler or listener was waited for. */
+  /** Whether the drain had to wait for a handler or listener. */
   hasAwaitedCallbacks = false
-  /** The callbacks that await the leave. Waiting for them would be a deadlock. */
+  /** The number of handlers and listeners that are awaiting `leave()`. Waiting for them would deadlock. */
   readonly #blocked: Record<CallbackKind, number> = { handler: 0, listener: 0 }
 
   constructor(host: DrainHost) {
@@ -51,12 +51,14 @@ export class Drain {
     return this.admits !== 'all' && (this.admits === 'none' || this.#host.requests.namedCount === 0)
   }
 
-  /** Rejects this member's calls to itself from now on. Their handlers would be cut off, or keep the leave from ending. */
+  /**
+   * Rejects further calls from this member to itself, because their handlers would be interrupted or would delay the leave indefinitely.
+   */
   endLocalCalls(): void {
     this.localError ??= new MessagingError('CLOSED', 'this member is leaving. Await your calls before leave().')
   }
 
-  /** Mirrors the leave. If a handler or listener awaits the result, directly or not, the drain does not wait for that one. */
+  /** Awaits `leaving`. A handler or listener that awaits the returned promise, even indirectly, is excluded from the drain. */
   async follow(leaving: Promise<void>): Promise<void> {
     const ended = new AbortController()
     const end = (): void => ended.abort()
@@ -71,14 +73,14 @@ export class Drain {
     return leaving
   }
 
-  /** Waits for the messages that have arrived, then for the running handlers and listeners, then for the requests of this member. */
+  /** Waits until received messages are delivered, then until running handlers and listeners finish, then for outgoing requests. */
   async finishStarted(signal: AbortSignal): Promise<void> {
     const { receiver, handlers, requests, topics } = this.#host
     const blocked = this.#blocked
     const hasListeners = (): boolean => topics()?.hasListenersBeyond(blocked.listener) === true
     this.hasAwaitedCallbacks ||= !receiver.isEmpty || this.#hasHandlers || hasListeners()
     await this.#while(receiver.markWaiting(), signal)
-    // A step that has timed out must not disturb the marks of the next one.
+    // Returns after a timeout, because another `markRunning()` call would reset the counter that the next stage uses.
     if (signal.aborted) return
     const running = handlers.markRunning()
     await this.#while(() => running() > blocked.handler || hasListeners(), signal)
@@ -99,13 +101,13 @@ export class Drain {
     }, signal)
   }
 
-  /** Waits for the notifications that members send until they learn of the leave. */
+  /** Waits for the handlers of notifications that other members sent before they received the leave message. */
   finishLateArrivals(signal: AbortSignal): Promise<void> {
     const { receiver, connections, pauseSender } = this.#host
     this.endLocalCalls()
     return this.#while(() => {
       if (!this.#hasHandlers && receiver.isEmpty) return false
-      // A member can send to one that has left for as long as they are connected.
+      // Pauses the senders, because they can keep sending to a member that has left for as long as the connection is open.
       for (const member of connections.connected()) pauseSender(member)
       return true
     }, signal)

@@ -54,7 +54,7 @@ export interface UnfinishedCalls {
 export const MAX_HANDLED_BYTES = 256 * 1024 * 1024
 /** Memory limit for a handler's unfinished calls, above which notifications for it are queued. */
 export const MAX_NOTIFIED_BYTES = 32 * 1024 * 1024
-/** Estimated memory of an unfinished call, beside its body. */
+/** Estimated memory overhead of an unfinished call, excluding its body. */
 const CALL_BYTES = 1024
 
 /** A request that is being answered. */
@@ -146,7 +146,7 @@ export interface HandlersHost<Source> {
   overloaded(calls: UnfinishedCalls): void
   /** Called when an asynchronous call finishes, which may free capacity for a queued notification. */
   finished(): void
-  /** Whether the member is leaving, and handles no more requests of other members. */
+  /** Whether the member is leaving and rejects further requests from other members. */
   refusesRequests(): boolean
   ownsKey(key: RingKey): boolean
   readonly counters: Pick<Counters, 'drop' | 'handled'>
@@ -161,16 +161,16 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
   readonly #answering = new Map<Source, Map<number, Answering>>()
   #sizeBytes = 0
   #runningCount = 0
-  /** Counts the calls of {@link markRunning}. */
+  /** A generation number, incremented by each call of {@link markRunning}. */
   #mark = 0
-  /** The unfinished calls that began before the last mark. */
+  /** The number of unfinished calls that started before the last call of {@link markRunning}. */
   #markedCount = 0
 
   constructor(host: HandlersHost<Source>) {
     this.#host = host
   }
 
-  /** Whether no other member waits for an answer. */
+  /** Whether every request from another member has been answered. */
   get isIdle(): boolean {
     return this.#answering.size === 0
   }
@@ -180,7 +180,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     return this.#runningCount
   }
 
-  /** Returns a function that counts how many of the calls that are running now have yet to finish. It is valid until the next mark. */
+  /** Returns a function that counts how many of the currently running calls are still unfinished. Calling this again invalidates it. */
   markRunning(): () => number {
     this.#mark++
     this.#markedCount = this.#runningCount
@@ -195,7 +195,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     return this.#registered.get(name)?.finishedCount ?? 0
   }
 
-  /** The handlers that refuse requests. */
+  /** Returns the handlers that are rejecting requests because of overload. */
   overloaded(): UnfinishedCalls[] {
     return Array.from(this.#registered.values()).flatMap(({ name, count, isOverloaded }) =>
       isOverloaded ? [{ name, count }] : [],
@@ -228,7 +228,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     }
   }
 
-  /** Calls the handler of a notification. Returns false, and does not call it, while it is busy with earlier ones. */
+  /** Calls the handler of a notification. Returns false without calling it if the handler is busy with earlier calls. */
   notify(from: string, { name, format, body, headers }: RequestFrame, sender?: object): boolean {
     const registered = this.#registered.get(name)
     if (registered && (registered.sizeBytes >= MAX_NOTIFIED_BYTES || this.#isFull(registered, body))) return false
@@ -354,13 +354,13 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     }
     const cause = [code, name].find((text) => text !== undefined && text !== 'Error') ?? ''
     const text = message ?? (Object(error) === error ? stringOf(error) : shown(error))
-    // An error with a code is meant for the caller.
+    // An error with a code is intended for the caller, so it is logged only for a notification, which has no response.
     const fault =
       call.context.isNotification || code === undefined ? error || new Error(`the handler threw ${text}`) : undefined
     return this.#refuse(call, 'HANDLER_FAILED', text, cause, fault)
   }
 
-  /** Not measured as a call of the handler, because the caller retries it on the owner. */
+  /** Returns the NOT_OWNER failure. It is excluded from the handler's metrics, because the caller retries the request on the owner. */
   #notOwner(): Refusal {
     const { code, cause, message } = notOwnerRefusal
     this.#host.counters.drop('not-owner')

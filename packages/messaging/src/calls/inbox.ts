@@ -18,16 +18,16 @@ export const MUTUAL_PAUSE_BYTES = 1.5 * MAX_WAITING_BYTES
 export const MAX_INBOX_BYTES = 512 * 1024 * 1024
 /** When the application has consumed nothing from a paused sender for this long, that sender's calls fail instead of waiting. */
 export const CONSUMER_STALL_MS = 30_000
-/** Estimated memory of a waiting frame, beside its bytes. */
+/** Estimated memory overhead of a queued frame, excluding its content. */
 const ENTRY_BYTES = 320
 
-/** `Source` is the session in which a frame arrived. */
+/** The interface that the inbox uses to deliver frames and pause senders. `Source` is the session in which a frame arrived. */
 export interface InboxHost<Source> {
   /** Delivers a frame to the application. Returns false if the application cannot accept it now. */
   deliver(source: Source, frame: ReceivedFrame): boolean
   /** A counter that changes whenever the frame's consumer finishes some work, even if it has no free capacity yet. */
   progress(frame: ReceivedFrame): number
-  /** The consumer of a frame has made no progress for {@link CONSUMER_STALL_MS}. */
+  /** Called when the consumer of a frame has made no progress for {@link CONSUMER_STALL_MS}. */
   stalled(frame: ReceivedFrame): void
   setFlow(member: string, flow: Flow): void
   /** Whether this member is paused itself, so that pausing the sender `member` might cause a deadlock. */
@@ -204,6 +204,6 @@ export class Inbox<Source extends { readonly member: string }> {
 
 const STALL_CHECK_MS = 1000
 
-/** Whether a frame begins or cancels a request that wants an answer. */
+/** Whether a frame is a request that expects an answer, or the cancellation of one. */
 export const isCall = (frame: ReceivedFrame): boolean =>
   frame.kind === 'cancel' || (frame.kind === 'request' && frame.id !== 0)

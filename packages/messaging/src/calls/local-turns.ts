@@ -1,9 +1,9 @@
-/** Makes a loop of calls that need no I/O yield to the event loop. Otherwise the member would answer no probe, and be declared dead. */
+/** Makes a loop of calls that need no I/O yield to the event loop. Otherwise the member would miss probes and be declared dead. */
 import type { MessagingSystem } from '../system.ts'
 
 /** Time that consecutive local calls may run before yielding to the event loop. */
 export const MAX_LOCAL_TURN_MS = 2
-/** Consecutive local calls before yielding to the event loop. */
+/** Maximum number of consecutive local calls before yielding to the event loop. */
 export const MAX_LOCAL_CALLS_PER_TURN = 1024
 
 const now = Promise.resolve()

@@ -50,12 +50,12 @@ interface Unfinished {
 
 type FramesEffect = Extract<ConnectionsEffect<Call>, { readonly kind: 'frames' }>
 
-/** The name of requests that members send each other on their own behalf. Applications cannot use it. */
+/** The reserved name of system requests, which members exchange internally. Applications cannot use it. */
 const SYSTEM_REQUEST = ''
 
 /** Ordered, acknowledged messages and requests between cluster members, over one persistent connection per pair. */
 export class Messaging {
-  /** The steps with which a node's `leave()` finishes its work. */
+  /** The drain stages that a node's `leave()` runs to finish pending work. */
   readonly drain: Drain
   /** Whether this member owns the key of a ring's request. A node sets it; without rings, every request is handled. */
   ownsKey: (key: RingKey) => boolean = () => true
@@ -274,9 +274,9 @@ export class Messaging {
     this.#input({ kind: 'open', member })
   }
 
-  /** Queues an encoded frame of topic messages, which is retained as a broadcast is. The frame must never change. */
+  /** Queues an encoded frame of topic messages, with the same retention as a broadcast. The frame must not be modified afterwards. */
   sendTopicFrame(member: string, body: Uint8Array, call: RetainedCall): void {
-    // The subscriber has been replaced by an older release.
+    // A peer without session support means that the subscriber has restarted with an older release, which has no topics.
     if (this.isConnected(member) && !this.hasSessions(member))
       return call.reject(sendError(member, 'memberlist-only', '', isPartOfNode(this.#options)))
     const frame = { kind: 'messages', count: 1, body } as const
@@ -418,7 +418,7 @@ export class Messaging {
     if (session) session.hasSent = true
   }
 
-  /** Members that have not acknowledged a broadcast, a topic message or a gap. */
+  /** Members that have not acknowledged a broadcast, a topic message or a gap notice. */
   owed(): readonly string[] {
     return this.#machine.owed()
   }
@@ -540,7 +540,7 @@ export class Messaging {
 
   #sendRetained(member: string, frame: Frame, call: RetainedCall, isShared: boolean, isTopic: boolean): void {
     if (this.#closed) return
-    // The pending batch may be a retained call too, and calls are watched in the order of sending.
+    // Sends the pending batch first, because it may also be a retained call and `watch` must see calls in send order.
     this.#batcher.send()
     const watched = this.#retained.watch(member, call)
     this.#input({ kind: 'send', member, frame, call: watched, isRetained: true, isShared, isTopic })
@@ -741,7 +741,7 @@ export class Messaging {
 
   #receivePackets({ from, packets, wantsAck }: Extract<ConnectionsEffect<Call>, { kind: 'packets' }>): void {
     for (const packet of packets) if (!this.#closed) this.#packets?.receive(from, packet)
-    // Flushes now, because a slow turn would delay the acknowledgement too long. A queued reply to a ping piggybacks it.
+    // Flushes now, because a slow event loop turn would delay the acknowledgement. It is piggybacked on any queued reply to a ping.
     if (wantsAck) this.#input({ kind: 'flush' })
   }
 

@@ -50,13 +50,13 @@ export interface MessagingOptions {
 
 /** The interface through which messaging uses topics. */
 export interface TopicsPort {
-  /** Whether everything that was published has been queued for its members. */
+  /** Whether all published messages have been added to their recipients' send queues. */
   readonly isFlushed: boolean
-  /** Whether a listener is running, or messages wait for one. */
+  /** Whether a listener is running or has queued messages. */
   readonly hasUnread: boolean
   /** Like {@link hasUnread}, but ignores `count` running listeners and the messages queued for them. */
   hasListenersBeyond(count: number): boolean
-  /** Whether leaving has discarded messages that waited for a listener. */
+  /** Whether queued messages were discarded because the member is leaving. */
   readonly hasDiscarded: boolean
   /** Members for which messages are held until they have sent their subscriptions. */
   awaited(): readonly string[]
@@ -73,7 +73,7 @@ export interface ClocksPort {
   /** Called for each new connection. `isSupported` is true if the member exchanges clock frames. */
   opened(member: string, isSupported: boolean): void
   receive(member: string, frame: ClockFrame): void
-  /** How far each reported clock is ahead, in milliseconds by member name. */
+  /** The offset in milliseconds of each clock that is reported as skewed, by member name. Positive means ahead. */
   skewsMs(): ReadonlyMap<string, number>
   close(): void
 }

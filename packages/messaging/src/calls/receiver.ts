@@ -8,7 +8,7 @@ import type { Handlers } from './handlers.ts'
 import { Inbox, isCall, MUTUAL_PAUSE_BYTES } from './inbox.ts'
 import type { MessagingOptions, StalledConsumer } from './options.ts'
 
-/** Where frames come from: a session, or the local member. */
+/** The origin of a frame: a session, or the local member. */
 export interface Source {
   readonly member: string
   /** The remote address of the last connection that delivered a frame. */
@@ -23,10 +23,10 @@ export interface ReceiverHost<S extends Source> {
   readonly handlers: Handlers<S>
   readonly counters: Counters
   readonly system: MessagingSystem
-  /** Calls the application, whose errors must not end a connection. */
+  /** Runs an application callback and catches its errors, so that they cannot close a connection. */
   guard<T>(call: () => T): T | undefined
   setFlow(member: string, flow: Flow): void
-  /** Whether any member has paused this one. */
+  /** Whether any member is applying backpressure to this one. */
   isPaused(): boolean
 }
 
@@ -143,7 +143,7 @@ export class Receiver<S extends Source> {
   }
 
   #progress(frame: ReceivedFrame): number {
-    // An application that is still starting is not stuck.
+    // Reports constant progress while delivery is held during start-up, so that the application is not considered stalled.
     if (this.#isHeld) return this.#host.system.now()
     return frame.kind === 'request' ? this.#host.handlers.finishedCount(frame.name) : this.#reads
   }

@@ -35,7 +35,7 @@ export class RequestSlots {
     return true
   }
 
-  /** Returns whether the request was waiting. */
+  /** Removes a queued request. Returns false if it was not in the queue. */
   remove(member: string, id: number): boolean {
     const waiting = this.has(member) ? this.#waiting.get(member) : undefined
     const frame = waiting?.frames.get(id)
@@ -46,7 +46,7 @@ export class RequestSlots {
     return true
   }
 
-  /** Removes the oldest requests for which there is a slot. `unanswered` includes those that wait; with 0, all are removed. */
+  /** Dequeues the oldest requests, up to the concurrency limit. `unanswered` includes queued requests; 0 dequeues them all. */
   take(member: string, unanswered: number): RequestFrame[] {
     const { frames } = this.#waiting.get(member)!
     const taken: RequestFrame[] = []

@@ -36,10 +36,10 @@ export const MAX_UNANSWERED_REQUESTS = 66_560
 export interface RequestsHost {
   /** The local member. */
   readonly name: string
-  /** The call is rejected if the other side does not acknowledge the frame. */
+  /** Sends a request frame. `call` is rejected if the peer does not acknowledge it. */
   send(member: string, frame: RequestFrame, call: Call): void
   cancel(member: string, id: number): void
-  /** Whether a member is known to accept any number of requests at once. */
+  /** Whether a member is known to support sessions, and therefore has no fixed limit on concurrent requests. */
   hasSessions(member: string): boolean
   /** Returns an error that is shared by the rejected calls of one turn, because an error uses more memory than a request. */
   sharedError(key: string, make: () => MessagingError): MessagingError
@@ -103,7 +103,7 @@ export class Requests {
     return this.#pending.size - this.#unnamedCount
   }
 
-  /** Returns a function that counts how many of the requests that are in flight now have yet to settle. */
+  /** Returns a function that counts how many of the requests currently in flight are still unsettled. */
   markInFlight(): () => { readonly local: number; readonly remote: number } {
     let marked = Array.from(this.#pending, ([, asked]) => asked)
     return () => {
@@ -214,7 +214,7 @@ export class Requests {
     else finish(outcome)
   }
 
-  /** Times out the requests with the default timeout that are due, and waits for the next one. */
+  /** Fails the expired requests that use the default timeout, and sets the timer for the next deadline. */
   #expire(): void {
     const now = this.#host.system.now()
     let nextMs = Number.POSITIVE_INFINITY

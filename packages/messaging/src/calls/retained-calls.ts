@@ -1,18 +1,18 @@
 /**
- * Bounds the wait of retained calls (broadcasts, topic frames and retained notifications) for a member that acknowledges nothing. Otherwise
- * each would wait for a connection to time out, and a sender that awaits its calls would send nothing to the healthy members meanwhile.
- * Only the wait ends: the frames stay in the session, which decides what becomes of them.
+ * Limits how long retained calls (broadcasts, topic frames and retained notifications) wait for an unresponsive member. Otherwise each
+ * would wait for a connection timeout, and a sender that awaits its calls would send nothing to the healthy members meanwhile. Only the
+ * caller is released: the frames stay queued in the session, which delivers or discards them later.
  */
 import { Fifo } from '@hearsay/runtime'
 import type { MessagingError } from '../errors.ts'
 import type { RetainedCall } from '../sessions/call.ts'
 import type { MessagingSystem } from '../system.ts'
 
-/** Silence of a member after which retained calls no longer wait for it. */
+/** Time without an acknowledgement after which a member is considered unresponsive, and retained calls stop waiting for it. */
 const UNRESPONSIVE_MS = 3000
-/** A member whose dial fails only after this time counts as unresponsive too. Otherwise each call would wait for the next dial. */
+/** A dial that takes this long to fail also marks the member as unresponsive. Otherwise each call would wait for the next dial. */
 const SLOW_FAILURE_MS = 1000
-/** Minimum delay of a check. If this process was paused, the acknowledgements may still be in its sockets. */
+/** Minimum delay before a responsiveness check. After a process pause, acknowledgements may still be unread in the socket buffers. */
 const READ_SOCKETS_MS = 100
 
 export interface RetainedCallsHost {
@@ -23,7 +23,7 @@ export interface RetainedCallsHost {
   yieldIfBusy(): Promise<void>
 }
 
-/** The calls that wait for one member, oldest first. */
+/** The responsiveness of one member and the calls that await its acknowledgement, oldest first. */
 class Recipient {
   readonly calls = new Fifo<WatchedCall>()
   isUnresponsive = false
@@ -89,7 +89,7 @@ export class RetainedCalls {
     this.#host = host
   }
 
-  /** Returns the call to queue in the place of `call`. */
+  /** Wraps `call` so that it stops waiting if the member is unresponsive. Returns the wrapper, which must be queued instead. */
   watch(member: string, call: RetainedCall): RetainedCall {
     let recipient = this.#recipients.get(member)
     if (recipient === undefined) {

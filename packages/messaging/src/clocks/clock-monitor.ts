@@ -1,6 +1,6 @@
 /**
- * Measures the clocks of peers by request and response, as NTP does, and reports those that disagree. An estimate outlives its connection, which closes
- * when it is idle, and lasts until the member is gone.
+ * Measures the clock offsets of peers with request-response exchanges, as NTP does, and reports skew. An estimate is kept after its idle
+ * connection closes, until the member dies or leaves.
  */
 import type { Memberlist, MemberProblem } from '@hearsay/membership'
 import { MAX_CLOCK_DIFFERENCE_MS, type ProblemLogger } from '@hearsay/runtime'
@@ -12,16 +12,16 @@ import type { ClockFrame } from '../wire/frames.ts'
 import { agree, PeerClocks } from './peer-clocks.ts'
 import { findSkews, type Skew, skewProblem } from './skew.ts'
 
-/** Interval at which one connected peer is measured again, and every peer that is reported or has not responded. */
+/** Interval at which one connected peer is re-measured, along with every peer that is reported as skewed or has not responded. */
 const REFRESH_MS = 30_000
-/** Delay between a change of the estimates and their review. It is also the interval between the requests of a survey. */
+/** Delay between a change of the estimates and the next skew check. Also the retry interval when all peers are being measured. */
 const REVIEW_MS = 1000
-/** Requests that a survey sends to a peer before it ends without that peer. */
+/** Maximum number of requests to an unresponsive peer in one survey (a measurement of all peers). */
 const SURVEY_ATTEMPTS = 5
 /** The estimate of a peer without a connection is dropped when it has not responded for this long. */
 const RESPONSE_TIMEOUT_MS = 120_000
 
-/** Maximum time for which a starting member whose clock is far from its seed's waits for the cluster time. */
+/** Maximum wait for the cluster time at start-up, when the local clock differs widely from the seed's. */
 const MAX_MEASURE_WAIT_MS = 3000
 const POLL_MS = 50
 
@@ -37,18 +37,18 @@ export class ClockMonitor implements ClocksPort {
   readonly #system: SystemWithWallClock
   readonly #clocks = new PeerClocks()
   #skews = new Map<string, Skew>()
-  /** The start of the latest survey, which measures all peers. Older estimates may be outdated, and raise no alarm. */
+  /** The start time of the latest survey, which measures all peers. Older estimates may be stale, and cause no new skew warning. */
   #surveyedAtMs = Number.NEGATIVE_INFINITY
-  /** Reviews left until the current survey ends; 0 if there is none. */
+  /** The attempts remaining in the current measurement of all peers, or 0 if none is in progress. */
   #surveyAttempts = 0
-  /** The origin of the local wall clock at the latest measurement. */
+  /** The offset of the local wall clock from the monotonic clock at the latest measurement. */
   #measuredOriginMs = 0
   #cancelReview: (() => void) | undefined
   #cancelRefresh: (() => void) | undefined
   #stopWatching: (() => void) | undefined
   #isClosed = false
   #clusterOriginMs: number | undefined
-  /** Called when the cluster time has gone back. After a step of all clocks, that is known only once the peers have responded. */
+  /** Called when the cluster time moves backwards. If all clocks were stepped, this is detected only after the peers have responded. */
   onSetBack: (() => void) | undefined
 
   constructor(options: ClockMonitorOptions) {
@@ -66,13 +66,16 @@ export class ClockMonitor implements ClocksPort {
     return Math.round(this.#clocks.clusterOriginMs(ownOriginMs) - ownOriginMs) || 0
   }
 
-  /** See {@link PeerClocks.isOutvoted}. False between a step and the next measurement: after a suspend, it is the estimates that are wrong. */
+  /**
+   * Like {@link PeerClocks.isOutvoted}, but false between a local clock step and the next measurement, because the estimates are stale
+   * after a system suspend.
+   */
   isClockOutvoted(): boolean {
     const ownOriginMs = this.#ownOriginMs
     return agree(ownOriginMs, this.#measuredOriginMs) && this.#clocks.isOutvoted(ownOriginMs)
   }
 
-  /** Resolves when the cluster time is based on two peers, or on the only one, or after {@link MAX_MEASURE_WAIT_MS}. */
+  /** Resolves when two peers have been measured (one in a two-member cluster), or after {@link MAX_MEASURE_WAIT_MS}. */
   async measured(): Promise<void> {
     const wanted = Math.min(2, this.#options.memberlist.members().length - 1)
     const count = (): number =>
@@ -85,7 +88,7 @@ export class ClockMonitor implements ClocksPort {
     return Array.from(this.#skews.values(), (skew) => skewProblem(skew, this.#options.memberlist.name))
   }
 
-  /** How far each reported clock is ahead, in milliseconds by member name. */
+  /** The offset in milliseconds of each clock that is reported as skewed, by member name. Positive means ahead. */
   skewsMs(): ReadonlyMap<string, number> {
     return new Map(Array.from(this.#skews, ([member, { aheadMs }]) => [member, Math.round(aheadMs)]))
   }
@@ -124,7 +127,7 @@ export class ClockMonitor implements ClocksPort {
     this.#options.messaging.sendClock(member, frame)
   }
 
-  /** Starts an exchange from which both sides get a measurement. A new connection starts one by itself. */
+  /** Starts a clock exchange that gives both sides a measurement. If there is no connection, opening one starts the exchange. */
   #measure(member: string): void {
     const { messaging } = this.#options
     const peer = this.#clocks.all.get(member)
@@ -166,7 +169,7 @@ export class ClockMonitor implements ClocksPort {
     if (this.#skews.size > 0) this.#changed()
   }
 
-  /** Measures every peer: after a step of the local clock, which they must learn of, and before a new skew is reported. */
+  /** Measures every peer. Runs before a new skew is reported, and after a local clock step so that the peers update their estimates. */
   #survey(): void {
     this.#surveyedAtMs = this.#system.now()
     this.#surveyAttempts = SURVEY_ATTEMPTS

@@ -1,12 +1,12 @@
-/** Estimates of the wall clocks of peers, and the cluster time that follows from them. No I/O. */
+/** Estimates the wall clocks of peers, and derives the cluster time as their median. Performs no I/O. */
 
-/** Peers whose clocks are tracked. When the table is full, a new peer replaces the earliest one without a connection. */
+/** Maximum number of peers whose clocks are tracked. When the table is full, a new peer replaces the oldest disconnected one. */
 export const MAX_CLOCK_PEERS = 128
-/** A measurement with a longer round trip is discarded. */
+/** Maximum round-trip time of a clock measurement. Slower measurements are discarded. */
 export const MAX_CLOCK_ROUND_TRIP_MS = 10_000
-/** Clocks agree unless they certainly differ by more than this. */
+/** Tolerance for clock skew. Two clocks are skewed only if they differ by more than this, beyond the measurement error. */
 export const MAX_AGREEING_SKEW_MS = 3000
-/** A measurement with a longer round trip does not replace a more precise estimate that it is consistent with. */
+/** A measurement with a round-trip time above this does not replace a more precise estimate, unless the two contradict each other. */
 const SLOW_ROUND_TRIP_MS = 500
 
 /** A wall clock relative to the local monotonic clock, so that a step of the local wall clock does not invalidate it. */
@@ -18,7 +18,7 @@ export interface ClockEstimate {
 }
 
 export interface PeerClock {
-  /** False for a release that does not exchange clock frames. */
+  /** Whether the peer's release exchanges clock frames. */
   readonly isSupported: boolean
   estimate: ClockEstimate | undefined
   /** Monotonic time at which the latest completed round trip began. */
@@ -31,12 +31,12 @@ export const agree = (aMs: number, bMs: number): boolean => Math.abs(aMs - bMs) 
 
 export class PeerClocks {
   readonly #peers = new Map<string, PeerClock>()
-  /** The origins of all estimates, ascending. */
+  /** The `originMs` values of all estimates, in ascending order. */
   #origins: number[] = []
   #unsupportedCount = 0
-  /** The origin of the last cluster time, if at least two peers agreed on it. */
+  /** The last cluster time on which at least two peers agreed, as an offset from the monotonic clock. */
   #agreedOriginMs: number | undefined
-  /** The origin of the local clock when it last was the cluster time, and a peer agreed. */
+  /** The local wall clock's offset from the monotonic clock when it last matched both the cluster time and a peer's clock. */
   #confirmedOriginMs = Number.NaN
 
   get all(): ReadonlyMap<string, PeerClock> {
@@ -76,7 +76,7 @@ export class PeerClocks {
     peer.requestedAtMs = undefined
   }
 
-  /** Brings {@link clusterOriginMs} up to date. Call it after the table has changed or the local wall clock has stepped. */
+  /** Recomputes the state behind {@link clusterOriginMs}. Call it after the peer table has changed or the local wall clock has stepped. */
   update(ownOriginMs: number): void {
     const peers = Array.from(this.#peers.values())
     this.#origins = peers.flatMap(({ estimate }) => estimate?.originMs ?? []).sort((a, b) => a - b)
@@ -86,7 +86,7 @@ export class PeerClocks {
     const agreeing = this.#origins.filter((originMs) => agree(originMs, clusterOriginMs))
     const hasMoved = !agree(this.#agreedOriginMs ?? clusterOriginMs, clusterOriginMs)
     if (agreeing.length > 0 && agree(ownOriginMs, clusterOriginMs)) this.#confirmedOriginMs = ownOriginMs
-    // Peers are lost one at a time, so the agreed time is kept when only one agreeing peer remains.
+    // Keeps the agreed time when only one agreeing peer remains, because peers are removed one at a time.
     if (agreeing.length >= 2) this.#agreedOriginMs = clusterOriginMs
     else if (hasMoved) this.#agreedOriginMs = undefined
   }
@@ -101,8 +101,8 @@ export class PeerClocks {
   }
 
   /**
-   * The median of the local clock and those of the peers, in constant time. A peer of an older release counts as the local clock. Of two middle
-   * clocks it is the earlier, unless the later one still has the time on which this member and a peer last agreed.
+   * Returns the median of the local clock and the peers' clocks, in constant time. A peer of an older release counts as the local clock.
+   * With an even count, the lower median is used, unless the upper one matches the time on which this member and a peer last agreed.
    */
   clusterOriginMs(ownOriginMs: number): number {
     const upperMs = this.#median(ownOriginMs, 'upper')

@@ -1,6 +1,6 @@
 /**
- * Ensures that all other members know this one: on request after start-up, and automatically after it was declared dead. Gossip does the
- * same but has no completion signal, and broadcasts skip a member until it is known.
+ * Ensures that this member is in the member list of every other member: on request after start-up, and automatically after it was declared
+ * dead. Gossip does the same but has no completion signal, and broadcasts skip a member that the sender has not listed yet.
  */
 import type { Member, MemberEvent, Memberlist } from '@hearsay/membership'
 import { abortedBy } from '../calls/call-errors.ts'
@@ -18,21 +18,21 @@ import { type DepartureNotice, REFUTATION_MS, remember } from './departures.ts'
 const GOSSIP_WAIT_MS = 1000
 /** Timeout of an announcement request. */
 const ANNOUNCE_TIMEOUT_MS = 10_000
-/** Concurrent announcement requests. */
+/** Maximum number of concurrent announcement requests. */
 const MAX_ANNOUNCEMENTS_AT_ONCE = 64
-/** Membership changes seen within this time before a member learns of its own death may have happened during its absence. */
+/** Lookback window on rejoining. Membership changes seen this recently may have happened while this member was considered dead. */
 const CATCH_UP_BEFORE_MS = 10_000
-/** How long after learning of its own death a member may still learn of changes that it missed. Push/pull may be their only source. */
+/** How long after rejoining a member may still receive membership changes that it missed. They may arrive only through push/pull. */
 const CATCH_UP_AFTER_MS = 60_000
-/** Time after joining by which a member that does not call `announce()` assumes that all members know it. */
+/** Time after joining at which a member that does not call `announce()` assumes that it is in every member list. */
 const SETTLING_MS = 10_000
-/** Former member names that are remembered. Once the limit is reached, every name is treated as a former member. */
+/** Maximum number of remembered member names. Once the limit is reached, every name is treated as a former member. */
 const MAX_NAMES = 65_536
 
 interface Announcement extends DepartureNotice {
   /** Digest of the live members' names. Omitted when the sender only reports its return. */
   readonly digest?: number
-  /** The age of the sender's last broadcast before it learned of the receiver's process. */
+  /** The age of the last broadcast that the sender made before it discovered the receiver's process. */
   readonly skippedAgoMs?: number
 }
 
@@ -54,7 +54,7 @@ export interface AnnouncementsHost {
   readonly presences: Pick<Presences, 'announced' | 'whenComplete'>
   /** Reports a sender that stopped during this member's absence, and may have had retained messages for it. */
   senderGone(member: string, run: string): void
-  /** Broadcasts of a running member have skipped this one. */
+  /** Reports that broadcasts from a running member did not include this one. */
   skipped(member: string): void
   receiveNotice(from: string, notice: DepartureNotice): void
 }
@@ -72,7 +72,7 @@ export class Announcements {
   readonly #host: AnnouncementsHost
   readonly #firstSeen = new Map<string, Sighting>()
   readonly #startedAtMs: number
-  /** From this time on, a broadcast that skips this member is a loss. Earlier ones just preceded its join. */
+  /** The time from which a broadcast that skips this member counts as a loss. Earlier broadcasts are treated as preceding its join. */
   #settledAtMs = Number.POSITIVE_INFINITY
   #broadcastAtMs: number | undefined
   /** The time of the latest gap from each member. */
@@ -104,7 +104,7 @@ export class Announcements {
       .flatMap((member) => (!member.isSelf && isIncluded(member) ? [member.name] : []))
   }
 
-  /** Resolves when every live member knows this one, and this one knows every member that they know, and their presence entries. */
+  /** Resolves when every live member lists this one, and this one has received their member lists and presence entries. */
   async announce(signal: AbortSignal | undefined): Promise<BroadcastResult> {
     const result: { readonly reached: string[]; readonly missed: string[] } = { reached: [], missed: [] }
     const asked = new Set([this.#host.memberlist.name])
@@ -147,7 +147,7 @@ export class Announcements {
     await forEach(names, async (name) => {
       if ((await this.#notifyReturn(name, left)) && !isNew(name)) hasWitness = true
     })
-    // A member that was running throughout reports which departed senders had messages for this one. Without one, assume that all did.
+    // Only a member that ran throughout can report which departed senders had undelivered messages. If none did, raises a gap for each.
     if (!hasWitness) for (const [name, run] of left) senderGone(name, run)
   }
 
@@ -184,7 +184,7 @@ export class Announcements {
       const first = this.#firstSeen.get(name)
       const skippedAtMs = first && first.atMs >= this.#returnedAtMs - CATCH_UP_BEFORE_MS ? first.skippedAtMs : undefined
       if (skippedAtMs === undefined) return this.#request(name, {}, undefined)
-      // For a process that started after the return, this is an ordinary join.
+      // Caps the time at the rejoin, so that a process that started later sees an ordinary join instead of a loss.
       return this.#request(name, { skippedAgoMs: system.now() - Math.min(skippedAtMs, this.#returnedAtMs) }, undefined)
     }
     const reply = await ask()
@@ -222,14 +222,14 @@ export class Announcements {
     const first = this.#firstSeen.get(name)
     if (first === undefined || messaging.isConnected(name) || !this.#isRecent(this.#broadcastAtMs)) return
     first.beforeReturnMs = this.#broadcastAtMs
-    // The handshake shows whether it is another process.
+    // Connects, because the handshake shows whether the member has restarted.
     if (messaging.process(name)) messaging.open(name)
     else this.#notifySkipped(name, this.#broadcastAtMs)
   }
 
   /**
-   * Notifies a member that a broadcast skipped it. A joining member and suspect members do not learn of each other at first, so their
-   * broadcasts skip each other for a while.
+   * Notifies a member that a broadcast skipped it. A joining member and suspect members are initially missing from each other's member
+   * lists, so their broadcasts skip each other for a while.
    */
   #notifySkipped(name: string, atMs: number | undefined): void {
     if (!this.#isRecent(atMs)) return
@@ -246,8 +246,8 @@ export class Announcements {
   }
 
   /**
-   * Reports skipped broadcasts unless a gap was already raised. If this member was declared dead, the sender's session reports the same
-   * loss.
+   * Reports skipped broadcasts unless a gap event was already emitted. If this member was declared dead, the sender's session reports the
+   * same loss.
    */
   #skippedUnlessRaised(name: string, atMs: number): void {
     const { messaging, system, skipped } = this.#host
@@ -270,7 +270,7 @@ export class Announcements {
       if (isUnsupported(error)) return undefined
       throw error
     })
-    // A Go program or an older release learns of this member through push/pull.
+    // Falls back to push/pull for a Go program or an older release, which does not support announcements.
     if (reply === undefined) return exchange()
     if (reply.hasPresence !== false) owners.set(name, reply.hasPresence)
     if (!reply.knowsYou) return (await exchange()) && (await ask()).knowsYou

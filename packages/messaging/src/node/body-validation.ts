@@ -6,9 +6,9 @@ import type { RequestHandler } from '../calls/call-types.ts'
 import type { Answering } from '../calls/handlers.ts'
 import type { MessagingSystem } from '../system.ts'
 
-/** Time for which an asynchronous schema delays the later requests of its sender. They then overtake it. */
+/** How long an asynchronous schema validation may delay later requests from the same sender. After that, they run ahead of it. */
 export const MAX_SCHEMA_DELAY_MS = 3000
-/** Time after which an asynchronous schema fails its call. Later notifications keep their order, so they wait this long. */
+/** Timeout of an asynchronous schema validation, after which the call fails. Later notifications stay in order, so they wait this long. */
 export const MAX_SCHEMA_WAIT_MS = 30_000
 
 export interface ValidationHost {
@@ -25,13 +25,13 @@ export interface ValidatedHandler {
   readonly schema: StandardSchema | undefined
 }
 
-/** The calls of one sender, while any of them waits for an asynchronous schema. */
+/** The queued calls of one sender. A queue exists only while an asynchronous schema validation delays one of them. */
 interface Queue {
   /** Resolves when the latest call has started or failed. */
   last: Promise<unknown> | undefined
   /** The number of schemas that have exceeded {@link MAX_SCHEMA_DELAY_MS}. */
   stalledCount: number
-  /** For each waiting request, a function that lets it overtake. */
+  /** For each queued request, a callback that starts it without waiting for the earlier calls. */
   readonly overtakers: Set<() => void>
 }
 
@@ -61,7 +61,9 @@ export class BodyValidation {
     )
   }
 
-  /** Separate from {@link call}, where its closures would cost an allocation for every request. */
+  /**
+   * Queues a call after the sender's earlier ones. It is a separate method so that {@link call} allocates no closures on its fast path.
+   */
   #enqueue(
     queue: Queue,
     { name, handler }: ValidatedHandler,
@@ -82,7 +84,7 @@ export class BodyValidation {
     return start.then(({ answer }) => answer)
   }
 
-  /** Settles like the schema, unless that takes too long or its request is cancelled. */
+  /** Awaits an asynchronous validation. Rejects after {@link MAX_SCHEMA_WAIT_MS}, or when the request is cancelled. */
   #bounded<T>(result: Promise<T>, name: string, queue: Queue, signal: AbortSignal): Promise<T> {
     const { system, stalled, isClosed } = this.#host
     let stopListening: (() => void) | undefined

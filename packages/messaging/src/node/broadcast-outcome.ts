@@ -26,7 +26,7 @@ export class BroadcastOutcome implements Broadcast {
   readonly #stopListening: (() => void) | undefined
   #resolve!: (result: BroadcastResult) => void
 
-  /** The plan has at least one member. */
+  /** Starts collecting results. `plan` must contain at least one member. */
   constructor(plan: BroadcastPlan) {
     const { live, absent, signal } = plan
     this.#plan = plan

@@ -1,6 +1,7 @@
 /**
- * Decides whether the end of another member's process is a gap. A running sender reports its own losses, in its session. For one that has
- * stopped there are two proofs of continuity: it left and no witness says otherwise, or it crashed while its connection was working.
+ * Decides whether to emit a `gap` event when another member's process stops. A running sender reports its own losses in its session. A
+ * stopped sender is assumed to have lost nothing in two cases: it left gracefully and no other member reports undelivered messages, or it
+ * crashed while its connection to this member was healthy.
  */
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
 import type { Messaging } from '../calls/messaging.ts'
@@ -24,7 +25,10 @@ export const MAX_SENDER_SILENCE_MS = 120_000
 const REUNION_MS = 10_000
 /** A connection that closed more than this long before its member's death is not evidence of a crash. */
 const CLOSE_BEFORE_DEATH_MS = 60_000
-/** A crash closes all connections of a process at once. A member that saw it at another time than a witness was disconnected. */
+/**
+ * Tolerance when comparing the times at which two members saw a crashed process's connections close. A crash closes them all at once, so a
+ * larger difference means that one of the two was already disconnected.
+ */
 const CLOSE_TOLERANCE_MS = 1000
 
 export interface ContinuityHost extends Pick<WitnessHost, 'owed' | 'tell'> {
@@ -34,17 +38,17 @@ export interface ContinuityHost extends Pick<WitnessHost, 'owed' | 'tell'> {
   gap(member: string): void
 }
 
-/** What this member knows about the end of a process. */
+/** The information that this member has about how a remote process stopped. */
 interface Ending {
   hasLeft?: boolean
   /** Whether the process confirmed, before leaving, that this member had received all of its messages. */
   isComplete?: boolean
   closedAtMs?: number | undefined
-  /** Whether a gap was raised for the process. Several witnesses may report the same one. */
+  /** Whether a gap event was emitted for the process. Several members may report the same departure. */
   isRaised?: boolean
 }
 
-/** A process that was declared dead without a sign that it has stopped. */
+/** A process that was declared dead but may still be running, because its connection was not closed. */
 interface Silent extends Departure {
   disarm: () => void
   /** Whether the gap after {@link MAX_SENDER_SILENCE_MS} has been raised. */
@@ -108,15 +112,15 @@ export class Continuity {
     if (!this.#endings.get(keyOf(member, run))?.isComplete) this.#raise(member, run)
   }
 
-  /** Processes a witness's notice, or the handover of a leaving member. */
+  /** Processes a departure notice, sent either by a member that saw a process stop or by a member that is leaving. */
   receive(from: string, { departures, owed, isComplete }: DepartureNotice): void {
     const { memberlist, messaging, system } = this.#host
     for (const departure of decodeDepartures(departures, system.now())) void this.#evaluateDeparture(departure)
     const run = messaging.process(from)?.run
     if (run === undefined) return
     if (isComplete === true) this.#ending(from, run).isComplete = true
-    // If the handover names this member, it raises the gap itself: the messages would have preceded it on the connection unless they were
-    // paused.
+    // If the leaving member lists this one as missing messages, the gap is raised here directly. Those messages would have arrived before
+    // the notice, unless backpressure had paused them.
     for (const member of decodeNames(owed))
       if (member === memberlist.name) this.#raise(from, run)
       else this.witness.report(member, [{ member: from, run, cause: 'missed', atMs: system.now() }])
@@ -140,10 +144,10 @@ export class Continuity {
   #joined(member: string): void {
     const { messaging } = this.#host
     if (messaging.isConnected(member)) this.connected(member)
-    // The handshake shows whether it is the same process.
+    // Connects, because the handshake shows whether the member has restarted.
     else if (this.#silent.has(member)) messaging.open(member)
     this.witness.joined(member, Array.from(this.#silent.values()))
-    // There may be no member left that declared this one dead and could report that.
+    // Assumes that this member is rejoining, because no member that declared it dead may remain to report that.
     if (this.#silent.size > 0 && this.#liveMembers().length === 1)
       this.returned(Array.from(this.#silent.values()).filter((each) => this.#isIsolated || each.isPresumedStopped))
     this.#isIsolated = false
@@ -191,7 +195,7 @@ export class Continuity {
     this.witness.departed(departure, process.hasSent)
   }
 
-  /** Records the end of a process that has not left. */
+  /** Records that a process has stopped without leaving gracefully. */
   #crashed(member: string, { run, closedAtMs }: RemoteProcess): Departure {
     const now = this.#host.system.now()
     const isClosed = closedAtMs !== undefined && now - closedAtMs <= CLOSE_BEFORE_DEATH_MS
@@ -204,14 +208,14 @@ export class Continuity {
     if (atMs < this.#startedAtMs || member === memberlist.name) return
     if (cause === 'missed') return this.#raise(member, run)
     if (cause === 'absent') return this.senderGone(member, run)
-    // The witness saw the crash with a delay, so the process may have stopped before this one started.
+    // Ignores a crash reported just after start-up: it was observed with a delay, so it may predate this process.
     if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS) return
     const current = (): RemoteProcess | undefined => {
       const process = messaging.process(member)
       return process?.run === run ? process : undefined
     }
     const ending = (): Ending | undefined => this.#endings.get(keyOf(member, run))
-    // A process that was connected to this member knew of it, and has reported its undelivered messages in its handover.
+    // A process that was connected to this member had it in its member list, and reported any undelivered messages when it left.
     if (cause === 'left') return current() || ending() ? undefined : this.#raise(member, run)
     const isSameTime = (closedAtMs: number | undefined): boolean =>
       closedAtMs !== undefined && (cause === 'vanished' || Math.abs(closedAtMs - atMs) <= CLOSE_TOLERANCE_MS)
@@ -220,12 +224,12 @@ export class Continuity {
       (ending() ?? this.#endings.get(keyOf(member, '')))?.hasLeft === true ||
       (cause === 'vanished' && this.#silent.get(member)?.run === run)
     if (isExplained()) return
-    // The witness may have been the one that was disconnected.
+    // Checks whether the process is still running, because the reporting member may have been the one that was disconnected.
     const isRunning = this.#isLive(member) && (await tell(member, {}, this.#closed.signal)) && current() !== undefined
     if (!isRunning && (cause === 'closed' || !isExplained())) this.#raise(member, run)
   }
 
-  /** Raises a gap for a process that can send nothing more, once. */
+  /** Emits a gap event for a stopped process, at most once per process. */
   #raise(member: string, run: string): void {
     const ending = this.#ending(member, run)
     if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)

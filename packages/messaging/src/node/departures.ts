@@ -1,19 +1,22 @@
 /** Notices that members exchange about a stopped process, whose undelivered messages may be lost. */
 
-/** Departures in one request. One gap is enough to make an application reload, so the oldest are dropped beyond it. */
+/** Maximum number of departures in one request. The oldest are dropped, since one gap event is enough to make an application reload. */
 export const MAX_DEPARTURES_PER_NOTICE = 64
-/** Entries in each table of departed or absent members, and names in a handover. The oldest is evicted first. */
+/**
+ * Maximum number of entries in each table of departed or absent members, and of names that a leaving member reports. The oldest is evicted
+ * first.
+ */
 export const MAX_REMEMBERED_DEPARTURES = 4096
-/** After a partition, stale accusations can get a running member declared dead. It has this long to refute them. */
+/** Time allowed for a member to refute its death. After a partition, stale suspect or dead messages can mark a running member dead. */
 export const REFUTATION_MS = 2000
 
 /**
  * The reason for notifying a member:
  * - `missed`: the process had messages for it.
  * - `absent`: the process left while the member was declared dead, or crashed while it was dead or suspect.
- * - `left`: the process left while the member was suspect or just after its return, perhaps without knowing of it.
- * - `closed`: the process crashed, and its connection to the witness was closed at that time.
- * - `vanished`: the process was replaced or stayed dead, and the witness did not see when it stopped.
+ * - `left`: the process left while the member was suspect or just after its return, possibly without having it in its member list.
+ * - `closed`: the process crashed, and its connection to the reporting member was closed at that time.
+ * - `vanished`: the process was replaced or stayed dead, and the reporting member did not see when it stopped.
  */
 export type DepartureCause = (typeof causes)[number]
 const causes = ['missed', 'absent', 'left', 'closed', 'vanished'] as const
@@ -27,7 +30,7 @@ export interface Departure {
   readonly atMs: number
 }
 
-/** A departure on the wire has an age instead of a time, since clocks differ. */
+/** The wire form of a departure. It carries an age instead of a timestamp, because the members' clocks differ. */
 export type EncodedDeparture = readonly [member: string, run: string, cause: DepartureCause, ageMs: number]
 
 export const encodeDeparture = ({ member, run, cause, atMs }: Departure, now: number): EncodedDeparture => [
@@ -47,7 +50,7 @@ export function decodeDepartures(encoded: unknown, now: number): Departure[] {
   })
 }
 
-/** The valid names in a handover. */
+/** Decodes the list of member names sent by a leaving member, skipping invalid entries. */
 export const decodeNames = (encoded: unknown): string[] =>
   Array.isArray(encoded) ? encoded.slice(0, MAX_REMEMBERED_DEPARTURES).filter(isName) : []
 

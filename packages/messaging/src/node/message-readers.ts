@@ -15,7 +15,7 @@ export interface ReadersHost {
   dropped(): void
 }
 
-/** Where the messages of a reader come from. */
+/** The message source that a reader subscribes to. */
 export interface MessageFeed {
   /** Returns a function that ends the subscription. */
   subscribe(push: (message: NodeMessage) => void): () => void

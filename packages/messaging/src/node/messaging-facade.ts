@@ -301,12 +301,12 @@ export class MessagingFacade {
     const fallBack = (member: string): Promise<void> => this.#sendOnStream(member, bytes, signal)
     const isAlone = live.length + absent.length === 0
     const outcome = new BroadcastOutcome({ live, absent, signal: isAlone ? undefined : signal, fallBack })
-    // The broadcast is recorded even without recipients, because members that have been dead for longer miss it.
+    // The broadcast is counted even without recipients, so that members whose retention period has expired receive a gap on rejoining.
     this.messaging.broadcast(encoded, isAlone ? { members: [], callFor: outcome.callFor } : outcome)
     return isAlone ? this.messaging.yieldIfBusy().then(() => ({ reached: [], missed: [] })) : outcome.result
   }
 
-  /** A copy of a message of bytes, if a recipient may turn out to speak only memberlist's protocol. The caller may change the original. */
+  /** Copies a byte message if a recipient may support only memberlist's protocol, because the caller may modify the original. */
   #fallbackBytes(members: readonly string[], { format, bytes }: Body): Uint8Array | undefined {
     const isNeeded = format === Format.bytes && !members.every((member) => this.messaging.isHearsay(member))
     return isNeeded ? new Uint8Array(bytes) : undefined

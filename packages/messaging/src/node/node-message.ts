@@ -1,4 +1,4 @@
-/** A message that came over a connection, as listeners get it. */
+/** A message received over a connection, in the form that is passed to listeners. */
 
 import type { NodeMessage } from '../calls/call-types.ts'
 import { decodeBodyAt } from '../wire/bodies.ts'
@@ -19,7 +19,7 @@ export class ReceivedMessage implements NodeMessage {
   readonly #end: number
   #payload: Uint8Array | undefined
 
-  /** Throws for a malformed body. */
+  /** Decodes the message. Throws for a malformed body. */
   constructor({ format, member, from }: ReceivedMessages, bytes: Uint8Array, start: number, end: number) {
     this.data = decodeBodyAt(format, bytes, start, end)
     this.from = from
@@ -31,7 +31,7 @@ export class ReceivedMessage implements NodeMessage {
     defineGetter.call(this, 'payload', ReceivedMessage.#getPayload)
   }
 
-  /** The size of a message as it was sent. */
+  /** Returns the encoded size of a message in bytes. */
   static sizeOf(message: NodeMessage): number {
     return #end in message ? message.#end - message.#start : message.payload.length
   }

@@ -14,7 +14,7 @@ export interface DeliveryEvents {
   rejoin: RejoinEvent
 }
 
-/** Names listed in one log line. */
+/** Maximum number of member names in one log line. */
 const MAX_LOGGED_NAMES = 10
 
 export class Reports {

@@ -1,6 +1,6 @@
 /**
- * A stopped process cannot report what it failed to deliver, so the members that saw it stop (witnesses) report instead. A witness keeps a
- * notice for each member that may have missed messages, until that member is reachable.
+ * A stopped process cannot report what it failed to deliver, so the members that saw it stop (witnesses) report on its behalf. A witness
+ * queues a notice for each member that may have missed messages, until that member is reachable.
  */
 import type { MessagingSystem } from '../system.ts'
 import {
@@ -12,7 +12,9 @@ import {
   remember,
 } from './departures.ts'
 
-/** How long a member may have been unreachable before it was declared dead, and may be unknown to some members after its return. */
+/**
+ * Margin around a member's absence: it may be unreachable this long before it is declared dead, and unlisted this long after it rejoins.
+ */
 const ABSENCE_MARGIN_MS = 10_000
 /** Delay before a notice is sent again to a live member that did not answer. */
 const RETRY_MS = 1000
@@ -21,7 +23,7 @@ const LAST_ACKNOWLEDGEMENTS_MS = 300
 const POLL_MS = 10
 /** Maximum time for one attempt by `leave()` to report which members have not received its messages. */
 export const HANDOVER_TIMEOUT_MS = 1500
-/** Maximum number of members that receive a leaving member's handover. */
+/** Maximum number of members that a leaving member notifies of its undelivered messages. */
 const HANDOVER_WITNESSES = 8
 
 export interface WitnessHost {
@@ -112,12 +114,12 @@ export class Witness {
     void this.#send(member)
   }
 
-  /** Whether a handover has begun, and no witness has confirmed it. */
+  /** Whether the report of undelivered messages has been sent, and no member has acknowledged it yet. */
   get isHandoverUnconfirmed(): boolean {
     return this.#handover === 'sent'
   }
 
-  /** Before leaving, reports to other members which recipients have not acknowledged this one's messages. Awaits no answer if all have. */
+  /** Before leaving, reports to other members which recipients have unacknowledged messages. Awaits no response if there are none. */
   async handOver(signal: AbortSignal): Promise<void> {
     const { system, isConnected } = this.#host
     let lacking = this.#host.owed()
@@ -132,7 +134,7 @@ export class Witness {
     await this.#notifyWitnesses(lacking, signal)
   }
 
-  /** Writes the handover on the open connections without awaiting an answer, if there was no time for {@link handOver}. */
+  /** Sends the report of undelivered messages without awaiting a response. Used if there was no time for {@link handOver}. */
   async handOverInHaste(): Promise<void> {
     if (this.#handover !== 'due') return
     const written = new AbortController()
@@ -141,7 +143,9 @@ export class Witness {
     written.abort()
   }
 
-  /** Stops sending notices, so that `leave()` does not wait for them. {@link handOver} passes them on. */
+  /**
+   * Stops sending departure notices, so that `leave()` does not wait for them. {@link handOver} delegates pending ones to other members.
+   */
   stop(): void {
     this.#stop.abort()
     for (const disarm of this.#sending.values()) disarm?.()
@@ -154,8 +158,8 @@ export class Witness {
   }
 
   /**
-   * Reclassifies a crash during the member's absence. A member that returns just after a crash sees the connection close at about the
-   * right time, and would mistake that for continuity.
+   * Changes the cause of a crash to `absent` if it happened while the member was suspect or dead. A member that rejoins just after a crash
+   * sees the connection close at about the same time, and would otherwise conclude that it had missed nothing.
    */
   #asSeenBy(member: string, departure: Departure): Departure {
     const absence = this.#absences.get(member)
@@ -163,7 +167,7 @@ export class Witness {
     return departure.cause === 'closed' && wasAbsent ? { ...departure, cause: 'absent' } : departure
   }
 
-  /** Gives the connected members proof of continuity, in case the other side of a partition has declared them dead. */
+  /** Notifies connected members that they have received all messages, in case the other side of a partition has declared them dead. */
   async #confirmDelivery(signal: AbortSignal): Promise<void> {
     const { system, liveMembers, isConnected, tell } = this.#host
     const owed = new Set(this.#host.owed())

@@ -8,14 +8,16 @@ const UPDATE_BYTES = 48 * 1024
 
 interface Snapshot {
   readonly states: Iterator<EntryState, undefined>
-  /** The highest id in the snapshot. Later entries are sent from the log; without this bound a busy owner would never finish. */
+  /**
+   * The highest entry id in the snapshot. Later entries are sent from the log; otherwise a snapshot under constant writes would never end.
+   */
   readonly lastId: number
 }
 
 export class Feed {
   readonly #own: OwnEntries
   readonly #run: string
-  /** Shared by all feeds, so that the numbers keep rising when a feed is replaced. */
+  /** Generates sequence numbers. All feeds share it, so that the numbers keep increasing when a feed is replaced. */
   readonly #nextSequence: () => number
   #acknowledged = 0
   #unacknowledged: Update | undefined
@@ -28,7 +30,7 @@ export class Feed {
     this.#nextSequence = nextSequence
   }
 
-  /** The position of the next change to send; `undefined` until the receiver has agreed to a snapshot. */
+  /** The log position of the next change to send, or `undefined` until the receiver has accepted a snapshot. */
   get position(): number | undefined {
     return this.#position
   }
@@ -38,7 +40,7 @@ export class Feed {
     return this.#unacknowledged === undefined && this.#snapshot === undefined && this.#position === this.#own.logEnd
   }
 
-  /** The update to send, which stays the same until it is acknowledged. It is empty if the receiver is current. */
+  /** Returns the update to send, and repeats it until it is acknowledged. The update is empty if the receiver is up to date. */
   next(): Update {
     this.#unacknowledged ??= this.#create()
     return this.#unacknowledged
@@ -53,7 +55,7 @@ export class Feed {
     this.#position = this.#own.logEnd
   }
 
-  /** Starts over with a snapshot. */
+  /** Restarts replication with a new snapshot. */
   reset(): void {
     this.#acknowledged = 0
     this.#unacknowledged = undefined

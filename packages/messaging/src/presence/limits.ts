@@ -1,8 +1,8 @@
 /** The limits of presence. They apply to local calls and to what other members send. */
 
-/** The longest name of a presence, in UTF-8. */
+/** Maximum length of a presence name, in UTF-8 bytes. */
 export const MAX_PRESENCE_NAME_BYTES = 255
-/** The longest key of a presence entry, in UTF-8. */
+/** Maximum length of the key of a presence entry, in UTF-8 bytes. */
 export const MAX_PRESENCE_KEY_BYTES = 255
 /** The largest `meta` of a presence entry, encoded as MessagePack. */
 export const MAX_PRESENCE_META_BYTES = 4096
@@ -10,7 +10,7 @@ export const MAX_PRESENCE_META_BYTES = 4096
 export const MAX_PRESENCE_ENTRIES = 250_000
 /** Total size of the names, keys and `meta` of the presence entries that one member tracks. */
 export const MAX_PRESENCE_BYTES = 32 * 1024 * 1024
-/** Changes in one presence update. This bounds the time for which an update blocks the event loop. */
+/** Maximum number of changes in one presence update. This bounds the time for which an update blocks the event loop. */
 export const MAX_PRESENCE_UPDATE_CHANGES = 1024
 
 export const isTextWithin = (text: unknown, maxBytes: number): text is string =>

@@ -14,9 +14,9 @@ export interface PresenceLink {
   warn(member: string, reason: string): void
 }
 
-/** An owner with entries sends each receiver an update at least this often, which detects a receiver that has lost them. */
+/** Maximum interval between updates from a member that has entries. The heartbeat detects a receiver that has lost its replica. */
 export const HEARTBEAT_MS = 10_000
-/** The resolution of heartbeats, retries and checks. */
+/** The timer resolution for heartbeats, retries and liveness checks. */
 export const TICK_MS = 1000
 
 /** Whether a request failed because the member is a Go program or a release without presence. */

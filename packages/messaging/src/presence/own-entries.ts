@@ -3,7 +3,7 @@ import { MessagingError } from '../errors.ts'
 import { entryBytes, MAX_PRESENCE_BYTES, MAX_PRESENCE_ENTRIES, MAX_PRESENCE_META_BYTES } from './limits.ts'
 import type { Change, EntryState } from './updates.ts'
 
-/** Presence changes that are kept for members that lag. A member that is further behind gets a snapshot. */
+/** Maximum number of presence changes kept for lagging members. A member that is further behind receives a snapshot. */
 export const MAX_PRESENCE_LOG_LENGTH = 131_072
 
 export class OwnEntries {
@@ -34,7 +34,7 @@ export class OwnEntries {
     return this.#logStart + this.#log.length
   }
 
-  /** Returns the id of the new entry. Throws PRESENCE_LIMIT. */
+  /** Adds an entry and returns its id. Throws PRESENCE_LIMIT if a limit would be exceeded. */
   add(name: string, key: string, meta: Uint8Array): number {
     if (this.#states.size >= MAX_PRESENCE_ENTRIES)
       throw limitError(
@@ -47,7 +47,7 @@ export class OwnEntries {
     return id
   }
 
-  /** Returns false if `meta` is unchanged. Throws PRESENCE_LIMIT. */
+  /** Replaces an entry's `meta`, and returns false if it is unchanged. Throws PRESENCE_LIMIT if a limit would be exceeded. */
   update(id: number, meta: Uint8Array): boolean {
     const [, version, name, key, previous] = this.#states.get(id)!
     if (Buffer.compare(meta, previous) === 0) return false

@@ -1,4 +1,6 @@
-/** The presence of one member: connects its own entries, their replication and the view to membership and messaging. */
+/**
+ * The presence service of one member. It connects the local entries, their replication and the merged view to membership and messaging.
+ */
 import { wellFormed } from '@hearsay/encoding/plain-data'
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
 import { type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
@@ -92,7 +94,7 @@ export class Presences {
     return presence as Presence<Meta>
   }
 
-  /** Answers the announcement of a member: returns whether this one has entries, and sends them now if that member lacks them. */
+  /** Handles a member's announcement. Returns whether this member has presence entries, and sends them now if the other one lacks them. */
   announced(member: string): boolean {
     const hasEntries = this.#own.size > 0 && !this.#stop.signal.aborted
     if (hasEntries) this.#senders.verify(member)
@@ -110,7 +112,10 @@ export class Presences {
     if (this.#receivers.has(member)) this.#host.system.afterIo(() => void this.#receivers.check(member))
   }
 
-  /** Stops sending, so that a member that leaves does not wait for presence. The others remove its entries when they learn of the leave. */
+  /**
+   * Stops sending updates, so that leaving does not wait for presence. Other members remove the entries when they receive the leave
+   * message.
+   */
   stop(): void {
     this.#stop.abort()
   }
@@ -159,7 +164,7 @@ export class Presences {
     if (type === 'join') {
       this.#live.add(name)
       this.#senders.verify(name)
-      // The member may not know that it was declared dead here, and that its entries were discarded.
+      // Requests an update, because the member may be unaware that it was declared dead here and that its entries were discarded.
       if (this.#hasReceived) void this.#receivers.check(name)
     } else if (type === 'fail' || type === 'leave') {
       this.#live.delete(name)
@@ -193,7 +198,7 @@ export class Presences {
   }
 }
 
-/** Returns the text as other members will decode it. */
+/** Validates a name or key, and returns it as other members will decode it. */
 function validText(what: string, text: unknown, maxBytes: number): string {
   if (isTextWithin(text, maxBytes)) return wellFormed(text)
   throw invalidArgument(`the ${what} must be a string of 1 to ${maxBytes} bytes, not ${shown(text)}`)

@@ -8,7 +8,7 @@ import type { Entry } from './room.ts'
 import { isUpdate, type UpdateStatus } from './updates.ts'
 import type { View } from './view.ts'
 
-/** After this much silence from an owner, a check request verifies that it is still the same process. */
+/** Time without an update from a member after which a check request verifies that it has not restarted. */
 const SILENCE_MS = 1.5 * HEARTBEAT_MS
 
 /** Maximum time that `announce()` waits for the presence entries of the other members. */
@@ -24,7 +24,7 @@ export class Receivers {
   readonly #view: View
   readonly #sink: ReplicaSink
   readonly #owners = new Map<string, Owner>()
-  /** Entries that are being removed from the view, a slice in each turn of the event loop. */
+  /** Entries that are being removed from the view, in one batch per event loop turn. */
   readonly #removals = new Fifo<Iterator<Entry>>()
   /** Called when a replica has changed, or was discarded. */
   readonly #waiters = new Set<() => void>()
@@ -59,7 +59,7 @@ export class Receivers {
   /**
    * Resolves when the snapshots of those members that are still live have arrived, after {@link MAX_PRESENCE_SYNC_MS}, or on an abort.
    *
-   * @param owners For each member, whether it has entries. `undefined` if its release does not say.
+   * @param owners For each member, whether it has entries, or `undefined` if its release does not report that.
    */
   whenComplete(owners: ReadonlyMap<string, true | undefined>, signal: AbortSignal | undefined): Promise<void> {
     const { live, system, warn } = this.#link
@@ -68,7 +68,7 @@ export class Receivers {
     const isLacking = (member: string): boolean =>
       awaited.has(member) && live.has(member) && !this.#owners.get(member)?.replica.isComplete
     if (!members.some(isLacking) || signal?.aborted) return Promise.resolve()
-    // An owner starts its snapshot when it sees this member join, which happens before it answers a check.
+    // A member with entries starts its snapshot before it responds to a check, so no replica by then means that it has no entries.
     for (const member of members.filter((each) => !owners.get(each) && isLacking(each)))
       void this.check(member).then(() => {
         if (!this.#owners.has(member)) awaited.delete(member)
@@ -92,7 +92,7 @@ export class Receivers {
     })
   }
 
-  /** Whether entries of a member are held. */
+  /** Whether this member has a replica of another member's entries. */
   has(member: string): boolean {
     return (this.#owners.get(member)?.replica.size ?? 0) > 0
   }

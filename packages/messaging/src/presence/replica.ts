@@ -3,7 +3,7 @@ import { entryBytes, MAX_PRESENCE_BYTES, MAX_PRESENCE_ENTRIES } from './limits.t
 import type { Entry } from './room.ts'
 import { decodeMeta, type EntryState, type Update, type UpdateStatus } from './updates.ts'
 
-/** A replica that is catching up holds old entries beside new ones, so it may exceed the limits of its owner by this factor. */
+/** Factor by which a replica may exceed the per-member limits, because it holds both old and new entries while it catches up. */
 const CATCH_UP_FACTOR = 2
 
 interface ReplicatedEntry extends Entry {
@@ -13,7 +13,7 @@ interface ReplicatedEntry extends Entry {
   sequence: number
 }
 
-/** Where the entries of a replica become visible. */
+/** The destination to which a replica applies added and removed entries. */
 export interface ReplicaSink {
   add(entry: Entry): void
   remove(entry: Entry): void
@@ -45,7 +45,7 @@ export class Replica {
 
   /** Applies an update. After a result of `rejected`, the replica is incomplete and must be discarded. */
   apply({ sequence, after, changes, ends }: Update): UpdateStatus {
-    // The owner repeats an update whose answer was lost.
+    // Acknowledges a duplicate, because the sender retransmits an update if the response was lost.
     if (sequence === this.#sequence) return 'ok'
     if (after === 0 ? sequence < this.#sequence : after !== this.#sequence) return 'resync'
     this.#sequence = sequence
@@ -63,7 +63,7 @@ export class Replica {
     this.#sink.removeAll(this.#entries.values())
   }
 
-  /** Returns false if the entry is malformed or exceeds a limit. */
+  /** Adds or replaces an entry. Returns false if the entry is malformed or exceeds a limit. */
   #set([id, version, name, key, bytes]: EntryState): boolean {
     const sequence = this.#sequence
     const previous = this.#entries.get(id)
@@ -96,7 +96,7 @@ export class Replica {
     this.#sink.remove(entry)
   }
 
-  /** Entries stay visible during a snapshot, so that watchers see only what has really changed. */
+  /** Removes the entries that a completed snapshot omitted. They stay visible until then, so that watchers see only real changes. */
   #removeStale(): void {
     const stale: Entry[] = []
     for (const [id, entry] of this.#entries) {

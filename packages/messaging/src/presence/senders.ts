@@ -4,16 +4,16 @@ import { Feed } from './feed.ts'
 import { HEARTBEAT_MS, isUnsupported, type PresenceLink, TICK_MS } from './link.ts'
 import type { OwnEntries } from './own-entries.ts'
 
-/** Retry delay for a member that does not support presence. A new connection or a join ends it early. */
+/** Retry delay for a member that does not support presence. A new connection or a join triggers an earlier retry. */
 const UNSUPPORTED_RETRY_MS = 600_000
-/** Consecutive failures before a warning. With the backoff they take longer than the detection of a dead member. */
+/** Consecutive failures before a warning is logged. With backoff, they take longer than failure detection needs for a dead member. */
 const FAILURES_BEFORE_WARNING = 10
 
 interface Sender {
   readonly member: string
   readonly feed: Feed
   isInFlight: boolean
-  /** An update is due even if nothing has changed, because the receiver may have lost its replica. */
+  /** Whether an update must be sent even if nothing has changed, because the receiver may have lost its replica. */
   isInDoubt: boolean
   failures: number
   retryAtMs: number
@@ -36,7 +36,7 @@ export class Senders {
     link.stopped.addEventListener('abort', () => this.#disarm?.())
   }
 
-  /** Sends what is due after this turn of the event loop, so that its changes share an update. */
+  /** Schedules pending updates for the end of this event loop turn, so that the turn's changes are batched. */
   schedule(): void {
     if (this.#isScheduled || this.#own.lastId === 0) return
     this.#isScheduled = true
@@ -117,7 +117,7 @@ export class Senders {
     }
     feed.reset()
     if (status === 'resync' && sender.failures === 0) sender.failures++
-    // A receiver requests an update when it sees this member join, and that request may have overtaken this answer.
+    // Retries immediately if the receiver has since requested an update, because that request may have arrived before this response.
     else if (status === 'later') sender.retryAtMs = sender.isInDoubt ? 0 : now + HEARTBEAT_MS
     else this.#backOff(sender, 'it does not accept the updates of this member')
   }

@@ -9,21 +9,21 @@ import {
   MAX_PRESENCE_UPDATE_CHANGES,
 } from './limits.ts'
 
-/** The current state of an entry. `id` is unique within one run of its owner, and `version` counts its updates. */
+/** The current state of an entry. `id` is unique within the process that tracks it, and `version` counts its updates. */
 export type EntryState = readonly [id: number, version: number, name: string, key: string, meta: Uint8Array]
 
 /** The state of an entry, or the id of one that was removed. */
 export type Change = EntryState | number
 
-/** What an owner sends to one receiver. */
+/** A replication message from the member that tracks the entries to one receiver. */
 export interface Update {
-  /** Identifies the process of the owner. */
+  /** Identifies the sending process. */
   readonly run: string
   readonly sequence: number
   /** The sequence number of the update that this one follows. 0 begins a snapshot. */
   readonly after: number
   readonly changes: readonly Change[]
-  /** The snapshot is complete: entries that it did not include no longer exist. */
+  /** Whether this update completes a snapshot. Entries that the snapshot did not include no longer exist. */
   readonly ends?: boolean
 }
 
@@ -36,11 +36,11 @@ export type UpdateStatus = 'ok' | 'resync' | 'later' | 'rejected'
 const MAX_RUN_BYTES = 64
 const NO_META = new Uint8Array(0)
 
-/** Throws INVALID_ARGUMENT unless `meta` is plain data or `undefined`. */
+/** Encodes an entry's `meta`. Throws INVALID_ARGUMENT unless it is plain data or `undefined`. */
 export const encodeMeta = (meta: unknown): Uint8Array =>
   meta === undefined ? NO_META : encodeData(meta, 'meta', invalidArgument)
 
-/** Throws for malformed bytes. */
+/** Decodes an entry's `meta`. Throws for malformed bytes. */
 export const decodeMeta = (bytes: Uint8Array): unknown =>
   bytes.length === 0 ? undefined : decodeData(bytes, invalidArgument)
 

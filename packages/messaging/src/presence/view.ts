@@ -47,7 +47,7 @@ export class View {
     }
   }
 
-  /** Wakes the watchers. Changes between two calls reach them in one diff. */
+  /** Notifies the watchers. All changes since the previous flush are delivered as one diff. */
   flush(): void {
     if (this.#changed.size === 0) return
     for (const { stream } of this.#changed) stream.push()

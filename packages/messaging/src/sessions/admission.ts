@@ -30,7 +30,7 @@ export function refusalOf<Call>(
   return isFull(peer.session, frame, limitBytes) ? 'too-slow' : undefined
 }
 
-/** The answer, or a failure in its place if the queue is full. */
+/** Returns the answer frame to queue, or a failure frame instead if the send queue is full. */
 export function admittedAnswer<Call>(
   peer: Peer<Call>,
   session: Session<Call>,

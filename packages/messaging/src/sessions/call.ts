@@ -19,6 +19,6 @@ export interface Call {
 export interface RetainedCall extends Call {
   /** Called when the member cannot acknowledge the broadcast now. It stays queued until the member returns. */
   retained(): void
-  /** Called if the frame fails after {@link retained} has ended the wait for an unresponsive member. */
+  /** Called if sending fails after {@link retained} has already released the caller because the member was unresponsive. */
   failedLater?(error: MessagingError): void
 }

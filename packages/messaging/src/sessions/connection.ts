@@ -10,7 +10,7 @@ import type { Batch, Session } from './session.ts'
 export const MAX_UNCONFIRMED_BYTES = 512 * 1024
 /** A membership packet uses a connection only if at most this many queued or unacknowledged bytes are ahead of it. */
 export const MAX_BYTES_AHEAD_OF_PACKET = 64 * 1024
-/** Packets avoid a connection whose acknowledgement is overdue by this long. */
+/** Membership packets are not sent on a connection whose acknowledgement is overdue by this long. */
 export const PACKET_STALL_MS = 1000
 /** Gossip requests an acknowledgement only when the connection has had none for this long. */
 export const PACKET_ACK_INTERVAL_MS = 1000
@@ -84,7 +84,7 @@ export class Connection<Call> {
     this.isWriting = !session.isResumable
   }
 
-  /** Whether a flush may have something to do. */
+  /** Whether the connection may have frames to write at the next flush. */
   get hasWork(): boolean {
     return this.#owesAck || !this.#isFlowSent || this.isPeerClosing || (this.isWriting && !this.session.outbox.isEmpty)
   }
@@ -142,7 +142,7 @@ export class Connection<Call> {
     return this.isUnconfirmed && now - this.waitsSinceMs >= PACKET_STALL_MS ? 'stalled' : undefined
   }
 
-  /** A batch with one packet, to be written now, ahead of whatever is queued. It does not keep the connection from being idle. */
+  /** Builds a batch with one packet, to be written immediately, ahead of queued frames. It does not reset the idle timer. */
   packetBatch(body: Uint8Array, call: Call | undefined, now: number): Uint8Array {
     this.#untrackedPacketBytes += body.length
     const wantsAck =

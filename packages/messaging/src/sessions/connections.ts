@@ -1,6 +1,6 @@
 /**
  * The connections to all members as a state machine without I/O. A connection is opened when something is first sent to a member, replaced
- * when it breaks or falls silent, and closed when it is idle.
+ * when it breaks or stops responding, and closed when it is idle.
  */
 import type { DeadlineInput } from '@hearsay/runtime'
 import type { PacketFallback } from '../telemetry/metrics.ts'
@@ -37,7 +37,7 @@ import { Session } from './session.ts'
 
 /** Calls fail when a session has had no connection for this long. */
 export const RESUME_MS = 3000
-/** Interval between checks of the connections, while something is in flight and while nothing is. */
+/** Intervals between connection health checks, with and without data in flight. */
 const BUSY_CHECK_MS = 1000
 const IDLE_CHECK_MS = 5000
 /** Consecutive connections that may break or stall without an acknowledgement before calls fail. */
@@ -157,10 +157,13 @@ export class Connections<Call> {
     return this.#peers.find(member)?.current?.id
   }
 
-  /** How long an acknowledgement is overdue; `undefined` without a connection. A release without sessions withholds them as backpressure. */
+  /**
+   * How long the next acknowledgement is overdue, or `undefined` without a connection. Always 0 for a release without sessions, which
+   * withholds acknowledgements as backpressure.
+   */
   overdueMs(member: string, now: number): number | undefined {
     const { current, hasStalled } = this.#peers.find(member) ?? {}
-    // A stall still counts after a second, equally silent connection takes over.
+    // The member still counts as stalled when another open connection takes over and is equally unresponsive.
     return current && (!current.session.isResumable ? 0 : hasStalled ? STALL_MS : overdueMs(current, now))
   }
 
@@ -189,7 +192,7 @@ export class Connections<Call> {
     return this.#retention.absent()
   }
 
-  /** Members that have not acknowledged a broadcast, or the gap that replaced it. */
+  /** Members that have not acknowledged a broadcast, or the gap notice that replaced it. */
   owed(): string[] {
     return this.#peers.all().flatMap((peer) => (this.#retention.owes(peer) ? [peer.name] : []))
   }
@@ -209,7 +212,7 @@ export class Connections<Call> {
     return false
   }
 
-  /** Members that have not acknowledged everything, except for what is retained while they cannot be connected. */
+  /** Members with unacknowledged frames, not counting frames that are retained while the member is unreachable. */
   unacknowledged(): string[] {
     const isWaiting = ({ session, open, attempt, retries }: Peer<Call>): boolean =>
       open.size > 0
@@ -218,7 +221,7 @@ export class Connections<Call> {
     return Array.from(this.#peers.active()).flatMap((peer) => (isWaiting(peer) ? [peer.name] : []))
   }
 
-  /** Members from which a call of the application awaits an acknowledgement. */
+  /** Members that have not yet acknowledged an application call. */
   awaited(isOfApplication: (call: Call) => boolean): string[] {
     const isAwaited = ({ traffic, calls }: Segment<Call>): boolean => traffic !== 'store' && calls.some(isOfApplication)
     return Array.from(this.#peers.active()).flatMap(({ name, session }) => (session.has(isAwaited) ? [name] : []))
@@ -300,7 +303,7 @@ export class Connections<Call> {
     this.#effects.push({ kind: 'write', connection: connection.id, batches })
   }
 
-  /** The frame bypasses the queue, where it would age, and does not keep the connection from being idle. */
+  /** Writes a clock frame. It bypasses the queue, which would delay its timestamps, and does not reset the idle timer. */
   #sendClock({ member, frame }: InputOf<Call, 'clock'>): void {
     const connection = this.#peers.find(member)?.current
     if (!connection?.hasClocks) return
@@ -507,14 +510,20 @@ export class Connections<Call> {
     this.#retention.restarted(peer)
   }
 
-  /** A relayed connection opens only when the direct link has failed, and a direct one when it works again. Both sides move at once. */
+  /**
+   * Switches between a direct and a relayed connection. Both sides switch immediately, because a relayed connection opens only when the
+   * direct link has failed, and a direct one only when it has recovered.
+   */
   #changeRoute(peer: Peer<Call>, connection: Connection<Call>): void {
     peer.replacement = undefined
     this.#setCurrent(peer, connection)
     for (const other of peer.open) if (other.isRelayed !== connection.isRelayed && !other.isClosing) this.#retire(other)
   }
 
-  /** A release without sessions loses what is in flight, so its silent connection gets time to show that it was only slow. */
+  /**
+   * Registers a replacement for an unresponsive connection. Without sessions, switching loses in-flight frames, so the old connection gets
+   * a grace period in case it is only slow.
+   */
   #offerReplacement(peer: Peer<Call>, connection: Connection<Call>): void {
     const replacement = peer.replacement!
     const graceMs = Math.min(2 * (this.#now - replacement.dialledAtMs) + REPLACE_AFTER_MS / 3, STALL_MS / 2)
@@ -543,7 +552,7 @@ export class Connections<Call> {
     // A newer attempt may have started if the member died or left in the meantime.
     if (peer === undefined || peer.attempt !== attempt) return
     peer.attempt = undefined
-    // The other side may have connected meanwhile.
+    // Fails the queued calls only if the peer has not opened an inbound connection in the meantime.
     // mutant: fail-waiting
     if (peer.current === undefined) {
       const isUnreachable = problem === 'unreachable'
@@ -629,7 +638,7 @@ export class Connections<Call> {
     if (peer.open.size === 0) this.#effects.push({ kind: 'connected', member, isConnected: false })
     if (reason === 'gone') return
     const isCrash = reason === 'broken' && !connection.isClosing && !connection.isRelayed
-    // If the connection was already silent, its closing does not prove that all earlier data arrived.
+    // If the connection was already unresponsive, its closing does not prove that all earlier data arrived.
     if (isCrash && peer.open.size === 0 && !peer.wasSilent) peer.closedAtMs = this.#now
     if (peer.open.size === 0 && session.unfinishedBytes > 0) this.#retention.hold(peer, this.#now)
     if (session.isResumable && wasCurrent && peer.current === undefined) this.#resume(peer, reason === 'stalled')

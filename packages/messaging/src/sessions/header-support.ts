@@ -1,4 +1,4 @@
-/** What happens to queued requests when their member turns out not to support headers or ring keys. */
+/** Handles queued requests when the handshake shows that their recipient does not support headers or ring keys. */
 import { FRAME_HEADER_BYTES, FrameKind, uint32 } from '../wire/frames.ts'
 import type { ConnectionsEffect } from './inputs-effects.ts'
 import type { Segment } from './outbox.ts'

@@ -7,7 +7,7 @@ import type { Session } from './session.ts'
 export type SendProblem =
   /** The member speaks only memberlist's protocol. */
   | 'memberlist-only'
-  /** The call has headers of the application, and the member does not support headers. */
+  /** The call has application headers, and the member does not support headers. */
   | 'no-headers'
   /** No live member has this name. */
   | 'unknown-member'
@@ -39,26 +39,27 @@ export type ConnectionsInput<Call> =
       readonly call?: Call | undefined
       /** Whether the frame is retained while the member is absent. The member receives a gap if it is discarded. */
       readonly isRetained?: boolean | undefined
-      /** The frame holds encoded messages that never change, so it need not be copied. */
+      /** Whether the frame holds immutable encoded messages, so that it need not be copied. */
       readonly isShared?: boolean | undefined
       /** Whether the frame holds topic messages, which are retained but do not count as broadcasts. */
       readonly isTopic?: boolean | undefined
     }
-  /** Whether the application accepts messages of a member. */
+  /** Sets whether the application accepts messages from a member. */
   | { readonly kind: 'flow'; readonly member: string; readonly flow: Flow }
   /**
-   * A member reports its return from an absence that this member may not have noticed. `isListed` is true if membership lists it as alive.
+   * A member reports that it has rejoined after being declared dead, possibly unnoticed by this one. `isListed` is true if membership
+   * lists it as alive.
    */
   | { readonly kind: 'returned'; readonly member: string; readonly isListed?: boolean }
   /** A membership packet that `packetFallback` has allowed. With a `call`, an acknowledgement is requested. */
   | { readonly kind: 'packet'; readonly member: string; readonly packet: Uint8Array; readonly call: Call | undefined }
   /** A clock frame, which is written immediately, or dropped if there is no suitable connection. */
   | { readonly kind: 'clock'; readonly member: string; readonly frame: ClockFrame }
-  /** Open a connection with nothing to send yet. */
+  /** Opens a connection without queuing a frame. */
   | { readonly kind: 'open'; readonly member: string }
   /** Cancels the request with this ID. */
   | { readonly kind: 'cancel'; readonly member: string; readonly id: number }
-  /** An answer to a request, which goes back in the session of the request. */
+  /** An answer to a request, which is sent in the session in which the request arrived. */
   | { readonly kind: 'answer'; readonly session: Session<Call>; readonly frame: Frame & { readonly id: number } }
   /** A connection has opened in either direction. `run` identifies the remote process, and `attempt` the `connect` effect, if any. */
   | {
@@ -92,7 +93,7 @@ export type ConnectionsInput<Call> =
     }
   /** The frames of one batch. */
   | { readonly kind: 'batch'; readonly connection: number; readonly bytes: Uint8Array }
-  /** The other side finished, or the connection broke. */
+  /** The peer closed the connection, or the connection broke. */
   | { readonly kind: 'closed'; readonly connection: number }
   /** Membership reports that a member is dead or has left. */
   | {
@@ -101,7 +102,7 @@ export type ConnectionsInput<Call> =
       readonly hasLeft?: boolean | undefined
       readonly incarnation?: number | undefined
     }
-  /** A member is new, or has restarted: it may be another version. */
+  /** A member has joined or restarted, and may be running a different version. */
   | { readonly kind: 'restarted'; readonly member: string }
   /** Writes pending data at the end of an event loop turn. */
   | { readonly kind: 'flush' }
@@ -145,13 +146,13 @@ export type ConnectionsEffect<Call> =
       readonly isGone: boolean
       readonly asked: readonly number[]
     }
-  /** A member has paused or resumed the messages of this one. */
+  /** A member has started or stopped applying backpressure to this one. */
   | { readonly kind: 'flow-changed' }
   /** A connection that acknowledged nothing for `silentMs` was replaced by one that works. */
   | { readonly kind: 'reconnected'; readonly member: string; readonly silentMs: number }
   /** A new connection shows that a member's process has been replaced. */
   | { readonly kind: 'process-replaced'; readonly member: string; readonly previous: ReplacedProcess }
-  /** A member had declared this one dead. */
+  /** A member reports that it had declared this one dead. */
   | { readonly kind: 'declared-dead'; readonly member: string; readonly incarnation: number }
   | {
       readonly kind: 'ignored'

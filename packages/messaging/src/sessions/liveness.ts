@@ -5,7 +5,10 @@ import type { Connection } from './connection.ts'
 export const IDLE_MS = 60_000
 /** A connection is closed when the other side has acknowledged nothing for this long. */
 export const STALL_MS = 30_000
-/** A replacement is dialled when an acknowledgement is overdue by this long, beyond two round trips. The time doubles with each replacement that does not help. */
+/**
+ * A replacement connection is dialled when an acknowledgement is overdue by this long, beyond two round trips. The timeout doubles with
+ * each consecutive replacement that receives no acknowledgement.
+ */
 export const REPLACE_AFTER_MS = 1500
 /** Time without an acknowledgement after which a keepalive is sent, if only the peer is expected to send. */
 const KEEPALIVE_MS = 2000
@@ -39,7 +42,7 @@ export function isOverdue<Call>(connection: Connection<Call>, replacements: numb
   return !connection.session.isQuiet && overdueMs(connection, now) >= timeoutMs
 }
 
-/** How long the next acknowledgement has taken beyond what the size of its batch explains. */
+/** How long the next acknowledgement is overdue, after allowing for the transfer time of its batch. */
 export const overdueMs = <Call>(
   { isUnconfirmed, waitsSinceMs, oldestUnconfirmedBytes }: Connection<Call>,
   now: number,

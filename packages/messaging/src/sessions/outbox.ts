@@ -1,7 +1,7 @@
 /**
- * The frames for one member that have not been written yet. They leave in the order of sending, with two exceptions that prevent head-of-line
- * blocking: a large frame moves to a lane, where it is sent in chunks, and so do messages while the member has paused them. Messages keep their
- * order because they share one lane, and so do the frames of the store.
+ * The send queue for one member. Frames are written in order, with two exceptions that prevent head-of-line blocking: a large frame moves
+ * to a lane (a separate queue), from which it is sent in chunks, and so do messages while the member applies backpressure. Messages keep
+ * their order because they share one lane, and so do store frames.
  */
 import { Fifo } from '@hearsay/runtime'
 import { BatchWriter, type Frame, frameRoom, headersOf } from '../wire/frames.ts'
@@ -33,8 +33,8 @@ export class Segment<Call> {
   /** The calls to resolve when the member acknowledges the segment. */
   calls: Call[] = []
   /**
-   * Whether the segment was queued during a connection attempt. That attempt may have started during an outage, so the segment gets a new
-   * one.
+   * Whether the segment was queued during a connection attempt. That attempt may have started during an outage, so if it fails, another
+   * attempt is made for this segment.
    */
   isLate = false
   /** Whether the segment was reported as retained for an absent process. It must not be sent to any other process. */
@@ -80,14 +80,14 @@ export interface Part<Call> {
   readonly chunk: { readonly lane: number; readonly offset: number; readonly totalBytes: number } | undefined
 }
 
-/** How a frame is queued. */
+/** The options for queuing a frame. */
 export interface Placement {
   readonly traffic: Traffic
   readonly isLate: boolean
   readonly isStale: boolean
   /** Whether the frame gets its own segment, so that it can be withdrawn. */
   readonly isAlone: boolean
-  /** The body is a sequence of encoded frames that never changes, so that many members can share it. */
+  /** Whether the body is an immutable sequence of encoded frames, which the queues of many members can share. */
   readonly isShared: boolean
 }
 
@@ -108,7 +108,7 @@ export class Outbox<Call> {
   /** Round-robin position among the lanes and the queue. {@link LANE_COUNT} denotes the queue. */
   #turn = LANE_COUNT
 
-  /** Memory of everything that is queued. */
+  /** The memory used by all queued segments, in bytes. */
   get sizeBytes(): number {
     return this.#sizeBytes
   }
@@ -156,7 +156,7 @@ export class Outbox<Call> {
     if (this.#freshBytes > 0) this.#segmentBytes = Math.min(this.#freshBytes, MAX_FIRST_SEGMENT_BYTES)
     this.#freshBytes = 0
     this.#freshCalls = 0
-    // A second round serves the lanes to which the queue has just moved something.
+    // Loops twice over the lanes, because the first pass may move segments from the main queue into a lane.
     for (let tried = 0; tried < 2 * (LANE_COUNT + 1) && !this.isEmpty; tried++) {
       const lanes = this.#lanes
       const turn = lanes ? (this.#turn + 1) % (LANE_COUNT + 1) : LANE_COUNT

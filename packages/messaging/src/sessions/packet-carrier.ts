@@ -15,7 +15,7 @@ export const MAX_FULLY_CONNECTED_MEMBERS = 33
 export const REDIAL_MS = 10_000
 /** Minimum time between dials to a member that declined to carry packets. It may be replaced by a newer program. */
 export const REDIAL_UNSUPPORTED_MS = 600_000
-/** Share of the probe timeout after which an unacknowledged probe or ack is resent. Both can be resent within one probe. */
+/** Fraction of the probe timeout after which an unacknowledged probe or ack is resent. Both can be resent within one probe. */
 const RESEND_SHARE = 0.5
 
 /** The interface that the carrier uses to reach the connections. */
@@ -55,7 +55,7 @@ export class PacketCarrier {
       return false
     }
     connections.counters.packetsSent++
-    // Gossip is never resent: it is redundant already, and an unreliable message of the application must not arrive twice.
+    // Gossip is never resent: it is already redundant, and an unreliable application message must not arrive twice.
     connections.write(member, packet, lane === 'probe' ? this.#resendUnlessAcknowledged(to, packet) : undefined)
     return true
   }
@@ -82,7 +82,7 @@ export class PacketCarrier {
 
   #dialIfDue(member: string): void {
     const { name, system } = this.#connections
-    // Packets flow both ways, so one side is enough, and the pair does not end up with two connections.
+    // Only the member with the smaller name dials, to avoid duplicate connections. One connection carries packets in both directions.
     if (member < name || this.#endpoint.memberCount() > MAX_FULLY_CONNECTED_MEMBERS) return
     const now = system.now()
     if (now < (this.#dialAtMs.get(member) ?? now)) return
@@ -105,7 +105,7 @@ export class PacketCarrier {
       counters.packetFallback(reason)
       this.#endpoint.resend(to, packet) // mutant: resend-probe
     }
-    // Timers run before sockets are read, and the acknowledgement may be waiting there.
+    // Defers the resend until after I/O, because timers run first and the acknowledgement may be unread in the socket buffer.
     const disarm = system.arm(RESEND_SHARE * this.#endpoint.probeTimeoutMs, () =>
       system.afterIo(() => resend('unacknowledged')),
     )

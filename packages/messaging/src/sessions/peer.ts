@@ -10,9 +10,9 @@ import { Session } from './session.ts'
 export interface Failure {
   readonly problem: SendProblem
   readonly detail?: string
-  /** Whether broadcasts stay queued for the return of the same process. */
+  /** Whether broadcasts stay queued in case the same process rejoins. */
   readonly retains: boolean
-  /** Whether what was queued during the current attempt to connect stays queued. */
+  /** Whether frames that were queued during the current connection attempt stay queued. */
   readonly keepsLate?: boolean
 }
 
@@ -26,14 +26,14 @@ export interface RemoteProcess {
 }
 
 export interface ReplacedProcess extends RemoteProcess {
-  /** Whether broadcasts or topic messages for it are discarded with its session. */
+  /** Whether broadcasts or topic messages for the process are discarded along with its session. */
   readonly lacksBroadcasts: boolean
 }
 
 interface Replacement<Call> {
   readonly attempt: number
   readonly dialledAtMs: number
-  /** The replacement connection, once it is open. It takes over at `dueAtMs` if the current connection is still silent. */
+  /** The replacement connection, once it is open. It takes over at `dueAtMs` if the current connection is still unresponsive. */
   connection?: Connection<Call>
   dueAtMs?: number
 }
@@ -47,7 +47,7 @@ export class Peer<Call> {
   readonly open = new Set<Connection<Call>>()
   /** The ID of the connection attempt in progress. */
   attempt: number | undefined
-  /** The last attempt that was made because {@link current} had fallen silent. */
+  /** The last connection attempt that was made because {@link current} had stopped responding. */
   replacement: Replacement<Call> | undefined
   /** Until this time, the member is assumed to support only the memberlist protocol. Reset when it restarts. */
   memberlistOnlyUntilMs = 0
@@ -59,12 +59,12 @@ export class Peer<Call> {
   epoch = 0
   /** Whether this side accepts the member's messages. */
   flow: Flow = Flow.open
-  /** The numbers of connections that broke, and that were replaced for silence, since the last acknowledgement. */
+  /** The number of connections that broke, and of unresponsive ones that were replaced, since the last acknowledgement. */
   losses = 0
   replacements = 0
-  /** A connection has stalled, and none has opened or acknowledged anything since. */
+  /** Whether a connection has stalled, and none has opened or received an acknowledgement since. */
   hasStalled = false
-  /** A connection ended or was replaced while an acknowledgement was overdue, and the process has acknowledged nothing since. */
+  /** Whether a connection ended or was replaced while an acknowledgement was overdue, and the process has acknowledged nothing since. */
   wasSilent = false
   /** The deadline for reconnecting after a broken connection. Pending calls fail when it expires. */
   resumeByMs: number | undefined
@@ -129,7 +129,7 @@ class FailedCalls<Call> {
   }
 }
 
-/** Ends the calls and requests of a session that has no connection. Only retained broadcasts and late frames stay queued. */
+/** Fails the calls and requests of a disconnected session. Only retained broadcasts and frames marked `isLate` may stay queued. */
 export function failSession<Call>(session: Session<Call>, failure: Failure): ConnectionsEffect<Call>[] {
   const { problem, detail, retains, keepsLate = false } = failure
   const failed = new FailedCalls<Call>()
@@ -173,7 +173,7 @@ export function failQueuedMessages<Call>(session: Session<Call>): ConnectionsEff
   return failed.effects(session.member)
 }
 
-/** Describes the process that {@link restartSession} is about to replace. Returns `undefined` if {@link Peer.process} does. */
+/** Describes the process that {@link restartSession} is about to replace. Returns `undefined` if there is no {@link Peer.process}. */
 export function replacedProcess<Call>({ process, session }: Peer<Call>): ReplacedProcess | undefined {
   const isLost = (segment: Segment<Call>): boolean => segment.traffic === 'retained' && !suitsSuccessor(segment)
   return process && { ...process, lacksBroadcasts: session.has(isLost) }

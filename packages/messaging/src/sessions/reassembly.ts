@@ -15,14 +15,16 @@ interface Unfinished {
 export class Reassembly {
   readonly #lanes = new Map<number, Unfinished>()
 
-  /** Memory of the unfinished frames. */
+  /** The memory used by partially received frames, in bytes. */
   get sizeBytes(): number {
     let sum = 0
     for (const { bytes } of this.#lanes.values()) sum += bytes.length
     return sum
   }
 
-  /** Returns the frames that a chunk completes; `undefined` if it does not continue its lane, or the result is malformed. */
+  /**
+   * Adds a chunk and returns the frames that it completes. Returns `undefined` if the chunk is out of sequence or a frame is malformed.
+   */
   add({ lane, totalBytes, offset, body }: ChunkFrame): readonly ReceivedFrame[] | undefined {
     const length = offset + body.length
     if (lane >= LANE_COUNT || totalBytes > MAX_FRAME_BYTES || length > totalBytes) return undefined

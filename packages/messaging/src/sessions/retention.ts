@@ -29,7 +29,7 @@ export class Retention<Call> {
     this.#broadcasts++
   }
 
-  /** Whether a member has yet to acknowledge a broadcast, or the gap that replaced it. */
+  /** Whether a member has not yet acknowledged a broadcast, or the gap notice that replaced it. */
   owes({ hasLeft, excludedAfter = this.#broadcasts, session }: Peer<Call>): boolean {
     return !hasLeft && (excludedAfter < this.#broadcasts || session.has(({ traffic }) => traffic === 'retained'))
   }
@@ -105,7 +105,7 @@ export class Retention<Call> {
   }
 
   /**
-   * Called when a member reports its return. If this member started during that absence, its broadcasts did not include the returning one.
+   * Called when a member reports that it has rejoined. Queues a gap if this member started during its absence and broadcast without it.
    */
   returned(peer: Peer<Call>, isListed: boolean): void {
     if (this.#broadcasts > 0 && !peer.wasIncluded && peer.excludedAfter === undefined) this.discarded(peer)
@@ -114,7 +114,7 @@ export class Retention<Call> {
     if (!isListed && !peer.isAbsent) peer.excludedAfter ??= this.#broadcasts
   }
 
-  /** Called when a member's process has been replaced. The new process is owed only the broadcasts since it joined. */
+  /** Called when a member's process has been replaced. The new process receives a gap only if it missed broadcasts after it joined. */
   restarted(peer: Peer<Call>): void {
     if (peer.hasFailedSinceJoin && (peer.joinedAfter ?? this.#broadcasts) < this.#broadcasts) this.discarded(peer)
     peer.excludedAfter = undefined
@@ -125,7 +125,7 @@ export class Retention<Call> {
   expire(peer: Peer<Call>, now: number): void {
     if (peer.isAbsent) peer.excludedAfter = this.#broadcasts
     this.#setAbsent(peer, false)
-    // An open connection either delivers what is retained, or is closed.
+    // Extends the retention period while a connection is open, because it will either deliver the retained frames or be closed.
     peer.retainUntilMs = peer.current && peer.session.hasPendingData ? now + RETENTION_MS : undefined
     if (peer.current) return
     this.#discard(peer)

@@ -68,7 +68,7 @@ export class Session<Call> {
     return !this.hasPendingData && this.asked.size === 0 && this.answering.size === 0
   }
 
-  /** Memory of the large frames that have arrived in part. */
+  /** The memory used by partially received large frames, in bytes. */
   get unfinishedBytes(): number {
     return this.#reassembly?.sizeBytes ?? 0
   }
@@ -124,7 +124,7 @@ export class Session<Call> {
         if (!completes(part)) continue
         const { segment } = part
         for (const call of segment.calls) calls.push(call)
-        // A request refers to its segment until it is answered.
+        // Frees the segment's contents now, because an unanswered request keeps a reference to the segment.
         segment.calls.length = 0
         segment.discard()
       }
@@ -168,7 +168,7 @@ export class Session<Call> {
     return isFound
   }
 
-  /** Resets the state of the remote process. Frames that are still queued go to its successor. */
+  /** Resets the state kept for the remote process. Frames that are still queued are sent to the new process. */
   restart(): void {
     this.sender = {}
     this.#inFlight = new Fifo()

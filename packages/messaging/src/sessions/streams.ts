@@ -1,4 +1,6 @@
-/** The streams under the connections of one member: it dials and accepts them, and seals and opens their batches. */
+/**
+ * Manages the transport streams beneath a member's connections: dials and accepts them, and frames, encrypts and decrypts their batches.
+ */
 import { Fifo } from '@hearsay/runtime'
 import type { TransportStream } from '@hearsay/transport'
 import type { MessagingSystem } from '../system.ts'

@@ -110,10 +110,10 @@ export class Counters {
   }
 }
 
-/** Why a packet of membership went through the transport. */
+/** The reason why a membership packet was sent through the transport instead of a persistent connection. */
 export type PacketFallback =
   | 'no-connection'
-  /** The member does not accept packets on its connection, or has another address by now. */
+  /** The member does not accept packets on its connection, or its address has changed. */
   | 'unsupported'
   /** The packet is larger than `MAX_CARRIED_PACKET_BYTES`. */
   | 'too-large'

@@ -27,7 +27,7 @@ const STATUS_ERROR = 2
 /** The values of `SpanKind`. */
 export const spanKinds = { server: 1, client: 2, producer: 3, consumer: 4 } as const
 
-/** What an SDK has registered. */
+/** The global objects that an OpenTelemetry SDK has registered. */
 export interface Sdk {
   readonly trace: TracerProvider
   readonly context?: ContextManager
@@ -35,7 +35,7 @@ export interface Sdk {
   readonly diag?: DiagLogger
 }
 
-/** Returns `undefined` unless a tracer provider is registered. */
+/** Returns the registered OpenTelemetry SDK, or `undefined` if there is no tracer provider. */
 export function registeredSdk(): Sdk | undefined {
   const api = (globalThis as { [API_KEY]?: Partial<Sdk> })[API_KEY]
   return api?.trace === undefined ? undefined : (api as Sdk)
@@ -130,7 +130,7 @@ export class OpenSpan {
         this.#span.end()
       }
     } catch (error) {
-      // Spans end while a batch is being read. A span processor that throws must not lose the rest of it.
+      // Logs the error instead of rethrowing it, because spans end while a batch is being read and the rest of the batch would be lost.
       this.#sdk.diag?.error(`${TRACER_NAME}: ending a span failed`, error)
     }
   }

@@ -49,7 +49,7 @@ export class RequestsByName {
   readonly #named = new Map<string, RequestHistogram>()
   #other: RequestHistogram | undefined
 
-  /** Returns `undefined` for the empty name of system requests, which are not measured. */
+  /** Returns the histogram for a request name, or `undefined` for the empty name of system requests, which are not measured. */
   of(name: string): RequestHistogram | undefined {
     return this.#named.get(name) ?? (name === '' ? undefined : this.#add(name))
   }

@@ -15,14 +15,14 @@ export interface TopicsHost {
   /** The other members that are alive or suspect. */
   liveMembers(): readonly string[]
   isLive(member: string): boolean
-  /** Sends an update. `done` gets the flags and the bytes of the reply, or the error, and may be called before this returns. */
+  /** Sends a subscription update. `done` receives the reply's flags and bytes, or the error, and may be called synchronously. */
   ask(
     member: string,
     update: Uint8Array,
     timeoutMs: number,
     done: (reply: number | MessagingError, bytes?: Uint8Array) => void,
   ): void
-  /** Queues a frame with the guarantees of a broadcast. The frame must never change. */
+  /** Queues a frame with the delivery guarantees of a broadcast. The frame must not be modified afterwards. */
   send(member: string, frame: Uint8Array, call: RetainedCall): void
 }
 

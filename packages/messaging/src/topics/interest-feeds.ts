@@ -20,7 +20,7 @@ const BACKOFF_STEPS = 10
 export interface LocalTopics {
   names(): string[]
   interestIn(topic: string): Interest
-  /** Signals a gap to the topics with a version above `after`, up to `upTo`. */
+  /** Signals a gap to the subscriptions of topics whose version is in the range (`after`, `upTo`]. */
   missed(member: string, after: number, upTo: number): void
 }
 
@@ -48,7 +48,7 @@ class Feed {
   sawLoss = false
   /** Whether the member has requested a snapshot, and is holding its messages until the snapshot is complete. */
   isAwaited = false
-  /** Cancels the retry, or the expiry of a dead member. */
+  /** Cancels the retry timer, or the expiry timer of a dead member. */
   disarm: (() => void) | undefined
 
   constructor(member: string) {
@@ -60,7 +60,7 @@ export class InterestFeeds {
   readonly #host: TopicsHost
   readonly #topics: LocalTopics
   readonly #feeds = new Map<string, Feed>()
-  /** The acknowledged versions of members whose feeds have expired. Without them, a return would cause a gap for every topic. */
+  /** The acknowledged versions of dead members whose feeds have expired. Without them, a rejoin would cause a gap for every topic. */
   readonly #confirmedByDead = new Map<string, number>()
   readonly #waiting = new Fifo<Deferred & { readonly version: number }>()
   /** Resolves when the topics that were added in this turn are established. */
@@ -137,7 +137,7 @@ export class InterestFeeds {
     feed.disarm?.()
     this.#feeds.delete(member)
     if (feed.isAwaited) this.#topics.missed(member, 0, this.#established)
-    // A member that has left can no longer report whether it published to the topics that it never acknowledged.
+    // Signals a gap for the topics that the member never acknowledged, because it can no longer report whether it published to them.
     else if (feed.state === 'active' && feed.failures > 0)
       this.#topics.missed(member, feed.confirmed, this.#established)
     this.#settle()
@@ -227,7 +227,7 @@ export class InterestFeeds {
     if (feed.round !== round) return
     if (isUnsupported(error)) return this.#reset(feed, 'unsupported')
     if (!this.#host.isLive(feed.member)) return this.died(feed.member)
-    // The member may or may not have applied the update.
+    // Restarts with a snapshot, because it is unknown whether the member applied the failed update.
     this.#reset(feed, 'active')
     feed.disarm = this.#host.system.arm(RETRY_STEP_MS * feed.failures, () => {
       feed.disarm = undefined

@@ -5,7 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { type Detached, detached, detachedWith } from '@hearsay/runtime/internal'
 
-/** Contexts that are kept for reuse, because creating one costs more than delivering a message. */
+/** Maximum number of cached async contexts. They are reused because creating one costs more than delivering a message. */
 const CACHED_CONTEXTS = 4096
 
 /** The storage is shared by all nodes in the process, because each `AsyncLocalStorage` slows every promise before Node.js 24. */
@@ -13,10 +13,10 @@ const storage = new AsyncLocalStorage<{ readonly owner: ListenerContexts; readon
 
 export class ListenerContexts {
   readonly #byTopic = new Map<string, Detached>()
-  /** Until the node publishes, its listeners get an empty context, which spares a pure subscriber the cost of the storage. */
+  /** Whether the node has published. Until then, listeners run in an empty context, which avoids the cost of `AsyncLocalStorage`. */
   isPublishing = false
 
-  /** The topic whose listener, on this node, has led to the current call. */
+  /** The topic of the local listener in whose async context the current call runs, if any. */
   get currentTopic(): string | undefined {
     const store = storage.getStore()
     return store?.owner === this ? store.topic : undefined

@@ -1,21 +1,21 @@
 /**
  * Breaks the deadlocks that `PauseWaits` cannot detect: a listener awaits `publish` from another asynchronous context, or through a
- * request. Such a listener looks like a slow one, so its queue limit is raised slightly, which unblocks it. The delay quadruples with each
- * raise, so a listener that is merely slow soon gets no more capacity, and its publishers keep waiting.
+ * request. Such a listener is indistinguishable from a slow one, so its queue limit is increased slightly, which unblocks it. The delay
+ * quadruples after each increase, so the limit of a listener that is merely slow soon stops growing, and its publishers keep waiting.
  */
 import type { MessagingSystem } from '../system.ts'
 
 /** Publishers of a topic are paused while the queue of one of its subscriptions takes more memory than this. */
 export const TOPIC_PAUSE_BYTES = 1024 * 1024
-/** How long a call of a listener runs before the first raise. Also the interval between checks. */
+/** How long a listener call may run before its queue limit is first increased. Also the interval between checks. */
 const FIRST_RAISE_MS = 10
 const DELAY_FACTOR = 4
 const FIRST_STEP_BYTES = 64 * 1024
-/** Growth factor of the step after a raise that was followed by progress, because a listener may publish more than it consumes. */
+/** Growth factor of the limit increment after an increase that unblocked the listener, which may publish more than it consumes. */
 const STEP_FACTOR = 8
 const MAX_STEP_BYTES = 8 * 1024 * 1024
 
-/** Unfinished calls of this member, for which the listeners of a topic may be waiting. */
+/** The blocked local `publish` calls that a topic's listeners may be awaiting. */
 export interface Blockers {
   /** The number of blocked calls that publish to the listener's own topic. */
   readonly ownPublishes: number
@@ -28,7 +28,7 @@ interface QueueState {
   readonly ownBytes: number
 }
 
-/** The sizes at which one queue pauses publishers, from its first pause until it has drained. */
+/** The backpressure thresholds of one subscription queue, kept from the time it first pauses publishers until it has drained. */
 export class PauseLimit {
   localBytes = TOPIC_PAUSE_BYTES
   remoteBytes = TOPIC_PAUSE_BYTES
@@ -44,20 +44,23 @@ export class PauseLimit {
     return nowMs - Math.max(runningSinceMs, this.#lastRaise?.atMs ?? runningSinceMs) >= this.#delayMs
   }
 
-  /** Whether one sequential publisher has filled the queue and the first raise during a single call, which points to a stuck listener. */
+  /**
+   * Whether increasing the limit is futile. The listener is probably stuck if a single sequential publisher has filled the queue,
+   * including the first increase, before the listener finished any call.
+   */
   isFutile({ ownPublishes }: Blockers, { sizeBytes, finishedCalls, ownBytes }: QueueState): boolean {
     const isUsedUp = this.isRaised && sizeBytes > this.localBytes
     return isUsedUp && finishedCalls === 0 && ownPublishes === 1 && ownBytes > TOPIC_PAUSE_BYTES
   }
 
   /**
-   * Raises the limit. Remote publishers stay paused while admitting only local ones makes progress, because they would use up the new
-   * capacity.
+   * Increases the queue limit. While an increase for local publishers alone lets the listener progress, remote publishers stay paused,
+   * because they would use up the new capacity.
    */
   raise({ ownPublishes }: Blockers, { sizeBytes, finishedCalls }: QueueState, nowMs: number): void {
     const progress = finishedCalls - (this.#lastRaise?.finishedCalls ?? finishedCalls)
     const isLocal = ownPublishes > 0 && this.remoteBytes === TOPIC_PAUSE_BYTES && (progress > 0 || !this.isRaised)
-    // A slow listener also finishes one call between raises. That counts only if it may compete with another publisher.
+    // One finished call counts as progress only with several blocked publishers, because a merely slow listener also finishes one.
     if (progress > (ownPublishes > 1 ? 0 : 1)) this.#stepBytes = Math.min(STEP_FACTOR * this.#stepBytes, MAX_STEP_BYTES)
     this.localBytes = Math.max(this.localBytes, sizeBytes + this.#stepBytes)
     if (!isLocal) this.remoteBytes = this.localBytes

@@ -3,8 +3,8 @@
  *
  * - The member has become unreachable. Its pauses are ignored until it responds again.
  * - The caller is a listener, and the pause lasts until that listener finishes, directly or through other listeners and members. Each member
- *   names what its listeners wait for, and a wait that closes a cycle is released. This needs the listener's asynchronous context;
- *   `PauseLimit` covers the calls that have lost it.
+ *   reports which topics its listeners wait for, and a wait that forms a cycle is released. This needs the listener's asynchronous context;
+ *   `PauseLimit` covers calls made outside that context.
  */
 import { type Deferred, deferred } from '@hearsay/runtime/internal'
 import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
@@ -15,7 +15,7 @@ import { decodeWaits, UpdateFlag, type Wait } from './wire.ts'
 /** The delay of the first poll after a listener has begun to wait. It doubles up to {@link SLOWEST_POLL_MS}. */
 const FASTEST_POLL_MS = 2
 const SLOWEST_POLL_MS = 500
-/** The origin of a call made outside any listener. It is not a valid topic name. */
+/** The `origin` of a `publish` call made outside any listener. It is not a valid topic name. */
 const NO_LISTENER = ''
 
 export interface Pauses {
@@ -74,13 +74,13 @@ export class PauseWaits {
     return waiter.promise
   }
 
-  /** A local or remote subscriber has changed its interest in a topic. */
+  /** Called when a local or remote subscriber has subscribed to, unsubscribed from, paused or resumed a topic. */
   changed(topic: string): void {
     if (this.#cycles.has(topic) && !this.#pauses.isPausedHere(topic)) this.#cycles.delete(topic)
     if (this.#waiters.has(topic) && !this.#pauses.isPaused(topic)) this.#releaseAll(topic)
   }
 
-  /** Returns the waits of the listeners whose own topics are paused on this member. */
+  /** Returns the wait-for edges of the listeners whose own topics are paused on this member. */
   localWaits(): Wait[] {
     const waits: Wait[] = []
     for (const [topic, waiters] of this.#waiters)

@@ -1,4 +1,4 @@
-/** Bounds the wait for the asynchronous schema of a published message, behind which all later messages of its topic queue. */
+/** Applies a timeout to the asynchronous schema validation of a published message, which blocks all later messages of its topic. */
 import { shown } from '@hearsay/runtime'
 import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
 import { MessagingError } from '../errors.ts'
@@ -12,7 +12,7 @@ export class PendingValidations {
     this.#system = system
   }
 
-  /** Mirrors a validation, or rejects with TIMEOUT or the error of {@link close}. */
+  /** Awaits a validation. Rejects with TIMEOUT if it takes too long, or with the error passed to {@link close}. */
   bounded<T>(topic: string, validation: PromiseLike<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const end = (): void => {

@@ -85,7 +85,7 @@ export class Publisher {
     return audience.isPaused ? this.#whenResumed(topic, batch) : batch.promise
   }
 
-  /** Sends the open batch. Must precede every change of a route, since the batch was addressed by the old ones. */
+  /** Sends the current batch. Must be called before any route changes, because the batch's recipients came from the previous routes. */
   flush(): void {
     const batch = this.#open
     this.#open = undefined

@@ -1,17 +1,17 @@
-/** A received message, which is stored once however many subscriptions queue it. Each listener still gets a body that it may change. */
+/** A received message, stored once for all subscriptions that queue it. Each listener still gets its own mutable body. */
 import { decodeBodyAt } from '../wire/bodies.ts'
 import { Format } from '../wire/frames.ts'
 import type { TopicContext } from './definition.ts'
 import type { TopicReader } from './wire.ts'
 
-/** Estimated memory of a queued message, beside its body and headers. */
+/** Estimated memory overhead of a queued message, excluding its body and headers. */
 const MESSAGE_BYTES = 256
-/** Plain data from this size on is decoded once for all listeners, so that they share its strings. */
+/** Minimum size at which plain data is decoded once for all listeners, so that they share its strings. */
 const DECODE_ONCE_BYTES = 4096
 
 export interface Decodable {
   readonly context: TopicContext
-  /** Returns a new body with each call. Throws for a malformed one. */
+  /** Returns a new copy of the body on each call. Throws if the body is malformed. */
   decode(): unknown
 }
 

@@ -16,7 +16,7 @@ import { filterFrame, Interest, ReplyFlag, type Update, UpdateFlag } from './wir
 export const MAX_TOPICS_PER_MEMBER = MAX_SUBSCRIPTIONS
 /** Memory of the messages that are held for a member whose subscriptions are not known yet. Beyond it they are discarded, and it gets a gap. */
 export const MAX_HELD_TOPIC_BYTES = MAX_WAITING_BYTES
-/** Estimated memory of a held frame, beside its bytes. */
+/** Estimated memory overhead of a held frame, excluding its content. */
 const HELD_FRAME_BYTES = 512
 
 interface Held {
@@ -38,9 +38,9 @@ export class Route {
   isResponsive = true
   /** Whether the snapshot request could not be sent. `leave()` does not wait for an unreachable member. */
   isUnreachable = false
-  /** Whether the member's pauses are ignored, because it has stopped responding and may never lift them. */
+  /** Whether the member's backpressure is ignored, because it has stopped responding and may never resume its topics. */
   arePausesIgnored = false
-  /** Whether any message has skipped the member because of its table. */
+  /** Whether any message has been filtered out for this member based on its subscription table. */
   hasFiltered = false
   /** Whether messages were lost. `reported` means that a reply included the loss, but the subscriber has not acknowledged it. */
   loss: 'none' | 'unreported' | 'reported'
@@ -72,7 +72,7 @@ export class Routes {
   readonly #routes = new Map<string, Route>()
   readonly #local: LocalPauses
   #isPublishing = false
-  /** Changes whenever {@link recipients} or {@link isPaused} may give another result. */
+  /** A counter that changes whenever the result of {@link recipients} or {@link isPaused} may have changed. */
   revision = 0
 
   constructor(host: TopicsHost, local: LocalPauses) {
@@ -94,7 +94,7 @@ export class Routes {
     )
   }
 
-  /** The subscriptions of other members that are known here. */
+  /** The total number of topics in the subscription tables of other members. */
   get topicCount(): number {
     let count = 0
     for (const { topics } of this.#routes.values()) count += topics.size
@@ -123,13 +123,15 @@ export class Routes {
     return this.#local.pausesLocalPublishers(topic)
   }
 
-  /** A local or remote subscriber has changed its interest in a topic. */
+  /** Called when a local or remote subscriber has subscribed to, unsubscribed from, paused or resumed a topic. */
   changed(topic: string): void {
     this.revision++
     this.waits.changed(topic)
   }
 
-  /** Sends a frame, or holds it. Calls `done` once: when the member has acknowledged it, or is no longer waited for. */
+  /**
+   * Sends a frame, or holds it until the member's subscriptions are known. Calls `done` once, on acknowledgement or when the wait ends.
+   */
   send(route: Route, frame: Uint8Array, done: () => void): void {
     if (this.#routes.get(route.member) !== route) return done()
     if (route.table === 'complete') return this.#transmit(route, frame, done)
@@ -180,7 +182,7 @@ export class Routes {
     if (this.#isPublishing) this.#resync(route)
   }
 
-  /** Marks a loss for a restarted member: earlier messages skipped the new process, and the table belongs to the previous one. */
+  /** Records a message loss for a restarted member, because earlier messages were routed with the previous process's subscriptions. */
   replaced(member: string): void {
     const route = this.#routes.get(member)
     if (route && this.#isPublishing) this.#lose(route)
@@ -233,7 +235,7 @@ export class Routes {
     for (const route of this.#routes.values()) this.#resync(route)
   }
 
-  /** Adds a route. If this member is already publishing, the route starts with a loss, because earlier messages skipped it. */
+  /** Adds a route. If this member is already publishing, the route is marked as having lost messages, because earlier ones skipped it. */
   #add(member: string): Route {
     const route = new Route(member, this.#isPublishing)
     this.#routes.set(member, route)

@@ -19,7 +19,10 @@ import type { StallWatch, Watched } from './stall-watch.ts'
 import type { TimeSlice } from './time-slice.ts'
 import { callInSpan } from './tracing.ts'
 
-/** Memory of the queue of one subscription, when publishers do not await or its listener is stuck. Further messages become a gap. */
+/**
+ * Memory limit of one subscription's queue, reached if publishers do not await or the listener is stuck. Further messages are dropped and
+ * reported as a gap.
+ */
 export const MAX_SUBSCRIPTION_QUEUE_BYTES = 64 * 1024 * 1024
 /**
  * Memory limit of all subscription queues, in which each message counts once. A queue may use as much as remains free, so that stuck
@@ -28,7 +31,7 @@ export const MAX_SUBSCRIPTION_QUEUE_BYTES = 64 * 1024 * 1024
 export const MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES = 256 * 1024 * 1024
 /** Estimated memory of one queue slot. */
 const SLOT_BYTES = 16
-/** Publishers are resumed this far below the limit, which saves an update for each message. */
+/** Hysteresis: publishers are resumed this far below the limit, which avoids sending an update for each message. */
 const RESUME_MARGIN_BYTES = TOPIC_PAUSE_BYTES / 2
 
 /** The interface through which subscriptions report events and warnings. */
@@ -36,10 +39,10 @@ export interface TopicReports {
   gap(member: string, isCertain: boolean): void
   listenerFailed(error: unknown): void
   invalidTopicMessage(topic: string, from: string, problem: string): void
-  /** A subscription without `onGap` may have lost messages. */
+  /** Called when a subscription without `onGap` may have lost messages. */
   topicMessagesLost(topic: string, from: string): void
   topicStalled(topic: string): void
-  /** A `publish` has stopped waiting for a topic that is still paused. */
+  /** Called when a `publish` call has timed out waiting for a paused topic. */
   topicWaitExpired(topic: string): void
 }
 
@@ -66,12 +69,12 @@ export interface SubscriberHost {
   pauseChanged(topic: string, publishers: Publishers, isPausing: boolean): void
 }
 
-/** The publishers on this member, or those on the others. */
+/** Selects either the local publishers or those on other members. */
 export type Publishers = 'local' | 'remote'
 
 type Entry = KeptMessage | { readonly gapOf: string }
 
-/** The state of a subscription whose listener is running, or for which messages wait. */
+/** The state of a subscription that has a running listener or queued messages. */
 class Backlog {
   readonly entries = new Fifo<Entry>()
   /** The size of the queue. Each message counts in full, even if other queues share it. */
@@ -209,7 +212,7 @@ export class Subscriber implements Watched, PausingQueue {
     return entry
   }
 
-  /** Returns a promise if the schema or the listener is still running. Never throws. */
+  /** Delivers a message to the listener. Returns a promise if the schema or the listener is still running. Never throws. */
   #deliver(message: Decodable): Running {
     const { context } = message
     let body: unknown
@@ -298,7 +301,7 @@ export class Subscriber implements Watched, PausingQueue {
     this.#drain()
   }
 
-  /** Measures the pace of the listener. While the member leaves, replaces a backlog that would take too long with a gap. */
+  /** Records the duration of the last listener call. During a leave, discards a backlog that would take too long, and signals a gap. */
   #discardIfTooSlow(backlog: Backlog): void {
     const host = this.#host
     const nowMs = host.system.now()

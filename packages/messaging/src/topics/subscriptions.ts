@@ -34,7 +34,7 @@ export class Subscriptions {
   readonly #onChange: (topic: string) => void
   #count = 0
 
-  /** @param onChange Called when the interest of this member in a topic has changed, or whether it pauses local publishers. */
+  /** @param onChange Called when this member's subscription state for a topic changes, or local publishers are paused or resumed. */
   constructor(
     host: TopicsHost,
     reports: TopicReports,
@@ -98,7 +98,7 @@ export class Subscriptions {
     return (this.#topics.get(name)?.pausingLocal ?? 0) > 0
   }
 
-  /** Throws TOO_MANY_SUBSCRIPTIONS. */
+  /** Adds a subscription. Throws TOO_MANY_SUBSCRIPTIONS if the member has reached its limit. */
   add(
     name: string,
     listener: TopicListener,
@@ -158,7 +158,7 @@ export class Subscriptions {
     this.gap(from)
   }
 
-  /** Signals a gap to the topics with a version above `after`, up to `upTo`. By default, to all. Returns whether there are any. */
+  /** Signals a gap to the topics whose version is in the range (`after`, `upTo`], by default all. Returns whether any topic matched. */
   gap(member: string, after = 0, upTo = Number.POSITIVE_INFINITY): boolean {
     if (after >= upTo) return false
     const affected = Array.from(this.#topics).filter(([, { version }]) => version > after && version <= upTo)

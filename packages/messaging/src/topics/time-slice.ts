@@ -1,8 +1,8 @@
-/** Limits how long listeners of topics run in one turn of the event loop. Otherwise the member would answer no probe, and be declared dead. */
+/** Limits how long topic listeners run in one event loop turn. Otherwise the member would miss probes and be declared dead. */
 import type { MessagingSystem } from '../system.ts'
 
 const SLICE_MS = 50
-/** Reading the clock costs about as much as delivering a small message. */
+/** Listener calls between clock reads. Reading the clock costs about as much as delivering a small message. */
 const CALLS_PER_CLOCK_READ = 8
 
 export class TimeSlice {
@@ -16,14 +16,14 @@ export class TimeSlice {
     this.#system = system
   }
 
-  /** Whether the next listener has to wait for {@link next}. */
+  /** Whether the time slice is used up, so that the next listener call must await {@link next}. */
   isOver(): boolean {
     if (this.#turnEnd === undefined) this.#begin()
     else if (++this.#calls % CALLS_PER_CLOCK_READ === 0) this.#isOver = this.#system.now() > this.#endsAtMs
     return this.#isOver
   }
 
-  /** Resolves after the pending I/O. */
+  /** Resolves after pending I/O has been processed. */
   next(): Promise<void> {
     return this.#turnEnd ?? Promise.resolve()
   }

@@ -1,4 +1,4 @@
-/** Publish/subscribe for one node: checks the calls of the application, and connects the parts to messaging and membership. */
+/** Publish/subscribe for one node: validates the application's calls, and connects the topic components to messaging and membership. */
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
 import { droppable, shown, whenAborted } from '@hearsay/runtime'
 import {
@@ -85,7 +85,7 @@ export class Topics implements TopicsPort {
     memberlist.on('member', (event) => this.#memberChanged(event))
   }
 
-  /** Throws INVALID_ARGUMENT for an invalid name. */
+  /** Returns the handle of a topic. Throws INVALID_ARGUMENT for an invalid name. */
   topic<Received, Input>(topic: string | TopicDefinition<Received, Input>): Topic<Received, Input> {
     const isDefinition = typeof topic === 'object' && topic?.kind === 'topic'
     const name = isDefinition ? topic.name : topic
@@ -100,7 +100,7 @@ export class Topics implements TopicsPort {
     }
   }
 
-  /** Messages of a member may have been lost, whatever their topics. */
+  /** Signals a gap to all subscriptions, because messages from the member may have been lost on any topic. */
   gap(member: string): void {
     this.#subscriptions.gap(member)
   }
@@ -111,7 +111,7 @@ export class Topics implements TopicsPort {
     this.#routes.replaced(member)
   }
 
-  /** Members that may lack messages which never reached their send queue. */
+  /** Members with topic messages that were held or discarded before they reached the send queue. */
   owed(): string[] {
     return this.#routes.owed()
   }
@@ -190,7 +190,7 @@ export class Topics implements TopicsPort {
       const headers = options?.headers && encodeHeaders(options.headers)
       const validation = schema && this.#validate(topic, schema, body)
       const isAsync = isThenable(validation)
-      // Encoding may throw before the validation is awaited.
+      // Marks the validation promise as handled, because encoding may throw before it is awaited.
       if (isAsync) droppable(validation)
       else assertValid(topic, validation)
       const encoded = encodePooledBody(body)
@@ -213,7 +213,7 @@ export class Topics implements TopicsPort {
     }
   }
 
-  /** A schema that throws is treated as one that rejects. */
+  /** Validates a body against the topic's schema. A synchronous exception from the schema becomes a rejected promise. */
   #validate(topic: string, schema: StandardSchema, body: unknown): Validation<unknown> | Promise<Validation<unknown>> {
     try {
       const validation = validate(schema, body)
@@ -278,7 +278,8 @@ export class Topics implements TopicsPort {
 
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
     const { feeds } = this.#subscriptions
-    // Publishers drop the topics of a member that has left. A further update would bring them back, and cause a gap.
+    // Stops sending subscription updates. Publishers drop the topics of a member that left, and an update would restore them and cause a
+    // gap.
     if (isSelf && type === 'leave') feeds.close()
     if (isSelf || this.#closed) return
     this.#publisher.flush()
@@ -327,7 +328,7 @@ function failure(error: MessagingError): Promise<never> {
   return failed
 }
 
-/** Mirrors a promise. An abort or a close does not count as an unhandled rejection. */
+/** Wraps a promise so that an abort or a close causes no unhandled rejection. */
 const follow = (promise: Promise<void>): Promise<void> => cancellable(undefined, () => promise)
 
 function abortable(promise: Promise<void>, signal: AbortSignal): Promise<void> {

@@ -5,7 +5,7 @@ import { OpenSpan, type Sdk, spanKinds } from '../telemetry/opentelemetry.ts'
 import { encodeHeaders, type MessageHeaders } from '../wire/headers.ts'
 import type { TopicContext, TopicListener } from './definition.ts'
 
-/** The topic is not part of the span's name, since there may be one for each user. */
+/** Returns the span attributes. The topic is an attribute instead of part of the span name, since there may be one topic per user. */
 const attributesOf = (topic: string, name: string, type: string): Record<string, string> => ({
   'messaging.system': 'hearsay',
   'messaging.destination.name': topic,
@@ -32,7 +32,7 @@ export class PublishSpan {
     }
   }
 
-  /** Mirrors the promise of the call, and ends the span with it. As without tracing, only mistakes of the caller count as unhandled. */
+  /** Ends the span when `sent` settles, and returns its result. As without tracing, only caller errors cause an unhandled rejection. */
   endWith(sent: Promise<void>): Promise<void> {
     const result: Promise<void> = sent.then(
       () => this.#span.end(),

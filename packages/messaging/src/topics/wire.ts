@@ -3,9 +3,9 @@ import { decodeText } from '@hearsay/encoding'
 import { FRAME_HEADER_BYTES, FrameKind, uint32, writeUint32 } from '../wire/frames.ts'
 import { decodeHeaders, type MessageHeaders, noHeaders } from '../wire/headers.ts'
 
-/** The longest topic name, in UTF-8. */
+/** Maximum length of a topic name, in UTF-8 bytes. */
 export const MAX_TOPIC_NAME_BYTES = 255
-/** The largest update of subscriptions. A member with more topics sends several, one at a time. */
+/** Maximum size of a subscription update. A member with more topics sends several updates, one at a time. */
 export const MAX_TOPIC_UPDATE_BYTES = 48 * 1024
 
 /** The body format that marks a system request as an update of subscriptions. */
@@ -31,7 +31,7 @@ export class TopicWriter {
     return FRAME_HEADER_BYTES + MESSAGE_OVERHEAD_BYTES + MAX_TOPIC_NAME_BYTES + contentBytes
   }
 
-  /** Returns false, and writes nothing, if the message may not fit. `headers` are encoded already. */
+  /** Appends a message. Returns false without writing if it may not fit. `headers` must already be encoded. */
   write(topic: string, format: number, headers: Uint8Array | undefined, body: Uint8Array): boolean {
     const bytes = this.#bytes
     const contentBytes = (headers?.length ?? 0) + body.length
@@ -77,7 +77,7 @@ export class TopicReader {
 
   /** @param bytes The content of a frame, without its header. */
   constructor(bytes: Uint8Array) {
-    // Not a Buffer, whose slice() does not copy.
+    // Uses a plain Uint8Array, because Buffer's slice() does not copy.
     this.bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
   }
 
@@ -110,7 +110,7 @@ export class TopicReader {
   }
 }
 
-/** The messages of a frame whose topics pass a test, as a new frame; `undefined` if there are none. */
+/** Returns a new frame with only the messages whose topics pass `keeps`, or `undefined` if there are none. */
 export function filterFrame(frame: Uint8Array, keeps: (topic: string) => boolean): Uint8Array | undefined {
   const reader = new TopicReader(frame.subarray(FRAME_HEADER_BYTES))
   let writer: TopicWriter | undefined
@@ -138,7 +138,7 @@ export const UpdateFlag = {
   last: 4,
   /** The subscriber has received the previous reply, which reported a loss. */
   sawLoss: 8,
-  /** Sent by a publisher, without other flags, to request the waits of the listeners of paused topics. */
+  /** Sent by a publisher, without other flags, to request the subscriber's wait-for edges for deadlock detection. */
   wantsWaits: 16,
 } as const
 
@@ -180,20 +180,20 @@ export function encodeUpdate(
   return { bytes: bytes.subarray(0, at), next }
 }
 
-/** A listener of the paused topic `origin` waits in `publish` until `topic` is resumed. */
+/** A wait-for edge: a listener of the paused topic `origin` is blocked in `publish` until `topic` is resumed. */
 export type Wait = readonly [origin: string, topic: string]
 
-/** Encodes as many waits as fit into one reply, as an update in which the names alternate. */
+/** Encodes as many wait-for edges as fit into one reply, in the update format with alternating origin and topic names. */
 export const encodeWaits = (waits: readonly Wait[]): Uint8Array =>
   encodeUpdate(0, waits.flat(), 0, () => Interest.paused).bytes
 
-/** A release that does not know the request replies with flags alone, which is an empty list. Never throws. */
+/** Decodes wait-for edges. A release without support replies with flags only, which decodes to an empty list. Never throws. */
 export function decodeWaits(bytes: Uint8Array): Wait[] {
   const names = decodeUpdate(bytes)?.changes ?? []
   return names.flatMap(([topic], index): Wait[] => (index % 2 === 1 ? [[names[index - 1]![0], topic]] : []))
 }
 
-/** Returns `undefined` for a malformed or oversized update. Never throws. */
+/** Decodes a subscription update. Returns `undefined` if it is malformed or oversized. Never throws. */
 export function decodeUpdate(bytes: Uint8Array): Update | undefined {
   if (bytes.length === 0 || bytes.length > MAX_TOPIC_UPDATE_BYTES) return undefined
   const changes: [string, Interest][] = []

@@ -119,7 +119,7 @@ export class BatchReader {
     this.#context = new Context(sealing, !sealing.isDialler)
   }
 
-  /** Memory of the unfinished batch. */
+  /** The memory used by the partially received batch, in bytes. */
   get heldBytes(): number {
     return this.#held.length
   }
@@ -185,7 +185,10 @@ export class BatchReader {
     return BATCH_HEADER_BYTES + (this.#length < BATCH_HEADER_BYTES ? 0 : uint32(this.#held, 1))
   }
 
-  /** Allocates at most twice what has arrived, never by the announced length alone. A batch that spans two reads mostly needs one buffer. */
+  /**
+   * Buffers part of a batch. Allocates at most twice the received bytes, so that a declared length alone cannot force a large allocation.
+   * A batch that spans two reads usually needs only one buffer.
+   */
   #hold(bytes: Uint8Array): void {
     const length = this.#length + bytes.length
     if (length > this.#held.length) {

@@ -12,8 +12,8 @@ import { Format } from './frames.ts'
 
 const nothing: Body = { format: Format.nothing, bytes: new Uint8Array(0) }
 /**
- * The error's cause has the code with which the store rejects the same value. It distinguishes an invalid body from other invalid
- * arguments.
+ * Creates the error for a body that cannot be encoded. Its cause has the code with which the store rejects the same value, which
+ * distinguishes an invalid body from other invalid arguments.
  */
 const invalidArgument: InvalidData = (message) =>
   new MessagingError('INVALID_ARGUMENT', message, {
@@ -21,7 +21,7 @@ const invalidArgument: InvalidData = (message) =>
   })
 const unreadable: InvalidData = (message) => new MessagingError('ANSWER_INVALID', message)
 
-/** Whether a body is sent as it is: a `Uint8Array` of any realm. Jest, for one, runs each test file in a realm of its own. */
+/** Whether a body is sent as raw bytes. Accepts a `Uint8Array` from any realm, since Jest runs each test file in its own. */
 export const isBytes = (body: unknown): body is Uint8Array => isUint8Array(body)
 
 /**

@@ -21,10 +21,10 @@ export const FrameKind = {
   store: 8,
   /** The connection's epoch. The following frames were sent after all frames on connections with a lower epoch. */
   epoch: 9,
-  /** A packet of membership. Only sent when both sides have offered it in the handshake. */
+  /** A membership packet. Only sent when both sides have offered support in the handshake. */
   packet: 10,
   // The remaining kinds are only sent when both sides have offered sessions in the handshake.
-  /** The number of the batch, by which a retransmission is recognized. */
+  /** The sequence number of the batch, used to detect retransmissions. */
   sequence: 11,
   /** A piece of a large frame. */
   chunk: 12,
@@ -71,7 +71,7 @@ const WAS_DECLARED_DEAD = 2
 const CLOCK_BYTES = 25
 /** A ring key frame has two 32-bit numbers. */
 const RING_KEY_BYTES = 8
-/** Frames that may follow the first one of a clock exchange. */
+/** Maximum number of replies to the first frame of a clock exchange. */
 const MAX_CLOCK_REPLIES = 2
 
 /** A single outgoing message. {@link readFrames} returns received messages as `messages` frames. */
@@ -81,7 +81,7 @@ export interface MessageFrame {
   readonly body: Uint8Array
 }
 
-/** One message or several that follow each other, as they are on the wire. `ReceivedMessages` reads them. */
+/** One or more consecutive messages in their wire encoding. `ReceivedMessages` decodes them. */
 export interface MessagesFrame {
   readonly kind: 'messages'
   readonly count: number
@@ -198,7 +198,7 @@ export interface ClockFrame {
 /** A frame as returned by {@link readFrames}. */
 export type ReceivedFrame = Exclude<Frame, MessageFrame>
 
-/** Frames of the connection itself. */
+/** Control frames, which manage the connection and carry no application data. */
 export type ControlFrame =
   | { readonly kind: 'taken' | 'epoch' | 'sequence'; readonly count: number }
   | { readonly kind: 'close' }
@@ -207,10 +207,10 @@ export type ControlFrame =
   | NoticeFrame
   | ClockFrame
 
-/** A packet of membership. It is not ordered with other frames, and never queued. */
+/** A membership packet. It is never queued, and is not ordered relative to other frames. */
 export interface PacketFrame {
   readonly kind: 'packet'
-  /** Whether its batch is to be acknowledged by `taken`. */
+  /** Whether the sender requests an acknowledgement (a `taken` frame) for the packet's batch. */
   readonly wantsAck: boolean
   readonly body: Uint8Array
 }
@@ -233,7 +233,7 @@ export class BatchWriter {
     return this.#length - BATCH_HEADER_BYTES
   }
 
-  /** The memory that the writer holds. */
+  /** The allocated size of the writer's buffer, in bytes. */
   get capacity(): number {
     return this.#bytes.length
   }
@@ -245,7 +245,7 @@ export class BatchWriter {
     this.#length += frames.length
   }
 
-  /** The frames. The writer must not be used afterwards. */
+  /** Returns the encoded frames. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#bytes.subarray(BATCH_HEADER_BYTES, this.#length)
   }
@@ -499,13 +499,13 @@ export interface FramesRead {
 /**
  * Decodes the frames of a batch. Returns `undefined` if a frame is malformed or there are too many. Never throws.
  *
- * @param hasSessions Whether the kinds that sessions add are known.
- * @param hasClocks Whether clock frames are known.
+ * @param hasSessions Whether to decode the frame kinds that require session support.
+ * @param hasClocks Whether to decode clock frames.
  */
 export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = false): FramesRead | undefined {
   const frames: FramesRead['frames'] = []
   const { buffer, byteOffset } = bytes
-  // Less than half the cost of `subarray`, which looks up the constructor and the buffer each time.
+  // Creates views directly, at less than half the cost of `subarray`, which looks up the constructor and the buffer each time.
   const view: View = (start, end) => new Uint8Array(buffer, byteOffset + start, end - start)
   const read: FramesRead = {
     frames,
@@ -567,7 +567,10 @@ export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = fa
 /** Returns a part of a batch without copying it. */
 type View = (start: number, end: number) => Uint8Array
 
-/** Returns false for a malformed frame. Flow frames and notices may be longer, so that later versions can add fields. */
+/**
+ * Decodes one frame into `read`, and returns false if it is malformed. Flow frames and notices may have trailing bytes, so that later
+ * versions can add fields.
+ */
 function readInto(read: FramesRead, kind: number, bytes: Uint8Array, start: number, end: number, view: View): boolean {
   const size = end - start
   switch (kind) {

@@ -3,13 +3,13 @@ import { concatBytes, toHex } from '@hearsay/encoding'
 import { randomBytes } from '../system.ts'
 
 const VERSION = 1
-/** Takes the place of the version on a hop of a relayed connection. Releases without relaying decline it as an unknown version. */
+/** The version byte in the handshake of a relay stream (hop). Releases without relaying reject it as an unknown version. */
 const HOP_VERSION = 0x81
 const HOP_HELLO_BYTES = 1 + 16
 const RUN_BYTES = 8
 const HELLO_BYTES = 1 + RUN_BYTES + 16
 
-/** Flags in the byte of features, which follows the other fields. A hello without that byte offers none. */
+/** Flags in the feature byte, which follows the other handshake fields. A hello without that byte offers no features. */
 const CARRIES_PACKETS = 1
 const HAS_SESSIONS = 2
 const HAS_HEADERS = 4
@@ -18,7 +18,7 @@ const LACKS_STORE = 8
 const HAS_CLOCKS = 16
 const HAS_RING_KEYS = 32
 
-/** Creates the hellos of the local process. */
+/** Creates the handshake messages (hellos) of the local process. */
 export class Handshake {
   readonly #run = randomBytes(RUN_BYTES)
   readonly #features: Uint8Array

@@ -5,7 +5,7 @@
 import { shown } from '@hearsay/runtime'
 import { invalidArgument, MessagingError } from '../errors.ts'
 
-/** The most headers on one request or topic message. */
+/** Maximum number of headers on one request or topic message. */
 export const MAX_HEADERS = 32
 /** The longest header name, in bytes. */
 export const MAX_HEADER_NAME_BYTES = 128
@@ -19,7 +19,7 @@ export const noHeaders: MessageHeaders = Object.freeze(Object.create(null))
 
 const headerName = /^[\w!#$%&'*+.^`|~-]+$/
 
-/** Throws a `MessagingError`: INVALID_ARGUMENT for a malformed name or value, and TOO_LARGE beyond a limit. */
+/** Encodes headers. Throws a `MessagingError`: INVALID_ARGUMENT for a malformed name or value, and TOO_LARGE if a limit is exceeded. */
 export function encodeHeaders(headers: MessageHeaders): Uint8Array {
   if (Object.prototype.toString.call(headers) !== '[object Object]')
     throw invalidArgument(`headers must be a plain object with string values, not ${shown(headers)}`)

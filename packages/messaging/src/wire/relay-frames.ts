@@ -3,11 +3,13 @@ import { concatBytes, decodeText, encodeText } from '@hearsay/encoding'
 import { MAX_HELLO_BYTES } from '@hearsay/wire'
 import { BATCH_HEADER_BYTES, uint32, writeUint32 } from './frames.ts'
 
-/** The largest piece of a relayed connection in one frame. */
+/** Maximum payload of one data frame on a relayed connection. */
 export const MAX_RELAY_DATA_BYTES = 64 * 1024
 /** Bytes in flight in each direction of a relayed connection. A relay closes a connection that exceeds it. */
 export const MAX_RELAY_WINDOW_BYTES = 256 * 1024
-/** The share of the window that a data frame takes beyond its content, so that tiny frames cannot multiply a relay's memory. */
+/**
+ * Bytes charged to the flow-control window per data frame in addition to its content, so that tiny frames cannot exhaust a relay's memory.
+ */
 const DATA_OVERHEAD_BYTES = 256
 
 const Kind = { connect: 1, incoming: 2, accept: 3, confirm: 4, data: 5, credit: 6 } as const
@@ -19,13 +21,13 @@ export type RelayFrame =
   | { readonly kind: 'connect' | 'incoming'; readonly member: string; readonly hello: Uint8Array }
   /** The target's side of the end-to-end handshake. */
   | { readonly kind: 'accept'; readonly hello: Uint8Array }
-  /** The origin has chosen this relay. Until then, the target's session knows nothing of the connection. */
+  /** Confirms that the origin has chosen this relay. Only then is the connection passed to the target's session. */
   | { readonly kind: 'confirm' }
   | { readonly kind: 'data'; readonly bytes: Uint8Array }
   /** Returns flow-control credit for this many bytes of the window. */
   | { readonly kind: 'credit'; readonly sizeBytes: number }
 
-/** The share of the window that a data frame takes. */
+/** Returns the bytes that a data frame consumes from the flow-control window. */
 export const windowBytesOf = (data: Uint8Array): number => data.length + DATA_OVERHEAD_BYTES
 
 /** Encodes a frame after space reserved for the batch header, as `BatchSealer` expects. */
@@ -44,7 +46,7 @@ function contentOf(frame: RelayFrame): readonly Uint8Array[] {
   return [count]
 }
 
-/** Returns `undefined` for a malformed frame. Never throws. */
+/** Decodes a relay frame. Returns `undefined` if it is malformed. Never throws. */
 export function readRelayFrame(bytes: Uint8Array): RelayFrame | undefined {
   const content = bytes.subarray(1)
   switch (bytes[0]) {

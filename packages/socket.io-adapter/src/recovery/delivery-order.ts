@@ -7,9 +7,9 @@ import { type Cursor, type EventLog, MAX_REMEMBERED_SENDERS } from './event-log.
 /** Consecutive events of one sender, up to a sequence number. */
 type Run = [sender: string, last: number]
 
-/** A range of a server's delivery order. */
+/** A contiguous section of the order in which a server delivered its events. */
 export interface OrderUpdate {
-  /** Positions in the log of that server. */
+  /** The start and end positions of the section in that server's event log. */
   readonly start: number
   readonly end: number
   readonly runs: readonly Run[]
@@ -40,7 +40,7 @@ export class DeliveryOrder {
     this.#maxRuns = maxRuns
   }
 
-  /** Ignores an update that does not continue the order, since offsets in it could not be interpreted. */
+  /** Applies an update. One that is not contiguous with the known order is ignored, because its offsets could not be interpreted. */
   apply({ start, end, runs, before }: OrderUpdate): void {
     if (this.#end !== undefined && end < this.#end) return
     if (before) {
@@ -73,7 +73,7 @@ export class DeliveryOrder {
     return undefined
   }
 
-  /** The whole order, for another server. */
+  /** Returns the complete delivery order as an update for another server. */
   toUpdate(): OrderUpdate | undefined {
     return this.#end === undefined
       ? undefined

@@ -1,14 +1,14 @@
-/** The recent events of all senders, in the order in which they reached this server. Those of one sender have consecutive numbers. */
+/** The recent events of all senders, in the order in which they reached this server. Each sender's sequence numbers are consecutive. */
 import { type EncodedPacket, sizeOf } from '../codec.ts'
 import type { Encoding } from '../payload.ts'
 
 /** Maximum number of senders for which the recovery log tracks the last evicted event. */
 export const MAX_REMEMBERED_SENDERS = 4096
 
-/** Estimate of the memory that an event takes besides its content and its rooms. */
+/** Estimated memory overhead of an event, excluding its content and its rooms. */
 const EVENT_OVERHEAD_BYTES = 400
 
-/** Estimate of the memory that the name of a room takes besides its characters. */
+/** Estimated memory overhead of a room name, excluding its characters. */
 const ROOM_OVERHEAD_BYTES = 32
 
 export interface LoggedEvent {
@@ -26,9 +26,9 @@ export type Cursor = Map<string, number>
 
 export interface Split {
   readonly missed: readonly LoggedEvent[]
-  /** The event before the first missed one. */
+  /** The logged event that precedes the first event that the client missed. */
   readonly last: LoggedEvent | undefined
-  /** The events after the first missed one that the client has seen. */
+  /** For each sender, the last event that the client received after the first one that it missed. */
   readonly ahead: Cursor
 }
 
@@ -76,7 +76,7 @@ export class EventLog {
     return true
   }
 
-  /** Records that the events of a sender up to a number are not available. */
+  /** Records that a sender's events up to a sequence number are unavailable for recovery. */
   markDropped(sender: string, sequence: number): void {
     this.dropped.delete(sender)
     this.dropped.set(sender, sequence)
@@ -99,7 +99,7 @@ export class EventLog {
     return sequence <= (this.#last.get(sender) ?? 0)
   }
 
-  /** The events from a position on. */
+  /** Returns the logged events, starting at a position. */
   from(position: number): LoggedEvent[] {
     const first = Math.max(position, this.#start)
     return Array.from({ length: this.#end - first }, (_, index) => this.#events.get(first + index)!)

@@ -21,16 +21,16 @@ const DEFAULT_MAX_BYTES = 32 * 1024 * 1024
 /** Maximum number of servers whose disconnected clients can be recovered at the same time. */
 export const MAX_RECOVERABLE_SERVERS = 256
 
-/** Estimate of the memory that a session takes besides its content. */
+/** Estimated memory overhead of a session, excluding its content. */
 const SESSION_OVERHEAD_BYTES = 400
 
 /** Time that a reconnecting client waits for the events and sessions that other servers have in flight. */
 const SYNC_TIMEOUT_MS = 1000
 
-/** Longest interval between complete updates of this server's order. They repair the copy of a server that has missed an update. */
+/** Maximum interval between full updates of this server's delivery order. They repair the replica on a server that missed an update. */
 const COMPLETE_ORDER_INTERVAL_MS = 30_000
 
-/** Size of one part of the copy for a new server. */
+/** Chunk size for copying the recovery state to a new server. */
 const COPY_PART_BYTES = 1024 * 1024
 
 interface Server extends Responder {
@@ -59,7 +59,7 @@ interface SessionContent extends SessionState {
 }
 
 interface StoredSession {
-  /** Grows with each disconnection and each recovery, so that a late message cannot bring back an older session. */
+  /** Incremented on each disconnection and each recovery, so that a delayed message cannot restore an older session. */
   readonly version: number
   /** The id of the server that the client was connected to. */
   readonly server: string
@@ -152,7 +152,7 @@ export class Recovery {
     ])
   }
 
-  /** Resolves with `undefined` unless the session exists and every event since the offset is available. */
+  /** Restores a client's session. Resolves with `undefined` unless the session exists and every event since the offset is available. */
   async restore(nsp: string, pid: string, offset: string): Promise<Session | undefined> {
     const [, sender, digits] = /^([\w-]{1,32})\.(\d{1,15})$/.exec(offset) ?? []
     if (sender === undefined) return undefined
@@ -174,7 +174,7 @@ export class Recovery {
     return { sid, pid, rooms, data, missedPackets: this.#packetsFor(session, missed) }
   }
 
-  /** The events that a recovered socket missed while it passed the middlewares. `undefined` if some are no longer available. */
+  /** Returns the events that a recovered socket missed while its middlewares ran, or `undefined` if some are no longer available. */
   takeMissedSinceRestore(sid: string): unknown[][] | undefined {
     const recovered = this.#recovered.get(sid)
     if (!recovered?.pending) return []
@@ -221,7 +221,7 @@ export class Recovery {
     if (!this.#log.has(offset.sender, offset.sequence)) return undefined
     const last = resumption?.offset === offsetOf(offset) ? resumption.anchor : offset
     const located = last && this.#orders.get(server)?.locate(last.sender, last.sequence)
-    // A sender that crashed may have reached the client's server, but not this one.
+    // Gives up if an event is missing here, because a sender that crashed may have reached only the client's previous server.
     if (!located?.later.every((run) => this.#log.hasReceived(...run))) return undefined
     const { seen } = located
     for (const [sender, sequence] of resumption?.ahead ?? [])

@@ -15,14 +15,14 @@ export type Verdict = 'blocked' | 'slow'
 
 export class DialWatch {
   readonly #system: MessagingSystem
-  /** The dials that await their verdict, by member. */
+  /** The dials that have not yet been classified as blocked or slow, by member. */
   readonly #dials = new Map<string, Set<{ isEstablished: boolean; disarm(): void }>>()
 
   constructor(system: MessagingSystem) {
     this.#system = system
   }
 
-  /** Runs a dial. Calls `judged` at most once: never after the dial has succeeded, and before it rejects. */
+  /** Runs a dial, and calls `judged` at most once with its classification: never after the dial has succeeded, and before it rejects. */
   async watch<T>(member: string, dial: () => Promise<T>, judged: (verdict: Verdict) => void): Promise<T> {
     const system = this.#system
     const dueAtMs = system.now() + JUDGE_DIAL_MS
@@ -33,14 +33,14 @@ export class DialWatch {
       watched.disarm()
       if (verdict) judged(verdict)
     }
-    // Timers run before sockets are read, and the connection may be waiting there.
+    // Defers the classification until after I/O, because timers run first and the connect event may still be pending.
     const judge = (): void => system.afterIo(() => settle(watched.isEstablished ? 'slow' : 'blocked'))
     const watched = { isEstablished: false, disarm: system.arm(JUDGE_DIAL_MS, judge) }
     this.#dials.set(member, dials.add(watched))
     try {
       return await dial()
     } catch (error) {
-      // An overdue verdict means that this process was paused, and that the timeout fired before the sockets were read.
+      // A late timer means that this process was paused and the dial timed out before the sockets were read, so it counts as slow.
       settle(system.now() > dueAtMs + JUDGE_DIAL_MS / 2 ? 'slow' : 'blocked')
       throw error
     } finally {

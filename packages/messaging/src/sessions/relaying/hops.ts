@@ -1,4 +1,4 @@
-/** Hops: the streams between a relay and the two members that it connects. Each relayed connection has two of its own. */
+/** Hops: the streams between a relay and the two members that it connects. Each relayed connection uses two dedicated hops. */
 import type { TransportStream } from '@hearsay/transport'
 import type { MessagingSystem } from '../../system.ts'
 import type { Counters } from '../../telemetry/metrics.ts'
@@ -9,7 +9,7 @@ import { liveMember, type MemberConnection, type MessagingHost, sealingOf } from
 
 /** Memory for the partially received batch of one hop. */
 export const MAX_UNFINISHED_HOP_BYTES = 2 * MAX_RELAY_DATA_BYTES + 1024
-/** Further hops to a member wait for the result of a dial that is younger than this. */
+/** While a dial to a member is younger than this, further requests for a stream to that member wait for its result. */
 const SHARED_DIAL_MS = 2000
 /** Retry delay for a member that declined a hop, such as a Go program or an older release. */
 const DECLINED_MS = 60_000
@@ -115,8 +115,8 @@ export class Hops {
   }
 
   /**
-   * Opens a hop, always directly, and calls `done` later with the result. Returns a function that cancels the request. Requests wait for a
-   * recent dial to the same member and fail with it, so that a dead or paused member gets one dial instead of one for each.
+   * Opens a hop (a direct stream used for relaying), and calls `done` later with the result. Returns a function that cancels the request.
+   * Requests wait for a recent dial to the same member and fail with it, so that a dead or paused member is dialled only once.
    */
   dial(member: string, done: (hop: Hop | undefined) => void): () => void {
     const request: HopRequest = { member, done }
@@ -149,7 +149,7 @@ export class Hops {
     return hop
   }
 
-  /** A member has joined, and may run another release. */
+  /** Clears the retry delay of a member that has joined, because it may now run a release that supports relaying. */
   joined(member: string): void {
     this.#declinedUntilMs.delete(member)
   }

@@ -9,7 +9,7 @@ const WIDEN_MS = 200
 /** A search without a result ends after this time. */
 const SEARCH_MS = 3000
 
-/** A relay has reached the target, which has agreed to the connection. */
+/** The result of a successful search: a relay has reached the target, and the target has accepted the connection. */
 export interface Found {
   readonly hop: Hop
   readonly hello: Uint8Array
@@ -30,7 +30,7 @@ interface SearchOptions extends RelayContext {
 
 export class RelaySearch {
   readonly #options: SearchOptions
-  /** Cancels each request in flight, by candidate. */
+  /** The cancel function of each request in flight, by candidate. */
   readonly #inFlight = new Map<string, () => void>()
   readonly #disarmTimeout: () => void
   #disarmWiden: (() => void) | undefined

@@ -8,13 +8,13 @@ import type { Hop, Hops, RelayContext } from './hops.ts'
 export const MAX_RELAYED_CONNECTIONS = 256
 /** Connections that a member relays at the request of any one member. */
 export const MAX_RELAYED_CONNECTIONS_PER_MEMBER = 64
-/** A relayed connection is closed after a period of this length without a frame. Its ends would have closed it by then, if they could. */
+/** Idle timeout of a relayed connection at the relay. It is long enough that healthy endpoints would have closed the connection first. */
 const ABANDONED_MS = IDLE_MS + 2 * STALL_MS
 
 export class Relay {
   readonly #context: RelayContext
   readonly #hops: Hops
-  /** Closes each connection, by the hop from its origin. */
+  /** The close function of each relayed connection, keyed by the stream from its origin. */
   readonly #connections = new Map<Hop, () => void>()
 
   constructor(context: RelayContext, hops: Hops) {
@@ -52,7 +52,7 @@ export class Relay {
     return isFull ? 'relay-full' : undefined
   }
 
-  /** Forwards frames in both directions. Returns a function that stops watching for abandonment. */
+  /** Forwards frames in both directions. Returns a function that cancels the idle timeout. */
   #forward(origin: Hop, target: Hop): () => void {
     const { system, counters } = this.#context
     const sides = [origin, target].map((hop) => ({ hop, inFlightBytes: 0 }))

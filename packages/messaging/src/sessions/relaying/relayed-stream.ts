@@ -1,12 +1,12 @@
-/** One end of a relayed connection. To the session it is a stream like any other. */
+/** One endpoint of a relayed connection, which the session uses as an ordinary stream. */
 import { Fifo } from '@hearsay/runtime'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { MAX_RELAY_DATA_BYTES, MAX_RELAY_WINDOW_BYTES, windowBytesOf } from '../../wire/relay-frames.ts'
 import type { Hop } from './hops.ts'
 
-/** Bytes that wait for the window of a relayed connection. A session stays below it, unless the other side withholds credit. */
+/** Maximum bytes queued for the flow-control window of a relayed connection. A session exceeds it only if the peer withholds credit. */
 export const MAX_RELAY_QUEUE_BYTES = 16 * 1024 * 1024
-/** Credit is returned in steps of this size. */
+/** Flow-control credit is returned in increments of this size. */
 const CREDIT_BYTES = MAX_RELAY_WINDOW_BYTES / 4
 
 export class RelayedStream implements TransportStream {

@@ -9,18 +9,18 @@ import { Relay } from './relay.ts'
 import { type Found, MAX_RELAY_CANDIDATES, RelaySearch } from './relay-search.ts'
 import { RelayedStream } from './relayed-stream.ts'
 
-/** Accepted hops whose handshake is not complete. Further ones are closed. */
+/** Maximum number of inbound relay streams (hops) with an incomplete handshake. Further ones are closed. */
 export const MAX_OPENING_HOPS = 256
-/** An accepted hop is closed unless its handshake is complete after this time. */
+/** Handshake timeout of an inbound relay stream (hop). */
 const HOP_HANDSHAKE_MS = 5000
 /**
- * A member that accepts connections and does not answer is probably slow. A relay is tried only when that has lasted this long, which is
- * still within the 3 s that calls wait for a lost connection.
+ * Delay before a relay is tried for a member that accepts connections but does not respond, and is probably just slow. It is shorter than
+ * the 3 s for which calls wait after a lost connection.
  */
 const SLOW_MEMBER_MS = 2500
-/** A link is tested when a probe was answered only indirectly. It fails the test unless the transport connects within this time. */
+/** Connect timeout for testing a direct link. A link is tested when a probe was answered only indirectly. */
 const LINK_TEST_MS = 1500
-/** An attempt whose direct dial has failed waits this long for a search, from the start of the search. */
+/** How long a connection attempt whose direct dial has failed waits for a relay search, measured from the start of the search. */
 const SEARCH_WAIT_MS = 1500
 /** Delays after consecutive searches that found no relay, as when the target is dead or paused. The last one repeats. */
 const SEARCH_BACKOFF_MS = [500, 1000, 2000, 3000]
@@ -75,9 +75,9 @@ export class Router {
   readonly #dials: DialWatch
   /** The dial state by member name. Only live members and dials in flight have entries. */
   readonly #targets = new Map<string, Target>()
-  /** Cancels the timeout of each accepted hop whose handshake is not complete. */
+  /** The function that cancels the handshake timeout, for each inbound relay stream with an incomplete handshake. */
   readonly #opening = new Map<Hop, () => void>()
-  /** Stops each test of a link, by member. */
+  /** The cancel function of each running link test, by member. */
   readonly #tests = new Map<string, () => void>()
   #isClosed = false
 
@@ -259,7 +259,7 @@ export class Router {
     target.search = new RelaySearch({ ...this.#options, hops: this.#hops, target: member, candidates, limit, done })
   }
 
-  /** The members that may relay to `target`, the most promising first. `skipCount` of them move to the end. */
+  /** Returns the candidate relays for `target`, best first. The first `skipCount` of them are moved to the end. */
   #candidates(target: string, skipCount: number): string[] {
     const { host, isConnected } = this.#options
     const lastRelay = this.#links.lastRelay(target)
@@ -271,7 +271,7 @@ export class Router {
       .map(({ name }) => name)
       .filter((name) => name !== target && liveMember(host, name) && !this.#hops.hasDeclined(name))
       .sort()
-    // Each member begins with its successor, which spreads the load of a member that many cannot reach.
+    // Starts at the name after this member's own, so that members that cannot reach the same target choose different relays.
     const ranked = rotated(names, names.filter((name) => name < host.name).length).sort((a, b) => rank(a) - rank(b))
     return rotated(ranked, skipCount)
   }
