@@ -40,7 +40,7 @@ describe('the cluster time', () => {
     expect(clocks.clusterOriginMs(ownOriginMs)).toBe(0)
   })
 
-  it('outvotes a local clock that is ahead of the majority, unless a peer confirmed it before the other clocks stepped back', () => {
+  it('flags a local clock that is ahead of the majority, unless it matched a peer before the other clocks stepped back', () => {
     const outvoted = (origins: number[]) => {
       const clocks = new PeerClocks()
       return (...next: number[]) => {
@@ -70,7 +70,7 @@ describe('the cluster time', () => {
     expect(clocks.clusterOriginMs(HOUR_MS)).toBe(expected)
   })
 
-  it('uses the first timestamp of a peer, before a round trip is complete', () => {
+  it('uses the first timestamp from a peer before any round trip has completed', () => {
     const clocks = new PeerClocks()
     clocks.add('p', true, () => true)
     clocks.record('p', 1000, undefined, 10)

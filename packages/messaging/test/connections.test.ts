@@ -52,7 +52,7 @@ const ignored = (effects: readonly Effect[]) =>
   effects.flatMap((effect) => (effect.kind === 'ignored' ? [[effect.reason, effect.count]] : []))
 
 describe('a connection', () => {
-  it('is closed on an acknowledgement of unsent batches, or one that decreases', () => {
+  it('is closed when the cumulative acknowledgement covers unsent batches or decreases', () => {
     const each = new Alone()
     each.open(1)
     expect(closes(each.get(1, { kind: 'taken', count: 1 }))).toEqual([[1, 'malformed']])

@@ -143,7 +143,7 @@ describe('a membership packet falls back to the transport', () => {
     expect(fallbacks(a)).toEqual({ 'too-large': 1, unsupported: 1 })
   })
 
-  it('while bulk data is ahead of it', async () => {
+  it('while bulk data is queued ahead of it on the connection', async () => {
     const [a] = await new Cluster().pair()
     const bulk = a.messaging.sendToStore('b', new Uint8Array(1_000_000))
     expect([a.send('b', 'ping', 'probe'), fallbacks(a)]).toEqual([false, { backlogged: 1 }])
@@ -151,7 +151,7 @@ describe('a membership packet falls back to the transport', () => {
     expect(a.send('b', 'ping', 'probe')).toBe(true)
   })
 
-  it('while unread gossip is ahead of it', async () => {
+  it('while unread gossip is ahead of it on the connection', async () => {
     const [a] = await new Cluster().pair()
     const carried = Array.from({ length: 200 }, () => a.send('b', 'x'.repeat(1024), 'gossip')).filter(Boolean)
     expect(carried).toHaveLength(80)
@@ -197,7 +197,7 @@ describe('a connection that is silently dropped', () => {
   })
 })
 
-describe('connections for packets', () => {
+describe('connections that carry membership packets', () => {
   it('resend a probe through the transport immediately when they are reset', async () => {
     const cluster = new Cluster()
     const [a] = await cluster.pair()

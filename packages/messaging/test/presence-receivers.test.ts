@@ -30,7 +30,7 @@ function receiver() {
 }
 
 describe('a receiver of presence updates', () => {
-  it('acknowledges a repeated update, and applies none that is out of order', () => {
+  it('acknowledges a duplicate update, and does not apply out-of-order updates', () => {
     const { send, keys } = receiver()
     expect([send(5, 0, []), send(6, 5, [entry(1)]), send(6, 5, [entry(1)])]).toEqual(['ok', 'ok', 'ok'])
     expect([send(4, 0, [1]), send(9, 8, [1])]).toEqual(['resync', 'resync'])
@@ -61,7 +61,7 @@ describe('a receiver of presence updates', () => {
     ['large meta', [entry(2, 'key', Uint8Array.of(0xc5, 0x10, 0, ...new Uint8Array(4096)))]],
     ['truncated meta', [entry(2), entry(3, 'key', Uint8Array.of(0x92, 1))]],
     ['too many changes', Array.from({ length: 1025 }, (_, id) => id)],
-  ])('discards the entries of an owner that sends %s, and warns', (_, changes) => {
+  ])('discards the entries of a member that sends %s, and logs a warning', (_, changes) => {
     const { send, keys, warnings } = receiver()
     send(1, 0, [entry(1)])
     expect([send(2, 1, changes), keys(), warnings]).toEqual(['rejected', [], ['a']])
@@ -70,7 +70,7 @@ describe('a receiver of presence updates', () => {
   it.each([
     ['entries', NO_META, 500],
     ['bytes', Uint8Array.of(0xc5, 0x0f, 0xa0, ...new Uint8Array(4000)), 16],
-  ])('holds at most twice the %s that an owner may track', (_, meta, thousands) => {
+  ])('holds at most twice the %s that one member may track', (_, meta, thousands) => {
     const { send, keys } = receiver()
     const statuses = Array.from({ length: thousands + 1 }, (_, at) =>
       send(

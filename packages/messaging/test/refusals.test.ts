@@ -138,7 +138,7 @@ it('an aborted message settles exactly once, whatever its delivery result', asyn
 })
 
 describe('requests that time out together', () => {
-  it('free their slots for the queued requests', async () => {
+  it('release their concurrency slots to the queued requests', async () => {
     members.older.add('b')
     b.handle('never', never)
     b.handle('echo', (body) => body)
@@ -152,7 +152,7 @@ describe('requests that time out together', () => {
   })
 })
 
-describe('keys that are removed while a connection is open', () => {
+describe('encryption keys that are removed while a connection is open', () => {
   it('close the connection, and batches encrypted with them are dropped and counted', async () => {
     const [old, next] = [new Uint8Array(16).fill(1), new Uint8Array(16).fill(2)]
     members.keys = [old]

@@ -129,7 +129,7 @@ it.each([
   ['an oversized frame', [data(65_537)], 0, 'relay-malformed'],
   ['credit for unsent data', [credit(1)], 0, 'relay-malformed'],
   ['a request for a further hop', [connect('c')], 0, 'relay-malformed'],
-])('a relay closes both hops after %s', async (_, frames, forwardedCount, reason) => {
+])('a relay closes the streams to both members after %s', async (_, frames, forwardedCount, reason) => {
   const { relayed, drops, messaging } = startRelay()
   const { origin, target } = await relayed()
   origin.send(...frames)
@@ -149,14 +149,14 @@ it.each([
   expect([dialled.length, drops()]).toEqual([limit, { 'relay-full': 1 }])
 })
 
-it('a relay limits the hops with an incomplete handshake, and closes them after a timeout', async () => {
+it('a relay limits the streams with an incomplete handshake, and closes them after a timeout', async () => {
   const { hopFrom, drops, fireTimers } = startRelay()
   for (let index = 0; index <= MAX_OPENING_HOPS; index++) hopFrom('a')
   await fireTimers()
   expect(drops()).toEqual({ 'relay-full': 1, 'relay-timeout': MAX_OPENING_HOPS })
 })
 
-it('a relay closes a connection that has been idle for the whole abandonment period', async () => {
+it('a relay closes a connection when its idle timeout expires', async () => {
   const { relayed, fireTimers } = startRelay()
   const { origin, target } = await relayed()
   await fireTimers()

@@ -35,7 +35,7 @@ it('a publisher rejects the 500,001st topic of a member', () => {
   expect(routes.topicCount).toBe(500_000)
 })
 
-it('a publisher holds at most 64 MiB for a member with unknown subscriptions, and reports the loss until it is acknowledged', () => {
+it('a publisher buffers at most 64 MiB for a member with unknown subscriptions, and reports the loss until it is acknowledged', () => {
   const { routes, route, sent } = publisher()
   const writer = new TopicWriter(TopicWriter.capacityFor(1 << 20))
   writer.write('news', 0, undefined, new Uint8Array(1 << 20))

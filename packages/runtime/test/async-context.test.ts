@@ -10,17 +10,17 @@ const current = (): string | undefined => tenant.getStore()
 afterAll(() => tenant.disable())
 
 describe('detached', () => {
-  it('hides the context of the caller, and restores it afterwards', () => {
+  it('runs outside the async context of the caller, and restores it afterwards', () => {
     expect(tenant.run('a', () => [detached(current), current()])).toEqual([undefined, 'a'])
   })
 
-  it('hides a context that an enclosing or earlier detached call has set', () => {
+  it('does not inherit an async context that an enclosing or earlier detached call has set', () => {
     expect(detached(() => tenant.run('a', () => detached(current)))).toBeUndefined()
     detached(() => tenant.enterWith('b'))
     expect([detached(current), current()]).toEqual([undefined, undefined])
   })
 
-  it('hides the context in which the module was loaded', async () => {
+  it('does not inherit the async context in which the module was loaded', async () => {
     const secondCopy = new URL('../src/async-context.ts?copy.ts', import.meta.url).href
     const loaded: { detached: typeof detached } = await tenant.run('a', () => import(secondCopy))
     expect(loaded.detached).not.toBe(detached)

@@ -6,7 +6,7 @@ describe('unlessAborted', () => {
   const never = new Promise<never>(() => {})
   const listeners = (...all: AbortController[]) => all.map(({ signal }) => getEventListeners(signal, 'abort').length)
 
-  it('settles like the promise and removes its abort listeners', async () => {
+  it('resolves or rejects with the result of the promise, and removes its abort listeners', async () => {
     const [one, two] = [new AbortController(), new AbortController()]
     const waiting = unlessAborted(Promise.resolve('done'), one.signal, two.signal)
     expect(listeners(one, two)).toEqual([1, 1])

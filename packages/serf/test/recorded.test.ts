@@ -13,7 +13,7 @@ function read<Type extends SerfMessage['type']>(bytes: Uint8Array, type: Type): 
   return decoded.message as Extract<SerfMessage, { type: Type }>
 }
 
-it('each recording names the agent that made it', () => {
+it('each recording identifies the Serf agent that produced it', () => {
   expect(lines.every(({ agent }) => /^serf \d+\.\d+\.\d+/.test(agent))).toBe(true)
 })
 

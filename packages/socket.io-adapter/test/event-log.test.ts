@@ -49,7 +49,7 @@ it("the event log returns a client's missed events if it still has all of them, 
   )
 })
 
-it('recovery finds no offset across a sequence gap, or after a lost order update', () => {
+it('recovery finds no offset across a sequence gap, or after a lost delivery-order update', () => {
   const log = new EventLog(10, 1e6)
   const order = new DeliveryOrder(10)
   log.append(event('a', 1))

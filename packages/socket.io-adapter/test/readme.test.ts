@@ -44,7 +44,7 @@ async function start(seeds: readonly string[]): Promise<Server> {
   return { ...started, stop: stop! }
 }
 
-it('runs the programs of the README', async () => {
+it('the README examples deliver chat messages across two servers and a worker', async () => {
   // Verifies that the README's example addresses were replaced, so that the test never dials them.
   expect(`${serverProgram}${workerProgram}`).not.toContain('10.0.0.')
   const one = await start([])
