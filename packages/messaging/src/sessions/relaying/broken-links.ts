@@ -9,8 +9,8 @@ import type { Hop } from './hops.ts'
 /** Delays between direct dials. The last one repeats. */
 const REDIAL_DELAYS_MS = [500, 1000, 2000, 4000]
 /**
- * Number of direct dials that must be blocked, while a relayed connection stays open, before a link is reported as broken. One is not enough,
- * because a relay can also connect first to a member that has just restarted or resumed.
+ * Number of direct dials that must be blocked, while a relayed connection stays open, before a link is reported as broken. One is not
+ * enough, because a relay can also connect first to a member that has just restarted or resumed.
  */
 const DIALS_BEFORE_REPORT = 2
 /**
