@@ -251,7 +251,7 @@ export class MultiClient implements KvClient {
     try {
       await write()
     } catch (error) {
-      // The mirror store already had the value.
+      // CAS_NO_CHANGE is not a failure here: the mirror store already has the value.
       if (isInstance(error, KvError) && error.code === 'CAS_NO_CHANGE') return
       this.#mirrorWriteErrors++
       this.#logger.warn('failed to mirror a write', {

@@ -36,24 +36,24 @@ export interface ImplausibleEntry {
 export interface Removal {
   /** Identifies the removed part within its key. The log stores only a hash of it. */
   readonly part: string
-  /** The extent of the removal, a non-negative integer. Usually the timestamp of the last removed write. */
+  /** High-water mark of the removal, a non-negative integer. Usually the timestamp of the last removed write. */
   readonly upTo: number
-  /** When it was removed, in Unix milliseconds. */
+  /** The time of the removal, in Unix milliseconds. */
   readonly atMs: number
 }
 
 /** Looks up the removal of a part in the deletion log. */
 export type FindRemoval = (part: string) => Omit<Removal, 'part'> | undefined
 
-/** Additional context that a store passes to a merge. A type can ignore it, and use `wallNow` for every purpose. */
+/** Additional context that a store passes to a merge. A type can ignore it, and use `wallNow` for both timestamps and expiry. */
 export interface MergeContext {
   /** The local wall clock, for expiry deadlines. `wallNow` can be later, so that an edit is ordered after a deletion. */
   readonly expiryNow: UnixMs
   /** The earliest timestamp for a local edit. */
   readonly stampMs: UnixMs
   /**
-   * The known deletions, set only for a local edit. The edit must be stamped after them, and so must a part that is written back
-   * with an older timestamp.
+   * The key's known deletions, set only for a local edit. New writes, and deleted entries that the edit restores, must get later
+   * timestamps than these deletions.
    */
   readonly deletions?: KnownDeletions | undefined
 }
@@ -64,7 +64,7 @@ export interface KnownDeletions {
   readonly keyDeletedAt: UnixMs
   /** Looks up the logged removal of a part. */
   readonly find: FindRemoval
-  /** Upper bound of the timestamps that logged removals cover. A later write needs no lookup. */
+  /** Upper bound of all timestamps in the deletion log. A write with a later timestamp cannot be deleted, so `find` can be skipped. */
   readonly latestMs: number
 }
 
@@ -153,8 +153,8 @@ export interface ValueType<State, Json = unknown> {
    */
   tombstonesFor?(state: State, find: FindRemoval, wallNow: UnixMs): State | undefined
   /**
-   * Set if parts can change without appearing newer to {@link writtenAfter}, as counts do. Deleting a key then also
-   * logs the {@link removals} of its parts, so that {@link tombstonesFor} can preserve concurrent additions.
+   * Set if an entry can change without getting a newer timestamp, as a counter's totals do. Deleting a key then also logs the {@link
+   * removals} of its entries, so that {@link tombstonesFor} can preserve concurrent increments.
    */
   readonly changesInPlace?: true
   /**

@@ -10,15 +10,15 @@ import type { OrSet } from './values/or-set.ts'
 import type { Register } from './values/register.ts'
 
 /**
- * A key that holds one value, of which the last write wins. `Input` is what is written. It differs from `Value` only if the schema
- * transforms the value or fills in defaults.
+ * The definition of a key that holds one last-writer-wins value. `Input` is the type that writers pass. It differs from `Value` only
+ * if the schema transforms the value or fills in defaults.
  */
 export interface KeyDefinition<Value, Input = Value> {
   readonly name: string
   readonly schema: StandardSchema<Input, Value> | undefined
-  /** The key `name/id`, with the same type. */
+  /** Returns the definition of the key `name/id`, which has the same type. */
   for(id: string | number): KeyDefinition<Value, Input>
-  /** Makes definitions of different types incompatible. Absent at run time. */
+  /** A phantom property that makes definitions of different types incompatible for the compiler. Absent at run time. */
   readonly '~types'?: (value: Value, input: Input) => [Value, Input]
 }
 
@@ -26,7 +26,7 @@ export interface KeyDefinition<Value, Input = Value> {
 export interface CrdtKeyDefinition<State> {
   readonly name: string
   readonly type: ValueType<State>
-  /** The key `name/id`, with the same type. */
+  /** Returns the definition of the key `name/id`, which has the same type. */
   for(id: string | number): CrdtKeyDefinition<State>
 }
 
@@ -34,7 +34,7 @@ export interface CrdtKeyDefinition<State> {
 type Content<State> = State extends LastWriterMap<infer T> | OrSet<infer T> | Register<infer T> ? T : unknown
 
 /**
- * Defines a key for `kv.key`. It holds one value of plain data, of which the last write wins.
+ * Defines a key for `kv.key`. The key holds one last-writer-wins value of plain data.
  *
  * With `{ value: schema }`, a synchronous Standard Schema validates each write and each read. The value is stored as it was written, and
  * readers get the schema's output. With `{ type }`, the key holds a CRDT such as `counter` or `lastWriterMap<User>()`.

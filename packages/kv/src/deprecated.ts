@@ -1,4 +1,4 @@
-/** Released names that have moved or changed. Each is a declaration, because the build drops a tag on a re-export. */
+/** Deprecated exports. They are redeclared instead of re-exported, because the build drops JSDoc tags on re-exports. */
 import * as internal from './internal.ts'
 import { MAX_UNDECLARED_BYTES, type UndeclaredPair } from './replication/unmerged-pairs.ts'
 

@@ -192,7 +192,7 @@ export class Edits {
           return { changed: false, version, attempts: attempt, change: undefined }
 
         const stored = this.#entry(key, expectVersion)
-        // Versions start again after a purge, so an equal one does not prove that this is still the value that was read.
+        // Version numbers restart after a purge, so compare the update time as well to detect a concurrent write.
         if (entry && stored && stored.updatedAt !== entry.updatedAt) {
           last = 'version-mismatch'
           continue
@@ -205,7 +205,7 @@ export class Edits {
           const result = resultOf(settled, codecId, attempt)
           if (result.changed) counters.casSuccesses++
           if (onNoChange === 'retry') return result
-          // Read before any await, after which another update may have written.
+          // Read the entry before any `await`, because another update could then overwrite it.
           const written = machine.entry(key)
           return withValue(result, () => (written === undefined || written.isGone ? type.empty() : written.visible))
         }
@@ -276,7 +276,7 @@ export function assertType(key: string, entry: Entry | undefined, type: AnyValue
   assertCompatibleType(entry.type, type)
 }
 
-/** The classes of built-in states, by the `empty` method of their type. */
+/** Maps the `empty` method of each built-in value type to the class of its states. */
 const stateClasses = new Map<unknown, abstract new () => object>([
   [counter.empty, Counter],
   [lastWriterMap.empty, LastWriterMap],

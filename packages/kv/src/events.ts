@@ -223,7 +223,7 @@ export class Subscribers {
   #read(note: ChangeNote): KvChange | undefined {
     const { key, type, change, origin } = note
     const entry = this.#entry(key)
-    // A slow watcher must still get the change of a key that became empty and was purged.
+    // Deliver the change of a key that was emptied and then purged, so that a slow watcher does not miss the removal.
     if (entry ? entry.type !== type : note.deleted || type.writtenAfter === undefined) return undefined
     const { version, deleted } = entry ?? note
     const { codecId } = type

@@ -2,7 +2,10 @@
 import { type Timers, withTimeout } from '@hearsay/runtime/internal'
 import { hasUnspreadRepair, type KvStore } from './kv-store.ts'
 
-/** Time allowed for gossip alone to send the last changes. Gossip sends a few hundred changes per second. */
+/**
+ * How long a leaving member waits for gossip before it falls back to a full-state exchange. Gossip sends a few hundred changes per
+ * second.
+ */
 const GOSSIP_ONLY_MS = 1000
 
 /**

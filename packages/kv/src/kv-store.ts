@@ -57,7 +57,10 @@ import { register } from './values/register.ts'
 /** Number of peers to push/pull with when a type is declared after startup. */
 const DECLARE_PUSH_PULL_PEERS = 2
 
-/** A state with a larger log is not compressed. LZW takes about 20 ms per MiB on each side, and a log is mostly hashes. */
+/**
+ * Deletion log size above which a full state is sent uncompressed. LZW takes about 20 ms per MiB on each side, and the log consists
+ * mostly of incompressible hashes.
+ */
 const LARGE_LOG_BYTES = 512 * 1024
 
 /** Returns a key's entry as stored, including an expired one that `entry` hides. Used by invariant checkers. */
@@ -73,7 +76,7 @@ const describeEntry = (entry: Entry | undefined): KvEntry | undefined =>
     version: entry.version,
     deleted: entry.deleted,
     updatedAt: entry.updatedAt,
-    // On demand, because it encodes the whole value, and most callers want only the state.
+    // A lazy getter, because measuring the size encodes the whole value and most callers need only the state.
     get sizeBytes() {
       return entryInfo(entry).sizeBytes
     },
@@ -182,7 +185,7 @@ export class KvStore {
       snapshot: (logPair) => this.#snapshot(logPair),
       mergeLog: (log) =>
         this.#mergeLog(log, (part, places) => {
-          // Saved records were accepted once. Checking them against a clock that is behind would drop them.
+          // Skip the timestamp check: saved records have already passed it, and a clock that is now behind would reject them.
           for (const place of saved.log.merge(part, asUnixMs(Number.POSITIVE_INFINITY)) ?? []) places.add(place)
         }),
       restore: (snapshot) => this.#restore(snapshot),
@@ -256,7 +259,7 @@ export class KvStore {
 
   #read(key: string): Entry | undefined {
     const stored = this.#machine.entry(key)
-    // Most reads need no clock.
+    // Read the clock only if the entry can expire.
     const entry = stored?.expiresAt === undefined ? stored : stored.at(this.#system.wallNow())
     return entry?.isExpired ? undefined : entry
   }
@@ -630,7 +633,7 @@ export class KvStore {
       isGossipSaturated: () => this.#sent.isSaturated,
     })
     this.#propagations.peers = this.#peers
-    // An idle store would otherwise not notice a corrected clock, and would not fetch the values that it has dropped.
+    // Watch for clock jumps, so that even an idle store refetches the values that it rejected while its clock was wrong.
     this.#stopWatchingClock = watchClockJumps(this.#system, () => this.#driver.input({ kind: 'deadline' }))
   }
 
@@ -677,7 +680,7 @@ export class KvStore {
   }
 }
 
-/** Whether an effect is consistent with a received pair having been accepted in full. */
+/** Returns false if an effect shows that a received pair was rejected in whole or in part. */
 const isAccepted = (effect: KvEffect): boolean =>
   effect.kind === 'received'
     ? effect.outcome === 'stored' || effect.outcome === 'shrunk' || effect.outcome === 'unchanged'

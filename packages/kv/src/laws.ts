@@ -125,7 +125,7 @@ const laws: { readonly [law in Law]: LawCheck } = {
       for (let part = parts.next(); !part.done; part = parts.next()) joined = type.merge(joined, part.value).state
       type.equivalent(joined, decoded)
     }
-    // The known state must not change the result.
+    // Decoding must give the same result with or without the optional `known` state.
     const related = type.merge(a, b).state
     for (const known of [a, decoded, b, related]) type.equivalent(type.type.decode(bytes, known), decoded)
     type.equivalent(type.type.decode(type.type.encode(related), decoded), related)
@@ -166,7 +166,7 @@ const laws: { readonly [law in Law]: LawCheck } = {
     }
   },
 
-  // A deletion before a merge has the same result as one after it.
+  // Deletion must distribute over merge: deleting before or after a merge gives the same result.
   'deletions go with merges'(type, a, b) {
     const { writtenAfter } = type.type
     if (writtenAfter === undefined) return

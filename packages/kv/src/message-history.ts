@@ -8,7 +8,7 @@ import type { UnixMs } from './system.ts'
 
 /** A key-value pair that was sent or received. */
 export interface KvMessage {
-  /** Sent and received messages share one counter. */
+  /** A sequence number, shared by sent and received messages. */
   readonly id: number
   readonly at: UnixMs
   readonly sizeBytes: number
@@ -66,7 +66,7 @@ export class MessageHistory {
   /** Records a received pair and the effects of merging it. */
   received({ pair, channel }: Pick<QueuedPair, 'pair' | 'channel'>, effects: readonly KvEffect[], at: UnixMs): void {
     const item = effects.find((effect) => effect.kind === 'broadcast')?.item
-    // A forwarded change carries the key's deletion flags as of after the merge.
+    // Record the deletion flags from the forwarded change, if there is one, because they reflect the result of the merge.
     const { deleted, updateTimeMs } = (item && decodePair(item.payload)) ?? pair
     const { version, names } = item ?? { version: 0, names: [] }
     this.#keep(this.#received, { ...pair, deleted, updateTimeMs }, { at, version, names, channel })

@@ -210,7 +210,7 @@ export class RequestTimes {
   readonly #now: () => number
   readonly #histograms = new Map<`${KvRequest} ${200 | 500}`, Histogram>()
 
-  /** `now` is monotonic milliseconds. */
+  /** `now` returns the monotonic time in milliseconds. */
   constructor(now: () => number) {
     this.#now = now
   }

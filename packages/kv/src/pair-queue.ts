@@ -3,7 +3,7 @@ import { Fifo } from '@hearsay/runtime'
 import type { KvPair } from './replication/codec.ts'
 import type { ChangeSource, PairChannel } from './replication/inputs-effects.ts'
 
-/** Tracks the input received between two calls of `Receiver.idle`, or since the last call. */
+/** A group of received key-value pairs and full states, delimited by calls of `Receiver.idle`. */
 export interface Arrivals {
   /** Number of pairs and states that have not been merged yet. */
   waitingCount: number
@@ -31,7 +31,7 @@ export interface QueuedPair {
   readonly message?: Uint8Array | undefined
   /** The hash of `message`, if it was computed on arrival. */
   digest?: number | undefined
-  /** Marks a placeholder pair that only names a key to apply the deletion log to. */
+  /** Marks a placeholder item that carries no value. It requests that the deletion log be applied to its key. */
   readonly appliesLog?: true
   /** The group of arrivals that the pair belongs to. Used only by `Receiver`. */
   readonly arrivals?: Arrivals
@@ -48,9 +48,9 @@ export class PairQueue {
   readonly #maxBytes: number
   /** The first pair of each key, in round-robin order. */
   #turns = new Fifo<QueuedPair>()
-  /** The keys that have an unreleased pair, each with the pairs queued after it. Most keys have no further pairs. */
+  /** For each key with a pair that is next in line or being merged, the pairs queued behind it. Most keys have none. */
   readonly #byKey = new Map<string, Fifo<QueuedPair> | undefined>()
-  /** The keys whose first pair is being merged in steps, and so no longer counts as waiting. */
+  /** Keys whose first pair is being merged incrementally. That pair does not count toward the per-key queue limit. */
   readonly #held = new Set<string>()
   #size = 0
   #bytes = 0

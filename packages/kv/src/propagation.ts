@@ -73,7 +73,7 @@ export interface MemberReport {
   readonly deletedAt: UnixMs | undefined
 }
 
-/** The value that the other members should have. */
+/** The value whose propagation is being awaited. */
 interface Wanted {
   readonly key: string
   readonly type: AnyValueType
@@ -89,7 +89,7 @@ interface Wait {
   readonly exchange: boolean
   /** Processes that have confirmed the value. */
   readonly proven: Set<string>
-  /** For each process that has not confirmed yet, the merge of everything that it has sent. */
+  /** For each process that has not confirmed yet, the merged state of all values received from it. */
   readonly received: Map<string, unknown>
   /** For each process that was sent a confirmation request over a connection, the round in which the request may be repeated. */
   readonly retryAtRound: Map<string, number>
@@ -335,13 +335,13 @@ export class Propagations {
 const isTooFew = (provenCount: number, memberCount: number, { fraction }: Wait): boolean =>
   provenCount < fraction * memberCount // mutant: enough-proof
 
-/** Whether the merge of everything that a member has sent includes the wanted value or a newer one. */
+/** Whether the values received from a member, merged together, include the awaited value or a newer one. */
 function proves({ wanted, received }: Wait, report: MemberReport, wallNow: UnixMs): boolean {
   const { member, state, isWhole, deletedAt } = report
   const { type } = wanted
   if (wanted.deletedAt !== undefined && (deletedAt === undefined || deletedAt < wanted.deletedAt)) return false
   try {
-    // The member does not need the parts that a later deletion has removed.
+    // Entries removed by a later deletion need no confirmation.
     const needed = deletedAt && type.writtenAfter ? type.writtenAfter(wanted.state, deletedAt, wallNow) : wanted.state
     if (type !== report.type) return deletedAt !== undefined && type.names(needed).length === 0
     const before = received.get(member)

@@ -205,7 +205,7 @@ export class PublishedState {
     await this.#store.update(key, type, (map) => this.#withOwn(map, this.#own.get(key))).catch(() => {})
   }
 
-  /** Restores this member's entry if others have removed it, and removes or replaces that of a former process of the same name. */
+  /** Rewrites this member's entry if another member has removed it, or if it was published by an earlier process with the same name. */
   async #repair(key: string): Promise<void> {
     const { signal } = this.#closing
     if (this.#repairing.has(key)) return

@@ -20,7 +20,7 @@ import type { KvSystem } from './system.ts'
  */
 export const DEFAULT_MERGE_SLICE_MS = 4
 
-/** During a backlog, a slice lasts this fraction of the time spent on other work since the previous slice. */
+/** During a backlog, a merge slice lasts this fraction of the time spent on other work since the previous slice. */
 const BACKLOG_SHARE = 0.25
 /** Maximum factor by which a merge slice grows while the event loop is busy. */
 const MAX_SLICE_STRETCH = 10
@@ -38,8 +38,8 @@ const MAX_RECENT_CHANGES = 4096
 const BACKLOG_PAIRS = 32
 
 /**
- * Delay before a peer's deletion log is applied to stored values, so that the peer's values arrive first. The log also covers a
- * set addition that a later one has replaced, and the element would otherwise disappear briefly.
+ * Delay before a peer's deletion log is applied to stored values, so that the peer's values arrive first. Otherwise a set element
+ * that was removed and added again would briefly disappear.
  */
 const APPLY_LOG_DELAY_MS = 2000
 
@@ -70,7 +70,7 @@ interface IncomingState {
   readonly onPair: (pair: KvPair) => void
   readonly onEnd: () => void
   readonly arrivals: Arrivals
-  /** The remaining steps of merging a deletion log. The pairs after it wait, so that it is in effect for them. */
+  /** The remaining steps of merging the state's deletion log. Its key-value pairs wait, so that the log applies to them. */
   logSteps?: Iterator<void> | undefined
 }
 
@@ -158,7 +158,7 @@ export class Receiver {
     const logged: (readonly string[])[] = []
     const mergeLog = (log: Uint8Array) => this.#options.mergeLog?.(log, (changed) => logged.push(changed))
     const arrivals = this.#arrivals
-    // A deletion log comes first. It is not copied with the rest, because it is large and mostly known.
+    // A full state may start with a deletion log. Exclude it from the copy, because it is large and most of its records are known.
     const head = new FullStateReader(state, 1)
     const log = head.next()?.deletionLog
     const start = log ? fullStateBytes([head.message]) : 0
@@ -339,7 +339,7 @@ export class Receiver {
   /** Decodes one step of the first state and of the first large value, and merges one pair. */
   #step(): void {
     const state = this.#states.first
-    // Pairs that are read far ahead of their merge would survive several garbage collections.
+    // Limit read-ahead, because pairs decoded long before their merge would survive several garbage collections.
     if (state && readPairs(state, this.#pairs.size < PAIRS_PER_STEP ? PAIRS_PER_STEP : 1)) {
       this.#states.shift()
       this.#stateBytes -= state.sizeBytes
@@ -405,7 +405,7 @@ export class Receiver {
     this.#counters.observe({ kind: 'received', key, codecId, channel, outcome: 'unchanged' })
   }
 
-  /** Records that one pair or state in a group of arrivals has been merged. */
+  /** Records that one received pair or full state has been merged, and resolves the {@link idle} calls that were waiting for it. */
   #done(arrivals: Arrivals | undefined): void {
     if (arrivals) arrivals.waitingCount--
     while (this.#awaited.first?.waitingCount === 0) this.#awaited.shift()!.whenMerged?.()

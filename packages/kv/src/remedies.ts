@@ -2,7 +2,7 @@
 import { isPartOfNode } from '@hearsay/runtime/internal'
 
 export interface Remedies {
-  /** The end of the sentence "declare its type …". */
+  /** Completes the advice "declare its type …" in an error message. */
   readonly declareType: string
   /** The advice for a store without a membership layer. */
   readonly attach: string
@@ -17,5 +17,5 @@ const ofNode: Remedies = {
   attach: 'A node replicates its store only with kvTraffic, which the serf and alertmanager profiles disable.',
 }
 
-/** The remedies for a store with these options. */
+/** Returns the error advice for a standalone store or for a node's store, depending on the options. */
 export const remediesOf = (options: object): Remedies => (isPartOfNode(options) ? ofNode : standalone)

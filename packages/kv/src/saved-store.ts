@@ -4,7 +4,7 @@ import type { DeletionLog } from './replication/deletion-log.ts'
 
 export interface SavedStore {
   readonly log: DeletionLog
-  /** Like `KvStore.snapshot`, with an encoded pair in place of the log. */
+  /** Like `KvStore.snapshot`, but writes `logPair` instead of the deletion log. */
   snapshot(logPair: Uint8Array): Uint8Array
   /** Merges a saved log in steps. */
   mergeLog(encoded: Uint8Array): Iterable<void>
@@ -15,6 +15,6 @@ export interface SavedStore {
 /** A registered symbol, because the store may come from another copy of this package. */
 export const SAVED_STORE: unique symbol = Symbol.for('hearsay.savedStore.1')
 
-/** Returns `undefined` for a store of an older release. */
+/** Returns the persistence interface of a store, or `undefined` if the store is from an older release. */
 export const savedStoreOf = (store: object): SavedStore | undefined =>
   (store as { readonly [SAVED_STORE]?: SavedStore })[SAVED_STORE]

@@ -38,7 +38,7 @@ export interface KvSystem {
    * peers. Called for every change, so it must be fast. Default: 0.
    */
   clusterOffsetMs?(): number
-  /** Whether most members are behind the local clock, and it has not been the cluster time since its last step. Default: false. */
+  /** Whether the local clock is ahead of most members' clocks, and has not been the cluster time since it last jumped. Default: false. */
   isClockOutvoted?(): boolean
 }
 

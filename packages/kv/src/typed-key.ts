@@ -139,7 +139,10 @@ function parse(schema: StandardSchema, value: unknown, subject: string): unknown
   return result.value
 }
 
-/** Watches one key. It is not a generator, whose `return` would wait for a pending `next`, and which would subscribe only on `next`. */
+/**
+ * Watches one key. A generator would not work here: it would subscribe only on the first `next`, and `return` would wait for a
+ * pending `next`.
+ */
 function watchKey<Value>(
   store: Store,
   name: string,
@@ -153,7 +156,7 @@ function watchKey<Value>(
     try {
       return { done: false, value: get() }
     } catch (error) {
-      // Throwing would let one bad write end the watch loop of every member.
+      // Skip an invalid value instead of throwing, so that one bad write does not end the watch loop on every member.
       onSkipped(name, error)
       return undefined
     }

@@ -172,7 +172,7 @@ describe('a store with a deletion log', () => {
           await meetAll()
           expect(values()).toEqual([5, 5, 5, 5])
 
-          // The restored count can be cleared permanently, even against a copy from before the first clear.
+          // A second clear must remove the preserved increment permanently, even if a copy from before the first clear arrives.
           await system.advance(awayMs)
           await witness.update('c', counter, (state) => state.clear())
           await meetAll()

@@ -129,7 +129,7 @@ describe('a change sent over direct connections', () => {
 
   it('is retransmitted once if it also arrives by gossip', async () => {
     const { network, stores, system } = await settledCluster(3)
-    // The detour through m1 is still in flight when the gossip arrives.
+    // The indirect delivery through m1 is still in flight when the gossip arrives.
     network.cut('m0', 'm2')
     network.delayMs.set('m1 m2', 50)
     await write(network, 'm0', 'k')

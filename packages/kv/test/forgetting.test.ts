@@ -43,7 +43,7 @@ function cluster() {
 
 const stateOf = (store: KvStore): Uint8Array => store.delegate().localState(false)
 
-/** Returns every observable sign of the keys that a store holds in memory. */
+/** Returns the traces of keys in a store's metrics, full state and snapshot. */
 const held = (store: KvStore) => ({
   keys: store.metrics().storeCount,
   tombstones: store.metrics().valueTombstones.size,
@@ -130,7 +130,7 @@ describe.each(Object.entries<Kind>(kinds))('a %s', (name, { type, write, empty }
     await empty(a)
     await tell(a, b)
     for (const store of [a, b]) expect([store.keys(), type.names(store.get('k', type))]).toEqual([[], []])
-    // A removal in the millisecond of the write is dated later than the clock, and takes a second sweep.
+    // A removal in the same millisecond as the write gets a timestamp ahead of the clock, so it needs a second sweep.
     await system.advance(RETENTION_MS + 1001)
     for (const store of [a, b]) expect(held(store)).toEqual(onlyTheLog)
   })

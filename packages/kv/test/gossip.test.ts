@@ -26,7 +26,7 @@ describe('two peers', () => {
   })
 
   it('forward the received bytes when everything in them is new', () => {
-    // The type decodes four numbers of a value, and would encode only those.
+    // This type ignores everything after the first four bytes, so re-encoding the value would lose the rest.
     const latest = {
       ...mapType,
       codecId: 'latest',

@@ -98,7 +98,7 @@ describe('the incremental algorithm', () => {
           let next = isStale ? earlier : type.dropTombstones(state, undefined).state
           for (const each of added) next = add(next, each)
           for (const each of removed) next = next.delete(each)
-          // Without a common index each entry is compared.
+          // A rebuilt map shares no structure with the original, which forces a comparison of every entry.
           const plain = withParts(type.empty(), [...next.parts.entries()] as never) as typeof next
           const expected = type.replace(state, plain, now, 'me')
           const fast = type.replace(state, next, now, 'me')

@@ -192,7 +192,7 @@ describe('a state of many pairs', () => {
     peer.delegate.mergeRemoteState(encodeFullState([small('state', 'c')]), false, source)
     for (let before = most; peer.system.io() > 0; before = peer.store.metrics().inboxPairs)
       most = Math.max(most, peer.store.metrics().inboxPairs - before)
-    // A slice has four steps here.
+    // Each time slice has four decoding steps in this test.
     expect(most).toBeLessThan(count / 10)
     await peer.system.settle()
     expect(isIdle).toBe(true)

@@ -19,7 +19,7 @@ it("the spans of a name range contain exactly its members, in every member's ove
       const spans = overlay.spans({ from, to })
       const found = spans.flatMap(({ start, end }) => overlay.members.slice(start, end))
       expect(found.sort()).toEqual(all.slice(1).filter(isInRange).sort())
-      // A span is forwarded as a range, and must not lead back to the sender.
+      // A forwarded subrange must not contain the sender, or the broadcast could loop.
       for (const span of spans)
         expect(
           viewOf('other', all)

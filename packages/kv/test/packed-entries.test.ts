@@ -52,7 +52,7 @@ describe.each(edits.map(([type, edit]) => [type.codecId, type, edit] as const))(
     const written = type.toJson(writer.machine.entry('key')!.state as never)
     const forwarded = receiver.receive(payload).find((effect) => effect.kind === 'broadcast')!.item.payload
     expect(forwarded).toEqual(payload)
-    // The received bytes are borrowed, and another key takes the place of the last decoded one.
+    // Overwrite the received buffer and evict the decoded state from the cache, so that the entry must decode its own copy.
     payload.fill(0)
     writer.write('other', register, (state) => state.set(1))
     for (const { machine } of [writer, receiver]) {

@@ -30,7 +30,7 @@ describe('a type that throws', () => {
     expect(peer.store.metrics().inboxPairs).toBe(0)
   })
 
-  // The type throws for a timer or a watcher, not for a peer or a caller.
+  // Sets up a type that throws during expiry or watcher delivery, where no caller can receive the error.
   async function withBroken(fault: object) {
     const broken = { ...orSet<string>(), codecId: 'broken', ...fault }
     const peer = new StorePeer({ types: [broken] })

@@ -184,7 +184,7 @@ describe('a chunked map', () => {
       fc.property(fc.array(step, { minLength: 1, maxLength: 25 }), (steps) => {
         const versions = [{ map: ChunkedMap.empty<{ v: number }>(), model: new Map<string, number>() }]
         for (const { from, changes } of steps) {
-          // Any earlier version can be the parent, so some share an index and some do not.
+          // Derive each version from a random earlier one, so that only some versions share a name index.
           const parent = versions[from % versions.length]!
           const model = new Map(parent.model)
           for (const [name, value] of changes) {

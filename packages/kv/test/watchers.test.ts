@@ -130,7 +130,7 @@ describe('watching a prefix', () => {
     const keys = new Set<string>()
     for (let i = 0; i < 1000; i++) keys.add((await watch.next()).value!.key)
     expect(keys.size).toBe(1000)
-    // The limit only ends the wait for a missing key. The writes alone take seconds on a busy machine.
+    // The long timeout allows for the writes, which take seconds on a busy machine.
   }, 30_000)
 
   it("yields one change per key, in the order of each key's first change", async () => {

@@ -291,7 +291,7 @@ describe('any order of writes and deletions', () => {
               for (const [each, { timestampMs = 0, value: written, deleted }] of Object.entries(json)) {
                 const before = model.get(each)
                 const isLater = before === undefined || timestampMs > before.at
-                // Of two values in one millisecond the greater wins, and a removal wins over both.
+                // If two writes have the same timestamp, a removal wins, and otherwise the greater value.
                 const wins = isLater || (timestampMs === before.at && (deleted || rank(written) > rank(before.value)))
                 if (wins) model.set(each, { at: timestampMs, value: deleted ? undefined : written })
               }

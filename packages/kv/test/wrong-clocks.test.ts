@@ -61,7 +61,7 @@ class Cluster {
     this.#kind = kind
   }
 
-  /** With `hasMajority`, the member knows that most clocks are correct. */
+  /** Starts a member. With `hasMajority`, it is also given the cluster time, as if most other clocks were correct. */
   start(writer: string, offsetMs = 0, hasMajority = false) {
     const base = this.#stores.system
     const { type, add, remove, count } = this.#kind

@@ -1,15 +1,15 @@
-/** Lets a store remove unused names in the background. */
+/** Runs a store's background removal of unused lease names. */
 import { nodeClock, type ThrottledLogger } from '@hearsay/runtime'
 import { isInstance, pause, untraced } from '@hearsay/runtime/internal'
 import { LeaseError } from './errors.ts'
 import type { LeaseStore } from './lease-store.ts'
 
-/** Delay of the first round, so that it does not compete with the start of the application. */
+/** Delay before the first cleanup round, so that it does not compete with application startup. */
 const FIRST_ROUND_MS = 1000
-/** Pause after a round that failed. */
+/** Delay before retrying a failed cleanup round. */
 const RETRY_MS = 60_000
 
-/** Runs until `signal` aborts, and does not keep the process alive. */
+/** Runs cleanup rounds until `signal` aborts. Its timers do not keep the process alive. */
 export async function cleanUp(store: LeaseStore, signal: AbortSignal, warnings: ThrottledLogger): Promise<void> {
   for (let delayMs = FIRST_ROUND_MS; store.removeUnused && Number.isFinite(delayMs); ) {
     // Use the real clock, because a timer from the `system` option might keep the process alive.
@@ -18,7 +18,7 @@ export async function cleanUp(store: LeaseStore, signal: AbortSignal, warnings: 
     try {
       delayMs = await untraced(() => store.removeUnused!(signal))
     } catch (error) {
-      // An outage is reported by the calls that need the store.
+      // Do not log an outage here, because lease operations report it themselves.
       delayMs = RETRY_MS
       if (!(isInstance(error, LeaseError) && error.code === 'STORE_UNUSABLE')) continue
       warnings.warn(

@@ -72,7 +72,7 @@ type Phase =
   | { readonly name: 'idle' | 'ended' }
   | { readonly name: 'waiting'; readonly tryAt: number }
   | { readonly name: 'holding'; readonly fence: number; readonly until: number; readonly renewAt: number }
-  /** The store keeps the lost lease at least until `until`, unless it is released earlier. At that time the contender releases it. */
+  /** The lease is considered lost locally, but the store keeps it at least until `until`. At that time the contender releases it. */
   | { readonly name: 'lost'; readonly until: number }
   | { readonly name: 'releasing'; readonly attempts: number; readonly tryAt: number }
 
@@ -212,7 +212,8 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
       else if (state.fence === phase.fence) {
         this.#hold(state.fence, request.sentAt) // mutant: renewed
       } else {
-        // A delayed request of ours reacquired the lease. No other holder came between, but the store may renew only the newer fence.
+        // A delayed request of ours reacquired the lease with a new fencing token. No other holder intervened, so renew with the new
+        // token.
         this.#phase = { ...phase, fence: state.fence, renewAt: now }
       }
     } else if (phase.name === 'waiting') {
@@ -272,7 +273,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     const phase = this.#phase
     const isFree = state.holder === undefined
     const isOurs = state.holder === this.#options.holder
-    // Notifications can be stale, but a greater fence proves that another holder acquired the lease after us.
+    // Notifications can be stale, but a greater fencing token proves that another holder acquired the lease after us.
     if (phase.name === 'holding' && !isFree && !isOurs && state.fence > phase.fence) this.#onTakenOver(state.holder)
     if (phase.name !== 'waiting') return
     if (isFree) this.#isFreed = true // mutant: freed-meanwhile

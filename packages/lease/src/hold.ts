@@ -31,7 +31,7 @@ export interface HoldSettings {
   readonly isPreferred: () => boolean | undefined
   readonly warnings: ThrottledLogger
   readonly system: LeaseSystem
-  /** Called each time the lease is not acquired, with the holder if there is one. */
+  /** Called after each failed attempt to acquire the lease, with the reason and the current holder, if any. */
   readonly onObstacle?: ((obstacle: LeaseError, holder: string | undefined) => void) | undefined
   /** Called after the store has released a lease that was acquired, with the time that this request took. */
   readonly onReleased?: ((roundTripMs: number) => void) | undefined
@@ -94,7 +94,7 @@ export class Hold implements HeldLease, AsyncDisposable {
     return this.#settings.holder
   }
 
-  /** Aborts only when the lease is lost. `signal` also aborts when the work is asked to stop. */
+  /** A signal that aborts only when the lease is lost, whereas `signal` also aborts when the work is asked to stop. */
   get lost(): AbortSignal {
     return this.#losing.signal
   }
@@ -126,12 +126,12 @@ export class Hold implements HeldLease, AsyncDisposable {
     return this.ended
   }
 
-  /** Aborts `signal`, and keeps the lease. */
+  /** Aborts `signal` without releasing the lease. */
   interrupt(reason: unknown): void {
     detached(() => this.#stop.abort(reason))
   }
 
-  /** Stops waiting for the lease, for this reason. */
+  /** Stops waiting for the lease, and rejects `acquired` with `reason`. */
   giveUp(reason: Error): void {
     this.#disarm()
     this.#acquiring.reject(reason)
@@ -147,7 +147,7 @@ export class Hold implements HeldLease, AsyncDisposable {
       case 'request':
         this.#request.abort()
         this.#request = new AbortController()
-        // Renewals belong to no caller, and would each start a trace.
+        // Send renewals untraced: they run in the background, and each would otherwise start a new trace.
         if (effect.operation === 'renew') untraced(() => void this.#send(effect, this.#request.signal))
         else void this.#send(effect, this.#request.signal)
         break
@@ -262,7 +262,7 @@ export class Hold implements HeldLease, AsyncDisposable {
     this.#wait(this.#obstacle)
   }
 
-  /** Records the obstacle, and gives up if `waitMs` has elapsed, unless the holder is probably dead. */
+  /** Records why the attempt failed, and gives up if `waitMs` has elapsed, unless the holder is probably dead. */
   #wait(obstacle: LeaseError): void {
     this.#obstacle = obstacle
     if (this.#isTimeUp && !this.#isOverdue) this.giveUp(obstacle)

@@ -55,7 +55,7 @@ export class HolderWatch {
     // An overdue holder is dead, unless clocks are skewed. Report no holder until a renewal proves that it is alive.
     this.#report(isOverdue && !isRenewed ? undefined : holder, fence)
     if (holder === undefined) return
-    // A holder renews after a third of the duration, so this read never happens if the store reports renewals.
+    // Poll after half the remaining time. Holders renew after a third, so a renewal notification normally cancels this read.
     this.#after(isFresh ? expiresInMs / 2 : Math.min(READ_INTERVAL_MS, expiresInMs / 2 + MIN_RENEWAL_MS), () =>
       this.#read(),
     )
@@ -80,7 +80,7 @@ export class HolderWatch {
 
   #report(holder: string | undefined, stateFence: number): void {
     const last = this.#reported
-    // A store forgets the fence of a name that it has removed.
+    // Keep the last known fencing token for a free lease, because the store loses it when it removes an unused name.
     const fence = holder === undefined ? Math.max(stateFence, last?.fence ?? 0) : stateFence
     if (last !== undefined && last.holder === holder && last.fence === fence) return
     this.#reported = { holder, fence }

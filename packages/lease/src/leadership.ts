@@ -28,13 +28,16 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
   /** Whether the caller is known to use this object outside a single `for await` loop. */
   #isKept = false
 
-  /** `hold` waits for the lease, and resolves to `undefined` if aborted. `onRejoin` is called when a late use restarts the campaign. */
+  /**
+   * `hold` waits for the lease, and resolves to `undefined` if aborted. `onRejoin` is called when reading `isLeader` rejoins the
+   * election.
+   */
   constructor(name: string, hold: (signal: AbortSignal) => Promise<Hold | undefined>, onRejoin?: () => void) {
     this.name = name
     this.#acquire = hold
     this.#onRejoin = onRejoin
     this.#ended = this.#lead(this.#campaign.signal)
-    // A loop directly over `leases.leader()` starts synchronously, so no loop by now means that the caller kept the object.
+    // `for await (… of leases.leader())` starts iterating synchronously. If it has not by now, the caller has stored the object.
     queueMicrotask(() => {
       if (!this.#hasLoop) this.#keep()
     })
@@ -42,7 +45,7 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
 
   /** Whether this process is the leader now, checked against the clock. Reading it after a loop has released the lease rejoins the election. */
   get isLeader(): boolean {
-    // Warn only on a read: it looks harmless, yet no loop may be left to do the work. A new loop or `await using` rejoins on purpose.
+    // Warn if a read rejoins the election, because no loop may be left to do the leader's work. A new loop or `await using` is deliberate.
     if (this.#keep()) this.#onRejoin?.()
     return this.#hold?.isHeld ?? false
   }
@@ -60,7 +63,7 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
       signal: this.#closing.signal,
       onEnd: () => {
         this.#streams.delete(stream)
-        // The code right after the loop may still use this object.
+        // Defer the release, because the code right after the loop may still use this object.
         nodeClock.afterIo(() => {
           if (!this.#isKept) this.#campaign.abort()
         })
@@ -78,13 +81,13 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
     await this.#ended
   }
 
-  /** A getter, since `await using` reads it at the declaration, which shows that the object is kept. */
+  /** The disposer is a getter, because `await using` reads it at the declaration. That marks the object as used outside a loop. */
   get [Symbol.asyncDispose](): () => Promise<void> {
     this.#keep()
     return () => this.close()
   }
 
-  /** Returns whether this process had left the election, and has now rejoined it. */
+  /** Marks the object as used outside a loop. If the process had left the election, rejoins it and returns true. */
   #keep(): boolean {
     this.#isKept = true
     if (!this.#campaign.signal.aborted || this.#closing.signal.aborted) return false

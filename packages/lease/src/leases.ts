@@ -364,7 +364,7 @@ export class Leases implements AsyncDisposable {
    */
   #deadlockCheck(name: string): (holder: string) => void {
     const enclosing = enclosingHolders()
-    // Whether the caller runs under a lease of `hold` or `leader` is not known, so only a long wait for one is reported.
+    // Code under `hold` or `leader` cannot be tracked, so a wait for such a lease is reported only after half the lease duration.
     const suspectAt = this.#system.now() + this.#durationMs / 2
     return (holder) => {
       if (enclosing.includes(holder) || (this.#system.now() >= suspectAt && this.#unscoped.has(holder)))
@@ -408,14 +408,14 @@ function assertWork(work: unknown): void {
     throw new LeaseError('CONFIG_INVALID', `the work under a lease must be a function, not ${shown(work)}`)
 }
 
-/** Work that passes its `signal` on rejects with an `AbortError` whose cause is the reason of the signal. */
+/** Whether an error, or the cause of an `AbortError`, is the abort reason of `signal` or a `LeaseError` with one of `codes`. */
 const isCausedBy = (error: unknown, codes: readonly string[], signal: AbortSignal | undefined): boolean =>
   [error, textProperty(error, 'name') === 'AbortError' && (error as Error).cause].some(
     (each) =>
       (signal?.aborted && each === signal.reason) || (isInstance(each, LeaseError) && codes.includes(each.code)),
   )
 
-/** An abort or `close()` causes no unhandled rejection. Unlike `droppableIf`, this keeps the stack of the work's error. */
+/** Suppresses the unhandled rejection of a call that was aborted or closed. Unlike `droppableIf`, it preserves the error's stack. */
 function droppableIfCancelled<T>(signal: AbortSignal | undefined, run: () => Promise<T>): Promise<T> {
   const result: Promise<T> = run().catch((error: unknown) => {
     if (isCausedBy(error, CANCELLATION_CODES, signal)) droppable(result)

@@ -2,10 +2,10 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 
 const enclosing = new AsyncLocalStorage<readonly string[]>()
-/** The holders whose work is running. */
+/** Holder names of the leases whose callbacks are currently running. */
 const active = new Set<string>()
 
-/** The holders of the leases whose work has made the current call. */
+/** Returns the holder names of the leases under which the calling code runs. */
 export const enclosingHolders = (): readonly string[] =>
   (enclosing.getStore() ?? []).filter((holder) => active.has(holder))
 
@@ -15,7 +15,7 @@ export async function runAsHolder<Result>(holder: string, work: () => Promise<Re
     return await enclosing.run([...enclosingHolders(), holder], work)
   } finally {
     active.delete(holder)
-    // Before Node.js 24, an enabled storage slows down every promise of the process.
+    // Disable the `AsyncLocalStorage` when idle, because before Node.js 24 it slows down every promise in the process.
     if (active.size === 0) enclosing.disable()
   }
 }

@@ -15,7 +15,7 @@ export const nodeSystem: LeaseSystem = { ...nodeClock, random: () => Math.random
 
 export const wallNowOf = (system: LeaseSystem): number => system.wallNow?.() ?? nodeClock.wallNow()
 
-/** Names this process: host and process id. */
+/** Returns the default holder name: the host name and the process id. */
 export const processName = (): string => `${hostname()}-${process.pid}`
 
 /** Returns a globally unique string. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { type AcquireRequest, type LeaseState, type LeaseStore, MAX_RECORD_BYTES } from './lease-store.ts'
 import { nodeSystem, sleep, uniqueText } from './system.ts'
 
-/** One test: `it(name, run)`. */
+/** One conformance test, to be registered as `it(name, run)`. */
 export interface LeaseStoreTest {
   readonly name: string
   readonly run: () => Promise<void>
@@ -56,7 +56,7 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
     name,
     run: async () => run(await open(), `${PREFIX}${uniqueText()}`),
   })
-  /** A test of the optional records. A store that has neither method passes it. */
+  /** Defines a test of the optional `readRecord` and `swapRecord` methods. It passes if the store has neither. */
   const recordTest = (
     name: string,
     run: (store: Required<LeaseStore>, lease: string) => Promise<void>,

@@ -4,24 +4,24 @@
  */
 import { HEAD_START_MS, SPREAD_MS } from './contender.ts'
 
-/** A process takes the same lease back to back for this long before it pauses for others. */
+/** How long a process may keep reacquiring the same lease before it pauses to let other processes acquire it. */
 const MAX_TURN_MS = 300
-/** Upper bound of the pause between two turns, however slow the store is. */
+/** Maximum pause before a process reacquires a lease, regardless of the store's latency. */
 const MAX_TURN_PAUSE_MS = 1000
-/** Allowance for the timers of a waiting process. */
+/** Extra pause that allows for timer delays in a waiting process. */
 const MARGIN_MS = 10
 
 interface Turn {
   readonly startedAt: number
-  /** By this time a waiting process has had its chance to take the released lease. */
+  /** The end of the pause in which a waiting process can acquire the released lease. */
   readonly pauseEndsAt: number
 }
 
 export class Turns {
-  /** Leases that were released a moment ago, the earliest first. */
+  /** Recently released leases, oldest first. */
   readonly #recent = new Map<string, Turn>()
 
-  /** Returns the pause before the next request for a lease, and the start time of the turn that the request belongs to. */
+  /** Returns the delay before the next request for a lease, and when the current run of consecutive acquisitions began. */
   next(name: string, now: number): { readonly pauseMs: number; readonly startedAt: number | undefined } {
     const turn = this.#recent.get(name)
     if (turn === undefined || now >= turn.pauseEndsAt) return { pauseMs: 0, startedAt: undefined }

@@ -60,7 +60,7 @@ const checks: Checks<DataDirInit> = {
   system: objectWith(),
 }
 
-/** A complete system is used as it is, because copying it would lose the methods of a class. */
+/** Fills in the missing parts of a `system` option. A complete one is not copied, because a copy would lose class methods. */
 const completeSystem = (system: DataDirInit['system']): PersistenceSystem =>
   system?.disk && system.processes ? (system as PersistenceSystem) : { ...nodeSystem, ...given(system ?? {}) }
 

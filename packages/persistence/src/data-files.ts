@@ -154,9 +154,9 @@ export class TokensFile implements TokenStore {
   readonly #path: string
   readonly #instanceId: string
   readonly #logger: ProblemLogger | undefined
-  /** No lock protects a `tokensFile`: during an overlapping restart, two processes write it. */
+  /** A unique suffix for temporary files. A `tokensFile` has no lock, so two processes may write it during an overlapping restart. */
   readonly #writerId = hexDigits(nodeSystem, 8)
-  /** Serializes saves, since all of them write to the same draft. */
+  /** Serializes saves, since all of them write to the same temporary file. */
   #saving: Promise<void> = Promise.resolve()
 
   /** `instanceId` is the id in the ring. */

@@ -117,7 +117,10 @@ export class DataDirLock {
     return true
   }
 
-  /** Writes and closes a new file, or removes it on failure. A failed write is retried after removing drafts, which may fill the disk. */
+  /**
+   * Writes and closes a new file, or removes it on failure. A failed write is retried after leftover temporary files are removed to
+   * free space.
+   */
   async #fill(file: OpenFile, path: string, text: string): Promise<void> {
     try {
       await file.write(text, 0).catch(async () => {

@@ -32,7 +32,7 @@ import { readWithin, setAside, TooLargeError } from './read-files.ts'
 const MAX_LOG_FILES = 512
 /** Maximum size of a deletion log file to read. It exceeds that of a full log. */
 const MAX_LOG_FILE_BYTES = 8 * 1024 * 1024
-/** The newest file is rewritten with further records until it has this size, so that few deletions do not make many files. */
+/** Size up to which new records are added to the newest log file, so that infrequent deletions do not create many small files. */
 const TAIL_BYTES = 32 * 1024
 
 const COMMIT_KEY = `${LOG_PAIR.key}/`
@@ -40,7 +40,10 @@ const COMMIT_KEY = `${LOG_PAIR.key}/`
 /** The pair that names the last log file. Older releases read it as an empty log, or as the deletion of an unknown key at time 0. */
 const commitPair = (last: number): KvPair => ({ ...LOG_PAIR, key: `${COMMIT_KEY}${last}`, deletionLog: EMPTY_LOG })
 
-/** Returns `undefined` for a snapshot of an older release, or one from `KvStore.snapshot`. */
+/**
+ * Returns the number of the last log file that a snapshot commits, or `undefined` for a snapshot from an older release or
+ * `KvStore.snapshot`.
+ */
 function committedNumber({ pairs: [first] }: Snapshot): number | undefined {
   return first?.deletionLog && first.key.startsWith(COMMIT_KEY) ? Number(first.key.slice(COMMIT_KEY.length)) : undefined
 }
@@ -55,13 +58,16 @@ export class LoggedSnapshot {
   readonly #store: SavedStore
   readonly #disk: Disk
   readonly #logger: ProblemLogger | undefined
-  /** The committed files. */
+  /** The deletion log files that the current snapshot refers to. */
   #files: readonly LogFile[] = []
   /** The number of the last committed save. */
   #last = 0
   /** The revision of the deletion log that has been saved. */
   #savedRevision = 0
-  /** The records since save `first`, which the next file must contain besides new changes. `undefined` if it needs the whole log. */
+  /**
+   * The records since save number `first`, which the next log file must repeat. `undefined` if the next file must contain the whole
+   * log.
+   */
   #tail: { readonly first: number; readonly log: Uint8Array } | undefined
 
   constructor(path: string, store: SavedStore, disk: Disk, logger: ProblemLogger | undefined) {
@@ -87,8 +93,8 @@ export class LoggedSnapshot {
     for (const { deletionLog } of snapshot.pairs) if (deletionLog) await this.#merge(deletionLog)
     const { takenAt } = snapshot
     const pairs = snapshot.pairs.filter(({ deletionLog }) => deletionLog === undefined)
-    // A snapshot without a log number matches every log file, so commit its number before the log changes. The next save reports a
-    // failure.
+    // Write the log file number into the snapshot before the log changes, because a snapshot without one would accept uncommitted log
+    // files after a crash. If this fails, the next save reports the error.
     if (committed !== this.#last || !isComplete)
       await this.#commit((logPair) => encodeSnapshot([logPair, ...pairs.map(encodePair)], takenAt)).catch(() => {})
     this.#store.restore({ pairs, takenAt })
@@ -134,13 +140,14 @@ export class LoggedSnapshot {
   async #loadFiles(committed: number | undefined): Promise<boolean> {
     const found = listLogFiles(await this.#disk.readdir(this.#directory))
     const newest = found[0]?.last ?? 0
-    // A snapshot restored from a backup is also older than the files, but then its own file is missing or several files follow it.
+    // A save was interrupted if exactly one log file follows the snapshot's own. After a restore from backup, that file is missing or
+    // several follow.
     const isInterrupted = committed === newest - 1 && (committed === 0 || found.some(({ last }) => last === committed))
     this.#last = isInterrupted ? newest - 1 : Math.max(newest, committed ?? 0)
     let expected = this.#last
     let hasGap = false
     let isIntact = true
-    // Load the newest file first, because its horizon filters out the evicted records in older files.
+    // Load the newest file first, so that its eviction time filters out the evicted records in older files.
     for (const file of found) {
       if (file.last > expected) {
         await this.#remove(file)
@@ -161,7 +168,7 @@ export class LoggedSnapshot {
     return false
   }
 
-  /** Returns false if the file is corrupt. */
+  /** Merges one deletion log file into the store. Returns false if the file is corrupt. */
   async #loadFile(range: SaveRange): Promise<boolean> {
     const path = this.#pathOf(range)
     try {

@@ -34,7 +34,7 @@ function ownPlace(): string | undefined {
   try {
     return `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()} ${readlinkSync('/proc/self/ns/pid')}`
   } catch (error) {
-    // Containers can share a host name but not their process ids, so a live holder of the lock would seem dead.
+    // On Linux, do not fall back to the host name if access is denied: containers can share it, and a live lock holder would seem dead.
     return process.platform === 'linux' && isAccessDenied(error) ? undefined : hostname()
   }
 }

@@ -1,5 +1,5 @@
-// Goal: a save writes only what changed in the deletion log, and every crash leaves the values and the log of one save.
-// Method: a disk in memory that records each intermediate state. A store opened from it is compared with the store that saved.
+// A save writes only the changed records of the deletion log, and after any crash the values and the log belong to the same save. The
+// tests use an in-memory disk that records each intermediate state, and compare a store opened from it with the original.
 import { KvStore, register, type UnixMs } from '@hearsay/kv'
 import { savedStoreOf } from '@hearsay/kv/internal'
 import { describe, expect, it } from 'vitest'
@@ -36,7 +36,7 @@ async function open(files?: Files, wallNow: number = NOW) {
     store,
     log,
     warnings,
-    /** Returns the bytes written. */
+    /** Saves the store, and returns the number of bytes written. */
     async save(): Promise<number> {
       const before = disk.writtenBytes
       await new Promise<void>((resolve) => {
@@ -46,7 +46,7 @@ async function open(files?: Files, wallNow: number = NOW) {
       return disk.writtenBytes - before
     },
     set: (key: string, value: number) => store.update(key, register, (state) => state.set(value)),
-    /** Adds records to the deletion log, or gives those from `first` on a later time. */
+    /** Adds records to the deletion log. With `first`, it updates the existing records from that index on with a later time. */
     fill(records: number, first = count): void {
       for (let index = first; index < first + records; index++) {
         const atMs = NOW - DAY_MS + count++

@@ -7,7 +7,7 @@ import type { KvBroadcastEnd, QueuedBroadcast } from '../delegate.ts'
 export const MAX_WAITING_CHANGES = 262_144
 /** Maximum total size of the changes waiting for the gossip queue. */
 export const MAX_WAITING_CHANGE_BYTES = 32 * 1024 * 1024
-/** One in this many dequeued changes is the oldest; the others are the newest. */
+/** Every Nth dequeue takes the oldest change instead of the newest, to prevent starvation. */
 const TURNS = 8
 
 interface Waiting {

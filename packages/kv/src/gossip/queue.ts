@@ -1,4 +1,4 @@
-/** The store's side of the gossip queue, and the full-state exchanges that replace gossip when it is too slow. */
+/** Tracks the changes that the store has queued for gossip, and falls back to full-state exchanges when gossip is too slow. */
 import { whenAborted } from '@hearsay/runtime'
 import type { KvBroadcastEnd, KvHost, QueuedBroadcast } from '../delegate.ts'
 import type { Counters } from '../metrics.ts'
@@ -105,7 +105,7 @@ export class SentChanges {
     this.host?.broadcast({ ...item, onFinished })
   }
 
-  /** Bytes of new local changes that gossip would need seconds to send, because it retransmits each change several times. */
+  /** Bytes of new local changes that are in the backlog or were dropped, or 0 if they would fit into the gossip queue. */
   get lateBytes(): number {
     const newBytes = this.#backlog.newBytes + this.#droppedBytes
     return newBytes > this.#maxGossipedBytes ? newBytes : 0

@@ -1,6 +1,6 @@
 /**
- * How long a store waits for an acknowledgement before it starts the fallback. All links share one estimate, because a single link is used too
- * rarely to notice overload in time, and spurious timeouts add load to a cluster that is already slow.
+ * Estimates how long to wait for an acknowledgement before falling back to gossip. All links share one estimate, because a single
+ * link has too few samples to detect overload in time, and spurious timeouts add load to a cluster that is already slow.
  */
 
 /** Minimum acknowledgement timeout. It is below the gossip interval, so that the fallback starts within the first gossip round. */

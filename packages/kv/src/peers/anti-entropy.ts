@@ -33,7 +33,7 @@ import {
 
 /** Interval between comparisons with a random member, unless a loss or a repair triggers one earlier. */
 export const COMPARE_INTERVAL_MS = 30_000
-/** Initial delay of a comparison after a loss or a repair. It doubles until two stores agree. */
+/** Initial delay of an anti-entropy comparison after a lost change or a repair. It doubles until two stores agree. */
 const FIRST_GAP_MS = 1000
 /** Timeout for one comparison. */
 const ROUND_TIMEOUT_MS = 60_000
@@ -129,7 +129,7 @@ export class AntiEntropy {
   readonly #store: ComparedStore
   readonly #random: (() => number) | undefined
   #names: readonly string[] = []
-  /** Members to compare with before others. */
+  /** Members that have priority for the next anti-entropy comparison. */
   readonly #due = new Set<string>()
   /** Members for which changes were lost. */
   readonly #lossy = new Set<string>()
@@ -140,7 +140,7 @@ export class AntiEntropy {
   readonly #requests = new Map<string, { readonly member: string; readonly request: ComparisonMessage | undefined }>()
   #work: Iterator<void, void> | undefined
   readonly #repairs = new Map<string, Repair>()
-  /** Repair attempts for each combination of member, key and pair of digests. */
+  /** Number of repair attempts and time of the last one, keyed by member, key hash and the two differing digests. */
   readonly #attempts = new Map<string, { readonly count: number; readonly at: number }>()
   /** For each member, the number of keys that still differ after their values were exchanged. */
   readonly #disagreements = new Map<string, number>()
@@ -225,7 +225,7 @@ export class AntiEntropy {
     else this.#nextAt ??= this.#now + this.#vary(COMPARE_INTERVAL_MS)
   }
 
-  /** Removes the chosen members from `candidates`. */
+  /** Moves random members from `candidates` to the priority set, until it has {@link MAX_NEW_MEMBERS} members. */
   #makeSomeDue(candidates: string[]): void {
     while (candidates.length > 0 && this.#due.size < MAX_NEW_MEMBERS)
       this.#due.add(candidates.splice(randomBelow(candidates.length, this.#random), 1)[0]!)
@@ -435,7 +435,10 @@ export class AntiEntropy {
     return true
   }
 
-  /** Schedules a comparison for when recent changes have arrived. It is rate-limited, because under load some are always in flight. */
+  /**
+   * Schedules a follow-up comparison after in-flight changes have had time to arrive. It is rate-limited, because under load some
+   * changes are always in flight.
+   */
   #compareWhenSettled(): void {
     if (this.#now < this.#settlesAgainAt) return
     this.#settlesAgainAt = this.#now + SETTLE_EVERY_MS
@@ -443,7 +446,7 @@ export class AntiEntropy {
     this.#nextAt = Math.min(this.#nextAt ?? at, at)
   }
 
-  /** Whether to attempt the repair of a key. Returns false if repeated attempts have left the same two digests. */
+  /** Records an attempt to repair a key. Returns false if earlier attempts have repeatedly failed to change either digest. */
   #mayAgree(member: string, place: number, a: number, b: number): boolean {
     if (this.#attempts.size >= MAX_DISAGREEMENTS) this.#attempts.clear()
     const name = `${member} ${place} ${Math.min(a, b)} ${Math.max(a, b)}`

@@ -15,21 +15,21 @@ export const MAX_REROUTES = 3
 /** A batch of this size stays in flight until it is merged, which applies backpressure to the sender. */
 const LARGE_BATCH_BYTES = 16 * 1024
 
-/** Pairs to broadcast, with callbacks for the outcome. */
+/** Key-value pairs to broadcast, with callbacks for the outcome. */
 export interface Batch {
   /** The pairs, encoded in the full-state layout. */
   readonly pairs: Uint8Array
-  /** Whether every member has a designated sender. If false, recipients treat the pairs as gossip. */
+  /** Whether the broadcast tree covers every member. If false, recipients forward the pairs as if they had arrived by gossip. */
   readonly isRouted: boolean
-  /** Whether a peer outside the range may be used to reach a member that did not acknowledge. */
+  /** Whether a member that did not acknowledge may be reached indirectly, through a peer outside the batch's name range. */
   readonly mayDetour?: boolean | undefined
-  /** The member that the batch came from, which is never chosen for a detour. */
+  /** The member that the batch came from, which is never chosen as an intermediate hop. */
   readonly sender?: string | undefined
   /** If set, each direct recipient is asked for a receipt. Called with the receipt, or `undefined` if none arrived. */
   readonly onReceipt?: ((member: string, receipt: ReceiptMessage | undefined) => void) | undefined
   /** Called when a member may not receive the batch in time. Without a name, it applies to several unspecified members. */
   readonly onUnreached?: ((member?: string) => void) | undefined
-  /** Called once every member in the range has the batch or has been reported to `onUnreached`. */
+  /** Called once every target member has received the batch or has been reported to `onUnreached`. */
   readonly onRouted?: (() => void) | undefined
   /** Called when no delivery of the batch is in flight any more. */
   readonly onEnd?: (() => void) | undefined
@@ -39,12 +39,12 @@ export interface Batch {
 interface Broadcast {
   readonly batch: Batch
   readonly recipients: Set<string>
-  /** Number of deliveries that have neither ended nor become overdue. */
+  /** Number of deliveries that have neither finished nor timed out. */
   awaitedCount: number
   inFlightCount: number
 }
 
-/** The reassignment of a range whose relay did not report. */
+/** Retry state for a range of member names whose relay did not confirm forwarding in time. */
 interface Reroute {
   readonly failed: string
   readonly count: number
@@ -55,13 +55,16 @@ export class BroadcastTree {
   readonly #hasName: boolean
   #lastReceipt = 0
 
-  /** `hasName` is true if the store knows its member's name. Without the name there are no ranges, and every recipient is a leaf. */
+  /**
+   * `hasName` is true if the store knows the local member's name. Without it the store cannot build a tree, and sends to each member
+   * directly.
+   */
   constructor(links: PeerLinks, hasName: boolean) {
     this.#links = links
     this.#hasName = hasName
   }
 
-  /** Sends a batch to all members in the given spans of the current overlay. Returns the direct recipients. */
+  /** Sends a batch to all members in the given name ranges, through relays where possible. Returns the direct recipients. */
   broadcast(batch: Batch, spans: readonly Span[]): ReadonlySet<string> {
     const { overlay } = this.#links
     return this.#run(batch, (broadcast) => {
@@ -105,7 +108,10 @@ export class BroadcastTree {
     }
   }
 
-  /** Returns the positions of the peers in a span that can relay or, if there are none, of the first member that may be able to. */
+  /**
+   * Selects the relays for a name range, as positions in `members`: its healthy peers or, if there are none, its first eligible
+   * member.
+   */
   #relaysIn({ members, peers }: Overlay, { start, end }: Span, reroute: Reroute | undefined): number[] {
     if (!this.#hasName || (reroute?.count ?? 0) > MAX_REROUTES) return []
     const mayRelay = (position: number): boolean => {
@@ -125,7 +131,7 @@ export class BroadcastTree {
     if (members.length > MAX_LEAVES) onUnreached?.()
     for (const member of members.slice(0, MAX_LEAVES)) {
       if (member === reroute?.failed) continue
-      // A stalled member still gets its copy, since it may only be paused, and gossip cannot carry as much.
+      // Send to a stalled member anyway: it may only be paused, and gossip has much lower throughput.
       const isStalled = this.#links.find(member)?.isStalled
       const onOverdue = isStalled
         ? undefined
@@ -136,14 +142,14 @@ export class BroadcastTree {
   }
 
   /**
-   * Reports a member as unreached and tries a detour, in case only the direct link is broken. This also suits batches too large
-   * for gossip.
+   * Reports a member as unreached and retries through another peer, in case only the direct link is broken. Unlike gossip, this also
+   * works for large batches.
    */
   #unacknowledged(broadcast: Broadcast, member: string): void {
     const links = this.#links
     broadcast.batch.onUnreached?.(member)
     const link = links.find(member)
-    // A member whose queue is full is slow on any path.
+    // A healthy link means that the member's queue is full, and routing through another peer would not help.
     if (!broadcast.batch.mayDetour || !link || link.status === 'unsupported' || link.isHealthy) return
     const mayHelp = (name: string): boolean =>
       name !== broadcast.batch.sender && links.find(name)?.canRelay === true && links.find(name)!.isHealthy
@@ -158,7 +164,7 @@ export class BroadcastTree {
     const wantsReceipt = relayHops > 0 || onReceipt !== undefined || pairs.length >= LARGE_BATCH_BYTES
     if (wantsReceipt) this.#lastReceipt = (this.#lastReceipt % 0xffff_fffe) + 1
     const receipt = wantsReceipt ? this.#lastReceipt : 0
-    // The sender is waiting for this relay's report, so do not delay the report for a member that is known to be slow.
+    // Do not wait for a member that is known to be slow, because that would delay this relay's receipt to the upstream sender.
     const link = this.#links.find(member)
     let isAwaited = !link?.isStalled && !link?.isWindowFull
     const finishWaiting = (): void => {

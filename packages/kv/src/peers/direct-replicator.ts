@@ -28,13 +28,13 @@ import {
 } from './messages.ts'
 import { PeerLinks } from './peer-links.ts'
 
-/** Interval at which a postponed comparison checks whether the state of a join has arrived. */
+/** Polling interval while an anti-entropy comparison waits for the state transfer of a join to finish. */
 const STATE_POLL_MS = 250
 
-/** Minimum number of keys in a repair for which gossip may not finish before a leaving member exits. */
+/** Number of repaired keys from which a repair counts as large: gossip may not finish spreading it before a leaving member exits. */
 const LARGE_REPAIR_KEYS = 32
 
-/** An encoded pair whose merge members are requested to confirm. */
+/** An encoded key-value pair that members are asked to merge and acknowledge. */
 export interface PairToConfirm {
   readonly key: string
   readonly codecId: string
@@ -70,9 +70,12 @@ export class DirectReplicator {
   /** Members for which changes were dropped, until a comparison finds no difference. */
   readonly #behind = new Set<string>()
   readonly #whenSent = new Set<() => void>()
-  /** Whether a state has arrived while other members were connected. Unlike the state that a new member fetches, they may lack it. */
+  /**
+   * Whether a member's state has arrived while other members were already connected. Those members may lack that data, which is not
+   * the case for the state fetched during the initial join.
+   */
   #isEstablished = false
-  /** Number of keys changed by the current run of repairs, and when the run ends: one anti-entropy interval after the last repair. */
+  /** Number of keys changed by recent repairs, and when that count expires: one anti-entropy interval after the last repair. */
   readonly #repair = { keyCount: 0, endsAt: 0 }
   #isWorking = false
   #cancelPoll: Disarm | undefined
@@ -149,7 +152,7 @@ export class DirectReplicator {
   /** Handles a message from a member. `payload` is borrowed. */
   received(payload: Uint8Array, member: string): void {
     const { counters } = this.#options
-    // An empty message is the greeting of a release that does not relay.
+    // Older releases, which do not relay, send an empty message as their handshake.
     if (payload.length === 0) return this.#links.greetedBy(member, false)
     counters.peerMessagesReceived++
     counters.peerMessagesReceivedBytes += payload.length
@@ -172,8 +175,8 @@ export class DirectReplicator {
   }
 
   /**
-   * Sends a correction to the member that sent deleted data. An unidentified sender with connections is corrected by its next
-   * comparison instead, so that a returning member does not make the whole cluster gossip about every deletion that it missed.
+   * Sends tombstones to a member that sent deleted data. If the sender is unknown and all members have direct connections, this is
+   * left to anti-entropy, so that a returning member does not make the whole cluster gossip every deletion that it missed.
    */
   correct(member: string | undefined, codecId: string, item: KvBroadcast): void {
     if (member !== undefined && this.isReplicatedDirectly(member))

@@ -20,9 +20,9 @@ const PACE_MS_PER_PEER = 1
  * more.
  */
 export const MAX_HEDGED_PAIRS = 8
-/** A larger batch is gossiped if the link is still stalled after this time. */
+/** Delay before a batch of more than {@link MAX_HEDGED_PAIRS} pairs falls back to gossip, if its link is still stalled. */
 const STALL_CONFIRMATION_MS = 2000
-/** A large repair ends when no further key has been repaired for this long. */
+/** Time without a repaired key after which a large repair is considered finished. */
 const REPAIR_GAP_MS = 500
 
 /** Called with whether a member has merged a change, or with `undefined` if that is unknown. */
@@ -97,7 +97,7 @@ export class Dissemination {
       if (isOversized || !(this.#isLeftToAntiEntropy() || this.#isConnectedToAll)) gossip(change)
     } else if (isOversized) gossip(change)
     else if (source === 'unrouted') {
-      // No relay is responsible for the other members. Forwarding along the circle of names reaches those that gossip misses.
+      // No broadcast tree covers this change. Gossip it, and also forward it to the successor, which reaches members that gossip misses.
       gossip(change) // mutant: retransmit-gossip
       this.#unrouted.push(change)
       this.#flushSoon()
@@ -119,9 +119,9 @@ export class Dissemination {
   }
 
   /**
-   * Forwards a received batch to the range that its sender assigned. `whenMerged` defers work until the batch is merged locally.
-   * `onRouted` is called once every member in the range has the batch or the fallback has started. Returns false if this member
-   * declines the range.
+   * Forwards a received batch to the range of member names that its sender assigned. `whenMerged` defers work until the batch is
+   * merged locally. `onRouted` is called once every member in the range has the batch or the gossip fallback has started. Returns
+   * false if this member cannot act as the relay.
    */
   relay(
     { pairs, range, passTo }: PairsMessage,
@@ -137,12 +137,12 @@ export class Dissemination {
       return true
     }
     if (!this.#maySendAll(pairs)) return false
-    // Gossip only after the merge, which is what adds the change to the recent changes.
+    // Gossip only after the local merge, because the merge adds the change to the buffer that `#gossipRecent` reads.
     const gossip = (): void =>
       whenMerged(() => {
         for (const payload of payloadsOf(pairs, MAX_STATE_PAIRS)) this.#gossipRecent(payload)
       })
-    // A range that excludes this member is a detour. It is not detoured again, and its sender does not wait for it.
+    // A range that excludes this member is an indirect delivery around a broken link. It is not rerouted again, and is confirmed at once.
     const isDetour = !this.#links.overlay.includesSelf(range)
     if (isDetour) onRouted()
     const onUnreached = this.#fallback(pairs, gossip)
@@ -190,8 +190,8 @@ export class Dissemination {
   }
 
   /**
-   * Whether a repair is too large for gossip. Otherwise a new member would spend minutes gossiping a store that all others already
-   * have.
+   * Whether a repair is too large to gossip and is left to anti-entropy. Without this check, a new member would spend minutes
+   * gossiping data that all others already have.
    */
   #isLeftToAntiEntropy(): boolean {
     if (this.#links.hasGossipOnlyMember) return false
@@ -294,7 +294,7 @@ export class Dissemination {
       }
   }
 
-  /** Returns the successors up to the first healthy relay, which forwards an unrouted change in turn. Older releases do not forward. */
+  /** Returns the next members in name order, up to the first healthy one that forwards changes. Older releases do not forward. */
   #successors(): string[] {
     const links = this.#links
     const successors: string[] = []
@@ -348,7 +348,10 @@ function payloadsOf(pairs: Uint8Array, maxCount: number): Uint8Array[] {
   return payloads
 }
 
-/** Returns a function that settles the confirmation requests of a batch from a receipt. `positions` maps each change to its pair. */
+/**
+ * Returns a function that resolves a batch's confirmation requests from its receipt. `positions` maps each change to its index in
+ * the batch.
+ */
 const settling =
   (requests: readonly (readonly ConfirmationRequest[])[], positions: readonly number[]) =>
   (member: string, receipt: ReceiptMessage | undefined): void => {

@@ -35,9 +35,9 @@ export interface PairsMessage {
   readonly kind: 'pairs'
   /** Whether the pairs are the sender's whole values, as opposed to deltas. */
   readonly isWhole: boolean
-  /** Whether every other member has a designated sender for these changes, so that the receiver need not gossip them. */
+  /** Whether a broadcast tree delivers these changes to every other member, so that the receiver need not gossip them. */
   readonly isRouted: boolean
-  /** The members for which the receiver is responsible. */
+  /** The range of member names to which the receiver must relay the batch. */
   readonly range?: NameRange | undefined
   /** The id of the receipt to send once all pairs are merged, or 0 if no receipt is requested. */
   readonly receipt: number
@@ -49,7 +49,7 @@ export interface PairsMessage {
 
 /** Confirms that the pairs of a message have been merged. */
 export interface ReceiptMessage {
-  /** `relayed` also confirms that the message's range has been covered. A plain `receipt` declines the range. */
+  /** `relayed` also confirms that the batch was forwarded to its name range. A plain `receipt` means that it was not relayed. */
   readonly kind: 'receipt' | 'relayed'
   readonly receipt: number
   /** Positions of the rejected pairs. */
@@ -118,8 +118,8 @@ export type StoreMessage =
 const WHOLE = 1
 const ROUTED = 2
 /**
- * Flag for a name list that holds the two bounds of a range, each prefixed with NUL. A release that does not know this flag finds
- * no members with those names, merges the pairs, and replies with a plain receipt.
+ * Flag that marks the name list as the two bounds of a name range, each prefixed with NUL. An older release finds no members with
+ * those names, so it only merges the pairs and replies with a plain receipt.
  */
 const RANGE = 4
 
@@ -142,7 +142,7 @@ export function encodeBatch(
   return out.finish()
 }
 
-/** The first message on a connection: an empty batch for an empty range. Only a member that relays replies with `relayed`. */
+/** The handshake message of a connection: an empty batch for an empty name range. A member that can relay replies with `relayed`. */
 export const GREETING: Uint8Array = encodeBatch(new Uint8Array(0), {
   isWhole: false,
   isRouted: true,

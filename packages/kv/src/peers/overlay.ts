@@ -5,7 +5,7 @@
 
 /** Number of successors, and of predecessors, that are peers. A cluster of up to 33 members is therefore a full mesh. */
 export const NEIGHBOURS = 16
-/** Distant peers are at 2, 3 and 4 times a step that begins at {@link NEIGHBOURS} and grows by this factor. */
+/** Distant peers are selected at 2, 3 and 4 times a base distance, which starts at {@link NEIGHBOURS} and grows by this factor. */
 const RADIX = 4
 
 /** The names from `from` up to but excluding `to`. The range wraps around when `to` sorts before `from`. */
@@ -14,19 +14,19 @@ export interface NameRange {
   readonly to: string
 }
 
-/** A range that does not contain the local member, with the positions of its members in {@link Overlay.members}. */
+/** A range of member names that excludes the local member, with its start and end index in {@link Overlay.members}. */
 export interface Span extends NameRange {
   readonly start: number
   readonly end: number
 }
 
-/** One member's immutable view of the circle. Each membership change creates a new one. */
+/** One member's immutable view of the overlay: all members in circular name order. Each membership change creates a new view. */
 export class Overlay {
-  /** The other members, beginning with the successor of the local one. */
+  /** The other members in circular name order, starting with the first name after the local member's. */
   readonly members: readonly string[]
   /** Positions in {@link members} of the selected peers, ascending. */
   readonly peers: readonly number[]
-  /** The span of all other members. */
+  /** The name range that contains all other members. */
   readonly everyone: Span
   readonly #self: string
 
@@ -55,7 +55,7 @@ export class Overlay {
     return this.#precedes(to, from)
   }
 
-  /** Splits a range at the local member. Every hop of a broadcast thereby removes a member from the range, so forwarding cannot loop. */
+  /** Splits a name range into subranges that exclude the local member. The range shrinks with every hop, so a broadcast cannot loop. */
   spans(range: NameRange): Span[] {
     const { from, to } = range
     const { everyone } = this
@@ -80,14 +80,14 @@ export class Overlay {
     return low
   }
 
-  /** The order of the circle, in which the local member comes last. */
+  /** Compares two names in circular order, in which the local member comes last. */
   #precedes(a: string, b: string): boolean {
     const isAfterSelf = a > this.#self
     return isAfterSelf === b > this.#self ? a < b : isAfterSelf
   }
 }
 
-/** Returns the number of hops that a relay needs to reach a span of `size` members. */
+/** Returns the number of hops that a relay needs to reach `size` members. */
 export const hopsFor = (size: number): number => (size <= NEIGHBOURS ? 1 : 1 + hopsFor(size / RADIX))
 
 function selectPeers(count: number, kept: readonly number[]): number[] {

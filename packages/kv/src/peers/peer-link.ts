@@ -25,9 +25,9 @@ export interface Delivery {
   readonly payload: Uint8Array
   /** The id of the receipt to wait for, or 0 if the acknowledgement is enough. */
   readonly receipt: number
-  /** Number of hops that the member needs to cover its range, or 0 if it does not have to relay. */
+  /** Number of hops that the member needs to relay the message to its name range, or 0 if it does not have to relay. */
   readonly relayHops: number
-  /** Called if the member or its range may not receive the message in time: at most once, and before {@link onEnd}. */
+  /** Called at most once, before {@link onEnd}, if the acknowledgement or the relay's receipt times out. */
   readonly onOverdue?: ((isAcknowledged: boolean) => void) | undefined
   /** Called once when the delivery ends, with the receipt if one arrived. */
   readonly onEnd?: ((receipt: ReceiptMessage | undefined) => void) | undefined
@@ -49,7 +49,7 @@ export class PeerLink {
   status: LinkStatus = 'new'
   /** Whether an acknowledgement is overdue. */
   isStalled = false
-  /** Whether the member accepts a range to relay to, or `undefined` if that is not known yet. */
+  /** Whether the member can relay broadcasts, or `undefined` if that is not known yet. */
   canRelay: boolean | undefined
   readonly #timeout: AckTimeout
   readonly #transmit: (pending: Pending) => void
@@ -57,7 +57,7 @@ export class PeerLink {
   #queuedBytes = 0
   readonly #inFlight = new Set<Pending>()
   #inFlightBytes = 0
-  /** When the oldest watched delivery was last answered. The next timeout starts here, so that a backlog is not mistaken for a stall. */
+  /** When the oldest pending delivery was last acknowledged. Timeouts count from here, so that a backlog is not mistaken for a stall. */
   #progressAt = 0
 
   /** `transmit` sends a payload, and must eventually result in a call of {@link acknowledged} or {@link fail}. */

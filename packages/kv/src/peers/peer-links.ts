@@ -1,4 +1,4 @@
-/** Manages a store's links: tracks membership, greets the selected peers, retries them with backoff, and runs the timeouts. */
+/** Manages a store's links: tracks membership, sends handshakes to the selected peers, retries with backoff, and runs the timeouts. */
 import type { KvHost, KvPeers } from '../delegate.ts'
 import type { Counters } from '../metrics.ts'
 import { type Disarm, type KvSystem, randomBelow } from '../system.ts'
@@ -9,14 +9,14 @@ import { type Delivery, PeerLink, type Pending } from './peer-link.ts'
 
 /** Delay before peers are selected again, so that a burst of membership changes causes one selection. */
 const SELECTION_DELAY_MS = 10
-/** The member with the greater name waits this long before it greets, so that two members do not dial each other at the same time. */
+/** Handshake delay for the member with the greater name, so that two members do not dial each other at the same time. */
 const SECOND_GREETER_DELAY_MS = 500
 /** Backoff for a peer that cannot be reached or has stopped relaying. It doubles with each attempt. */
 const FIRST_RETRY_MS = 1000
 const MAX_RETRY_MS = 30_000
-/** A peer that only gossips, or does not relay, is greeted again after this time, since it may have been upgraded in place. */
+/** Interval between handshakes with a peer that only gossips or does not relay, since it may have been upgraded in place. */
 const UPGRADE_CHECK_MS = 300_000
-/** Event-loop turns that a batch and its acknowledgement need when both members are as slow as this one. */
+/** Event loop turns per round trip, used to extend acknowledgement timeouts when the event loop is slow. */
 const TURNS_PER_ROUND_TRIP = 4
 /** Time after which an unreachable live member is reported. A crashed member is declared dead sooner. */
 const REPORT_AFTER_MS = 30_000
@@ -36,7 +36,7 @@ export interface PeerLinksOptions {
 
 /** The retry state of a link. */
 interface Retry {
-  /** Time of the next greeting, or `Infinity` if none is scheduled. */
+  /** Time of the next handshake, or `Infinity` if none is scheduled. */
   at: number
   attempts: number
   failingSince: number | undefined
@@ -79,7 +79,7 @@ export class PeerLinks {
 
   /** The overlay for the current membership. */
   get overlay(): Overlay {
-    // Membership changes before its events are delivered, and a host need not report members that it does not offer as peers.
+    // Compare the member count, because membership events arrive late, and the host need not emit them for gossip-only members.
     if (this.#options.host.memberCount() !== this.#memberCount) this.membersChanged()
     if (this.#isStale) this.#refresh()
     return this.#overlay
@@ -114,7 +114,7 @@ export class PeerLinks {
     return false
   }
 
-  /** Handles a greeting from a member, which implies that a connection to it is open. */
+  /** Handles a member's handshake, which implies that a connection to it is open. */
   greetedBy(member: string, canRelay: boolean): void {
     if (!this.overlay.has(member)) return
     const { link } = this.#links.get(member) ?? this.#add(member)
@@ -169,14 +169,14 @@ export class PeerLinks {
     }
   }
 
-  /** Sends a greeting, which opens the connection and detects whether the member relays. */
+  /** Sends the handshake message, which opens the connection and detects whether the member can relay. */
   #greet(member: string): void {
     const { link, retry } = this.#links.get(member)!
     retry.at = Number.POSITIVE_INFINITY
     if (this.#isClosed || (!link.isUsable && link.isBusy)) return
     const onEnd = (): void => {
       if (link.status !== 'up') return
-      // If the member relays, its `relayed` receipt has arrived with the acknowledgement or will follow it.
+      // Assume that the member cannot relay until its `relayed` receipt arrives, which may be after the acknowledgement.
       link.canRelay ??= false
       if (!link.canRelay) retry.at = Math.min(retry.at, this.#system.now() + UPGRADE_CHECK_MS)
       this.#greetings.setBy(retry.at)
@@ -200,7 +200,8 @@ export class PeerLinks {
     transmit(link.member, pending.delivery.payload).then(
       () => {
         if (!isCurrent()) return
-        // Karn's algorithm: a delivery that waited for a new connection measures no round trip, and would slow the fallback of all links.
+        // As in Karn's algorithm, skip the RTT sample if the delivery waited for a new connection. It would inflate the timeout of all
+        // links.
         if (peers.connectionId?.(link.member) === connectionId)
           this.#ackTimeout.sample(this.#system.now() - pending.sentAt, this.#overlay.peers.length)
         this.#acknowledged(link, pending)
@@ -260,7 +261,7 @@ export class PeerLinks {
   #checkTimeouts(dueAt: number): void {
     if (this.#isClosed) return
     const now = this.#system.now()
-    // A paused or overloaded process sends late, so extend the timeouts instead of blaming the recipients.
+    // If this timer fired late, the local process was paused or overloaded, so extend the timeouts instead of marking peers as stalled.
     const graceMs = Math.min(TURNS_PER_ROUND_TRIP * Math.max(0, now - dueAt), MAX_ACK_TIMEOUT_MS)
     this.#graceUntil = now + graceMs
     for (const link of [...this.#busy]) {
@@ -270,7 +271,7 @@ export class PeerLinks {
       if (outcome === 'lost') this.#failed(link, new Error('a batch of changes was not acknowledged in time'))
       else if (outcome === 'overdue') {
         this.#options.counters.peerTimeouts++
-        // A relay that has stopped reporting is used again once it answers a greeting.
+        // Schedule a handshake with a relay that has stopped sending receipts. It is used again once it responds.
         if (link.canRelay === false) retry.at = Math.min(retry.at, now + FIRST_RETRY_MS)
         this.#greetings.setBy(retry.at)
       }

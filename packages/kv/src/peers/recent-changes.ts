@@ -19,7 +19,7 @@ interface Recent {
 }
 
 export class RecentChanges {
-  /** Digests are computed only when gossip arrives, so that a healthy cluster never pays for them. */
+  /** Changes that have not been hashed yet. Hashing is deferred until gossip arrives, so that a healthy cluster avoids the cost. */
   readonly #unindexed = new Fifo<Recent>()
   readonly #indexed = new Fifo<Recent>()
   readonly #byDigest = new Map<number, Recent>()

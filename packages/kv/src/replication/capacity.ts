@@ -51,7 +51,7 @@ export class Capacity {
   /** Admits a new key, evicting an expired one if necessary. Returns a refusal if the key must not be stored. */
   admitKey(entry: Entry): Refusal | undefined {
     const isFull = this.#entries.byKey.size >= this.#maxKeys
-    // An unknown key with only tombstones justifies neither an eviction nor a warning.
+    // If a new key has only tombstones and does not fit, drop it without evicting another key or logging a warning.
     if (entry.isExpired) return isFull || !this.#fits(entry) ? { outcome: 'unchanged' } : undefined
     if (!isFull || this.#evict(entry.key) || this.#entries.hasReserveFor(entry)) return undefined
     return {
@@ -82,7 +82,7 @@ export class Capacity {
     if (entries.totalBytes + addedBytes + LENGTH_BYTES <= this.#maxBytes) return true
     for (const key of entries.unencoded) entries.measure(key)
     const growth = entry.encoded.length + LENGTH_BYTES - (entries.byKey.get(entry.key)?.sentBytes ?? 0)
-    // Reserved keys may have pushed the total above the limit, which must not block an edit that does not grow the store.
+    // Always allow an edit that does not grow the store, even if keys in reserved capacity have pushed the total above the limit.
     if (growth <= 0 || entries.totalBytes + growth <= this.#maxBytes) return true
     const reserve = reserveOf(entry.key, entry.type.codecId)
     if (reserve === undefined) return false

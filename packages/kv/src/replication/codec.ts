@@ -188,7 +188,7 @@ export const MAX_STATE_PAIRS = 1_048_576
 
 /** The decodable part of a full state. Pairs before the first error are valid. */
 export interface DecodedFullState {
-  /** Values are views of the state they came in. */
+  /** The decoded pairs. Their values are views of the input buffer. */
   readonly pairs: readonly KvPair[]
   /** Number of pairs skipped because they have no key. */
   readonly skippedCount: number

@@ -35,7 +35,7 @@ export const EMPTY_LOG: Uint8Array = new Uint8Array(TIME_BYTES)
 /** A removal as stored in the log, without the name of its part. */
 export type LoggedRemoval = Omit<Removal, 'part'>
 
-/** The records whose ids share their first byte. They are sorted by id, so that equal sets have equal bytes. */
+/** A hash bucket: the records whose ids have the same first byte. They are sorted by id, so that the encoding is canonical. */
 interface Bucket {
   bytes: Buffer
   /** Bytes in use. */
@@ -63,7 +63,7 @@ export class DeletionLog {
   size = 0
   /** Records up to this time have been evicted because the log was full. 0 if none have been evicted. */
   horizonMs = 0
-  /** Upper bound of the times of all records, and of the timestamps of the writes that they cover. */
+  /** Upper bound of all timestamps in the log, including those of the deleted writes. */
   latestMs = 0
   /** A counter that increases with each change. */
   revision = 0
@@ -72,7 +72,7 @@ export class DeletionLog {
     this.#maxSize = maxSize
   }
 
-  /** Whether the log has neither records nor a horizon, so that it need not be sent or saved. */
+  /** Whether the log has no records and has never evicted any, so that it need not be sent or saved. */
   get isEmpty(): boolean {
     return this.size === 0 && this.horizonMs === 0
   }
@@ -115,7 +115,7 @@ export class DeletionLog {
     if (bucket.length === 0) this.#buckets.delete(id[0]!)
     this.size--
     this.revision++
-    // Saved changes can only add records, so the whole log has to be saved again.
+    // Incremental saves cannot express a removal, so force a full save.
     this.#changedIds = undefined
   }
 
@@ -124,7 +124,7 @@ export class DeletionLog {
     if (!isValidLog(encoded)) return undefined
     const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length)
     const horizonMs = bytes.readUIntBE(0, TIME_BYTES)
-    // A horizon in the future would keep new deletions out of the log.
+    // Ignore an eviction horizon in the future, which would make the log reject new deletions.
     if (horizonMs <= wallNow) this.#forget(horizonMs)
     const places = new Set<number>()
     for (let offset = TIME_BYTES; offset < bytes.length; offset += RECORD_BYTES)
@@ -335,7 +335,7 @@ function search({ bytes, length }: Bucket, source: Buffer, start: number): numbe
   return ~(from * RECORD_BYTES)
 }
 
-/** Opens a gap for one record, and returns the bytes of the bucket. */
+/** Shifts a bucket's records to free space for one record at `offset`. Returns the bucket's buffer. */
 function makeRoom(bucket: Bucket, offset: number): Buffer {
   const { bytes, length } = bucket
   if (length === bytes.length) {

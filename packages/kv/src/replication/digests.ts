@@ -16,7 +16,7 @@ const HEX_DIGITS = 12
 export const digestOf = (content: Uint8Array | string): number =>
   Number.parseInt(hash('sha256', content, 'hex').slice(0, HEX_DIGITS), 16)
 
-/** Returns a key's "place": its 32-bit FNV-1a hash, with a final mix. Two keys may collide. */
+/** Returns the hash of a key: 32-bit FNV-1a with a final mixing step. Two keys may collide. */
 export function placeOf(key: string): number {
   let place = 0x811c9dc5
   for (let index = 0; index < key.length; index++) place = Math.imul(place ^ key.charCodeAt(index), 0x01000193)
@@ -34,7 +34,7 @@ function* entryDigest(entry: Entry): Generator<void, number> {
 
 function* computeDigest(entry: Entry): Generator<void, number> {
   const { type } = entry
-  // A deleted value of a dskit type can be read until the purge.
+  // Include the deletion flag in the digest, because a deleted value of a dskit type stays readable until the purge.
   const key = `${entry.deleted ? 'deleted' : 'stored'} ${entry.key}`
   try {
     const { isPacked } = entry
@@ -52,17 +52,17 @@ function* computeDigest(entry: Entry): Generator<void, number> {
   }
 }
 
-/** The sums of all buckets of one value type. */
+/** The digest of each hash bucket of one value type, computed as the sum of its entry digests. */
 export type BucketSums = Float64Array
 
 /** Number of entries digested per step, which takes about 1 ms if they are new. */
 const ENTRIES_PER_STEP = 256
 
-/** The bucket sums of a store. They are updated on demand, for the keys that have changed. */
+/** The per-bucket digests of a store. They are updated lazily, and only for the keys that have changed. */
 export class BucketDigests {
   readonly #entries: ReadonlyMap<string, Entry>
   readonly #sums = new Map<string, BucketSums>()
-  /** The changed keys, each with the version that the sums still include. */
+  /** Keys changed since the last update, each with the old digest that must be subtracted from its bucket. */
   readonly #changed = new Map<string, Counted | undefined>()
 
   constructor(entries: ReadonlyMap<string, Entry>) {
@@ -114,7 +114,7 @@ export class BucketDigests {
   }
 }
 
-/** What a version of a key contributes to the sums. */
+/** The contribution of one version of a key to its bucket's digest. */
 interface Counted {
   readonly codecId: string
   readonly digest: number

@@ -44,7 +44,7 @@ const MAX_SWEPT_KEYS = 512
 /** Maximum number of small values that stay decoded after a read. All are released when it is reached. */
 export const MAX_DECODED_KEYS = 8192
 
-/** Initial backoff for sweeping a key whose tombstones, stamped by a faster clock, outlasted a sweep. It doubles each time. */
+/** Initial backoff before sweeping a key again when its tombstones are too new to drop because of clock skew. It doubles each time. */
 const FIRST_RETRY_MS = 1000
 
 /**
@@ -58,7 +58,7 @@ export class EntryTable {
   readonly byKey = new Map<string, Entry>()
   /** Tombstone counts for each key that has or had tombstones. */
   readonly tombstones = new Map<string, KeyTombstones>()
-  /** The keys that may use each reserve. */
+  /** For each class of reserved capacity, the stored keys that belong to it. */
   readonly reserved: Readonly<Record<Reserve, Set<string>>> = { rings: new Set(), published: new Set() }
   readonly digests: BucketDigests = new BucketDigests(this.byKey)
   /** The replicated keys that have not been encoded since their last change. */
@@ -96,7 +96,7 @@ export class EntryTable {
 
   /** Stores the result of a merge. `addedBytes` is the size of the encoded change, or 0 if it is not sent. */
   set(entry: Entry, tombstones: TombstoneCount | undefined, addedBytes: number, now: number, wallNow: UnixMs): void {
-    // Skip unknown expired keys, of which a new member receives many: these counts become metrics with the key as a label.
+    // Skip unknown expired keys. A new member receives many of them, and each would add a label value to the tombstone metrics.
     if (tombstones && (!entry.isExpired || this.byKey.has(entry.key))) this.#countTombstones(entry.key, tombstones)
     this.#put(entry, now, addedBytes)
     this.#schedule(entry, tombstones?.remainingCount ?? 0, wallNow)
@@ -127,7 +127,7 @@ export class EntryTable {
     }
   }
 
-  /** Whether a new key belongs to a reserve that is not full. */
+  /** Whether a new key is eligible for reserved capacity, and some of that capacity is still free. */
   hasReserveFor({ key, type }: Entry): boolean {
     const reserve = reserveOf(key, type.codecId)
     return reserve !== undefined && this.reserved[reserve].size < MAX_RESERVED_KEYS
@@ -218,7 +218,7 @@ export class EntryTable {
       const left =
         retentionMs > 0 ? type.dropTombstones(state, asUnixMs(this.#orderNowOf(type) - retentionMs)) : undefined
       const kept = left ? left.state : state
-      // A key that has just expired stays for the retention time even after a jump of the clock, so that watchers can read the change.
+      // Never purge a key in the sweep that expires it, even after a clock jump, so that watchers can still read the change.
       if (left && change === undefined && isEmpty(type, kept)) {
         this.#remove(key)
         swept.push({ kind: 'purged', entry: before })
@@ -241,8 +241,8 @@ export class EntryTable {
   }
 
   /**
-   * Returns the retention for a sweep, or 0 if it drops nothing: dskit drops tombstones only in merges, and deleted keys are
-   * purged whole.
+   * Returns the tombstone retention that a sweep applies to an entry, or 0 to keep all tombstones. dskit types drop tombstones only
+   * in merges, and deleted keys are purged as a whole.
    */
   #retentionOfSwept({ type, deleted }: Entry): number {
     return deleted || type.writtenAfter === undefined ? 0 : this.#retentionOf(type)
@@ -323,7 +323,7 @@ function isPurgeable(entry: Entry, wallNow: UnixMs, orderNow: UnixMs, afterMs: n
   const isIdle = wallNow - updatedAt > afterMs
   if (!isPlausible(deletedAt, asUnixMs(Math.max(wallNow, orderNow)))) return isIdle
   if (type.writtenAfter === undefined || isEmpty(type, state)) return orderNow - deletedAt > afterMs
-  // The tombstone of a write from a faster clock is dated later, and the deletion log takes over only after that time.
+  // Keep the key while it has recent tombstones. Clock skew can date them after the deletion, and the deletion log applies only later.
   return isIdle && !hasTombstonesSince(type, state, asUnixMs(orderNow - afterMs)) // mutant: purge-future-tombstones
 }
 

@@ -131,7 +131,7 @@ export class Entry implements EntryFields {
     return this.#pair !== undefined
   }
 
-  /** A packed entry has no tombstones, so its state is its visible value. */
+  /** Whether the entry is stored only as encoded bytes. Such an entry has no tombstones, so its state is its visible value. */
   get isPacked(): boolean {
     return typeof this.#pair === 'string'
   }
@@ -176,13 +176,13 @@ export class Entry implements EntryFields {
   }
 
   /**
-   * Replaces the state with the encoded pair, if decoding that is fast and gives the same state. A `pair` that is given is borrowed, and
-   * must encode this entry with a value of `sizeBytes`. Otherwise throws as {@link encoded} does.
+   * Saves memory by replacing the decoded state with its encoding, if decoding is fast and lossless. `pair`, if given, is valid only
+   * during the call and must encode this entry with a value of `sizeBytes`. Without it, throws if the type cannot encode the state.
    */
   pack(pair?: Uint8Array, sizeBytes: number = this.sizeBytes): void {
     const { type } = this
     if (this.isPacked || this.deleted || sizeBytes >= LARGE_VALUE_BYTES || !hasBuiltInStates(type)) return
-    // The encoding of a counter does not say which counts have expired.
+    // Do not pack a state with tombstones, because a counter's encoding does not record which counts have expired.
     if (type.dropTombstones(this.#state, undefined).state !== this.#state) return
     this.#pair = packBytes(pair ?? this.pair)
     this.#sizeBytes = sizeBytes

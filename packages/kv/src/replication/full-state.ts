@@ -13,7 +13,7 @@ export class FullStates {
   readonly #entries: EntryTable
   readonly #maxBytes: number
   readonly #maySend: (codecId: string) => boolean
-  /** Where the next state starts, if the previous one was truncated at the size limit. */
+  /** Index of the first entry of the next full state, if the previous one was truncated at the size limit. */
   #cutAt = 0
 
   constructor(entries: EntryTable, maxBytes: number, maySend: (codecId: string) => boolean) {

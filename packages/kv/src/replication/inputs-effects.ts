@@ -13,7 +13,7 @@ export type PairChannel = 'broadcast' | 'full-state' | 'snapshot'
  * The source of a change, which determines how it is forwarded.
  *
  * - `local`: an edit of this store.
- * - `routed`: a broadcast over connections, in which every member has a designated sender.
+ * - `routed`: a broadcast over direct connections, whose tree covers every member.
  * - `unrouted`: gossip, or a batch from a peer without that guarantee.
  * - `repair`: a whole value, from a push/pull or from anti-entropy.
  */
@@ -67,7 +67,7 @@ export type KvInput =
       /** Set while further parts follow. It collects the hashes of the affected keys, instead of a `log-changed` effect for each part. */
       readonly places?: Set<number> | undefined
     }
-  /** Removes the data that the deletion log covers from a key. */
+  /** Removes from a key the data that the deletion log marks as deleted. */
   | { readonly kind: 'apply-log'; readonly key: string }
   /** Handles the earliest deadline that is due. */
   | { readonly kind: 'deadline' }
@@ -177,7 +177,7 @@ export type KvEffect =
   | { readonly kind: 'log-changed'; readonly keys: readonly string[] }
   /** A peer sent deleted data, and needs this change to remove it. */
   | { readonly kind: 'correction'; readonly codecId: string; readonly item: KvBroadcast }
-  /** Deleted data may reappear. The log reaches back to `horizonMs`, which is 0 if no record has been evicted. */
+  /** Deleted data may reappear. Log records up to `horizonMs` have been evicted; it is 0 if none have. */
   | { readonly kind: 'deletions-unknown'; readonly reason: UnknownDeletions; readonly horizonMs: number }
   /** The wall clock or the cluster's time has stepped, so values that were rejected or had expired may be valid now. */
   | { readonly kind: 'clock-stepped'; readonly setBackMs: number }

@@ -84,8 +84,8 @@ export class KvMachine {
   readonly #hintGraceMs: number
   readonly #writer: string
   /**
-   * The writer name for counters. It changes when the clock is set back, so that later adds do not inherit an expiry from the
-   * wrong clock.
+   * The writer name used for counters. It changes when the clock is set back, so that later increments do not inherit an expiry time
+   * computed from the incorrect clock.
    */
   #countWriter: string
   #setBackCount = 0
@@ -251,7 +251,7 @@ export class KvMachine {
     const type = this.#types.get(codecId)
     if (value.length < LARGE_VALUE_BYTES || type === undefined || this.#storedAs(type, key, value)) return undefined
     if (type.decodeInSteps) return new Reading(() => type.decodeInSteps!(value, this.#knownState(type, key)))
-    // A deleted value is not split, because one part could be mistaken for all that remains of it.
+    // Decode a deleted value in one step, because a partial state could be mistaken for the complete value.
     if (type.decodeInParts === undefined || deleted) return undefined
     return new Reading(() => type.decodeInParts!(value), true)
   }
@@ -391,7 +391,7 @@ export class KvMachine {
     const { outcome, cause, state } = this.#mergePair(input)
     if (outcome === 'stored') this.#snapshot.takeHints(key)
     const type = this.#types.get(codecId)
-    // A logged type shows that the sender is not withholding a stale snapshot of its own, so its state is current.
+    // A member with a stale snapshot omits types that the deletion log covers. Receiving one proves that the sender is up to date.
     if (channel === 'full-state' && isLogged(type)) this.staleData.release()
     const deletedAt = pair.deleted || type?.writtenAfter ? pair.updateTimeMs || undefined : undefined
     const report =
@@ -407,17 +407,17 @@ export class KvMachine {
     const { key, codecId, deleted: isDeletion, updateTimeMs } = pair // mutant: read-deletion
     const type = this.#types.get(codecId)
     const { plausibleNow } = this.#clock.timesOf(type)
-    // A deletion from the far future would keep the key from being written until then.
+    // Ignore a deletion with a far-future timestamp, which would block writes to the key until then.
     const isDeletionFar = !isPlausible(updateTimeMs, plausibleNow)
     const deleted = isDeletion && !isDeletionFar
     const deletedAt = isDeletionFar ? NEVER : updateTimeMs
     if (key === '') return { outcome: 'empty-key' }
     if (type === undefined) {
-      // A broadcast has only a change, which must not be shown as the value.
+      // Keep only values from full states for inspection, because a broadcast contains just a delta.
       if (channel === 'full-state' && codecId !== '') this.undeclared.set(pair, this.#wallNow)
       return { outcome: 'unknown-codec' }
     }
-    // Apply pending log records first, because the deletion alone would also remove what has been counted locally since.
+    // Apply the deletion log first, because the key deletion alone would also remove concurrent local increments of a counter.
     if (type.changesInPlace && deletedAt > (this.entry(key)?.deletedAt ?? deletedAt)) this.#applyLog(key)
     let state: unknown
     let live: unknown
@@ -456,7 +456,7 @@ export class KvMachine {
     const deletedAt = asUnixMs(Math.max(value.deletedAt, current?.deletedAt ?? NEVER))
     const theirs = this.staleData.correctionOf(key, { ...value, deletedAt }, logNow)
     if (theirs && !this.#stopped && this.#maySend(type.codecId)) {
-      // No part has this name, so the correction supersedes no change in the gossip queue.
+      // Use a name that no entry has, so that this broadcast does not supersede another change in the gossip queue.
       const item = {
         key,
         names: ['\0'],
@@ -467,7 +467,7 @@ export class KvMachine {
       this.#effects.push({ kind: 'correction', codecId: type.codecId, item })
     }
     const state = theirs ? corrected(value.state, theirs, times) : value.state
-    // An old tombstone alone would also remove what has been counted locally since.
+    // Also apply the log to the local value, because an old tombstone alone would remove later local increments of a counter.
     const ours = hasEffectiveRemoval && current?.type === type && this.staleData.correctionOf(key, current, logNow)
     return ours ? corrected(state, ours, times) : state
   }
@@ -484,7 +484,7 @@ export class KvMachine {
     }
   }
 
-  /** Applies the deletion log to a key. The correction is merged like a peer's repair, so that it also reaches members without a log. */
+  /** Applies the deletion log to a key. The resulting tombstones are replicated, so that they also reach members without a log. */
   #applyLog(key: string): void {
     const current = this.entry(key)
     if (current === undefined) return
@@ -509,8 +509,8 @@ export class KvMachine {
   }
 
   /**
-   * Merges a state into a key. `received` is the source pair, unless this is a local edit. `isWhole` is true if `incoming` is all
-   * of it.
+   * Merges a state into a key. `received` is the pair that carried the state, or `undefined` for a local edit. `isWhole` is true if
+   * `incoming` is that pair's complete value.
    */
   #merge(
     key: string,
@@ -567,7 +567,7 @@ export class KvMachine {
     const incoming = current === undefined ? this.#deletions.applyBefore(key, given, this.#wallNow) : given
     const merged = mergeEntry(key, current, incoming, times, this.#tombstoneTimeoutOf(type))
     if (known === undefined || usesMergeContext(type)) return merged
-    // A custom type stamps its edit with the time that it is given, which must be after the logged deletions that would remove the edit.
+    // A custom type may ignore the merge context. If a logged deletion would remove its edit, merge again with a later timestamp.
     const coveredAt = (result: Merge | NoMerge): number | undefined =>
       typeof result === 'string'
         ? undefined
@@ -576,7 +576,7 @@ export class KvMachine {
     if (afterMs === undefined) return merged
     const later = { ...incoming, known: { ...known, afterMs: Math.max(afterMs, known.afterMs) } }
     const again = mergeEntry(key, current, later, times, this.#tombstoneTimeoutOf(type))
-    // A part that changes in place can be removed concurrently.
+    // Reject an edit that the log would still remove, unless the type is like a counter, whose entries can be removed concurrently.
     return type.changesInPlace || coveredAt(again) === undefined ? again : 'deleted'
   }
 
@@ -593,7 +593,7 @@ export class KvMachine {
         this.#effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause: swept.cause } })
       else {
         if (swept.change !== undefined) this.#notify(swept.entry, swept.change, 'expiry')
-        // A part that is no longer expired may have been deleted while it was hidden.
+        // If setting the clock back has revived an expired entry, check the deletion log: the entry may have been deleted in the meantime.
         if (swept.change !== undefined && swept.isSetBack) this.#applyLog(key)
       }
     }

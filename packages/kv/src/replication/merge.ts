@@ -32,7 +32,7 @@ export interface Incoming {
   readonly known?: Known | undefined
 }
 
-/** The deletions of a key that a store knows in addition to its entry. A local edit is ordered after all of them. */
+/** The deletions of a key that are recorded outside its entry. A local edit gets a later timestamp than all of them. */
 export interface Known extends KnownDeletions {
   /** The edit's timestamp must be later than this time. */
   readonly afterMs: number
@@ -68,7 +68,7 @@ export function mergeEntry(
 ): Merge | NoMerge {
   const { wallNow } = times
   const isDated = incoming.type.writtenAfter !== undefined
-  // A purged key is not created again by its own deletion.
+  // Ignore the deletion of an unknown key, which would otherwise recreate a key that has been purged.
   if (current === undefined && incoming.deleted && !isDated) return 'unchanged'
   const joined = isDated ? joinDated(current, incoming, times) : joinSticky(current, incoming, wallNow)
   if (typeof joined === 'string') return joined
@@ -85,7 +85,7 @@ export function mergeEntry(
   const recentNames = changed.length === 0 ? [] : recent === joined.change ? changed : type.names(recent)
 
   const version = (current?.version ?? 0) + 1 // mutant: raise-version
-  // Tombstones alone do not make a key appear.
+  // A new key starts as expired, so that it stays hidden if it has only tombstones.
   const isExpired = current?.isExpired ?? !deleted
   const entry = new Entry({ key, type, state, version, deleted, deletedAt, updatedAt: wallNow, isExpired })
   if (recentNames.length === 0 && !isDeletionNew) {
@@ -104,7 +104,7 @@ export function mergeEntry(
 const tombstoneLimit = (wallNow: UnixMs, timeoutMs: number): UnixMs | undefined =>
   timeoutMs > 0 ? asUnixMs(wallNow - timeoutMs) : undefined // mutant: tombstone-limit
 
-/** Whether `change`, which consists only of expired tombstones, removes a visible part of `current`. */
+/** Whether `change`, which consists only of tombstones past their retention, removes visible data from `current`. */
 function hides(type: AnyValueType, current: Entry, change: unknown): boolean {
   const seen = new Set(type.names(current.visible))
   return type.names(change).some((name) => seen.has(name))
@@ -146,7 +146,7 @@ function joinDated(current: Entry | undefined, incoming: Incoming, times: Times)
   if (sides === undefined) return 'type-mismatch'
   const { type, before } = sides
   const base = deletedAt > applied ? remaining(type, before, deletedAt, plausibleNow) : before
-  // With `withoutImplausible`, only a snapshot has parts from the future at this point.
+  // Keep future timestamps if the type has `withoutImplausible`: peer input has been filtered already, so they come from a snapshot.
   const latest = type.withoutImplausible ? END_OF_TIME : plausibleNow
   const merged =
     incoming.writer === undefined
@@ -166,13 +166,13 @@ function joinDated(current: Entry | undefined, incoming: Incoming, times: Times)
   }
 }
 
-/** Merges a state that is already stamped. */
+/** Merges a state that already has timestamps, as opposed to a local edit. */
 export const mergeAt = (type: AnyValueType, base: unknown, state: unknown, times: Times): Merged<unknown> =>
   type.merge(base, state, times.plausibleNow, undefined, { expiryNow: times.wallNow, stampMs: times.orderNow })
 
 /**
- * Applies a local edit, which is stamped after everything that is known about its key, however slow the clock is. Returns `undefined` if
- * the edit has parts from before a deletion, and the type did not stamp them again.
+ * Applies a local edit, with a timestamp later than every known deletion of its key even if the clock is behind. Returns `undefined`
+ * if the edit contains entries older than a deletion and the type did not give them new timestamps.
  */
 function applyEdit(
   type: AnyValueType,
@@ -195,7 +195,10 @@ function applyEdit(
 const visibleCount = (type: AnyValueType, state: unknown): number =>
   type.names(type.dropTombstones(state, undefined).state).length
 
-/** Returns both sides as states of one type, or `undefined` on a type conflict. A side without visible data yields to the other's type. */
+/**
+ * Resolves the type of the stored and the incoming state. A state without visible data adopts the other's type. Returns `undefined`
+ * if the types conflict.
+ */
 function sidesOfOneType(current: Entry | undefined, incoming: Incoming, deletedAt: UnixMs, times: Times) {
   const { type, state } = incoming
   if (current === undefined) return { type, before: type.empty(), incoming: state }
@@ -242,7 +245,7 @@ export function restoreEntry(
   const { key, deleted, updateTimeMs: deletedAt } = pair
   const isDeletedKey = current === undefined && deleted
   const saved = type.decode(valueBytes(pair))
-  // The clock may be behind, now or when the snapshot was taken. Only dskit values lose future entries, which their owners rewrite.
+  // Keep future timestamps, because the local clock may be behind. Only dskit values drop such entries, since their owners rewrite them.
   const latest = type.writtenAfter ? END_OF_TIME : asUnixMs(Math.max(wallNow, takenAt)) // mutant: restore-future
   const state = type.implausible?.(saved, latest).length ? (type.withoutImplausible?.(saved, latest) ?? saved) : saved
   const given = { type, state, mode: 'merge', writer: undefined, deleted: deleted && !isDeletedKey, deletedAt } as const

@@ -9,10 +9,10 @@ export const MAX_RESERVED_KEYS = 4096
 /** The fraction of `maxStateBytes` reserved for rings in a full store. Published state has a separate reserve of the same size. */
 export const RESERVED_SHARE = 0.25
 
-/** The reserves are separate, because an application can publish without bound, which must not lock out rings. */
+/** The classes of reserved capacity. They are separate, so that unbounded published state cannot use up the capacity for rings. */
 export type Reserve = 'rings' | 'published'
 
-/** The reserve that a key may use; `undefined` for application data. */
+/** Returns the class of reserved capacity that a key may use, or `undefined` for application data. */
 export function reserveOf(key: string, codecId: string): Reserve | undefined {
   if (codecId === 'ringDesc' || codecId === 'partitionRingDesc') return 'rings'
   return key.startsWith(PUBLISHED_PREFIX) ? 'published' : undefined

@@ -12,10 +12,10 @@ import { type Entry, NEVER } from './entry.ts'
 import { END_OF_TIME, type Incoming, mergeAt } from './merge.ts'
 import type { Times } from './store-clock.ts'
 
-/** The part name for the deletion of a whole key. The part names of value types start with a digit. */
+/** The part name under which the deletion of a whole key is logged. It cannot collide, because other part names start with a digit. */
 const WHOLE_KEY = ''
 
-/** An overflowed log is reported if it covers less than this period. */
+/** The member downtime that the deletion log should cover. A warning is logged if evictions leave it with a shorter history. */
 const EXPECTED_ABSENCE_MS = 7 * 24 * 3_600_000
 
 /** The pair that carries the log. A member that does not know the log field reads it as the deletion of an unknown key. */
@@ -42,11 +42,11 @@ export interface Correction {
 /** Whether the log covers every way in which data is removed from values of a type. */
 export function isLogged(type: AnyValueType | undefined): boolean {
   if (!type?.writtenAfter || !type.removals || !type.tombstonesFor) return false
-  // An application may have copied the methods of a built-in type into one with other states.
+  // Exclude a custom type that has copied `removals` from a built-in type but has its own `merge`, and so may have different states.
   return !builtInTypes.some(({ removals, merge }) => removals === type.removals && merge !== type.merge)
 }
 
-/** Whether a type stamps its edits after the deletions in its `MergeContext`. Other types may ignore that. */
+/** Whether a type uses a built-in merge, which timestamps edits after the deletions in its `MergeContext`. Custom types may not. */
 export const usesMergeContext = (type: AnyValueType): boolean =>
   builtInTypes.some(({ merge, replace }) => merge === type.merge && replace === type.replace)
 
@@ -54,7 +54,7 @@ const partOf = ({ codecId }: AnyValueType, part: string): string => `${codecId.l
 
 export class StaleData {
   readonly log: DeletionLog = new DeletionLog()
-  /** Keys with data that a record will remove once it is in effect. The store applies the log to them again, and clears this. */
+  /** Keys with deletion log records that do not apply yet. The store periodically applies the log to them again, and clears this set. */
   readonly pending = new Set<string>()
   readonly #tombstoneTimeoutOf: (type: AnyValueType) => number
   /** The time of a restored stale snapshot, kept until a peer's log shows how far back the cluster's log reaches. */
@@ -86,8 +86,8 @@ export class StaleData {
   }
 
   /**
-   * Returns the correction that removes deleted data from a value, or `undefined` if it has none. `value.deletedAt` is the latest
-   * key deletion that is applied to it anyway. Propagates errors from the value type.
+   * Returns the change that removes logged deletions from a value, or `undefined` if the value has no deleted data. Key deletions up
+   * to `value.deletedAt` count as already applied. Propagates errors from the value type.
    */
   correctionOf(key: string, value: Correction, wallNow: UnixMs): Correction | undefined {
     const { type, state } = value
@@ -102,7 +102,7 @@ export class StaleData {
     return correction
   }
 
-  /** The logged deletions of a key, after which a local edit is stamped. */
+  /** Returns the logged deletions of a key, so that a local edit can get a later timestamp. */
   deletionsOf(key: string, type: AnyValueType, wallNow: UnixMs): KnownDeletions {
     const keyDeletedAt = asUnixMs(this.#find(key, WHOLE_KEY, wallNow)?.atMs ?? NEVER)
     return { keyDeletedAt, find: (part) => this.#findPart(key, type, part, wallNow), latestMs: this.log.latestMs }
@@ -129,8 +129,8 @@ export class StaleData {
   }
 
   /**
-   * Keeps the log and the values that it covers out of full states until {@link release}, or until a monotonic time. A member that joins
-   * meanwhile, or one without a log, would show what was deleted since the old snapshot.
+   * Omits the deletion log and the values that it covers from full states, until {@link release} or the monotonic time `until`.
+   * Otherwise a joining member, or one without a log, would receive data that has been deleted since the stale snapshot was taken.
    */
   withhold(until: number): void {
     this.#withheldUntil = until
@@ -192,9 +192,9 @@ export class StaleData {
   }
 
   /**
-   * Looks up a record, ignoring those from the far future. Such a record was logged before the clock was set back, and other
-   * members have rejected it or have their own copy. It is dropped once it covers some data, which it would otherwise remove when
-   * its time is reached. Until then it is kept, because the local clock may be the wrong one.
+   * Looks up a deletion record, ignoring far-future ones. Such a record was logged before the clock was set back, and other members
+   * have either rejected it or have their own copy. It is removed as soon as it matches stored data, which it would otherwise delete
+   * later. Until then it is kept, because the local clock may be the incorrect one.
    */
   #find(key: string, part: string, wallNow: UnixMs, covers = (_atMs: number) => true): LoggedRemoval | undefined {
     const removal = this.log.size === 0 ? undefined : this.log.find(key, part)
@@ -203,7 +203,10 @@ export class StaleData {
     return undefined
   }
 
-  /** Looks up a part's record. Removals in sets and counters cover only observed writes, so they are valid whatever their time. */
+  /**
+   * Looks up the deletion record of one entry. Sets and counters remove only observed writes, so their records skip the timestamp
+   * check.
+   */
   #findPart(
     key: string,
     type: AnyValueType,

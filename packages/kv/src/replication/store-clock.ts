@@ -3,15 +3,15 @@ import type { AnyValueType } from '../contract.ts'
 import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from '../system.ts'
 
 /**
- * A member whose clock is further than this from the cluster's orders its writes by the cluster's. Any two members are then within
- * {@link MAX_CLOCK_SKEW_MS} of each other, and neither rejects the other's writes.
+ * Maximum offset from the cluster time at which a member still timestamps writes with its own clock. Beyond it, the member uses the
+ * cluster time, so that any two members stay within {@link MAX_CLOCK_SKEW_MS} and accept each other's writes.
  */
 const MAX_ORDER_SKEW_MS = MAX_CLOCK_SKEW_MS / 2
 
 /** Minimum jump of the wall clock that counts as a step. Smaller jumps are ordinary clock synchronization. */
 const MIN_STEP_MS = 2000
 
-/** The times at which one input is handled. */
+/** The clock readings used while handling one input. */
 export interface Times {
   /** The local wall clock, for expiry. */
   readonly wallNow: UnixMs
@@ -43,7 +43,7 @@ export interface ClockStep {
 }
 
 export class StoreClock {
-  /** The times for types with `writtenAfter`. */
+  /** The current clock readings, as used by types with `writtenAfter`. */
   times: Times = timesAt(asUnixMs(0))
   /** Monotonic time of {@link times}. */
   #now: number | undefined
@@ -57,7 +57,7 @@ export class StoreClock {
     this.#now = now
     this.times = timesIn(cluster, wallNow)
     const { orderNow, plausibleNow } = this.times
-    // Half speed lets the clock catch up, and still gives successive writes different timestamps.
+    // Advance the high-water mark at half speed: a clock that was set back can catch up, and successive timestamps still differ.
     this.#latestMs += (elapsedMs || 0) / 2
     if (this.#latestMs < orderNow || this.#latestMs > orderNow + MAX_ORDER_SKEW_MS) this.#latestMs = orderNow
     const isStep = (fromMs: number, toMs: number): boolean => Math.abs(toMs - fromMs - elapsedMs) >= MIN_STEP_MS
@@ -76,7 +76,10 @@ export class StoreClock {
     return type?.writtenAfter || times.orderNow === times.wallNow ? times : timesAt(times.wallNow)
   }
 
-  /** The time at which the deletion log is applied. It does not follow a clock that is set back, since tombstones were purged meanwhile. */
+  /**
+   * The current time for applying the deletion log. It does not go back with the clock, because tombstones may already have been
+   * purged.
+   */
   get logNow(): UnixMs {
     return asUnixMs(Math.max(this.#latestMs, this.times.plausibleNow)) // mutant: log-time-set-back
   }

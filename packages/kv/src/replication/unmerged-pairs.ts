@@ -82,7 +82,7 @@ export class SnapshotPairs {
   readonly #hints = new Map<string, readonly SavedPair[]>()
   /** Pairs that cannot be merged, by codec id and key. */
   readonly #kept = new Map<string, SavedPair>()
-  /** Monotonic time at which the remaining hints are used. */
+  /** Monotonic time at which the remaining pairs of a stale snapshot are merged. */
   useAt: number | undefined
   readonly #maxAgeMs: number
   readonly #graceMs: number
@@ -102,7 +102,7 @@ export class SnapshotPairs {
     return [...this.#kept.values(), ...this.hints]
   }
 
-  /** Adds a snapshot. Returns the pairs to merge at once: those that are recent, and those whose codec `isLogged`. */
+  /** Adds the pairs of a snapshot. Returns those that can be merged immediately: recent ones, and those that the deletion log covers. */
   add(
     pairs: readonly KvPair[],
     takenAt: UnixMs,

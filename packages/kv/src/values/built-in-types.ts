@@ -8,6 +8,6 @@ export const builtInTypes: readonly AnyValueType[] = [register, lastWriterMap, o
 
 const stateMethods = ['encode', 'decode', 'merge', 'replace', 'dropTombstones'] as const
 
-/** Whether a type handles its states as a built-in one does. An application may have copied one under its own codec id. */
+/** Whether a type is built in, or is a copy of a built-in type under another codec id. */
 export const hasBuiltInStates = (type: AnyValueType): boolean =>
   builtInTypes.some((builtIn) => stateMethods.every((method) => builtIn[method] === type[method]))

@@ -7,7 +7,7 @@
 const BITS = 5
 const CHUNK_SIZE = 1 << BITS
 
-/** The position of each name. It is shared by all versions of a map, and names are only ever added. */
+/** Maps each name to its slot. The index is append-only, and is shared by all versions of a map. */
 interface NameIndex {
   readonly slots: Map<string, number>
   readonly names: string[]
@@ -19,7 +19,7 @@ interface Times {
   readonly oldestTombstoneMs?: number
 }
 
-/** A node of the tree, with the minimum of each time below it. `NaN` marks a copy that `with` is still writing to. */
+/** A tree node, with the minimum timestamps of its subtree. `NaN` marks a draft: a copy that `with` is still modifying. */
 interface TreeNode {
   /** The entries of a chunk, or the children of an inner node. */
   readonly items: (object | undefined)[]
@@ -154,7 +154,8 @@ export class ChunkedMap<V extends object> {
       if (slot === undefined || slot >= slotCount) {
         if (value === undefined) continue
         slot ??= index.names.length
-        // Copy an index that other versions have filled, or this version would be mostly empty. All maps start from the same empty index.
+        // Copy the shared index if this map is empty or other versions have added many names. Otherwise this version would be mostly
+        // unused slots.
         if (slotCount === 0 || slot > 2 * slotCount + CHUNK_SIZE) {
           index = copyIndex(index, slotCount)
           slot = slotCount
@@ -180,7 +181,7 @@ export class ChunkedMap<V extends object> {
     if (root === this.#root) return this
     finishDraft(root, rootShift)
     const next = new ChunkedMap<V>(size, index, root, rootShift, slotCount)
-    // Names are never removed from a shared index, so a map that shrank gets a new one.
+    // Rebuild a map that has shrunk by half, because names are never removed from the shared index.
     return slotCount > 2 * CHUNK_SIZE && size < slotCount / 2 ? ChunkedMap.empty<V>().with(next.entries()) : next
   }
 
@@ -231,11 +232,14 @@ const draftOf = (items: TreeNode['items']): TreeNode => ({
 
 const isDraft = (node: TreeNode): boolean => Number.isNaN(node.earliestExpiryMs)
 
-/** Returns the node if it is already a draft, otherwise a copy. The copy has one item, because pushing to an empty array reserves 17. */
+/**
+ * Copy-on-write: returns a draft node as it is, and copies any other. A new array starts with one item, because V8 reserves 17 slots
+ * on the first push to an empty array.
+ */
 const writable = (node: TreeNode): TreeNode =>
   isDraft(node) ? node : draftOf(node === emptyNode ? [undefined] : node.items.slice())
 
-/** Computes the times of a draft and of the drafts below it. */
+/** Computes the minimum timestamps of a modified node and of its modified descendants. */
 function finishDraft(node: TreeNode, shift: number): void {
   let expiry = NONE
   let tombstone = NONE

@@ -13,7 +13,7 @@ export const MAX_TIMESTAMP_MS = 8.64e15
 /** Maximum length of a writer name, in characters. */
 export const MAX_WRITER_LENGTH = 512
 
-/** Maximum length of a writer name before it is shortened. It leaves space for the prefix of the lines that record a counter's `clear`. */
+/** Maximum length of a writer name before it is shortened. It leaves space for the prefix that a counter's `clear` adds to the name. */
 const UNSHORTENED_WRITER_LENGTH = 480
 
 /** Returns a writer name that every reader accepts and decodes unchanged. Distinct names stay distinct. */

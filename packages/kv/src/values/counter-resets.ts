@@ -6,17 +6,17 @@ import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './coun
 import { stampAfter } from './merge-context.ts'
 
 /*
- * A reset removes a writer's whole count, including what the writer adds concurrently. Every release merges that way, so the part that a
- * `clear` did not see is restored by further lines, which all releases store, forward and add up like those of any writer:
+ * A reset removes a writer's whole count, including concurrent increments, and all releases merge that way. Increments that a `clear`
+ * did not observe are restored by auxiliary entries ("lines"), which all releases store, forward and sum like any writer's entry:
  *
- * - `cleared` is a tombstone that each `clear` writes: the amounts that it saw.
- * - `reached` is a tombstone that exists only after a conflict: the highest amounts of that count. The writer's own line cannot keep them,
+ * - `cleared` is a tombstone that each `clear` writes: the totals that it observed.
+ * - `reached` is a tombstone that exists only after a conflict: the count's highest totals. The writer's own entry cannot keep them,
  *   since the next `add` replaces it.
  * - `kept` is live, and is `reached` minus `cleared`.
  *
- * The last two follow from the other lines and only ever grow, so any member may derive them.
+ * The last two are computed from the other entries and grow monotonically, so any member may derive them.
  *
- * A `restored` line is live, and holds a count that was written back after its removal.
+ * A `restored` entry is live, and holds a count that was written back after its removal.
  */
 type LineKind = 'cleared' | 'reached' | 'kept' | 'restored'
 
@@ -28,7 +28,7 @@ interface CountId {
 
 const lineName = (kind: LineKind, { epochMs, writer }: CountId): string => `~${kind}/${epochMs}/${writer}`
 
-/** Parses the id of the count that a line refers to. Returns `undefined` if the line is of another kind. */
+/** Parses the writer and epoch from the name of an auxiliary entry. Returns `undefined` if the entry is not of this kind. */
 function countIdOf(kind: LineKind, name: string): CountId | undefined {
   const match = name.startsWith('~') ? /^~(\w+)\/([1-9]\d*)\/(.*)$/s.exec(name) : null
   return match?.[1] === kind ? { epochMs: Number(match[2]), writer: match[3]! } : undefined
@@ -37,7 +37,7 @@ function countIdOf(kind: LineKind, name: string): CountId | undefined {
 /** Adds two amounts, capped at the maximum that readers accept, because a merge must not throw on overflow. */
 const cappedSum = (a: number, b: number): number => Math.min(a + b, Number.MAX_SAFE_INTEGER)
 
-/** Adds to `news` the lines that restore what was added concurrently with a `clear`. */
+/** Adds to `news` the auxiliary entries that preserve increments made concurrently with a `clear`. */
 export function keepConcurrentAdds(state: Counts, incoming: Counts, news: Map<string, Count>, wallNow: UnixMs): void {
   const line = (name: string): Count | undefined => news.get(name) ?? state.get(name)
   const raise = (name: string, count: Count): void => {
@@ -56,7 +56,7 @@ export function keepConcurrentAdds(state: Counts, incoming: Counts, news: Map<st
     const cleared = line(name)!
     const { resetAtMs } = cleared
     if (resetAtMs === 0) continue
-    // A reset line absorbs concurrent adds. Without this line beside it, a receiver would log them as cleared.
+    // A reset count includes concurrent increments. Send the `cleared` entry with it, or the receiver would log those as cleared too.
     if (news.get(id.writer)?.epochMs === id.epochMs) news.set(name, cleared) // mutant: cleared-with-count
     for (const count of [state.get(id.writer), incoming.get(id.writer)])
       if (count?.epochMs === id.epochMs && (count.added > cleared.added || count.subtracted > cleared.subtracted))
@@ -68,7 +68,7 @@ export function keepConcurrentAdds(state: Counts, incoming: Counts, news: Map<st
     const isAllCleared = reached.added === cleared.added && reached.subtracted === cleared.subtracted
     if (isAllCleared && !(kept && isLive(kept))) continue
     raise(lineName('kept', id), {
-      // A later `clear` resets this line, and starts a new epoch of it for the adds that the later `clear` did not see.
+      // Use the reset time as the epoch, so that each later `clear` starts a new epoch for the increments that it did not observe.
       epochMs: resetAtMs,
       added: cappedSum(reached.added, cleared.subtracted),
       subtracted: cappedSum(reached.subtracted, cleared.added),
@@ -79,13 +79,16 @@ export function keepConcurrentAdds(state: Counts, incoming: Counts, news: Map<st
   }
 }
 
-/** The `cleared` line for the reset of a live line; `undefined` if no concurrent add can be restored. */
+/**
+ * Returns the `cleared` tombstone that records the totals observed by a reset, or `undefined` if concurrent increments cannot be
+ * preserved.
+ */
 export function clearedLine(counts: Counts, name: string, count: Count, wallNow: UnixMs): [string, Count] | undefined {
   const keptOf = countIdOf('kept', name)
   const seen = keptOf ? counts.get(lineName('reached', keptOf)) : count
   const cleared = lineName('cleared', keptOf ?? { writer: name, epochMs: count.epochMs })
   if (seen === undefined || cleared.length > MAX_WRITER_LENGTH) return undefined
-  // The reset time is the epoch of the next `kept` line, which must replace the line being reset and survive a key deletion made now.
+  // The reset time becomes the epoch of the next `kept` entry, so it must exceed both the old epoch and a key deletion made now.
   return [
     cleared,
     { ...seen, resetAtMs: timeAfter(Math.max(keptOf ? count.epochMs : 0, Math.floor(wallNow)), wallNow) },
@@ -96,8 +99,9 @@ const loggedPart = (what: 'added' | 'subtracted' | 'expiry' | 'replaced', { epoc
   `${what} ${epochMs} ${writer}`
 
 /**
- * The line for a live count of a local edit that a known deletion would remove; `undefined` if the count merges as it is. A new epoch under
- * the writer's own name would replace what that writer counts concurrently. The name is derived, so writing back twice counts once.
+ * Returns a `restored` entry for a deleted count that a local edit writes back, or `undefined` if the count can be merged unchanged.
+ * The entry has its own name, because a new epoch under the writer's name would overwrite that writer's concurrent increments. The
+ * name is deterministic, so restoring a count twice is idempotent.
  */
 export function restoredLine(
   stored: Counts,
@@ -110,7 +114,7 @@ export function restoredLine(
   if (deletions === undefined || !isLive(count)) return undefined
   if (ours?.epochMs === count.epochMs && isLive(ours)) return undefined
   const id = { writer: name, epochMs: count.epochMs }
-  // A copy from before the count was given an expiry would receive that expiry again.
+  // A copy read before the count got its expiry would inherit that expiry in the merge, so it counts as removed once that has passed.
   const expiresAtMs =
     ours?.epochMs === count.epochMs ? ours.expiresAtMs : deletions.find(loggedPart('expiry', id))?.upTo
   const isRemoved =
@@ -134,8 +138,8 @@ export function* removalsOf(counts: Counts, before: Counts): Generator<Removal, 
     if (countIdOf('reached', name)) continue
     const clearedId = countIdOf('cleared', name)
     const id = clearedId ?? { writer: name, epochMs }
-    // A reset line also absorbs concurrent adds. Its amounts stand for what was cleared only where an earlier release wrote no `cleared` line.
-    // A change with such an add may lack that line, but then has the `reached` line that follows from it.
+    // A reset count includes concurrent increments, so log its totals only for an earlier release, which writes no `cleared` entry. A
+    // delta with a concurrent increment may omit the `cleared` entry, but then contains the `reached` entry.
     const has = (kind: LineKind): boolean => counts.has(lineName(kind, id)) || before.has(lineName(kind, id))
     if (atMs > 0 && (clearedId || !(has('cleared') || has('reached')))) {
       yield { part: loggedPart('added', id), upTo: added, atMs }
@@ -150,16 +154,19 @@ export function* removalsOf(counts: Counts, before: Counts): Generator<Removal, 
   }
 }
 
-/** Returns the removal that covers everything that a `kept` line restores, such as a key deletion concurrent with the `clear`. */
+/** Returns the log record that deletes all increments preserved in a `kept` entry, as a key deletion concurrent with the `clear` does. */
 function removalOfKept(name: string, kept: Count, find: FindRemoval): ReturnType<FindRemoval> {
   const id = countIdOf('kept', name)
-  // With subtractions, the amounts of the count cannot be derived from the line.
+  // If the count had decrements, its totals cannot be derived from the `kept` entry.
   if (id === undefined || find(loggedPart('subtracted', id))) return undefined
   const removal = find(loggedPart('added', id))
   return removal && removal.upTo >= Math.max(kept.added, kept.subtracted) ? removal : undefined
 }
 
-/** The lines that a live line has missed, according to the log. A `clear` is replayed as the lines that it wrote. */
+/**
+ * Returns the resets and expiries that the deletion log has for a live count, as counter entries. A `clear` yields the entries that
+ * it wrote.
+ */
 function missedLines(name: string, count: Count, find: FindRemoval): [string, Count][] {
   const id = { writer: name, epochMs: count.epochMs }
   const cleared = find(loggedPart('added', id))
@@ -184,8 +191,8 @@ export function correctionsOf(counts: Counts, find: FindRemoval): Counts {
     new Map([...lines].flatMap(([name, count]) => (isLive(count) ? missedLines(name, count, find) : [])))
   const changed = missedIn(counts)
   if (changed.size === 0) return changed
-  // A key deletion drops the lines that `kept` is derived from, so the change must contain `kept`. Expiry is checked on merge.
+  // Include the `kept` entries in the change, because a key deletion drops the entries that they derive from. The merge checks expiry.
   keepConcurrentAdds(counts, changed, changed, asUnixMs(0))
-  // The restored counts may have been cleared since.
+  // Apply the log again, because the preserved counts may have been cleared later.
   return new Map([...changed, ...missedIn(changed)])
 }

@@ -31,7 +31,7 @@ interface PendingCount {
   readonly subtracted: number
   /** Time to live of the count after this edit. `undefined` keeps the current expiry. */
   readonly ttlMs: number | undefined
-  /** The count lives at least until the current window of this length ends. */
+  /** Length of a fixed window. The count expires no earlier than the end of the current window. */
   readonly windowMs?: number | undefined
 }
 
@@ -193,7 +193,7 @@ function merge(
     const joined = ours === undefined ? theirs : joinCounts(ours, theirs, expiryNow)
     if (joined !== ours) news.set(name, joined)
   }
-  // A restored count must not be treated as a concurrent add.
+  // Exclude counts that were written back after a deletion, so that they are not also treated as concurrent increments.
   const others = restored ? new Map([...incoming.counts].filter(([name]) => !restored.has(name))) : incoming.counts
   keepConcurrentAdds(state.counts, others, news, expiryNow)
   const { pending } = incoming
@@ -230,7 +230,7 @@ function keep(state: Counter, keeps: (count: Count) => boolean): Counter {
   return kept.length === 0 && !state.pending ? empty : new Counter(new Map(kept), state.pending)
 }
 
-/** The time from which a tombstone ages. It stays until any new count of its writer has a later epoch. */
+/** The start of a tombstone's retention. It is at least the epoch, so that a count created after the purge has a later epoch. */
 const retainedFrom = ({ resetAtMs, expiresAtMs, epochMs }: Count): number => Math.max(resetAtMs || expiresAtMs, epochMs)
 
 function dropTombstones(state: Counter, olderThan: UnixMs | undefined): Trimmed<Counter> {
@@ -269,7 +269,7 @@ function decode(bytes: Uint8Array): Counter {
   return counts.size === 0 ? empty : new Counter(counts)
 }
 
-/** Checks the numbers of a count. Throws VALUE_INVALID with the path. */
+/** Validates the fields of one writer's count. Throws VALUE_INVALID with the path of the invalid field. */
 function countOf(numbers: { readonly [name in keyof CountJson]?: unknown }, path: string): Count {
   const { epochMs, added = 0, subtracted = 0, resetAtMs = 0, expiresAtMs = 0 } = numbers
   if (!isTimestamp(epochMs)) throw malformedJson(`${path}.epochMs`, 'must be a timestamp')

@@ -1,9 +1,9 @@
-/** The per-writer counts ("lines") of a counter, and their merge. */
+/** The per-writer counts of a counter, and the function that merges them. */
 import type { UnixMs } from '../system.ts'
 
 /** One writer's count. Only that writer increases it, so two versions merge by taking the maximum of each number. */
 export interface Count {
-  /** When this count began. It replaces an earlier count of the same writer. */
+  /** The start time of this count. A count with a later epoch replaces an earlier count of the same writer. */
   readonly epochMs: number
   /** The total added since `epochMs`. */
   readonly added: number
@@ -12,7 +12,7 @@ export interface Count {
   readonly expiresAtMs: number
   /** When the count was reset, or 0 if it never was. */
   readonly resetAtMs: number
-  /** Whether it had expired when it was merged. This is not encoded. */
+  /** Whether the count had expired at its last merge. This field is not encoded. */
   readonly isExpired: boolean
 }
 

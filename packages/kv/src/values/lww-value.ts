@@ -65,7 +65,7 @@ export class Written<T> implements Part<Written<T>> {
     return this.bytes === undefined
   }
 
-  /** When the value was removed or expired. It is never before the timestamp, so that a write after the purge is always later. */
+  /** When the value was removed or expired. It is never before the timestamp, so that a write after the purge has a later timestamp. */
   get buriedAtMs(): UnixMs {
     return asUnixMs(Math.max(this.expiresAtMs ?? 0, this.timestampMs)) // mutant: outlast-stamp
   }
@@ -124,7 +124,7 @@ export class Written<T> implements Part<Written<T>> {
     name = '',
   ): Written<T> | undefined {
     const { expiryNow } = context
-    // A peer with a faster clock has expired this write. That proves only that an older write was replaced.
+    // Ignore a tombstone from a peer whose fast clock expired the write early, unless there is an older write for it to replace.
     if (current === undefined && this.isStamped && isExpiredEarly(this, expiryNow)) return undefined
     const next = this.expiryAt(expiryNow) ?? this
     const stamped =
@@ -242,17 +242,17 @@ export interface WrittenJson {
   readonly ttlMs?: number
 }
 
-/** The timestamp that a write over `current` must exceed. One from the far future does not count: it loses anyway. */
+/** The timestamp that a write over `current` must exceed. A far-future timestamp is ignored, because it loses every conflict. */
 const plausibleStamp = (current: Written<unknown> | undefined, wallNow: UnixMs): number =>
   current && isPlausible(current.timestampMs, wallNow) ? current.timestampMs : 0
 
-/** Whether this is the tombstone of an expiry that the local clock has not reached. */
+/** Whether a tombstone comes from an expiry that is still in the future by the local clock. */
 const isExpiredEarly = ({ bytes, expiresAtMs }: Written<unknown>, expiryNow: UnixMs): boolean =>
   bytes === undefined && (expiresAtMs ?? 0) > expiryNow
 
 /**
- * Stamps a local write after everything that is known about its entry. A value that is written back keeps its timestamp, unless a
- * known deletion would remove it. It always keeps its deadline.
+ * Gives a local write a timestamp later than every known write and deletion of its entry. A previously stored value keeps its
+ * timestamp, unless a known deletion would remove it, and always keeps its expiry time.
  */
 function afterKnown<T>(
   written: Written<T>,

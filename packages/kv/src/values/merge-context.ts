@@ -3,15 +3,15 @@ import type { MergeContext } from '../contract.ts'
 import type { UnixMs } from '../system.ts'
 import { timeAfter } from './common.ts'
 
-/** The context of a merge outside a store, where one clock serves every purpose and no deletion is known. */
+/** Returns the default context for a merge outside a store: `wallNow` is used for timestamps and expiry, and no deletions are known. */
 export const contextAt = (wallNow: UnixMs): MergeContext => ({ expiryNow: wallNow, stampMs: wallNow })
 
-/** The timestamp of a local write. It is later than `knownMs`, the latest write or removal of the same part that this member knows. */
+/** Returns the timestamp for a local write. It is later than `knownMs`, the last known write or removal of the same entry. */
 export const stampAfter = (knownMs: number, { stampMs }: MergeContext): UnixMs => timeAfter(knownMs, stampMs)
 
 /**
- * Returns the latest timestamp of a part that a known deletion or replacement covers, or 0 if there is none or the merge is not a
- * local edit. Removals before `writtenAtMs` may be ignored, because each lookup costs a hash.
+ * Returns an entry's deletion watermark: writes up to this timestamp are known to be deleted or overwritten. Returns 0 if there are
+ * none, or if the merge is not a local edit. To avoid hashing, the log is not searched if all its records predate `writtenAtMs`.
  */
 export function removedUpTo(part: string, writtenAtMs: number, { deletions }: MergeContext): number {
   if (deletions === undefined) return 0

@@ -36,7 +36,7 @@ interface Variant {
   readonly name: string
 }
 
-/** The key of a writer's addition in an element. */
+/** Returns the map key under which an element stores a writer's addition. */
 const keyOf = (writer: string, variant: Variant | undefined): string => (variant ? `${variant.name} ${writer}` : writer)
 
 const writerOf = (key: string, { variant }: Addition): string => (variant ? key.slice(variant.name.length + 1) : key)
@@ -68,14 +68,14 @@ const noAddition: Addition = { addedAtMs: 0, expiresAtMs: 0, removedUpToMs: 0, b
 
 const isLive = ({ addedAtMs, removedUpToMs }: Addition): boolean => addedAtMs > removedUpToMs
 
-/** Removes an addition if it has expired, in the same way on every member. */
+/** Turns an addition into a tombstone if it has expired. Every member derives the same tombstone. */
 function expireAddition(addition: Addition, wallNow: UnixMs): Addition {
   const { addedAtMs, expiresAtMs } = addition
   if (expiresAtMs === 0 || expiresAtMs > wallNow || !isLive(addition)) return addition
   return { ...addition, removedUpToMs: addedAtMs, buriedAtMs: expiresAtMs }
 }
 
-/** Whether an addition ended by its expiry, and not by a removal. */
+/** Whether an addition is a tombstone because it expired, as opposed to being removed. */
 const isExpired = (addition: Addition): boolean => !isLive(addition) && addition.buriedAtMs === addition.expiresAtMs
 
 /** Whether an addition was expired by a clock that is ahead of the local one. */
@@ -187,11 +187,11 @@ class Element implements Part<Element> {
   ): Element | undefined {
     const { expiryNow } = context
     let news: Map<string, Addition> | undefined
-    /** The addition to make locally: the pending edit, or the longest-lived addition that was written back after its removal. */
+    /** The addition to record for the local writer: the pending edit, or the longest-lived removed addition that the edit restores. */
     let renewed: Addition | undefined
     for (const [from, addition] of this.additions) {
       const ours = current?.additions.get(from)
-      // An expiry by a faster clock proves only that an older addition was replaced.
+      // Ignore an early expiry from a peer with a fast clock, unless it replaces an older addition.
       const isReplacing = ours !== undefined && ours.addedAtMs < addition.addedAtMs
       if (isExpiredEarly(addition, expiryNow) && !isReplacing) continue // mutant: believe-set-expiry
       const theirs = expireAddition(addition, expiryNow)
@@ -224,7 +224,7 @@ class Element implements Part<Element> {
       )
       const added = { ...last, addedAtMs, expiresAtMs }
       news ??= new Map<string, Addition>()
-      // The new addition replaces those that it has seen and outlasts. Otherwise each process that ever added the element would stay in it.
+      // Remove the known additions that expire no later than the new one. Otherwise the element would keep metadata for every past writer.
       for (const [key, ours] of current?.additions ?? []) {
         const seen = news.get(key) ?? ours
         if (isLive(seen) && lasts(seen) <= lasts(added)) news.set(key, remove(seen, context))
@@ -294,16 +294,19 @@ function remove(addition: Addition, { stampMs }: MergeContext): Addition {
   return {
     ...addition,
     removedUpToMs: addition.addedAtMs, // mutant: remove-seen
-    // A tombstone dated exactly at the deadline denotes an expiry, so a removal must avoid that time.
+    // A tombstone dated exactly at the expiry time denotes an expiry, so a removal must avoid that time.
     buriedAtMs: now === addition.expiresAtMs ? now + 1 : now,
   }
 }
 
-/** The time from which a tombstone ages. An expiry is not logged, so its tombstone stays until any new addition has a later timestamp. */
+/**
+ * The start of a tombstone's retention. Expiries are not logged, so their tombstones are kept until the clock has passed the
+ * addition's timestamp.
+ */
 const retainedFrom = (addition: Addition): number =>
   isExpired(addition) ? Math.max(addition.buriedAtMs, addition.addedAtMs) : addition.buriedAtMs
 
-/** The latest addition of a writer that this member knows to be removed. */
+/** Returns the timestamp of a writer's latest removed addition, according to the stored element and the deletion log. */
 const knownRemoval = (
   name: string,
   key: string,
@@ -312,7 +315,10 @@ const knownRemoval = (
   context: MergeContext,
 ): number => Math.max(stored?.removedUpToMs ?? 0, removedUpTo(loggedPart(name, key), atMs, context))
 
-/** Undoes an expiry that the local clock has not reached, once a peer has shown whether the addition was removed in the meantime. */
+/**
+ * Reverts a premature expiry caused by a fast clock, when a peer sends the same addition. The peer's copy shows whether it was
+ * removed.
+ */
 const beforeEarlyExpiry = (ours: Addition, theirs: Addition, expiryNow: UnixMs): Addition =>
   isExpiredEarly(ours, expiryNow) && theirs.addedAtMs === ours.addedAtMs
     ? { ...ours, removedUpToMs: 0, buriedAtMs: 0 }
@@ -424,7 +430,7 @@ function itemsOf(_name: string, { bytes, additions, pending }: Element): readonl
   ])
 }
 
-/** Adds a row to the elements of a set that is being read. Several rows may be encodings of one element. */
+/** Adds one decoded row to a set's elements. Rows with different encodings of the same value are combined into one element. */
 function addRow(
   elements: Map<string, Element>,
   { name, bytes, variant }: Identity,
@@ -508,7 +514,10 @@ function addFromJson(elements: Map<string, Element>, name: string, json: unknown
 
 const loggedPart = (name: string, writer: string): string => `${writer.length} ${writer}${name}`
 
-/** Yields log records for deleted additions, and for those that would outlive their replacement. An ordinary expiry needs no record. */
+/**
+ * Yields deletion log records for removed additions, and for additions overwritten with a shorter TTL. An ordinary expiry needs no
+ * record.
+ */
 function* removals({ parts }: Any, before: Any): Generator<Removal, void> {
   for (const [name, { additions }] of parts.entries())
     for (const [writer, addition] of additions) {

@@ -15,7 +15,10 @@ export interface Part<Self> {
   readonly oldestTombstoneMs: number
   /** The earliest expiry, or `Infinity` if nothing expires. */
   readonly earliestExpiryMs: number
-  /** The earliest timestamp, or `Infinity` if unstamped. For any earlier time, {@link writtenAfter} returns the part itself. */
+  /**
+   * The earliest write timestamp, or `Infinity` for a pending edit. For any earlier time, {@link writtenAfter} returns the part
+   * itself.
+   */
   readonly earliestWriteMs: number
   /** Upper bound of the timestamps that must be checked for plausibility. */
   readonly latestWriteMs: number
@@ -103,7 +106,7 @@ const tombstonesOnRead: PropertyDescriptor = {
   },
 }
 
-/** The digests of chunks. */
+/** Cache of the digest of each chunk. */
 const chunkDigests = new WeakMap<object, number>()
 
 type News<P> = (readonly [name: string, part: P])[]
@@ -295,7 +298,7 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
       if (this.decode !== decode) yield this.decode(bytes)
       else for (const list of splitList(bytes, ENTRIES_PER_STEP)) yield decode(list)
     },
-    // The array of all parts counts as one more item.
+    // Add 1 for the enclosing array.
     tooLarge: ({ itemCount, parts }: State) =>
       itemCount + 1 > MAX_VALUE_ITEMS
         ? `the value is too large: ${parts.size} entries, including tombstones, encode to ${itemCount + 1} items, and the limit is ${MAX_VALUE_ITEMS}. Split it across several keys.`

@@ -3,15 +3,15 @@ import type { FindRemoval, Removal } from '../contract.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
 import { Written } from './lww-value.ts'
 
-/** Creates the record that all writes to a part up to the time `upTo` were deleted. */
+/** Creates a deletion log record for all writes to an entry up to the timestamp `upTo`. */
 export const deletion = (part: string, upTo: number, atMs: number): Removal => ({ part: `deleted ${part}`, upTo, atMs })
 
-/** The lifetime in a {@link replacement} has 11 bits, on a logarithmic scale that is accurate to 1.5%. */
+/** A {@link replacement} record stores the TTL in 11 bits, on a logarithmic scale that is accurate to 1.5%. */
 const LIFETIME_STEPS = 2048
 const STEPS_PER_DOUBLING = 48
 
 /**
- * Creates the record that an expiring write has replaced one that would outlive it. An ordinary expiry is not logged, because every
+ * Creates a deletion log record for a write that was overwritten by one that expires sooner. An ordinary expiry is not logged, because every
  * copy expires by itself.
  *
  * Records merge by their maximum, so `upTo` has the timestamp in its high bits: the latest write wins, not the longest lifetime.
@@ -22,15 +22,15 @@ export function replacement(part: string, writtenAtMs: number, expiresAtMs: numb
   return { part: `superseded ${part}`, upTo, atMs: writtenAtMs - 1 }
 }
 
-/** When the write in a {@link replacement} expires, rounded down. 0 if its timestamp was ahead of its deadline. */
+/** Decodes the expiry time from a {@link replacement} record, rounded down. Returns 0 if the write's timestamp was after its expiry. */
 function replacementExpiry(upTo: number): number {
   const steps = upTo % LIFETIME_STEPS
   return steps === 0 ? 0 : (upTo - steps) / LIFETIME_STEPS + 2 ** (steps / STEPS_PER_DOUBLING)
 }
 
 /**
- * The removal that covers a write, if any. A replaced write is removed only once its replacement has expired: until then the replacement
- * itself will arrive, and readers must not see a gap.
+ * Returns the deletion log record that removes a write, if there is one. An overwritten value is removed only after the newer write
+ * has expired. Until then the newer write will still arrive, and the entry must not disappear in between.
  */
 export function coveringRemoval(
   part: string,
@@ -43,7 +43,7 @@ export function coveringRemoval(
   const latest = find(`superseded ${part}`)
   if (latest && writtenAtMs <= latest.atMs && wallNow >= replacementExpiry(latest.upTo))
     return { upTo: latest.atMs, atMs: latest.atMs }
-  // The record of earlier releases, whose `upTo` is the latest expiry of all replacements.
+  // Earlier releases log `replaced` records, whose `upTo` is the latest expiry of all overwriting writes.
   const replaced = find(`replaced ${part}`)
   if (replaced === undefined || writtenAtMs > replaced.atMs || wallNow < replaced.upTo) return undefined
   return { upTo: replaced.atMs, atMs: replaced.atMs }
@@ -57,14 +57,14 @@ export function removalOf(
 ): Removal | undefined {
   const { timestampMs, expiresAtMs } = next
   if (expiresAtMs === undefined) return next.isTombstone ? deletion(part, timestampMs, timestampMs) : undefined
-  // A write that has expired locally can still be live on a member with a slower clock.
+  // Treat an expired write like a live one here, because it can still be live on a member with a slower clock.
   if (before === undefined || (before.isTombstone && before.expiresAtMs === undefined)) return undefined
   if (before.timestampMs >= timestampMs) return undefined
   const isOutlived = (before.expiresAtMs ?? Number.POSITIVE_INFINITY) > expiresAtMs
   return isOutlived ? replacement(part, timestampMs, expiresAtMs) : undefined
 }
 
-/** The tombstone of a write that the log says was removed. */
+/** Returns a tombstone for a write that the deletion log marks as removed, or `undefined` if the write is not affected. */
 export function tombstoneFor<T>(
   part: string,
   written: Written<T>,

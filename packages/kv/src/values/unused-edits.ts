@@ -21,12 +21,12 @@ const origins = new WeakMap<object, Call>()
 function callEditing(value: object): Call | undefined {
   const call = running ?? origins.get(value)
   if (call) return call
-  // Concurrent updates share their input. Missing an edit is better than blaming the wrong update.
+  // Concurrent updates share their input value. If the edit could belong to several of them, ignore it to avoid a false warning.
   const calls = suspended.get(value)
   return calls?.size === 1 ? calls.values().next().value : undefined
 }
 
-/** Records the first read of any property. Accessors on the result itself would double the cost of an update. */
+/** A proxy handler that records the first property read. Defining accessors on the result instead would double the cost of an update. */
 class FirstRead<Value extends object> implements ProxyHandler<Value> {
   #call: Call | undefined
 
@@ -51,7 +51,7 @@ export function editResult<Value extends object>(from: object, result: Value): V
   return watched
 }
 
-/** Promises of other realms and libraries are not instances of `Promise`. */
+/** Detects promises by their `then` method, because those from other realms and libraries are not instances of `Promise`. */
 const isThenable = <T>(value: T | PromiseLike<T>): value is PromiseLike<T> =>
   typeof (value as PromiseLike<T> | undefined)?.then === 'function'
 

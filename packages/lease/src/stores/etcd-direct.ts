@@ -1,4 +1,4 @@
-/** Gives the etcd store access through `@hearsay/etcd`. */
+/** Adapts a client of `@hearsay/etcd` to the interface that the etcd lease store uses. */
 import { type EtcdClient, EtcdError, type EtcdErrorCode } from '@hearsay/etcd'
 import type { EtcdAccess } from './etcd-access.ts'
 
@@ -23,7 +23,8 @@ export function directAccess(client: EtcdClient): EtcdAccess {
           success: [{ type: 'put', key, value, lease }],
           failure: [{ type: 'range', key }],
         },
-        // A duplicate fails the comparison and returns what the first copy wrote, which the store recognizes.
+        // The transaction is safe to retry: a duplicate fails the comparison and returns the first attempt's write, which the store
+        // recognizes.
         { ...limits, repeatable: true },
       )
       if (succeeded) return { succeeded, revision }
@@ -40,7 +41,7 @@ export function directAccess(client: EtcdClient): EtcdAccess {
         if (update.type === 'unavailable') throw update.error
         if (update.type === 'snapshot') onKey(update.entries[0])
         else {
-          // Earlier changes of a batch name holders that are already gone.
+          // Report only the last change in a batch, because the earlier ones are already obsolete.
           const last = update.changes.at(-1)
           if (last) onKey(last.type === 'put' ? last.entry : undefined)
         }

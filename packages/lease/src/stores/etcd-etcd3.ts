@@ -1,4 +1,4 @@
-/** Gives the etcd store access through a client of the package `etcd3`. */
+/** Adapts a client of the `etcd3` package to the interface that the etcd lease store uses. */
 import { nodeClock, unlessAborted } from '@hearsay/runtime'
 import { messageOf } from '@hearsay/runtime/internal'
 import type { EtcdAccess, StoredKey } from './etcd-access.ts'
@@ -86,7 +86,7 @@ const REQUEST_MS = 15_000
 const CIRCUIT_OPEN =
   'the circuit breaker of `etcd3` blocks a server for five seconds after three errors: pass `faultHandling: { host: () => noop }`, with `noop` from the `cockatiel` package'
 
-/** `etcd3` cannot cancel a request, so only `watch` observes a signal. */
+/** Adapts an `etcd3` client. It cannot cancel requests, so only `watch` observes an abort signal. */
 export function etcd3Access(client: EtcdClient): EtcdAccess {
   const { kv, leaseClient } = client
   const namespaced = (key: Buffer): Buffer => Buffer.concat([client.prefix, key])

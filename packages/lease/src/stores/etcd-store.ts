@@ -62,7 +62,7 @@ export class EtcdStore implements LeaseStore {
     )
   }
 
-  /** Revokes the etcd lease, which deletes the key. A later holder has another etcd lease, so a late request does no harm. */
+  /** Revokes the etcd lease, which deletes the key. A delayed request is harmless, because each holder has its own etcd lease. */
   release(request: ReleaseRequest): Promise<void> {
     const { lease, holder, signal } = request
     return this.#run(request, async () => {
@@ -152,7 +152,7 @@ export class EtcdStore implements LeaseStore {
     if (signal.aborted) await this.#etcd.revoke(id, {})
     signal.throwIfAborted()
     const value = Buffer.from(JSON.stringify({ holder, seconds: ttlSeconds }))
-    // If the response is lost, the key may exist and the next attempt relies on it. So a failure leaves the etcd lease to expire.
+    // Do not revoke the etcd lease on failure: if only the response was lost, the key exists and the next attempt relies on it.
     const outcome = await this.#etcd.putIf(this.#leaseKey(lease), { createRevision }, value, id, limits)
     const entry = outcome.succeeded
       ? { value, lease: id, createRevision: createRevision || outcome.revision }

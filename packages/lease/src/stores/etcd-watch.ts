@@ -15,8 +15,8 @@ export interface WatchedKey {
 }
 
 /**
- * etcd deletes the key when its holder stops renewing. So while the key exists, a renewal is reported at the holder's usual pace, without a request.
- * Always rejects: with the reason of `signal`, or because changes may be missed.
+ * Watches a lease key. etcd sends no events for renewals but deletes the key when they stop, so a renewal is reported at the usual
+ * interval for as long as the key exists. Always rejects: with the reason of `signal`, or when changes may have been missed.
  */
 export async function watchWithRenewals(
   key: WatchedKey,

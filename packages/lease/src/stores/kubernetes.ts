@@ -66,7 +66,7 @@ interface Watch {
 const FENCE_ANNOTATION = 'hearsay-fence'
 /** Annotation with the durable record of a lease. Older releases and client-go preserve unknown annotations. */
 const RECORD_ANNOTATION = 'hearsay-record'
-/** `Lease` objects that one step of the scan for unused leases lists. There is at most one step per second. */
+/** Page size of the scan for unused `Lease` objects. At most one page is requested per second. */
 const LISTED_LEASES_PER_STEP = 250
 /** Maximum number of leases for which a process tracks the time of the last change. */
 const MAX_SEEN_LEASES = 10_000
@@ -169,7 +169,7 @@ class KubernetesLeases implements LeaseStore {
 
   async #scanNames(signal: AbortSignal): ReturnType<NameRemover['scan']> {
     const path = `${this.#path}?limit=${LISTED_LEASES_PER_STEP}&continue=${encodeURIComponent(this.#scanToken)}`
-    // A token expires, so a scan that fails starts over.
+    // Restart the scan after a failure, because the continuation token may have expired.
     this.#scanToken = ''
     const answer = await ask(this.#config, { method: 'GET', path, signal })
     // Without the permission to list, a process still removes the leases that it has released.
@@ -180,7 +180,7 @@ class KubernetesLeases implements LeaseStore {
     return { names: list.items.filter(isRemovable).map(({ metadata }) => metadata.name), isComplete: !this.#scanToken }
   }
 
-  /** Fences are resource versions, which keep growing when an object is deleted. */
+  /** Deletes an unused `Lease` object. Fencing tokens are resource versions, so they keep increasing after the deletion. */
   async #remove(lease: string, signal: AbortSignal): Promise<number | undefined> {
     const seen = await this.#get(lease, signal)
     if (!seen || !isRemovable(seen.object)) return undefined
@@ -384,7 +384,7 @@ function isRemovable({ metadata, spec }: LeaseObject): boolean {
   const { annotations = {}, labels, ownerReferences, finalizers } = metadata
   if (labels || ownerReferences || finalizers || Object.keys(annotations).some((key) => key !== FENCE_ANNOTATION))
     return false
-  // Only the annotation shows that the last holder was ours. One that crashed before its first renewal has not written it.
+  // Require the fence annotation as proof that the last holder was a hearsay process. A holder writes it with its first renewal.
   return annotations[FENCE_ANNOTATION]?.startsWith(`${spec?.leaseTransitions ?? 0}:`) ?? false
 }
 

@@ -158,7 +158,7 @@ class PostgresLeases implements LeaseStore {
       return await this.#change(request, statement, { signal, access: 'write', lockTimeoutMs })
     } catch (cause) {
       if (sqlStateOf(cause) !== LOCK_NOT_AVAILABLE) throw cause
-      // Starts the clock on a released lease, so that a transaction that outlives it is terminated after one duration.
+      // Read the lease to start its local expiry timer, so that the former holder's transaction is terminated after one lease duration.
       await this.read(request)
       const remedy = mayEvict
         ? ', or another session has locked the table'

@@ -83,21 +83,24 @@ ${CREATE}
 redis.call('HSET', KEYS[1], 'record', ARGV[3])
 return ARGV[3]`
 
-/** Whether the key is a lease and nothing more: it has no durable record, and no fields of the application. */
+/** Lua condition for a key that holds only a lease, with no job record and no fields added by the application. */
 const IS_REMOVABLE = `redis.call('HLEN', KEYS[1]) == 4 and not redis.call('HMGET', KEYS[1], 'record')[1]`
 
-/** Like {@link READ}, but returns an empty string for a key that is missing or has to stay. */
+/** Like {@link READ}, but returns an empty string for a key that is missing or must not be removed. */
 export const READ_REMOVABLE = `${PRELUDE}
 if ${IS_REMOVABLE} then return record() end
 return ''`
 
-/** Raises the fence of the key that remembers removed fences to `ARGV[2]`. Its `record` field protects that key from removal. */
+/** Raises the high-water mark of removed fencing tokens to `ARGV[2]`. The `record` field protects the mark's key from removal. */
 export const RAISE_FENCE = `${PRELUDE}
 ${CREATE}
 redis.call('HSET', KEYS[1], 'record', 'removed fences', 'version', '1', 'fence', string.format('%.0f', math.max(fence, tonumber(ARGV[2]))))
 return ''`
 
-/** Deletes a lease that still has the version `ARGV[2]`. An expiry cannot do this: older releases would acquire the key and leave the expiry on it. */
+/**
+ * Deletes a lease that still has the version `ARGV[2]`. A key TTL would be unsafe, because older releases would not clear it on
+ * acquisition.
+ */
 export const REMOVE = `${PRELUDE}
 if string.format('%.0f', version) == ARGV[2] and ${IS_REMOVABLE} then redis.call('DEL', KEYS[1]) end
 return ''`

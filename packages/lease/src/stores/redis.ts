@@ -41,9 +41,9 @@ export interface RedisLeasesOptions extends CleanupOptions {
 
 /** Maximum length of the Redis key prefix, in bytes. */
 const MAX_PREFIX_BYTES = 200
-/** Keys that one step of the scan for unused leases looks at. There is at most one step per second. */
+/** Number of keys examined per step of the scan for unused leases. There is at most one step per second. */
 const SCANNED_KEYS_PER_STEP = 1000
-/** The name under which the greatest fence of all removed leases is kept. No lease can have it. */
+/** The name of the key that stores the greatest fencing token of all removed leases. It is not a valid lease name. */
 const REMOVED_FENCES = ''
 
 /**
@@ -122,7 +122,7 @@ class RedisLeases implements LeaseStore {
     try {
       return await this.#unused.removeDue(signal)
     } catch (error) {
-      // An application that is done with its client need not close its leases.
+      // Stop the cleanup silently if the client is closed, because an application may close it without calling `leases.close()`.
       if (isRefusal(error, /\b(Connection|The client) is closed\b/)) return Number.POSITIVE_INFINITY
       throw error
     }
@@ -165,7 +165,10 @@ class RedisLeases implements LeaseStore {
     return { names, isComplete: next === '0' }
   }
 
-  /** Older releases take the fence of a new key from the clock alone, so a key stays until the clock is `keepUnusedMs` past its last change. */
+  /**
+   * Removes a lease key that has been unused for `keepUnusedMs` by the server's clock. Older releases derive a new key's fencing
+   * token from that clock alone, so it must have passed the old token.
+   */
   async #remove(lease: string, signal: AbortSignal): Promise<number | undefined> {
     const text = await this.#eval(scripts.READ_REMOVABLE, lease, signal).catch((error) => {
       if (isRefusal(error, /\bWRONGTYPE\b/)) return ''
@@ -202,7 +205,7 @@ class RedisLeases implements LeaseStore {
   }
 }
 
-/** Whether Redis itself refused a script, for a matching reason. */
+/** Whether an error is a Redis error reply whose message matches `reason`. */
 const isRefusal = (error: unknown, reason: RegExp): boolean =>
   error instanceof LeaseError && reason.test(String(error.cause))
 
@@ -223,7 +226,7 @@ function explained(error: unknown, key: string, client: IoredisClient | NodeRedi
   return error
 }
 
-/** `<fence> <version> <duration> <milliseconds since the last change> <holder>` */
+/** Parses a script's reply: `<fence> <version> <duration> <milliseconds since the last change> <holder>`. */
 function recordOf(text: string): LeaseRecord {
   const [, fence, version = '', durationMs, ageMs, holder] = /^(\d+) (\d+) (\d+) (-?\d+) (.*)$/s.exec(text) ?? []
   if (holder === undefined) throw new Error(`not a lease: ${text.slice(0, 100)}`)

@@ -6,7 +6,7 @@ import { type Checks, count, flag } from '@hearsay/runtime/internal'
 export interface NameRemover {
   /** Returns the next names of a scan of the whole store, and whether the scan is complete. */
   scan(signal: AbortSignal): Promise<{ readonly names: readonly string[]; readonly isComplete: boolean }>
-  /** Removes a name if it is unused. Returns the time after which to look at it again, or `undefined` to forget it. */
+  /** Removes a lease name if it is unused. Returns the delay before the next check, or `undefined` to stop tracking the name. */
   remove(name: string, signal: AbortSignal): Promise<number | undefined>
 }
 
@@ -22,9 +22,9 @@ export interface CleanupOptions {
 const DEFAULT_KEEP_UNUSED_MS = 60_000
 /** Maximum number of names that a process tracks for removal. A periodic scan finds the rest. */
 const MAX_UNUSED_NAMES = 100_000
-/** Names that a process checks or removes at the same time. */
+/** Maximum number of lease names that a process checks or removes concurrently. */
 const REMOVAL_CONCURRENCY = 8
-/** Shortest pause between two rounds. */
+/** Minimum delay between two cleanup rounds. */
 const MIN_PAUSE_MS = 1000
 /** The pause between two scans, as a multiple of `keepUnusedMs`. A scan finds what crashed processes and older releases left behind. */
 const SCAN_PAUSE_FACTOR = 10

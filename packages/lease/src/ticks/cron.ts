@@ -1,4 +1,4 @@
-/** Parses cron expressions, and finds the latest time that one matches. Knows nothing of time zones. */
+/** Parses cron expressions, and finds the latest time that one matches. Time zones are handled in `time-zone.ts`. */
 
 /** Maximum length of a cron expression, in bytes. */
 export const MAX_CRON_BYTES = 500

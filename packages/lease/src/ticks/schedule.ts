@@ -17,16 +17,16 @@ export interface TickSchedule {
   readonly tick?: Date | undefined
 }
 
-/** A timer that fires up to this much before a tick still belongs to that tick. */
+/** Tolerance for timers that fire early: a call up to this long before a scheduled time is assigned to that time. */
 const MAX_EARLY_MS = 5000
-/** Where ticks are close together, a timer may be early by this fraction of the time between them. */
+/** For frequent schedules, the tolerance for early timers is limited to this fraction of the interval between ticks. */
 const EARLY_FRACTION = 0.1
 
 export const scheduleChecks: Checks<TickSchedule> = {
   cron: text(1, MAX_CRON_BYTES),
   timeZone: must('the name of an IANA time zone, such as "Europe/Berlin"', isTimeZone),
   everyMs: count(1),
-  // `new Date()` differs between replicas, and each of them would run the job.
+  // Require a whole second to catch `new Date()`, which differs between replicas and would make each of them run the job.
   tick: must(
     'the scheduled time as a Date with a whole second (pass `cron` or `everyMs` if you only have the current time)',
     (value) => value instanceof Date && value.getTime() % 1000 === 0,
@@ -51,7 +51,7 @@ export function tickOf({ cron, timeZone, everyMs, tick }: TickSchedule, nowMs: n
   }
 }
 
-/** `latest` returns the latest tick at or before a time. */
+/** Returns the tick for a call at `nowMs`, allowing for early timers. `latest` returns the latest tick at or before a given time. */
 function currentTick(latest: (atMs: number) => number, nowMs: number): number {
   let tick = latest(nowMs + MAX_EARLY_MS)
   while (tick > nowMs) {

@@ -1,8 +1,8 @@
 /**
- * The durable record of a scheduled job: which ticks have been claimed, and what became of the latest claim.
+ * The durable record of a scheduled job: which ticks (scheduled times) replicas have claimed, and the status of the latest run.
  *
  * A single high-water mark would let one replica with a clock in the future block the job until that time. So the record keeps ranges of claimed
- * ticks. Ranges only ever grow, which is why no tick is claimed twice, and the gap before a tick from the future stays open for the others.
+ * ticks. Ranges never shrink, so no tick is claimed twice, and the ticks before a far-future one remain available.
  */
 import { LeaseError } from '../errors.ts'
 
@@ -14,21 +14,21 @@ export interface Claim {
   readonly tick: number
   /** The attempt number: 1, or more after a crash. */
   readonly attempt: number
-  /** The unique suffix of the runner's name as the holder of the lease. */
+  /** The unique suffix of the lease holder name of the process that runs this attempt. */
   readonly runner: string
-  /** A runner that crashes leaves `running` behind. */
+  /** The status of the attempt. It stays `running` if the process crashes. */
   readonly status: 'running' | 'completed' | 'failed'
 }
 
 export interface TickRecord {
-  /** In ascending order, without overlaps. */
+  /** The ranges of ticks that have been started, in ascending order and without overlaps. */
   readonly claimed: readonly Range[]
   readonly latest: Claim | undefined
 }
 
 /** Maximum number of tick ranges in a scheduled job's record. Beyond it, the two least significant ranges are merged. */
 const MAX_TICK_RANGES = 16
-/** A recorded tick that is further ahead of the local clock is reported, and does not supersede earlier ticks. */
+/** Clock skew tolerance. A recorded tick further ahead of the local clock causes a warning, and does not supersede earlier ticks. */
 export const MAX_CLOCK_SKEW_MS = 60_000
 const FORMAT_VERSION = 1
 
@@ -47,7 +47,7 @@ export function decodeRecord(text: string | undefined, lease: string): TickRecor
       typeof status === 'string'
     if (version === FORMAT_VERSION && isValid) return { claimed, latest }
   } catch {
-    // Reported below, like any other record that this version did not write.
+    // Invalid JSON is reported below, like any other unrecognized record.
   }
   throw new LeaseError(
     'STORE_UNUSABLE',
@@ -58,11 +58,11 @@ export function decodeRecord(text: string | undefined, lease: string): TickRecor
 export const isClaimed = ({ claimed }: TickRecord, tick: number): boolean =>
   claimed.some(([first, last]) => first <= tick && tick <= last)
 
-/** Whether a later tick has been claimed by a replica whose clock agrees with `nowMs`. */
+/** Whether a later tick has already been started. Ticks more than {@link MAX_CLOCK_SKEW_MS} ahead of `nowMs` are ignored. */
 export const isSuperseded = ({ claimed }: TickRecord, tick: number, nowMs: number): boolean =>
   claimed.some(([first]) => first > tick && first <= nowMs + MAX_CLOCK_SKEW_MS) // mutant: future-tick
 
-/** The record after a claim. */
+/** Returns the job record with a new attempt added, merging tick ranges if there are too many. */
 export function withClaim(record: TickRecord, claim: Claim, nowMs: number): TickRecord {
   if (isClaimed(record, claim.tick)) return { ...record, latest: claim }
   const claimed = [...record.claimed, [claim.tick, claim.tick] as const].sort(([a], [b]) => a - b)
@@ -74,7 +74,10 @@ export function withClaim(record: TickRecord, claim: Claim, nowMs: number): Tick
   return { claimed, latest: claim }
 }
 
-/** The index of the range before the gap that is smallest relative to its age. A wide or recent gap may hold the present of another replica. */
+/**
+ * Selects the two adjacent tick ranges to merge, and returns the index of the first. It picks the smallest gap relative to its age,
+ * because a wide or recent gap may contain ticks that another replica has yet to run.
+ */
 function leastUsefulGap(claimed: readonly Range[], nowMs: number): number {
   const values = claimed.slice(1).map(([end], index) => (end - claimed[index]![1]) / Math.max(1, nowMs - end))
   return values.indexOf(Math.min(...values)) // mutant: closed-gap

@@ -1,6 +1,7 @@
 /**
- * One call of `runOnce`. The lease keeps runs from overlapping and shows whether a runner is alive. The record decides who runs a tick: claiming
- * and completing it are compare-and-swap operations, so a runner that has been replaced can do neither.
+ * One call of `runOnce`. The lease prevents overlapping runs and shows whether the running process is alive. The job's durable
+ * record decides which replica runs a tick. It is updated by compare-and-swap at the start and the end of a run, so a replaced
+ * process cannot change it.
  */
 import { droppable, whenAborted } from '@hearsay/runtime'
 import { backoff, pause } from '@hearsay/runtime/internal'
@@ -39,7 +40,7 @@ const MAX_TICK_ATTEMPTS = 3
 /** First pause between reads of the record while another process has the lease. It doubles up to a third of the lease's duration. */
 const MIN_POLL_MS = 25
 
-/** The name of a holder ends with a UUID. Only that is recorded, because a record is small and ASCII. */
+/** Length of the UUID that ends a holder name. Only the UUID is stored, because a job record must be small and ASCII. */
 const RUNNER_ID_LENGTH = 36
 
 export class TickRun<Value> {
@@ -47,7 +48,7 @@ export class TickRun<Value> {
   readonly #store: TickStore
   /** Ends the wait for the lease. */
   readonly #waiting = new AbortController()
-  /** Why the lease has not been acquired yet, and since when the obstacle has been of this kind. */
+  /** Why the lease has not been acquired yet, and when that kind of failure first occurred. */
   #obstacle: { readonly error: LeaseError; readonly since: number } | undefined
 
   constructor(settings: TickRunSettings<Value>) {
@@ -113,7 +114,10 @@ export class TickRun<Value> {
     this.#obstacle = { error, since: last?.error.code === error.code ? last.since : this.#settings.system.now() }
   }
 
-  /** A store can answer reads and still fail every write, as a read-only replica does. */
+  /**
+   * Throws if lease requests have failed for `storeTimeoutMs`. A store can serve reads and still fail every write, as a read-only
+   * replica does.
+   */
   #assertLeaseRequestsSucceed(): void {
     const { storeTimeoutMs, system } = this.#settings
     const obstacle = this.#obstacle
@@ -129,7 +133,7 @@ export class TickRun<Value> {
     const reason = this.#reasonToSkip(record)
     const { latest } = record
     if (reason || options.onOverlap === 'wait' || latest?.status !== 'running' || latest.tick === tick) return reason
-    // A crashed runner also leaves `running` behind, so check that it is alive before skipping the next tick.
+    // The status also stays `running` after a crash, so skip this tick only if the previous run still holds the lease.
     const { holder, isOverdue } = await this.#store.readLease(signal)
     return holder?.endsWith(latest.runner) && !isOverdue ? 'overlap' : undefined // mutant: runner-is-alive
   }
@@ -141,7 +145,8 @@ export class TickRun<Value> {
       return options.onCrash === 'retry' && latest.attempt < MAX_TICK_ATTEMPTS ? undefined : 'taken' // mutant: may-retry
     if (isClaimed(record, tick)) return 'taken' // mutant: is-claimed
     if (isSuperseded(record, tick, wallNowOf(system))) return 'superseded'
-    // Calls must not pile up behind a long run. A call that was never blocked continues, or a slow store would starve every call.
+    // Skip a blocked call if a later one exists, so that calls do not pile up. Unblocked calls continue, or a slow store would starve them
+    // all.
     return this.#obstacle && hasLaterCall() ? 'superseded' : undefined
   }
 
@@ -158,11 +163,11 @@ export class TickRun<Value> {
         const claimed = withClaim(record, claim, wallNowOf(system))
         const value = encodeRecord(claimed)
         hold.signal.throwIfAborted()
-        // Only the loss of the lease aborts this request, because a claim that is abandoned halfway would lose the tick.
+        // Abort this request only if the lease is lost. Otherwise the tick could be recorded as started and never run.
         stored = await this.#store.swapRecord(stored, value, hold.lost)
         if (stored !== value) continue
         this.#warnOfInterruptedRun(record.latest)
-        // Not awaited, so that an error of the job is never mistaken for one of the claim.
+        // Return without awaiting, so that the `catch` below does not mistake an error of the job for a store error.
         return this.#runJob(hold, claimed, claim)
       }
     } catch (error) {
@@ -188,7 +193,7 @@ export class TickRun<Value> {
     try {
       value = await this.#settings.job(lease)
     } catch (error) {
-      // A job that throws after its signal has aborted was interrupted, and its tick stays open for a retry. The job's error is the one to report.
+      // Do not record a failure if the job was interrupted, so that the tick can be retried. Always rethrow the job's own error.
       if (!hold.loss && !hold.signal.aborted)
         await this.#finish(hold, record, { ...claim, status: 'failed' }).catch(() => {})
       throw error

@@ -36,7 +36,7 @@ export class TickStore {
     return this.#request(signal, (store, request) => store.readRecord!(request))
   }
 
-  /** Returns the record afterwards. Repeating a swap is safe, because no value of a record ever recurs. */
+  /** Compare-and-swap of the job record. Returns the resulting record. Retrying is safe, because record values never repeat. */
   swapRecord(expected: string | undefined, value: string, signal: AbortSignal): Promise<string | undefined> {
     return this.#request(signal, (store, request) => store.swapRecord!({ ...request, expected, value }))
   }
@@ -55,7 +55,7 @@ export class TickStore {
     )
   }
 
-  /** Rejects with the reason of `signal` when it aborts. */
+  /** Sends a store request with retries. Rejects with the reason of `signal` when it aborts. */
   async #request<Answer>(
     signal: AbortSignal,
     send: (store: LeaseStore, request: { lease: string; signal: AbortSignal }) => Promise<Answer>,

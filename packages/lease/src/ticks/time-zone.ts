@@ -15,8 +15,9 @@ export function utcOffsetOf(timeZone: string | undefined): UtcOffset {
 }
 
 /**
- * The latest instant at or before `atMs` at which an expression is due. A time of day that the clocks skip is due when they change. One that they
- * repeat is due the first time only, whereas an interval continues through the repeated hour.
+ * Returns the latest instant at or before `atMs` at which a cron expression is due. A local time skipped by daylight saving time is
+ * due at the transition. A repeated local time is due only the first time, but an interval schedule continues through the repeated
+ * hour.
  */
 export function latestOccurrence(cron: CronExpression, offsetAt: UtcOffset, atMs: number): number {
   const offsetMs = offsetAt(atMs)
@@ -33,7 +34,7 @@ export function latestOccurrence(cron: CronExpression, offsetAt: UtcOffset, atMs
   return isSkipped && !cron.matchesEveryHour ? changeAt : latestOccurrence(cron, offsetAt, changeAt - 1)
 }
 
-/** The instant between two others at which the offset of the later one took effect. */
+/** Finds the instant at which the UTC offset changed between `beforeMs` and `afterMs`, by binary search. */
 function offsetChange(offsetAt: UtcOffset, beforeMs: number, afterMs: number): number {
   const offsetMs = offsetAt(afterMs)
   let [low, high] = [beforeMs, afterMs]

@@ -12,26 +12,27 @@ import type { Table, TableLocation } from './table.ts'
 /** Number of most recently used free leases that keep their rows. A service with few fixed names never needs DELETE or the trigger. */
 const KEPT_ROWS = 100
 const RELEASES_PER_SWEEP = 100
-/** A release after this time starts a sweep regardless of the count. */
+/** Time after which the next release starts a sweep, even if there have been fewer than {@link RELEASES_PER_SWEEP} releases. */
 const SWEEP_INTERVAL_MS = 60_000
 /** Maximum number of unused lease rows deleted in one transaction. */
 const MAX_ROWS_PER_BATCH = 1000
 /** Maximum number of delete batches in one sweep. A larger backlog is left to later sweeps. */
 const MAX_BATCHES_PER_SWEEP = 10
 const SWEEP_TIMEOUT_MS = 30_000
-/** A release waits this long for its sweep, so that a script that ends its pool right afterwards still cleans up. */
+/** Maximum time that a release waits for its sweep, so that cleanup still runs in a script that ends its pool right afterwards. */
 const RELEASE_DELAY_MS = 100
-/** Acquisitions queue behind a sweep that waits for a lock, so it gives up early. */
+/** Lock timeout of a sweep. It is short, because acquisitions queue behind a sweep that is waiting for a lock. */
 const LOCK_TIMEOUT_MS = 50
 
-/** SQL condition for a lease that is released, or overdue by the server's clock. Reserved rows have a duration of 0. */
+/** SQL condition for a lease that is released, or overdue by the server's clock. It excludes internal rows, whose duration is 0. */
 const UNUSED = "duration > interval '0' AND (holder IS NULL OR renewed_at + duration < clock_timestamp())"
 
 export class Cleanup {
   readonly #table: Table
   readonly #logger: Pick<ProblemLogger, 'warn'>
   /**
-   * The server's clock only selects candidates. A dead holder's row is deleted once this process has seen it unchanged for its duration.
+   * Detects expiry with the local clock. The server's clock only selects candidates: a dead holder's row is deleted once this
+   * process has seen it unchanged for the lease duration.
    */
   readonly #silence = new Silence()
   #releases = 0
@@ -121,7 +122,7 @@ export class Cleanup {
   }
 
   #failed(error: unknown): void {
-    // The next sweep tries again, or the process is shutting down.
+    // Ignore a lock timeout, since the next sweep retries, and an ended pool, since the process is shutting down.
     if (sqlStateOf(error) === LOCK_NOT_AVAILABLE || causeOf(error) instanceof PoolEndedError) return
     this.#warn('failure', 'see `error`; the store tries again after later releases', messageOf(causeOf(error)))
   }
@@ -135,5 +136,5 @@ export class Cleanup {
   }
 }
 
-/** The error of the server, without the remedy that applies to statements on leases. */
+/** Unwraps the original server error, because the wrapper's advice applies only to lease operations. */
 const causeOf = (error: unknown): unknown => (error as Error | undefined)?.cause ?? error

@@ -1,11 +1,11 @@
-/** The store's own connections. They are opened on demand, and one is always left for renewals and releases. */
+/** A pool of the store's own connections. They are opened on demand, and one is reserved for renewals and releases. */
 import { nodeClock, unlessAborted } from '@hearsay/runtime'
 import { type Connection, ignore } from './connection.ts'
 import { isConnectionUsableAfter } from './errors.ts'
 
 /** Maximum number of connections on which the PostgreSQL store runs statements concurrently. */
 const MAX_CONNECTIONS = 4
-/** Connections for statements that are not urgent. An acquisition can wait for a lock, and must not delay a renewal. */
+/** Maximum number of connections for non-urgent statements. An acquisition can wait for a lock, and must not delay a renewal. */
 const MAX_ORDINARY_CONNECTIONS = MAX_CONNECTIONS - 1
 /** An unused connection is closed after this time. */
 const IDLE_MS = 10_000
@@ -105,7 +105,7 @@ export class ConnectionPool {
       if (isConnectionUsableAfter(error)) this.#keep(connection)
       else {
         connection.close()
-        // After a network cut or a failover the idle connections are dead too, and each would cost a holder one timeout.
+        // After a network partition or a failover the idle connections are dead too, and trying each one would cost a request timeout.
         this.#closeIdle()
       }
       throw error

@@ -8,14 +8,14 @@ export interface Connection {
   readonly closed: AbortSignal
   /** Runs the application's hooks for new connections. Absent if there are none. */
   readonly runHooks?: (() => Promise<void>) | undefined
-  /** The process ID that the peer announced at login. A pooler announces a fake one. */
+  /** The backend process ID that the server reported at login. A pooler reports a fake one. */
   readonly announcedPid: number | undefined
   onNotification: (channel: string, payload: string) => void
   /** Sends statements in one message, as one transaction. Resolves to the text column `value` of the last statement's rows. */
   query(text: string): Promise<readonly string[]>
-  /** An idle connection does not keep the process alive, where the driver supports that. */
+  /** Marks the connection as idle or in use. An idle connection does not keep the process alive, if the driver supports that. */
   setIdle(isIdle: boolean): void
-  /** `isReusable` returns a borrowed connection to its pool instead of destroying it. */
+  /** Closes the connection. With `isReusable`, a borrowed connection is returned to its pool instead of being destroyed. */
   close(isReusable?: boolean): void
 }
 

@@ -1,4 +1,7 @@
-/** The database behind a pool of the application. All stores and fenced transactions on that pool share one instance and its connections. */
+/**
+ * Access to the database of an application's pool. All stores and fenced transactions on that pool share one instance and its
+ * connections.
+ */
 import { nodeClock, unlessAborted } from '@hearsay/runtime'
 import { untraced, withTimeout } from '@hearsay/runtime/internal'
 import type { Connection, Connector } from './connection.ts'
@@ -9,15 +12,15 @@ import { pgConnector } from './pg-connector.ts'
 import { postgresJsConnector } from './postgres-js-connector.ts'
 import { preamble, type Session, startSession } from './session.ts'
 
-/** Time to connect, log in and run the application's hooks. */
+/** Timeout for connecting, logging in and running the application's connection hooks. */
 const CONNECT_TIMEOUT_MS = 30_000
 /** Default limit on waiting for a lock. Without one, the server would keep waiting after the caller has given up. */
 const LOCK_TIMEOUT_MS = 5000
 
-/** How to run statements. */
+/** Options for running statements. */
 export interface ExecuteOptions {
   readonly signal: AbortSignal
-  /** `urgent-write` is for renewals and releases, which have a connection in reserve. */
+  /** The kind of access. `urgent-write` is for renewals and releases, which may use the reserved connection. */
   readonly access: 'read' | 'write' | 'urgent-write'
   readonly lockTimeoutMs?: number | undefined
 }

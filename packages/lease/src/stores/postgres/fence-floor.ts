@@ -1,6 +1,7 @@
 /**
- * Keeps fences growing when rows are deleted. A reserved row stores the highest fence ever deleted, and a trigger raises the fence of every new row
- * above it. The trigger also covers processes of versions that know nothing about deletion and take the fence of a new row from the clock.
+ * Keeps fencing tokens increasing when rows are deleted. An internal row stores the highest token ever deleted, and a trigger raises
+ * the token of every new row above it. The trigger also applies to older releases, which derive a new row's token from the clock
+ * alone.
  */
 import { createHash } from 'node:crypto'
 import { reservedName } from './records.ts'
@@ -51,7 +52,7 @@ ${raiseFloor(table, '0')};`
 export const hasFloor = (table: string): string =>
   `EXISTS (SELECT FROM pg_trigger WHERE tgrelid = ${text(table)}::regclass AND tgname = '${TRIGGER}' AND tgenabled IN ('O', 'A'))`
 
-/** Returns a row if a lease with the fence `$1` may have been deleted. */
+/** Returns a query that yields a row if the lease with the fencing token `$1` may have been deleted by cleanup. */
 export const mayHaveDeleted = (table: string): string =>
   `SELECT 1 FROM ${table} WHERE name = ${FLOOR_ROW} AND fence >= $1`
 

@@ -25,7 +25,7 @@ export interface FencedTransactionOptions {
 
 /** Maximum number of attempts to lock the lease's row. Above READ COMMITTED, the lock fails if the holder changed after the snapshot. */
 const MAX_LOCK_ATTEMPTS = 5
-/** Time to find the table, which is necessary only if no store on the same pool has found it. */
+/** Timeout for locating the lease table, which is necessary only if no store on the same pool has located it yet. */
 const LOCATE_TIMEOUT_MS = 30_000
 /** Matches the messages with which the server and both drivers report a terminated connection. */
 const TERMINATED = /terminat|CONNECTION_CLOSED|ECONNRESET|EPIPE|not queryable|server conn crashed/i
@@ -124,7 +124,7 @@ export async function fencedTransaction(
     }
 }
 
-/** FOR KEY SHARE lets the holder renew the lease, and keeps others from taking it. */
+/** Locks the lease row with FOR KEY SHARE, which lets the holder renew the lease but blocks takeovers. */
 async function lock({ count }: Transaction, table: string, givenName: string, lease: Fenced): Promise<void> {
   const { name, fence } = lease
   // The subquery keeps the role from being restored for a row that then fails the lock's recheck.

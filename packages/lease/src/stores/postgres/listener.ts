@@ -39,7 +39,7 @@ export class PostgresListener extends ChangeListener<LeaseRecord | undefined> {
     this.#pingLater()
   }
 
-  /** Whether the token arrives before `signal` aborts. */
+  /** Resolves to whether the test notification arrives before `signal` aborts. */
   async isHearing(signal: AbortSignal): Promise<boolean> {
     await unlessAborted(undefined, signal, this.#tokenReceived.signal, this.closing).catch(ignore)
     this.closing.throwIfAborted()
@@ -57,7 +57,7 @@ export class PostgresListener extends ChangeListener<LeaseRecord | undefined> {
   }
 
   protected unsubscribe(channel: string): Promise<unknown> {
-    // A connection that fails closes by itself.
+    // Ignore errors, because a failed connection closes itself.
     return this.ask(`UNLISTEN ${channel}`).catch(ignore)
   }
 

@@ -1,4 +1,4 @@
-/** Connects through `pg`: with the settings of the application's pool, but outside of it. */
+/** Opens dedicated connections with `pg`, using the settings of the application's pool. */
 import { unlessAborted } from '@hearsay/runtime'
 import { hasMethods } from '@hearsay/runtime/internal'
 import { type Connection, type Connector, ignore, valuesOf } from './connection.ts'
@@ -42,7 +42,7 @@ export function pgConnector(pool: PostgresPool, onSource: (isBorrowing: boolean)
         onSource(false)
         return await open(pool, signal)
       } catch (error) {
-        // The pool may hold every connection that the server allows.
+        // If the server's connection limit is reached, borrow from the application's pool, which may hold all the connections.
         if (sqlStateOf(error) !== TOO_MANY_CONNECTIONS) throw error
       }
     onSource(true)
@@ -54,7 +54,7 @@ async function open(pool: PgPool, signal: AbortSignal): Promise<Connection> {
   const client = new pool.Client(pool.options)
   const closing = new AbortController()
   const end = (): void => {
-    // On a cut network the socket never finishes closing.
+    // Unref the socket, because it never finishes closing during a network partition.
     client.unref?.()
     client.end().catch(ignore)
   }
@@ -81,10 +81,10 @@ async function open(pool: PgPool, signal: AbortSignal): Promise<Connection> {
   })
 }
 
-/** The hooks are part of the pool's configuration: they often choose the role or the search path. */
+/** Returns a function that runs the pool's connection hooks, if it has any. They often set the role or the search path. */
 function hooksOf(pool: PgPool, client: PgClient): (() => Promise<void>) | undefined {
   const { onConnect, verify } = pool.options
-  // A listener added with `once` is wrapped, and is meant for a connection of the pool itself.
+  // Skip listeners added with `once`, which are meant for one of the pool's own connections.
   const listeners = pool.rawListeners('connect').filter((listener) => !('listener' in listener))
   if (!onConnect && !verify && listeners.length === 0) return undefined
   return async () => {
@@ -108,7 +108,7 @@ async function borrow(pool: PostgresPool): Promise<Connection> {
     announcedPid: undefined,
     onNotification: ignore,
     async query(text) {
-      // Only the listener needs events, and it never returns its connection. Handlers on other clients would accumulate.
+      // Attach event handlers only for LISTEN, whose connection is never returned. On other pooled clients they would accumulate.
       if (!hasEvents && connection.onNotification !== ignore) {
         hasEvents = true
         withEvents(client, closing, connection)

@@ -4,7 +4,7 @@ import { untraced } from '@hearsay/runtime/internal'
 import type { LeaseRecord } from '../silence.ts'
 import { ignore } from './connection.ts'
 
-/** A waiter times a lease from when it saw the last renewal, so a takeover is late by up to this interval. */
+/** Polling interval. Expiry is measured from when a renewal is observed, so polling delays a takeover by up to this long. */
 const POLL_MS = 500
 /** Timeout of a read, since its connection may be dead. */
 const READ_TIMEOUT_MS = 2000
@@ -50,7 +50,7 @@ export class Poller {
     this.#isReading = true
     const polled = [...this.#subscriptions]
     const leases = [...new Set(polled.map(({ lease }) => lease))]
-    // Waiters report an unreachable server when their own requests fail.
+    // Ignore read errors, because waiting callers report an unreachable server when their own requests fail.
     const records = await this.#read(leases, AbortSignal.timeout(READ_TIMEOUT_MS)).catch(ignore)
     this.#isReading = false
     this.#schedule()

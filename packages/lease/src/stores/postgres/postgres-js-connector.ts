@@ -1,4 +1,4 @@
-/** Connects through postgres.js: each connection is an instance of its own, with the settings of the application's instance. */
+/** Opens dedicated connections with postgres.js. Each is a separate `sql` instance with the settings of the application's instance. */
 import { unlessAborted } from '@hearsay/runtime'
 import { LeaseError } from '../../errors.ts'
 import { type Connection, type Connector, ignore, valuesOf } from './connection.ts'
@@ -36,7 +36,7 @@ export function postgresJsConnector(sql: PostgresJs, factory: () => PostgresJsFa
     } as never) as Instance
     closing.signal.addEventListener('abort', () => void instance.end({ timeout: 0 }).catch(ignore))
     try {
-      // Another major version would silently drop settings, including those for authentication.
+      // Reject a factory from another major version, which would silently drop settings, including those for authentication.
       if (Object.keys(sql.options).some((name) => !(name in instance.options))) throw cannotImport()
       const { state } = await unlessAborted(instance.unsafe('SELECT 1'), signal)
       connection = {
@@ -62,7 +62,7 @@ export function postgresJsConnector(sql: PostgresJs, factory: () => PostgresJsFa
 }
 
 async function importFactory(): Promise<PostgresJsFactory> {
-  // Not a literal, so that bundlers do not demand the package from applications that use another driver.
+  // Import by variable, so that bundlers do not require the package in applications that use another driver.
   const name: string = 'postgres'
   try {
     return (await import(/* webpackIgnore: true */ /* @vite-ignore */ name)).default

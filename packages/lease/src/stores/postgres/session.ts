@@ -27,7 +27,7 @@ export async function startSession(connection: Connection): Promise<Session> {
   }
   const defaults = await read(`${USE_DEFAULTS}; `)
   if (!connection.runHooks) return defaults
-  // Only a transaction keeps the hooks on one server connection of a pooler.
+  // Behind a pooler, run the hooks in one transaction, so that they all use the same server connection.
   if (defaults.isBehindPooler) await connection.query(`BEGIN; ${USE_DEFAULTS}`)
   await connection.runHooks()
   return read('', defaults.isBehindPooler ? 'COMMIT' : '')
@@ -37,7 +37,10 @@ export async function startSession(connection: Connection): Promise<Session> {
 export const KEEP_CONFIGURED_READ_ONLY = `SET LOCAL default_transaction_read_only TO DEFAULT;
   SELECT set_config('transaction_read_only', current_setting('default_transaction_read_only'), true)`
 
-/** A write that a crash undoes can leave two holders. This applies to renewals too, since waiters measure time from the last one they saw. */
+/**
+ * SQL that forces a synchronous commit, because a write lost in a crash could leave two holders. Renewals need it too, since waiters
+ * measure expiry from the last renewal that they saw.
+ */
 const COMMIT_SYNCHRONOUSLY = `SELECT set_config('synchronous_commit', 'on', true)
   WHERE current_setting('synchronous_commit') NOT LIKE 'remote%'`
 

@@ -1,4 +1,4 @@
-/** The statements on leases. Rows, channels and notification payloads are a stored format, shared with processes of other versions. */
+/** The SQL statements for leases. Rows, channels and notification payloads must stay compatible with other versions. */
 import { createHash } from 'node:crypto'
 import type { AcquireRequest, ReleaseRequest, RenewRequest } from '../../lease-store.ts'
 import type { LeaseRecord } from '../silence.ts'
@@ -42,7 +42,7 @@ const notify = (channel: string, rows: string): string =>
   `SELECT value, pg_notify(${text(channel)}, value) FROM ${rows}`
 
 /**
- * Takes a free lease. `endedVersion` is the version whose holder has been silent for the whole duration.
+ * Returns the SQL that acquires a lease if it is free, or still has `endedVersion`, a version known to have expired.
  *
  * FOR UPDATE waits for fenced transactions of the former holder, and makes later ones fail at every isolation level. A new row takes its fence from
  * the clock, so that fences keep growing even if rows are lost.

@@ -49,7 +49,7 @@ export class Table {
   readonly givenName: string
   readonly parts: readonly string[]
   readonly #database: Database
-  /** Set only once the table exists. Until then, another process may still create it in any schema of the search path. */
+  /** The cached location, set only once the table exists. Until then, another process may create it in any schema of the search path. */
   #location: TableLocation | undefined
 
   static of(database: Database, name: string): Table {
@@ -80,10 +80,10 @@ export class Table {
   /** Resolves to `undefined` if the table does not exist. */
   async locate(signal: AbortSignal): Promise<TableLocation | undefined> {
     if (this.#location) return this.#location
-    // Connecting reveals the configured search path.
+    // Open a connection first, to learn the configured search path.
     if (!this.#database.session) await this.#database.execute('SELECT', { signal, access: 'read' })
     let location = await this.#lookUp(this.#setSearchPath(), signal)
-    // The hooks of a wrapped pool are unknown. They may have set the path on which the table was created.
+    // A wrapped pool hides its hooks, which may set the search path. Retry with the connection's current path.
     if (!location && !this.#database.session) location = await this.#lookUp('', signal)
     this.#location ??= location
     return this.#location

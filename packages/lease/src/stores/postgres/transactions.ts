@@ -74,10 +74,10 @@ export async function postgresJsTransaction<Result>(
   }
 }
 
-/** Settles like `promise`, or never if the transaction has ended by then. */
+/** Returns the outcome of `promise`, but stays pending forever if the transaction has ended in the meantime. */
 async function unlessEnded<Result>(promise: Promise<Result>, ended: AbortSignal): Promise<Result> {
   await Promise.allSettled([promise])
-  // A closing connection rejects the running statement first, and `begin` after it.
+  // Wait one turn, because a closing connection rejects the running statement before it rejects `begin`.
   await new Promise<void>((resolve) => nodeClock.afterIo(resolve))
   return ended.aborted ? new Promise(() => {}) : promise
 }
@@ -103,6 +103,6 @@ function guarded<Sql extends object>(sql: Sql, ended: AbortSignal): Sql {
   })
 }
 
-/** Queries of postgres.js run only when they are awaited, and its callbacks may return an array of them. */
+/** Awaits a callback's result, or each query if it is an array. postgres.js runs a query only when it is awaited. */
 export const resultOf = (returned: unknown): Promise<unknown> =>
   Array.isArray(returned) ? Promise.all(returned) : Promise.resolve(returned)

@@ -1,4 +1,4 @@
-/** Reports the changes of leases: from notifications where they arrive, and by polling where they do not. */
+/** Reports lease changes from LISTEN/NOTIFY, and falls back to polling if notifications do not arrive. */
 import { nodeClock, unlessAborted } from '@hearsay/runtime'
 import { pause } from '@hearsay/runtime/internal'
 import { LeaseError } from '../../errors.ts'
@@ -15,9 +15,9 @@ import type { Table } from './table.ts'
 
 /** Delay before notifications are tried again after they have failed to arrive. */
 const DEAF_MS = 600_000
-/** Polling continues for this time after `watch` has rejected, which covers the caller's pause before it watches again. */
+/** How long polling continues after `watch` has rejected, to bridge the caller's delay before it watches again. */
 const RETRY_GAP_MS = 1500
-/** A new listener sends its token to this channel. */
+/** The channel on which a new listener sends itself a test notification. */
 const TEST_CHANNEL = 'hearsay_test'
 const NO_NOTIFICATIONS =
   'PostgreSQL sends no notifications through this pool, as behind PgBouncer in transaction mode: pass a `listenPool` that connects directly'
@@ -49,7 +49,7 @@ export class Watcher {
     if (signal.aborted) return
     const { table, silence, read } = this.#settings
     const reporter = reporterOf((record) => silence.stateOf(lease, record), onChange)
-    // Finding out that notifications are dropped takes seconds, in which the holder may die.
+    // Poll while the listener starts, because detecting dropped notifications takes seconds, during which the holder may die.
     const stopPolling = this.#poller.subscribe(lease, reporter.report)
     try {
       while (this.#informed.has(signal) && this.#deaf && nodeClock.now() < this.#deaf.until) {
@@ -121,7 +121,10 @@ export class Watcher {
   }
 }
 
-/** Reports each version of a lease once, and reports it as free when it expires: a holder that dies changes nothing in the table. */
+/**
+ * Reports each version of a lease once. Also reports the lease as free when it expires, because a dead holder does not update the
+ * table.
+ */
 function reporterOf(
   stateOf: (record: LeaseRecord | undefined) => LeaseState,
   onChange: (state: LeaseState) => void,
@@ -135,7 +138,7 @@ function reporterOf(
     reported = version
     disarm()
     const state = stateOf(record)
-    // After a stall of this process, a renewal may be waiting in the socket.
+    // Handle pending I/O first: after a process pause, a renewal notification may be waiting in the socket.
     const expire = (): void =>
       nodeClock.afterIo(() => {
         if (!isStopped && reported === version) onChange({ holder: undefined, fence: state.fence, expiresInMs: 0 })
