@@ -13,7 +13,7 @@ const clear = (store: KvStore) => store.update('k', counter, (c) => c.clear())
 const values = (...stores: KvStore[]): number[] => stores.map((store) => store.get('k', counter)?.value ?? 0)
 
 describe('clear() concurrent with add(100)', () => {
-  it.each(['a', 'b', 'ab'])('gives 100 when %s counted before', async (counted) => {
+  it.each(['a', 'b', 'ab'])('results in 100 if the counter had earlier increments from members %s', async (counted) => {
     const stores = new Stores()
     const [a, b] = [stores.start('a'), stores.start('b')]
     if (counted.includes('a')) await add(a, 5)
@@ -33,7 +33,7 @@ describe('clear() concurrent with add(100)', () => {
     expect(values(a, b)).toEqual([0, 0])
   })
 
-  it('leaves exactly the adds that no clear has seen, in any order of edits and exchanges', () => {
+  it('preserves exactly the increments that no clear() observed, in any order of edits and state exchanges', () => {
     const step = fc.record({
       does: fc.constantFrom('add', 'add', 'clear', 'hear', 'hear', 'hear'),
       who: fc.nat(2),
@@ -74,7 +74,7 @@ describe('clear() concurrent with add(100)', () => {
   })
 })
 
-it('kv.delete removes the concurrent add of a member that had counted before, and of no other', async () => {
+it('kv.delete of a counter removes a concurrent increment only if its member had incremented before the deletion', async () => {
   const stores = new Stores()
   const [a, b, c] = [stores.start('a'), stores.start('b'), stores.start('c')]
   await add(b, 5)
@@ -87,10 +87,10 @@ it('kv.delete removes the concurrent add of a member that had counted before, an
   expect(values(a, b, c)).toEqual([1, 1, 1])
 })
 
-describe('a fixed window', () => {
+describe('a counter with a fixed window', () => {
   const windowMs = 60_000
 
-  it('expires on all members at the same time, however late each one counted', async () => {
+  it('expires on all members at the same time, regardless of when each one incremented it', async () => {
     const stores = new Stores()
     const { system } = stores
     const [a, b] = [stores.start('a'), stores.start('b')]
@@ -109,7 +109,7 @@ describe('a fixed window', () => {
     expect(values(a, b)).toEqual([8, 8])
   })
 
-  it('also expires adds that were concurrent with a clear', async () => {
+  it('also expires increments that were concurrent with clear()', async () => {
     const stores = new Stores()
     const [a, b] = [stores.start('a'), stores.start('b')]
     await add(b, 5, { windowMs })
@@ -129,7 +129,7 @@ describe('a fixed window', () => {
   })
 })
 
-it('a counter grows with each process, and shrinks when one member clears it and adds its value', async () => {
+it('the encoded size of a counter grows with each process, and shrinks when one member clears it and adds the total back', async () => {
   const stores = new Stores()
   let store = stores.start('first')
   for (let start = 0; start < 100; start++) {

@@ -55,7 +55,7 @@ describe('a counter', () => {
     })
   })
 
-  it('shows an add before it is written, and rejects amounts that are not integers', () => {
+  it('includes a pending increment in its value, and rejects amounts that are not integers', () => {
     expect(counter.empty().add(3).value).toBe(3)
     for (const wrong of [0.5, Number.NaN, 2 ** 53])
       expect(() => counter.empty().add(wrong)).toThrowError(/must be an integer/)

@@ -45,7 +45,7 @@ describe('the deletion log', () => {
     )
   })
 
-  it('evicts the oldest records when full, and propagates the eviction to logs that merge it', () => {
+  it('evicts the oldest records when full, and propagates the eviction to other logs on merge', () => {
     const removals = Array.from({ length: 81 }, (_, index) => [index, index + 1] as const)
     const [full, other] = [logOf(removals, 80), logOf(removals.slice(0, 20))]
     expect([full.size, full.horizonMs]).toEqual([70, 11])
@@ -56,7 +56,7 @@ describe('the deletion log', () => {
     expect(other.sums()).toEqual(full.sums())
   })
 
-  it('chooses the same eviction horizon as sorting the records would', () => {
+  it('chooses the same eviction cutoff time as sorting the records would', () => {
     const times = fc.array(fc.oneof(fc.integer({ min: 1, max: NOW }), fc.integer({ min: NOW - 9, max: NOW })), {
       minLength: 17,
       maxLength: 17,
@@ -146,7 +146,7 @@ describe('a store with a deletion log', () => {
     ['clear', ABSENCE_MS],
     ['delete', ABSENCE_MS],
   ])(
-    'counts an add exactly once if it was concurrent with a %s %i ms ago, in every order of exchanges',
+    'preserves a counter increment exactly once if it was concurrent with a %s %i ms ago, in every exchange order',
     async (how, awayMs) => {
       const meetings = fc.array(fc.tuple(fc.nat(3), fc.nat(3)), { maxLength: 8 })
       await fc.assert(
@@ -186,7 +186,7 @@ describe('a store with a deletion log', () => {
     },
   )
 
-  it('shows a replaced value until its replacement arrives', async () => {
+  it('keeps an overwritten value visible until the newer write arrives', async () => {
     const { system, make, tell } = stores()
     const [a, away] = [make(), make()]
     await set(a, 'x')
@@ -248,7 +248,7 @@ describe('a store with a deletion log', () => {
   })
 
   it.each(['entry', 'key'])(
-    'keeps a write after the logged deletion of the %s, although its clock is behind',
+    "keeps a write made after the logged deletion of the %s, even if the writer's clock is behind",
     async (what) => {
       const { system, make, tell } = stores()
       const a = make()
@@ -271,7 +271,7 @@ describe('a store with a deletion log', () => {
     },
   )
 
-  it('withholds a stale snapshot until it has joined, and restores values of a type that is declared late', async () => {
+  it('omits a stale snapshot from full states until the join has finished, and restores types that are declared late', async () => {
     const { system, make } = stores()
     const app = { ...lastWriterMap, codecId: 'app' }
     const a = make({ types: [app] })

@@ -38,7 +38,7 @@ describe('deleting a key', () => {
     expect(peer.takeBroadcasts().map(({ payload }) => decodePair(payload)!.updateTimeMs)).toEqual([START + 7])
   })
 
-  it('marks it with the same time on every member, and leaves the value readable until the purge', () => {
+  it('records the same deletion time on every member, and leaves the value readable until the purge', () => {
     const [x, y] = [peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT }), peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT })]
     x.write('k', stateOf({ a: 0 }))
     gossip([x, y])
@@ -66,7 +66,7 @@ describe('deleting a key', () => {
     }
   })
 
-  it('purges it when it is older than the timeout, not when it is exactly as old', () => {
+  it('purges the key only when the deletion is strictly older than the timeout', () => {
     const peer = peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT })
     peer.write('k', stateOf({ a: 0 }))
     peer.delete('k')
@@ -78,7 +78,7 @@ describe('deleting a key', () => {
     expect(peer.machine.size).toBe(0)
   })
 
-  it('never purges it with a timeout of 0, and purges once after a late timer', () => {
+  it('never purges the key with a timeout of 0, and purges only once after a late timer', () => {
     const keeper = peerOf({ obsoleteEntriesTimeoutMs: 0 })
     keeper.write('k', stateOf({ a: 0 }))
     keeper.delete('k')
@@ -100,7 +100,7 @@ describe('deleting a key', () => {
     expect(peer.takeBroadcasts()).toEqual([])
   })
 
-  it('is remembered by a member without the key: an old copy that arrives later is stored and forwarded as deleted', () => {
+  it('is remembered by a member without the key, which marks a stale copy as deleted when it arrives', () => {
     const peer = peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT })
     peer.receive(deletedPair(START))
     expect(peer.receive(livePair(stateOf({ a: 0 })))).toBe('stored')
@@ -115,7 +115,7 @@ describe('deleting a key', () => {
     }
   })
 
-  it('is evicted from the memory of a member without the key after too many other deletions', () => {
+  it('is forgotten by a member without the key when the limit of remembered deletions is exceeded', () => {
     const deletions = new Deletions(0)
     const now = asUnixMs(START)
     for (let at = 0; at < 100_000; at++) deletions.add(`k${at}`, now, now)
@@ -131,7 +131,7 @@ describe('deleting a key', () => {
     expect([deletedAt('k0'), deletedAt('k99999')]).toEqual([0, now])
   })
 
-  it('is sticky: later writes are merged, and the key stays deleted', () => {
+  it('takes precedence over later writes, which are merged while the key stays deleted', () => {
     const peer = peerOf()
     peer.write('k', stateOf({ a: 0 }))
     peer.now = 1000

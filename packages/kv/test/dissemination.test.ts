@@ -63,7 +63,7 @@ describe('a change sent over direct connections', () => {
     for (const name of ['m0', 'm1']) expect(network.members.get(name)!.queue.map(({ key }) => key)).toEqual(['k'])
   })
 
-  it('is detoured through another member when a link fails, and the first one is also gossiped and sent as a packet', async () => {
+  it('is routed through another member when a link fails, and only the first change falls back to gossip and a packet', async () => {
     const { network, system } = await settledCluster(4)
     network.cut('m0', 'm3')
     await write(network, 'm0', 'first')
@@ -83,7 +83,7 @@ describe('a change sent over direct connections', () => {
     expect(pairsMessages(network).map(({ from, to }) => `${from} ${to}`)).toEqual(['m0 m1', 'm0 m2', 'm0 m3'])
   })
 
-  it('is gossiped within 100 ms when a link stalls, and later changes are detoured', async () => {
+  it('is gossiped within 100 ms when a link stalls, and later changes are routed through another member', async () => {
     const { network, stores, system } = await settledCluster(4)
     network.delayMs.set('m0 m3', 3_600_000)
     await write(network, 'm0', 'first')
@@ -104,7 +104,7 @@ describe('a change sent over direct connections', () => {
     [500, 0],
     [10_000, 20],
   ])(
-    'is detoured if its batch is large, and after a stall of %i ms, %i changes are gossiped',
+    'is routed around a stalled link if its batch is large, and a stall of %i ms causes %i changes to be gossiped',
     async (stallMs, count) => {
       const { network, system } = await settledCluster(3)
       network.delayMs.set('m0 m2', stallMs)
@@ -142,7 +142,7 @@ describe('a change sent over direct connections', () => {
     }
   })
 
-  it('is forwarded along the circle of members if one member received it by gossip', async () => {
+  it('is forwarded from successor to successor if one member received it by gossip', async () => {
     const { network, stores, system } = await settledCluster(5)
     network.plain.add('go')
     network.add('go')
@@ -163,7 +163,7 @@ describe('a change sent over direct connections', () => {
     expect(pairsMessages(network).filter(({ from }) => from === 'm5').length).toBeLessThan(40)
   })
 
-  it('reaches the range of a relay that acknowledges but does not forward', async () => {
+  it('reaches the members assigned to a relay that acknowledges it but does not forward it', async () => {
     const { network, system } = await settledCluster(40)
     await write(network, 'm0', 'first')
     await system.advance(100)
@@ -177,7 +177,7 @@ describe('a change sent over direct connections', () => {
     expect(lacking(network, 'third')).toEqual([relay])
   })
 
-  it('immediately reaches the range of a relay that may not send its type', async () => {
+  it('falls back to a packet immediately if the relay is not allowed to send its type', async () => {
     const network = new PeerNetwork()
     for (const name of ['a', 'b', 'c', 'd']) network.add(name, name === 'b' ? { maySend: () => false } : {})
     network.cut('a', 'c')

@@ -78,7 +78,7 @@ describe('cas', () => {
     expect(store.metrics().casFailures).toBe(1)
   })
 
-  it('counts neither as success nor as failure when it leaves the value as it is', async () => {
+  it('counts as neither a success nor a failure in the metrics when its function skips the write', async () => {
     const { store } = new StorePeer()
     for (const nothing of [undefined, null])
       expect(await store.cas('k', mapType, () => nothing)).toEqual({ changed: false, version: 0, attempts: 1 })

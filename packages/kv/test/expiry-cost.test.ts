@@ -99,7 +99,7 @@ describe('keys that expire together', () => {
   })
 })
 
-describe('the tree of a large map', () => {
+describe('the timestamp index of a large map', () => {
   const slot = fc.oneof(fc.nat(40), fc.nat(1500))
   const change = fc.tuple(slot, fc.option(fc.nat(100), { nil: undefined }))
 
@@ -132,7 +132,7 @@ describe('the tree of a large map', () => {
   })
 })
 
-describe('the queue of due keys', () => {
+describe('the priority queue of keys by expiry time', () => {
   it('always returns the key with the earliest time first', () => {
     const step = fc.tuple(fc.nat(30).map(String), fc.option(fc.nat(50), { nil: undefined }))
     fc.assert(

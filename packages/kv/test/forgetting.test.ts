@@ -258,7 +258,7 @@ describe('a full store', () => {
   }
 
   it.each(limits)(
-    'of %s accepts rings and published state, including from peers, and includes them in every full state',
+    'at its limit of %s accepts rings and published state, including from peers, and includes them in every full state',
     async (_, limit) => {
       const { start, tell, rejected } = cluster()
       const [a, b] = [start(limit), start(limit)]
@@ -281,7 +281,7 @@ describe('a full store', () => {
     },
   )
 
-  it.each(limits)('of %s limits published state, so that it cannot lock out rings', async (_, limit) => {
+  it.each(limits)('at its limit of %s caps published state, so that rings can still be written', async (_, limit) => {
     const store = cluster().start(limit)
     const { count, error } = await fill(store, PUBLISHED_PREFIX)
     expect(error).toMatchObject({ code: 'STORE_FULL' })
@@ -289,20 +289,23 @@ describe('a full store', () => {
     expect(await ring(store)).toMatchObject({ changed: true })
   })
 
-  it.each(limits)('of %s evicts expired keys for new ones, including keys from peers', async (_, limit) => {
-    const { system, start, tell, rejected } = cluster()
-    const [a, b] = [start(limit), start(limit)]
-    const counts: number[] = []
-    for (const round of [1, 2, 3]) {
-      counts.push((await fill(a, `${round}/`, ttl)).count)
-      await tell(b, a)
-      await tell(a, b)
-      expect(b.keys()).toEqual(a.keys())
-      await system.advance(2000)
-    }
-    expect(counts).toEqual([counts[0], counts[0], counts[0]])
-    expect(rejected).toEqual([])
-  })
+  it.each(limits)(
+    'at its limit of %s evicts expired keys to admit new ones, including keys from peers',
+    async (_, limit) => {
+      const { system, start, tell, rejected } = cluster()
+      const [a, b] = [start(limit), start(limit)]
+      const counts: number[] = []
+      for (const round of [1, 2, 3]) {
+        counts.push((await fill(a, `${round}/`, ttl)).count)
+        await tell(b, a)
+        await tell(a, b)
+        expect(b.keys()).toEqual(a.keys())
+        await system.advance(2000)
+      }
+      expect(counts).toEqual([counts[0], counts[0], counts[0]])
+      expect(rejected).toEqual([])
+    },
+  )
 
   it('keeps the tombstone of a removal for the whole retention time', async () => {
     const { system, start } = cluster()

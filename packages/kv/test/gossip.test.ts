@@ -118,7 +118,7 @@ describe('three peers', () => {
     )
   })
 
-  it('stop sending: no change circulates forever', () => {
+  it('stop gossiping once a change has reached all of them', () => {
     const peers = [new Peer(), new Peer(), new Peer()]
     peers[0]!.write('k', stateOf({ a: 0 }))
     peers[1]!.write('k', stateOf({ b: 0 }))

@@ -185,7 +185,7 @@ describe('the state of a store', () => {
     expect(y.store.metrics()).toMatchObject({ statePushes: 1, statePushesBytes: state.length })
   })
 
-  it('is counted while its changes are queued, and flushed resolves when they are sent', async () => {
+  it('has its queued changes counted in the metrics, and flushed() resolves when the local ones are sent', async () => {
     const peer = new StorePeer()
     expect(await peer.store.flushed()).toBe(true)
     await peer.store.update('k', mapType, (state) => state.set('a', 1))
@@ -209,7 +209,7 @@ describe('the state of a store', () => {
     })
   })
 
-  it('is completed by push/pulls with two peers when a type is declared late', () => {
+  it('is requested from two peers by push/pull when a type is declared after startup', () => {
     const peer = new StorePeer()
     expect(peer.pushPullRequests).toEqual([])
     peer.store.declare({ ...mapType, codecId: 'late' })

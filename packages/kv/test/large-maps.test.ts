@@ -82,7 +82,7 @@ describe.each(kinds)('%s of ten thousand entries', (_, codec, edit) => {
   })
 })
 
-describe('the incremental algorithm', () => {
+describe('the incremental algorithm for large maps and sets', () => {
   const name = fc.nat(200).map((at) => `n${at}`)
   const names = fc.array(name, { maxLength: 60 })
 

@@ -123,7 +123,7 @@ describe('a large value', () => {
     expect([namesOf(peer, 'a'), namesOf(peer, 'b')]).toEqual([['fine'], ['fine']])
   })
 
-  it('has the same result as a small one, in the same order', () => {
+  it('gives the same merge results as a small value, in the same order', () => {
     const letter = fc.record({
       key: fc.constantFrom('a', 'b', 'c'),
       name: fc.constantFrom('p', 'q', 'r'),
@@ -175,7 +175,7 @@ describe('a large value', () => {
   })
 })
 
-describe('a state of many pairs', () => {
+describe('a full state with many keys', () => {
   const count = 20_000
   const state = (more: Uint8Array[] = []) =>
     encodeFullState([...Array.from({ length: count }, (_, index) => small(`k${index}`, 'a')), ...more])

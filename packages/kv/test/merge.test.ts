@@ -57,7 +57,7 @@ describe('merging', () => {
     expect(peer.takeBroadcasts()).toHaveLength(1)
   })
 
-  it('removes an entry for a tombstone older than the retention, notifies watchers once, and forwards nothing', () => {
+  it('applies a tombstone older than the retention, notifies watchers once, and does not forward it', () => {
     const peer = new Peer({ leftIngestersTimeoutMs: 5 * MINUTE })
     peer.write('k', stateOf({ a: -10 * MINUTE, b: 0 }))
     peer.takeBroadcasts()

@@ -10,7 +10,7 @@ const viewOf = (self: string, all: readonly string[], previous?: Overlay) =>
     previous,
   )
 
-it("the spans of a name range contain exactly its members, in every member's overlay", () => {
+it('Overlay.spans() returns exactly the other members whose names are in the given range', () => {
   const name = fc.stringMatching(/^[a-d]{0,3}$/)
   fc.assert(
     fc.property(fc.uniqueArray(name, { minLength: 1 }), name, name, (all, from, to) => {
@@ -41,7 +41,7 @@ it('the overlay is a full mesh in a small cluster, and selects few peers in a ve
   expect(viewOf('m00000', named(65_536)).peers.length).toBeLessThanOrEqual(50)
 })
 
-it('a joining member replaces about one connection of each neighbour, and no distant connection', () => {
+it('a join replaces about one overlay connection of each neighbouring member, and none to distant peers', () => {
   const before = named(1000)
   const after = [...before, 'm00500a']
   let replacedCount = 0

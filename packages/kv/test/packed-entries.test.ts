@@ -74,7 +74,7 @@ it('stores a pair whose fields arrive in another order', () => {
   expect(machine.entry('key')!.visible).toHaveProperty('value', 'text')
 })
 
-it('keeps the size and the digests of a store equal to those computed from scratch, through writes, expiry and purges', () => {
+it('incrementally updated store size and digests match a full recomputation after writes, expiries and purges', () => {
   const { machine, clock, handle, write } = startMachine('a')
   let update = machine.digests.update()
   for (let step = 1; step <= 600; step++) {
@@ -101,7 +101,7 @@ it('keeps the size and the digests of a store equal to those computed from scrat
   }
 })
 
-it('does the background work for one change without visiting the other keys', () => {
+it('background work after one change does not visit the other keys', () => {
   const { machine, write } = startMachine('a')
   const add = (key: string, name: string) => write(key, lastWriterMap, (state) => state.set(name, 1))
   const backgroundSteps = () =>
@@ -112,7 +112,7 @@ it('does the background work for one change without visiting the other keys', ()
   expect(Math.max(...backgroundSteps())).toBeLessThan(5)
 })
 
-it('returns the same object for repeated reads, and bounds the number of decoded values', async () => {
+it('repeated reads return the same object, and the cache of decoded values is bounded', async () => {
   const { store } = new StorePeer()
   for (let at = 0; at <= MAX_DECODED_KEYS; at++) await store.update(`${at}`, register, (state) => state.set({ at }))
   const first = store.get('0', register)!
@@ -123,7 +123,7 @@ it('returns the same object for repeated reads, and bounds the number of decoded
   expect(store.get('0', register)!.value).toEqual({ at: 0 })
 })
 
-it('changes only the edited entry when a value is decoded again during an asynchronous update', async () => {
+it('an asynchronous update changes only the edited entry, even if the value is decoded again meanwhile', async () => {
   const { store } = new StorePeer()
   for (let at = 0; at <= MAX_DECODED_KEYS; at++) await store.update(`${at}`, register, (state) => state.set(at))
   await store.update('map', lastWriterMap, (map) => map.set('a', 1).set('b', 2))
@@ -134,7 +134,7 @@ it('changes only the edited entry when a value is decoded again during an asynch
   expect([lastWriterMap.names(change as never), [...value].join()]).toEqual([['c'], 'a,1,b,2,c,3'])
 })
 
-it('serves the state of a join without encoding the values that it received', async () => {
+it('a store builds its full state from received values without encoding them again', async () => {
   const [writer, peer] = [new StorePeer(), new StorePeer()]
   for (let at = 0; at < 100; at++) await writer.store.update(`${at}`, lastWriterMap, (map) => map.set('a', at))
   const state = writer.delegate.localState(false)
@@ -145,7 +145,7 @@ it('serves the state of a join without encoding the values that it received', as
   expect(encode).not.toHaveBeenCalled()
 })
 
-it('drops no change to a busy key when gossip delivers each one 16 times during a backlog', async () => {
+it('a store with a merge backlog drops no change to a busy key when gossip delivers each one 16 times', async () => {
   const { write } = startMachine('a')
   const peer = new StorePeer()
   for (let at = 0; at < 500; at++) {

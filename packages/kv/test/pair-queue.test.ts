@@ -49,7 +49,7 @@ describe('the queue of received pairs', () => {
     expect(drain(queue)).toEqual(['a1', 'b1', 'a2', 'a4'])
   })
 
-  it('skips the key of a held pair until the pair is released', () => {
+  it('does not dequeue further pairs of a key while one is being merged incrementally', () => {
     const queue = new PairQueue(3)
     for (const [key, tag] of [
       ['a', 1],

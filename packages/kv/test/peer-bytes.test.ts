@@ -32,7 +32,7 @@ describe('a message between stores', () => {
     expect(others).toEqual(messages)
   })
 
-  it('encodes its range in the field where older releases expect forwarding targets', () => {
+  it('encodes its name range in the field where older releases expect forwarding targets', () => {
     expect([...encoded[0]!]).toEqual([1, 6, 0, 0, 0, 7, 0, 2, 0, 2, 0, 97, 0, 3, 0, 98, 99, ...pairs])
     const older = Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 1, 0, 1, 97, ...pairs)
     expect(decodeStoreMessage(older)).toMatchObject({ isRouted: false, range: undefined, passTo: ['a'], pairs })

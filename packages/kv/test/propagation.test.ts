@@ -249,7 +249,7 @@ describe('whenPropagated', () => {
     expect(m2).toBeGreaterThanOrEqual(1)
   })
 
-  it("waits for a response, and then for as long again, before requesting the next member's state", async () => {
+  it('waits for a state response, and then pauses for the same duration before the next request', async () => {
     const { system, me, others, asked, state } = cluster(4)
     await set(me.store, 'a')
     void me.store.whenPropagated('k')

@@ -15,7 +15,7 @@ const pair = (fields: Partial<KvPair>): Uint8Array =>
     ...fields,
   })
 
-describe('a pair that cannot be merged', () => {
+describe('a received key-value pair that cannot be merged', () => {
   it('is counted when it is a broadcast of an unknown type: nothing is stored, kept or sent', () => {
     const peer = new Peer()
     expect(peer.receive(pair({ codecId: 'unknown' }))).toBe('unknown-codec')
@@ -85,7 +85,7 @@ describe('an empty value', () => {
   })
 })
 
-describe('unknown fields that a type keeps', () => {
+describe('unknown fields that a value type preserves', () => {
   it('are forwarded, because the type encodes the change itself', () => {
     // A type that keeps unknown bytes with its entries.
     type State = { readonly known: ReturnType<typeof mapType.empty>; readonly rest: readonly number[] }

@@ -95,7 +95,7 @@ describe('a store that reaches the full-state size limit', () => {
     await put(store, 'more')
   })
 
-  it('is sent in several full states if concurrent writers exceeded the limit together', async () => {
+  it('splits its data across several full states if concurrent writers together exceeded the limit', async () => {
     const store = new KvStore({ maxStateBytes })
     for (const name of ['a', 'b']) {
       const other = new KvStore({ maxStateBytes })

@@ -195,7 +195,7 @@ describe('a snapshot older than the tombstone retention, of a type that the dele
     return { ...made, b, back, bytes }
   }
 
-  it('is restored only as hints', async () => {
+  it('is not merged on restore, and is listed by hints() instead', async () => {
     const { back, tell, make } = await old()
     expect(back.keys()).toEqual([])
     const [hint] = back.hints()
@@ -209,7 +209,7 @@ describe('a snapshot older than the tombstone retention, of a type that the dele
     expect(other.keys()).toEqual([])
   })
 
-  it('carries its hints, with their age, into the next snapshot', async () => {
+  it('keeps its unmerged values, with their age, in the next snapshot', async () => {
     const { system, back, make } = await old()
     await set(back, 'x', 'other')
     const next = make()

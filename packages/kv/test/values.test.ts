@@ -133,7 +133,7 @@ describe('the JSON form of a value', () => {
     expect(() => map.fromJson(json)).toThrowError(path)
   })
 
-  it('is an edit if it has no timestamp', () => {
+  it('is treated as a local edit if it has no timestamp', () => {
     const { state } = map.merge(map.empty(), map.fromJson({ entries: { a: { value: 1 } } }), NOW)
     expect(state.written.get('a')).toMatchObject({ timestampMs: NOW, value: 1 })
   })

@@ -59,7 +59,7 @@ describe('a deleted key', () => {
     }
   })
 
-  it('can be written by two members at once, whose values are merged', () => {
+  it('can be written by two members concurrently, and their values are merged', () => {
     const peers = [new Peer(), new Peer(), new Peer()]
     const [x, y] = peers as [Peer, Peer, Peer]
     set(x, 'a')
@@ -106,7 +106,7 @@ describe('a deleted key', () => {
     expect(stranger.seen('k')).toEqual({ b: 'v' })
   })
 
-  it('can be written by a member whose clock is behind, and by one that knows only the deletion', () => {
+  it('can be written by a member whose clock is behind, and by one that received only the deletion', () => {
     const [ahead, behind] = [new Peer(), new Peer()]
     ahead.now = 60_000
     set(ahead, 'a')

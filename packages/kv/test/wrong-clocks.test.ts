@@ -110,22 +110,25 @@ describe.each(kinds)('a %s', (name, kind) => {
   const { type } = kind
 
   describe.each(removals)('after %s', (_, removal) => {
-    it.each([1, PURGE_MS])('persists when it is written back %i ms later, and counts once', async (waitMs) => {
-      const cluster = new Cluster(kind)
-      const [a, b] = [cluster.start('a'), cluster.start('b')]
-      await a.add()
-      const file = JSON.stringify(type.toJson(a.store.get('k')))
-      await cluster.pass(1)
-      await a[removal]()
-      expect(await cluster.sync(a, b)).toEqual([0, 0])
-      await cluster.pass(waitMs)
-      expect((await b.store.mergeIn('k', type, type.fromJson(JSON.parse(file)))).changed).toBe(true)
-      expect((await b.store.mergeIn('k', type, type.fromJson(JSON.parse(file)))).changed).toBe(false)
-      await cluster.pass(PURGE_MS)
-      expect(await cluster.sync(a, b)).toEqual([1, 1])
-    })
+    it.each([1, PURGE_MS])(
+      'persists when a saved copy is merged %i ms later, and merging the copy again changes nothing',
+      async (waitMs) => {
+        const cluster = new Cluster(kind)
+        const [a, b] = [cluster.start('a'), cluster.start('b')]
+        await a.add()
+        const file = JSON.stringify(type.toJson(a.store.get('k')))
+        await cluster.pass(1)
+        await a[removal]()
+        expect(await cluster.sync(a, b)).toEqual([0, 0])
+        await cluster.pass(waitMs)
+        expect((await b.store.mergeIn('k', type, type.fromJson(JSON.parse(file)))).changed).toBe(true)
+        expect((await b.store.mergeIn('k', type, type.fromJson(JSON.parse(file)))).changed).toBe(false)
+        await cluster.pass(PURGE_MS)
+        expect(await cluster.sync(a, b)).toEqual([1, 1])
+      },
+    )
 
-    it('keeps its deadline when it is written back', async () => {
+    it('keeps its expiry time when a saved copy is written back', async () => {
       const cluster = new Cluster(kind)
       const a = cluster.start('a')
       await a.add({ ttlMs: 3000 })
@@ -249,18 +252,21 @@ describe.each(kinds)('a %s', (name, kind) => {
     expect(await cluster.sync(a, b)).toEqual([1, 1])
   })
 
-  it.each([12_000, 8 * HOUR_MS])('expires by the clock of each member, with a reader %i ms ahead', async (aheadMs) => {
-    const cluster = new Cluster(kind)
-    const [writer, reader] = [cluster.start('writer'), cluster.start('reader', aheadMs, true)]
-    await writer.add({ ttlMs: 10_000 })
-    expect(await cluster.sync(writer, reader)).toEqual([1, 0])
-    await cluster.pass(1000)
-    reader.offsetMs = 0
-    await cluster.pass(1000)
-    expect(await cluster.sync(reader, writer)).toEqual([1, 1])
-    await cluster.pass(8000)
-    expect(await cluster.sync(writer, reader)).toEqual([0, 0])
-  })
+  it.each([12_000, 8 * HOUR_MS])(
+    "expires by each member's own clock when a reader's clock is %i ms ahead",
+    async (aheadMs) => {
+      const cluster = new Cluster(kind)
+      const [writer, reader] = [cluster.start('writer'), cluster.start('reader', aheadMs, true)]
+      await writer.add({ ttlMs: 10_000 })
+      expect(await cluster.sync(writer, reader)).toEqual([1, 0])
+      await cluster.pass(1000)
+      reader.offsetMs = 0
+      await cluster.pass(1000)
+      expect(await cluster.sync(reader, writer)).toEqual([1, 1])
+      await cluster.pass(8000)
+      expect(await cluster.sync(writer, reader)).toEqual([0, 0])
+    },
+  )
 
   it('survives restarts and edits with a clock that is a day behind', async () => {
     const cluster = new Cluster(kind)
@@ -292,7 +298,7 @@ describe.each(kinds)('a %s', (name, kind) => {
     })
 })
 
-it('ends a window by the wall clock after a fast clock has deleted the counter', async () => {
+it('a windowed counter expires by the local clock, even after a member with a fast clock deleted it', async () => {
   const cluster = new Cluster(kinds[3]![1])
   const [correct, fast] = [cluster.start('correct'), cluster.start('fast', 30 * MINUTE_MS)]
   await fast.add()
@@ -304,7 +310,7 @@ it('ends a window by the wall clock after a fast clock has deleted the counter',
   expect(correct.count()).toBe(0)
 })
 
-it('restores a count that a fast clock had expired, if the counter is edited right after the clock is corrected', async () => {
+it('a count that a fast clock expired early is restored if the counter is edited right after the clock is corrected', async () => {
   const cluster = new Cluster(kinds[3]![1])
   const [writer, reader] = [cluster.start('writer'), cluster.start('reader', 2 * MINUTE_MS)]
   await writer.add({ ttlMs: 118_000 })
@@ -316,7 +322,7 @@ it('restores a count that a fast clock had expired, if the counter is edited rig
 })
 
 it.each([10_001, 10_000 + PURGE_MS])(
-  'restores a count that was read before it got a TTL, %i ms later',
+  'a copy of a counter from before it got a TTL restores the expired count when merged %i ms later',
   async (waitMs) => {
     const cluster = new Cluster(kinds[3]![1])
     const [a, b] = [cluster.start('a'), cluster.start('b')]
@@ -330,7 +336,7 @@ it.each([10_001, 10_000 + PURGE_MS])(
   },
 )
 
-it('ends windows on time again after a fast clock was corrected', async () => {
+it('counter windows expire on time again after a fast clock is corrected', async () => {
   const cluster = new Cluster(kinds[3]![1])
   const stepped = cluster.start('stepped', 20 * MINUTE_MS)
   const hit = () => stepped.store.update('k', counter, (hits) => hits.add(1, { windowMs: 10_000 }))
@@ -343,7 +349,7 @@ it('ends windows on time again after a fast clock was corrected', async () => {
   expect(stepped.count()).toBe(1)
 })
 
-it('restores a deleted count whose writer has counted again, and a copy from the same millisecond', async () => {
+it('a saved counter can be written back in the millisecond of its removal, or after its writer has incremented again', async () => {
   const a = new Cluster(kinds[3]![1]).start('a')
   await a.store.update('other', counter, (hits) => hits.add(5))
   await a.store.update('k', counter, (hits) => hits.add(3))
@@ -358,7 +364,7 @@ it('restores a deleted count whose writer has counted again, and a copy from the
   expect(a.store.get('other', counter)?.value).toBe(6)
 })
 
-it('retries a slow update when its key was purged and recreated meanwhile', async () => {
+it('a slow update is retried if its key was purged and recreated in the meantime', async () => {
   const cluster = new Cluster(kinds[1]![1])
   const a = cluster.start('a')
   await a.store.update('k', lastWriterMap, (map) => map.set('old', 1))
@@ -374,7 +380,7 @@ it('retries a slow update when its key was purged and recreated meanwhile', asyn
   expect([...(await slow).value].map(([name]) => name)).toEqual(['new', 'slow'])
 })
 
-it('removes a replaced value when the deadline passes, although its replacement was lost', async () => {
+it('a stale copy of an overwritten value is removed when the newer write expires, even if that write was lost', async () => {
   const cluster = new Cluster(kinds[1]![1])
   const [writer, away] = [cluster.start('writer'), cluster.start('away')]
   await writer.add()
@@ -388,7 +394,7 @@ it('removes a replaced value when the deadline passes, although its replacement 
   expect([writer.count(), away.count()]).toEqual([0, 0])
 })
 
-it('preserves dates, bytes and NaN through the JSON form, even if other fields are edited', async () => {
+it('the JSON form of a value preserves dates, bytes and NaN, even if other fields are edited', async () => {
   const { store } = new Cluster(kinds[0]![1]).start('a')
   const value = { at: new Date(5), list: [Uint8Array.of(1), Number.NaN, 2n ** 60n], note: 'before' }
   await store.update('register', register, (state) => state.set(value))

@@ -19,7 +19,7 @@ const holding = () => {
   return { contender, input, deadline }
 }
 
-it('a contender still releases its lease after one renewal failed with a final error', () => {
+it('a contender still releases its lease after a renewal failed with a non-retryable error', () => {
   const { input, deadline } = holding()
   expect(deadline().effects).toMatchObject([{ operation: 'renew', id: 2 }])
   input({ kind: 'failed', id: 2, cause: 'no permission', isFinal: true }, 4000)

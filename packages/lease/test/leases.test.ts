@@ -19,7 +19,7 @@ const member = (name: string, store: LeaseStore, more = {}) =>
 const pair = (store = memoryLeases()) => [member('m0', store), member('m1', store)] as const
 
 describe('run', () => {
-  it('runs work on one member at a time, with increasing fences', async () => {
+  it('runs work on one member at a time, with increasing fencing tokens', async () => {
     const store = memoryLeases()
     let running = 0
     const fences: number[] = []
@@ -58,7 +58,7 @@ describe('run', () => {
     await expect(two.run('nightly', () => 'never', { signal })).rejects.toMatchObject({ code: 'ABORTED' })
   })
 
-  it('waits for an overdue holder to expire, even with waitMs 0', async () => {
+  it('waits for the lease of a holder that missed its renewal to expire, even with waitMs 0', async () => {
     const store = memoryLeases()
     // A store without notifications that reports the dead holder as overdue, which does not prove its death.
     const { watch: _, ...withoutWatch } = bound(store)
@@ -89,7 +89,7 @@ describe('run', () => {
     expect(order).toEqual(['one', 'two'])
   })
 
-  it('aborts the signal before another member can have the lease, and rejects', async () => {
+  it('aborts the signal before another member can acquire a lost lease, and rejects', async () => {
     const store = memoryLeases()
     const unreliable: LeaseStore = { ...bound(store), renew: () => Promise.reject(new Error('cut off')) }
     const one = member('m0', unreliable, { logger: false })
@@ -169,7 +169,7 @@ describe('close', () => {
 })
 
 describe('a leader', () => {
-  it('is succeeded immediately when it resigns', async () => {
+  it('is replaced immediately when it resigns', async () => {
     // A lease that was not released would outlast the wait below.
     const store = memoryLeases()
     const [one, two] = [member('m0', store, { durationMs: 60_000 }), member('m1', store, { durationMs: 60_000 })]
@@ -191,7 +191,7 @@ describe('a leader', () => {
     await second.close()
   })
 
-  it('leads again after it lost its lease', async () => {
+  it('becomes the leader again after losing its lease', async () => {
     const store = memoryLeases()
     let isCut = false
     const unreliable = {
@@ -214,8 +214,8 @@ describe('a leader', () => {
   })
 })
 
-describe('a leadership that is kept in a variable', () => {
-  it('still leads after a loop that waited for it', async () => {
+describe('a Leadership object that is stored in a variable', () => {
+  it('keeps the lease after a loop over its changes has ended', async () => {
     const [one, two] = pair()
     await using leadership = one.leader('scheduler')
     for await (const { isLeader } of leadership) if (isLeader) break
@@ -223,7 +223,7 @@ describe('a leadership that is kept in a variable', () => {
     await expect(two.hold('scheduler', { waitMs: 100 })).rejects.toMatchObject({ code: 'HELD' })
   })
 
-  it('competes again if it is used only after its loop has released the lease', async () => {
+  it('rejoins the election if it is used only after its loop has released the lease', async () => {
     const [one, two] = pair()
     const leadership = one.leader('scheduler')
     for await (const { isLeader } of leadership) if (isLeader) break
@@ -259,7 +259,7 @@ describe('a leadership that is kept in a variable', () => {
   })
 })
 
-it.for(['abort', 'close'])('%s causes no unhandled rejection in calls that nobody awaits', async (how) => {
+it.for(['abort', 'close'])('%s causes no unhandled rejection in lease calls that are not awaited', async (how) => {
   const unhandled = vi.fn()
   process.on('unhandledRejection', unhandled)
   onTestFinished(() => void process.off('unhandledRejection', unhandled))
@@ -281,7 +281,7 @@ it.for(['abort', 'close'])('%s causes no unhandled rejection in calls that nobod
 describe('the AsyncLocalStorage context', () => {
   const tenant = new AsyncLocalStorage<string>()
 
-  it('of a caller that closes the leases does not reach the abort listeners of other work', async () => {
+  it('of a caller of close() does not leak into the abort listeners of other work', async () => {
     const [leases] = pair()
     const { signal } = await tenant.run('holder', () => leases.hold('job'))
     const seen: unknown[] = []
@@ -290,7 +290,7 @@ describe('the AsyncLocalStorage context', () => {
     expect(seen).toEqual([undefined])
   })
 
-  it('of a holder reaches neither the work nor the ring of a waiter', async () => {
+  it("of a releasing holder does not leak into a waiter's callback or ring lookup", async () => {
     const store = memoryLeases()
     const seen = new Set<unknown>()
     const ring = { owner: () => void seen.add(tenant.getStore()) }
@@ -304,14 +304,14 @@ describe('the AsyncLocalStorage context', () => {
   })
 })
 
-describe('a wait for a lease of the same process', () => {
+describe('waiting for a lease that the same process holds', () => {
   const recording = () => {
     const codes: unknown[] = []
     const logger = { warn: (_message: string, fields?: { code?: unknown }) => void codes.push(fields?.code) }
     return { codes, leases: member('m0', memoryLeases(), { logger }) }
   }
 
-  it('is also reported under hold()', async () => {
+  it('logs a deadlock warning if the lease was acquired with hold()', async () => {
     const { codes, leases } = recording()
     const held = await leases.hold('job')
     const inner = leases.run('job', () => 'done')
@@ -320,7 +320,7 @@ describe('a wait for a lease of the same process', () => {
     expect(await inner).toBe('done')
   })
 
-  it('is not reported for independent calls, or for another name', async () => {
+  it('logs no warning for independent calls, or for another lease name', async () => {
     const { codes, leases } = recording()
     await Promise.all([1, 2].map((index) => leases.run('job', () => leases.run(`part-${index}`, () => sleep(700)))))
     expect(codes).toEqual([])
@@ -336,7 +336,7 @@ it('watch() reports no holder once the lease has expired, even if the store is u
   expect((await holders.next()).value).toEqual({ holder: undefined, fence: 1 })
 })
 
-it('the memory store forgets a released name, and its next fence is still greater', async () => {
+it('the memory store deletes a released lease, and its next fencing token is still greater', async () => {
   const store = memoryLeases()
   const leases = member('m0', store)
   const first = await leases.run('order:1', ({ fence }) => fence)
@@ -406,7 +406,7 @@ describe('invalid use of leases', () => {
     await expect(member('m0', memoryLeases()).run('a', undefined as never)).rejects.toMatchObject(refusal)
   })
 
-  it('warns of work that keeps running after its lease was lost', async () => {
+  it('logs a warning if work keeps running after its lease was lost', async () => {
     const warnings: unknown[] = []
     const logger = { warn: (_message: string, fields?: object) => void warnings.push(fields) }
     const store = { ...bound(memoryLeases()), renew: () => Promise.reject(new Error('cut off')) }

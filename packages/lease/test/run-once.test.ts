@@ -38,7 +38,7 @@ it('runOnce names the missing methods of a store without records, which still su
   expect(await leases.run('job', () => 'done')).toBe('done')
 })
 
-it('runOnce runs the job once when the first response to each swap is lost', async () => {
+it('runOnce runs the job once when the first response to each compare-and-swap is lost', async () => {
   const store = memoryLeases()
   let swaps = 0
   const lossy = withRecords(store, {
@@ -53,7 +53,7 @@ it('runOnce runs the job once when the first response to each swap is lost', asy
   expect([job.mock.calls.length, swaps]).toEqual([1, 4])
 })
 
-it('runOnce skips a tick that another replica claims first, even if the store granted both the lease', async () => {
+it('runOnce skips a tick that another replica records first, even if the store granted the lease to both', async () => {
   const store = memoryLeases()
   const job = vi.fn()
   const overtaken = withRecords(memoryLeases(), {
@@ -87,7 +87,7 @@ it.each(['not JSON', '{"version":2}'])('runOnce does not overwrite the unrecogni
   expect(await store.readRecord!({ lease: 'job', signal })).toBe(value)
 })
 
-it('runOnce keeps the record within its size limit', async () => {
+it('runOnce keeps the job record within its size limit', async () => {
   const store = memoryLeases()
   for (let day = 0; day < 100; day++)
     await replica(store).runOnce('job', () => {}, { tick: new Date(8.64e15 - (100 - day) * 86_400_000) })

@@ -82,7 +82,7 @@ async function saved(records: number): Promise<Member> {
 }
 
 describe('the bytes written by a save', () => {
-  it('do not depend on the size of the log', async () => {
+  it('do not depend on the size of the deletion log', async () => {
     const written = async (records: number): Promise<number[]> => {
       const member = await open((await saved(records)).disk.files)
       await member.set('key', 2)
@@ -179,7 +179,7 @@ describe.each<[string, () => Promise<Member>, (member: Member) => void, string[]
 })
 
 describe('opening a data directory', () => {
-  it('converts a snapshot that contains the log, and a crash meanwhile loses nothing', async () => {
+  it('migrates a snapshot with an embedded deletion log, and loses nothing if it crashes meanwhile', async () => {
     const old = await saved(2100)
     const member = await open(new Map([['store.snapshot', old.store.snapshot()]]))
     expect(member.disk.files.get('store.snapshot')!.length).toBeLessThan(200)

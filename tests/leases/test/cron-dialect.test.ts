@@ -23,7 +23,7 @@ it.each([
   ['Europe/Berlin', '2024-10-26T23:30:00Z', repeated('2024-10-27T01:15')],
   ['America/New_York', '2024-03-10T05:30:00Z', []],
   ['America/New_York', '2024-11-03T04:30:00Z', repeated('2024-11-03T06:15')],
-])('every named schedule of NestJS runs each time it fires, in %s from %s', async (timeZone, start, expected) => {
+])('runOnce runs the job each time a named NestJS schedule fires, in %s from %s', async (timeZone, start, expected) => {
   const disagreements: string[] = []
   for (const cron of expressions) {
     let nowMs = Date.parse(start)

@@ -162,7 +162,7 @@ describe.concurrent.each(etcdVersions)('etcd %s', (version) => {
     },
   )
 
-  it('reports an outage of a watch, and starts over on a cluster with an older revision', async (context) => {
+  it('reports a watch outage, and restarts the watch on a cluster with an older revision', async (context) => {
     const { expect } = context
     const { open, etcd3, network, watchers } = await setUp(version, context)
     const restored = await setUp(version, context)
@@ -219,7 +219,7 @@ describe.concurrent.each(etcdVersions)('etcd %s', (version) => {
     await expect.poll(read).toMatchObject({ entries: [] })
   })
 
-  it('does not treat a high-latency member as suspect on every call', async (context) => {
+  it('does not treat a high-latency endpoint as failed on every call', async (context) => {
     const { expect } = context
     const { server, open } = await setUp(version, context)
     let connections = 0

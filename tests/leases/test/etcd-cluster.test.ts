@@ -129,7 +129,7 @@ describe.each(etcdVersions)('etcd %s', (version) => {
       await failing
     })
 
-    it.concurrent('sends a write elsewhere when a member without a leader refuses it', async (context) => {
+    it.concurrent('retries a write on another endpoint when an etcd member without a leader rejects it', async (context) => {
       const { expect } = context
       const { cluster, victim, connectToVictim } = await setUp(
         version,

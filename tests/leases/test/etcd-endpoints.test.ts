@@ -28,7 +28,7 @@ describe.each(etcdVersions)('etcd %s', async (version) => {
     await server.stop('SIGKILL')
   })
 
-  describe.concurrent('a store of leases', () => {
+  describe.concurrent('the etcd lease store', () => {
     for (const { name, run } of leaseStoreTests({ open: () => etcdLeases({ endpoints }) })) it(name, run)
 
     it('shares leases and records with a store on `etcd3`', async ({ expect }) => {
@@ -46,23 +46,26 @@ describe.each(etcdVersions)('etcd %s', async (version) => {
       }
     })
 
-    it.for(['endpoints', 'etcd3'])('stops naming a holder that no longer renews, through %s', async (kind, context) => {
-      const { expect } = context
-      const store = kind === 'etcd3' ? etcdLeases(etcd3) : etcdLeases({ endpoints })
-      const lease = `killed-${kind}`
-      const holders = createLeases({ store }).watch(lease, { signal: context.signal })
-      const next = async () => (await holders.next()).value.holder
-      expect(await next()).toBeUndefined()
-      await etcdLeases({ endpoints }).acquire({ lease, holder: 'killed', durationMs: 2000, signal })
-      const acquiredAt = performance.now()
-      expect([await next(), await next()]).toEqual(['killed', undefined])
-      expect(performance.now() - acquiredAt).toBeLessThan(4000)
-      expect((await store.read({ lease, signal })).holder).toBeUndefined()
-      await holders.return?.()
-    })
+    it.for(['endpoints', 'etcd3'])(
+      'stops reporting a holder that no longer renews, when connected through %s',
+      async (kind, context) => {
+        const { expect } = context
+        const store = kind === 'etcd3' ? etcdLeases(etcd3) : etcdLeases({ endpoints })
+        const lease = `killed-${kind}`
+        const holders = createLeases({ store }).watch(lease, { signal: context.signal })
+        const next = async () => (await holders.next()).value.holder
+        expect(await next()).toBeUndefined()
+        await etcdLeases({ endpoints }).acquire({ lease, holder: 'killed', durationMs: 2000, signal })
+        const acquiredAt = performance.now()
+        expect([await next(), await next()]).toEqual(['killed', undefined])
+        expect(performance.now() - acquiredAt).toBeLessThan(4000)
+        expect((await store.read({ lease, signal })).holder).toBeUndefined()
+        await holders.return?.()
+      },
+    )
   })
 
-  it('leaves nothing but records behind, and fences still grow', async () => {
+  it('leaves only job records in etcd after leases end, and fencing tokens still increase', async () => {
     const store = etcdLeases({ endpoints, prefix: 'orders/' })
     const leases = createLeases({ store })
     const ids = async () => (await etcd3.leaseClient.leaseLeases()).leases.map(({ ID }) => ID)
@@ -81,7 +84,7 @@ describe.each(etcdVersions)('etcd %s', async (version) => {
   })
 })
 
-describe('with any version', async () => {
+describe('the etcd lease store with an endpoint list', async () => {
   const server = await startEtcd()
   const endpoints = [urlOf(server)]
   process.env.ETCD_ENDPOINTS = endpoints.join()
@@ -110,7 +113,7 @@ describe('with any version', async () => {
     expect(Number.parseFloat(stdout)).toBeLessThan(900)
   })
 
-  it('names each endpoint and its failure when none answers', async () => {
+  it('reports each endpoint and its error when none responds', async () => {
     const nobody = urlOf({ port: await freePort() })
     const leases = createLeases({ store: etcdLeases({ endpoints: [nobody] }), logger: false })
     await expect(leases.hold('job', { waitMs: 0 })).rejects.toMatchObject({

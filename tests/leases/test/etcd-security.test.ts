@@ -46,7 +46,7 @@ async function setUp(version: EtcdVersion, flags: Parameters<typeof startEtcd>[1
 }
 
 describe.concurrent.each(etcdVersions)('etcd %s', (version) => {
-  it.for(['endpoints', 'etcd3'])('keeps a lease through %s when a new user outdates its JWT', async (kind, context) => {
+  it.for(['endpoints', 'etcd3'])('keeps a lease via %s after its JWT is invalidated', async (kind, context) => {
     const { expect } = context
     const { endpoints, etcd3, addUser, closedAfterwards } = await setUp(version, tokenFlags('JWT', 600), context)
     await enableAuth(etcd3())
@@ -99,7 +99,7 @@ describe.concurrent.each(etcdVersions)('etcd %s', (version) => {
     },
   )
 
-  it('logs in once authentication is enabled, and names what a refused client lacks', async (context) => {
+  it('logs in once authentication is enabled, and reports missing credentials or permissions', async (context) => {
     const { expect } = context
     const { endpoints, open, etcd3 } = await setUp(version, tokenFlags('simple', 600), context)
     const client = open(service)

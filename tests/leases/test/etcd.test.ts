@@ -27,7 +27,7 @@ afterAll(async () => {
   await server.stop()
 })
 
-describe.concurrent('a store of leases', () => {
+describe.concurrent('the etcd lease store with an etcd3 client', () => {
   for (const { name, run } of leaseStoreTests({ open: () => etcdLeases(client) })) it(name, run)
 })
 
@@ -148,7 +148,7 @@ it('rejects with advice when the client is closed, or has a password while authe
     })
 })
 
-it('lets one of many concurrent record swaps win, and stores records separately from leases', async () => {
+it('lets exactly one of many concurrent compare-and-swaps succeed, and stores job records separately from leases', async () => {
   const store = etcdLeases(client, { prefix: 'recorded/' })
   const asked = { ...request, lease: 'job' }
   expect(await store.readRecord!(asked)).toBeUndefined()
@@ -169,7 +169,7 @@ it('lets one of many concurrent record swaps win, and stores records separately 
   expect(await client.getAll().prefix('recorded/').count()).toBe(1)
 })
 
-it('keeps namespaces and prefixes apart', async () => {
+it('isolates leases in different namespaces and prefixes', async () => {
   const stores = [etcdLeases(client), etcdLeases(client, { prefix: 'x/' }), etcdLeases(client.namespace('app/'))]
   for (const [index, store] of stores.entries())
     expect(await store.acquire({ ...request, lease: 'apart', holder: `h${index}` })).toMatchObject({

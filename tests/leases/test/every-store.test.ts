@@ -63,7 +63,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
   }
 
   describe.concurrent('runOnce', () => {
-    it('runs ten ticks ten times on three replicas, whether they call together or in turn', async (test) => {
+    it('runs each of ten ticks exactly once on three replicas, whether they call concurrently or sequentially', async (test) => {
       const { expect } = test
       const replicas = [replica(test), replica(test), replica(test)]
       const runs: Date[] = []
@@ -80,7 +80,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       expect(runs).toEqual(ticks)
     })
 
-    it('finds the same tick with clocks that differ', async (test) => {
+    it('runs a tick only once on replicas with skewed clocks', async (test) => {
       const { expect } = test
       const untilHalfPast = HOUR_MS / 2 - (Date.now() % HOUR_MS)
       const outcomes = []
@@ -91,7 +91,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       expect(outcomes).toEqual([true, false, false])
     })
 
-    it('keeps running after a replica whose clock is a year ahead, and reports it', async (test) => {
+    it('still runs the job after a replica whose clock is a year ahead has run it, and warns of the clock skew', async (test) => {
       const { expect } = test
       const [wrong, right] = [replica(test, 365 * 24 * HOUR_MS), replica(test)]
       for (const { leases } of [wrong, right])
@@ -138,7 +138,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       expect(order).toEqual(['ended', 2])
     })
 
-    it('skips the tick of a crashed runner, reports it, and runs a later one', async (test) => {
+    it('skips the tick of a crashed process, reports it, and runs a later tick', async (test) => {
       const { expect } = test
       const [crashed, other] = [replica(test), replica(test)]
       const job = longJob()
@@ -153,7 +153,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       expect(other.warnings).toContain('HEARSAY_LEASE_TICK_INTERRUPTED')
     })
 
-    it("lets one other replica complete the tick of a crashed runner with onCrash: 'retry'", async (test) => {
+    it("lets one other replica complete the tick of a crashed process with onCrash: 'retry'", async (test) => {
       const { expect } = test
       const [crashed, ...others] = [replica(test), replica(test), replica(test)]
       const options: RunOnceOptions = { tick: tickAt(0), onCrash: 'retry' }
@@ -166,7 +166,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       expect((await Promise.all(calls)).map(({ reason, value }) => reason ?? value).sort()).toEqual([2, 'taken'])
     })
 
-    it('runs the job late after an outage, or rejects when that lasts too long', async (test) => {
+    it('runs the job after a store outage, or rejects if the outage exceeds storeTimeoutMs', async (test) => {
       const { expect } = test
       const { leases, disconnect, reconnect } = replica(test)
       disconnect()
@@ -178,7 +178,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
     })
   })
 
-  describe.concurrent('the other calls', () => {
+  describe.concurrent('leader, watch and run', () => {
     it.for(['break', 'throw'])('a leader loop that ends by %s releases the lease', async (how, test) => {
       const { expect } = test
       const [one, two] = [replica(test).leases, replica(test).leases]
@@ -213,7 +213,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       if (kind !== 'etcd') expect(late.value.holder).toBeUndefined()
     })
 
-    it('a nested run of the same name is reported', async (test) => {
+    it('a nested run() with the same lease name logs a warning', async (test) => {
       const { expect } = test
       const { leases, warnings } = replica(test)
       const stop = new AbortController()
@@ -250,8 +250,8 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
     ).toBeLessThanOrEqual(6 * 6)
   })
 
-  describe.concurrent('beside addca39', () => {
-    it("each reads the other's tick records and leases, also after a crash", async (test) => {
+  describe.concurrent('compatibility with the older release addca39', () => {
+    it("both versions respect each other's job records and leases, including after a crash", async (test) => {
       const { expect } = test
       const recent = await startProcess('addca39')
       test.onTestFinished(recent.kill)
@@ -276,8 +276,8 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
     })
   })
 
-  describe.concurrent('beside 46ded5b', () => {
-    it('each excludes the other, fences grow, and the record of a job survives', async (test) => {
+  describe.concurrent('compatibility with the older release 46ded5b', () => {
+    it('both versions exclude each other, fencing tokens increase, and job records are preserved', async (test) => {
       const { expect } = test
       const { leases } = replica(test)
       expect(await released.call('hasRunOnce', '')).toBe(false)
@@ -311,7 +311,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       expect(outOfOrder).toEqual([])
     })
 
-    it('each takes over after a crash of the other', async (test) => {
+    it('each version takes over the lease after the other crashes', async (test) => {
       const { expect } = test
       const victim = await startProcess()
       test.onTestFinished(victim.kill)
@@ -325,7 +325,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       expect(held.isHeld).toBe(false)
     })
 
-    it('fences grow across the removal of names, which spares held leases and records', async (test) => {
+    it('cleanup of unused names keeps held leases and job records, and fencing tokens still increase', async (test) => {
       const { expect } = test
       const { leases } = replicaOn(backend.openForgetful(), { durationMs })
       test.onTestFinished(() => leases.close())

@@ -80,7 +80,7 @@ async function failOver(
   await Promise.all([first.close(), second.close()])
 }
 
-it.concurrent('PostgreSQL: the next holder has a greater fence, and late writes are refused', async () => {
+it.concurrent('after a PostgreSQL failover, the next holder has a greater fencing token and late writes are rejected', async () => {
   const primary = await startPostgres()
   const pools = new Map<number, ReturnType<typeof poolOf>>()
   const poolAt = (port: number) => {
@@ -107,7 +107,7 @@ it.concurrent('PostgreSQL: the next holder has a greater fence, and late writes 
   expect([fences.length, rows]).toEqual([2, [{ fence: fences[1] }]])
 })
 
-it.concurrent('Redis: the next holder has a greater fence', async () => {
+it.concurrent('after a Redis failover, the next holder has a greater fencing token', async () => {
   // Denies INFO, so that the store cannot detect that the servers have just started and delay its first lease.
   const user = ['--user', 'default', 'on', 'nopass', '~*', '&*', '+@all', '-info']
   const primary = await startRedis(...user)

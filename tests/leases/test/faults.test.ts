@@ -46,7 +46,7 @@ describeStores.each(kinds)('%s', (kind) => {
   })
   afterAll(() => backend.stop())
 
-  it('has one holder at a time under every fault, and hands the lease over promptly', {
+  it('grants a lease to one holder at a time under every injected fault, and hands it over promptly', {
     timeout: 900_000,
   }, async () => {
     const targetOf = (port: number): Target => ({ kind, host: HOST, port, durationMs, ...backend.targetOf(port) })

@@ -34,7 +34,7 @@ afterAll(async () => {
   await server?.stop()
 })
 
-describe.concurrent('a store of leases', () => {
+describe.concurrent('the Kubernetes lease store', () => {
   for (const { name, run } of leaseStoreTests({ open })) it(name, run)
 })
 
@@ -57,7 +57,7 @@ describe('error handling of the Kubernetes store', () => {
       expect(() => kubernetesLeases(server.configOf('app'), { namespace })).toThrow('namespace must be')
   })
 
-  it('names the required rule when a permission is missing', async () => {
+  it('names the required RBAC rule when a permission is missing', async () => {
     const unusable = {
       code: 'STORE_UNUSABLE',
       message: expect.stringMatching(/Role in the namespace default.*"watch"/),
@@ -155,7 +155,7 @@ it('renewals preserve the fence, and labels that other clients added', async () 
 })
 
 describe('the removal of unused names', () => {
-  it('deletes only the objects that are ours, free, and without a record', async () => {
+  it('deletes only Lease objects that hearsay created, that are free and that have no job record', async () => {
     const namespace = 'orders'
     const config = server.configOf('admin')
     await config.makeApiClient(client.CoreV1Api).createNamespace({ body: { metadata: { name: namespace } } })

@@ -92,7 +92,9 @@ class Member {
 const between = (least: number, most: number): number => least + Math.random() * (most - least)
 const anyOf = <T>(values: readonly T[]): T | undefined => values[Math.floor(Math.random() * values.length)]
 
-it(`completes ${NIGHTS} nights, none of them twice`, { timeout: 60_000 + NIGHTS * 5000 }, async () => {
+it(`a cluster completes ${NIGHTS} runs of the nightly job, none of them twice`, {
+  timeout: 60_000 + NIGHTS * 5000,
+}, async () => {
   const ports = await Promise.all(Array.from({ length: MEMBERS }, () => freePort()))
   const database = `postgres://${USER}@${HOST}:${server.port}/postgres`
   const started = performance.now()

@@ -37,8 +37,8 @@ async function useMany(store: LeaseStore, count: number, prefix = 'order'): Prom
 const rowsOf = async ({ column }: TestDatabase): Promise<number> =>
   (await column('SELECT count(*)::int FROM hearsay_leases'))[0] as number
 
-describe.concurrent('cleanup', () => {
-  it('leaves few rows of 2,000 names, and keeps held leases and records', async () => {
+describe.concurrent('cleanup of unused lease rows', () => {
+  it('deletes most rows of 2,000 released leases, and keeps held leases and job records', async () => {
     const database = await createDatabase()
     const logger = collectingLogger()
     const pool = database.open()
@@ -71,7 +71,7 @@ describe.concurrent('cleanup', () => {
     )
   })
 
-  it('keeps fences growing for both versions when the clock is set back', async () => {
+  it('keeps fencing tokens increasing for the current and an older release when the clock is set back', async () => {
     const { server, setBy } = await startWithClock()
     const pool = poolOf(server.port)
     try {
@@ -94,7 +94,7 @@ describe.concurrent('cleanup', () => {
   })
 
   it.each(['46ded5b', 'addca39'] as const)(
-    'keeps one holder and growing fences while %s and this version compete for names that are being deleted',
+    'keeps mutual exclusion and increasing fencing tokens while release %s and this version compete for leases being deleted',
     async (release) => {
       const database = await createDatabase()
       const { postgresLeases: releasedLeases } = await releasedPostgres(release)
@@ -130,7 +130,7 @@ describe.concurrent('cleanup', () => {
     },
   )
 
-  it('warns once if the role lacks the privileges, keeps leases working, and starts when they are granted', async () => {
+  it('warns once if the role lacks the privileges, keeps leases working, and resumes when they are granted', async () => {
     const database = await createDatabase(
       `${postgresLeasesSql()} CREATE ROLE service LOGIN; GRANT SELECT, INSERT, UPDATE ON hearsay_leases TO service`,
     )
@@ -152,7 +152,7 @@ describe.concurrent('cleanup', () => {
     ])
   })
 
-  it('leaves the table alone with few names, or when it is turned off', async () => {
+  it('deletes no rows and installs no trigger if there are few leases or cleanup is disabled', async () => {
     const database = await createDatabase()
     await useMany(postgresLeases(database.open()), 100)
     await useMany(postgresLeases(database.open()), 1)

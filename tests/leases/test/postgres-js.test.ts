@@ -42,7 +42,7 @@ describe.concurrent.each([
 
   for (const { name, run } of leaseStoreTests({ open: () => storeOf(connect()), shortestMs: 300 })) it(name, run)
 
-  it('renews during a fenced transaction on a pool of one, whatever its transforms and search path', async () => {
+  it('renews a lease during a fenced transaction on a single-connection pool with custom transforms and search path', async () => {
     const sql = connect({ transform: { column: (name) => name.toUpperCase(), value: () => 'transformed' } })
     await sql`SET search_path = pg_catalog`
     await using leases = createLeases({ store: storeOf(sql), durationMs: 2000 })
@@ -53,7 +53,7 @@ describe.concurrent.each([
     expect(await written(who)).toEqual([who])
   })
 
-  it('returns the result, at the chosen isolation level, and refuses a former holder of a lease that pg takes', async () => {
+  it('runs a fenced transaction at the chosen isolation level, and rejects it after a pg client takes over the lease', async () => {
     const sql = connect()
     const lease = await hold(sql, 'fenced')
     const show = () =>
@@ -65,7 +65,7 @@ describe.concurrent.each([
     await expect(show()).rejects.toMatchObject({ code: 'LOST' })
   })
 
-  it('rolls back when the work fails, also if it hides the error, and keeps savepoints working', async () => {
+  it('rolls back when the callback fails, even if it catches the SQL error, and supports savepoints', async () => {
     const sql = connect()
     const lease = await hold(sql, 'failing')
     const insert = (tx: postgres.TransactionSql) => tx`INSERT INTO writes ${tx({ who: lease.name })}`
@@ -158,7 +158,7 @@ describe.concurrent.each([
     )
   })
 
-  it('closes the connections of the store with the instance', async () => {
+  it("closes the store's connections when the sql instance is ended", async () => {
     const own = await createDatabase()
     const sql = connect({ connection: { application_name: 'ending' } }, own)
     const store = storeOf(sql)
@@ -171,7 +171,7 @@ describe.concurrent.each([
   })
 })
 
-it('refuses a factory that would drop settings of the instance', async () => {
+it('rejects a postgres.js factory of another major version, which would drop connection settings', async () => {
   const sql = postgres(urlOf(database))
   instances.push(sql)
   await expect(postgresLeases(sql, { postgres: postgres3 }).acquire(ask('job', 'a'))).rejects.toMatchObject({

@@ -22,7 +22,7 @@ afterAll(async () => {
   await server.stop('SIGINT')
 })
 
-it('lets one of many concurrent swaps win, and returns the winning value to all callers', async () => {
+it('lets exactly one concurrent compare-and-swap of a job record succeed, and returns its value to all callers', async () => {
   const stores = Array.from({ length: 8 }, () => postgresLeases(pool))
   const request = { lease: 'contended', signal }
   expect(await stores[0]!.swapRecord!({ ...request, expected: 'absent', value: 'x' })).toBeUndefined()
@@ -37,7 +37,7 @@ it('lets one of many concurrent swaps win, and returns the winning value to all 
   }
 })
 
-it('keeps records apart from leases and from each other', async () => {
+it('stores job records independently of leases and of each other', async () => {
   const store = postgresLeases(pool)
   const names = ['job', 'job.', 'job:', 'x'.repeat(200)]
   for (const lease of names) await store.swapRecord!({ lease, expected: undefined, value: lease, signal })
@@ -46,7 +46,7 @@ it('keeps records apart from leases and from each other', async () => {
   for (const lease of names) expect(await store.readRecord!({ lease, signal })).toBe(lease)
 })
 
-it('keeps a record through a crash of a server with synchronous_commit = off', async () => {
+it('keeps a job record across a crash of a server with synchronous_commit = off', async () => {
   const store = postgresLeases(pool)
   for (const [expected, value] of [
     [undefined, 'first'],

@@ -12,40 +12,43 @@ const wrapped = (pool: pg.Pool) => ({ connect: () => pool.connect() })
 /** A request that is abandoned, as a holder does after a fifth of the duration. */
 const impatient = (lease: string) => ({ ...ask(lease, 'a', 1000), signal: AbortSignal.timeout(300) })
 
-describe.concurrent('a busy pool', () => {
-  it.each([1, 10])('of %i connections keeps its lease and releases it', async (max) => {
-    const database = await createDatabase()
-    const pool = database.open({ max })
-    await using one = createLeases({ store: postgresLeases(pool), durationMs: 2000, logger: false })
-    await using two = createLeases({ store: postgresLeases(database.open()), durationMs: 2000, logger: false })
-    const blocker = await database.admin.connect()
-    await blocker.query('SELECT pg_advisory_lock(1)')
-    const held = await one.hold('job')
-    // No connection of the pool becomes free until the blocker ends.
-    const backlog = Array.from({ length: 30 }, () => pool.query('SELECT pg_advisory_xact_lock_shared(1)'))
-    try {
-      const next = two.hold('job')
-      expect(await Promise.race([next, sleep(3000, 'waiting')])).toBe('waiting')
-      expect(held.isHeld).toBe(true)
-      await held.release()
-      const unreleased = `SELECT 1 FROM hearsay_leases WHERE fence = ${held.fence} AND holder IS NOT NULL`
-      expect(await database.column(unreleased)).toEqual([])
-      expect((await next).fence).toBeGreaterThan(held.fence)
-      expect(pool.waitingCount).toBe(30 - max)
-    } finally {
-      blocker.release(true)
-      await Promise.all(backlog)
-    }
-  })
+describe.concurrent('the PostgreSQL store under connection contention', () => {
+  it.each([1, 10])(
+    'renews and releases a lease while all %i connections of the application pool are busy',
+    async (max) => {
+      const database = await createDatabase()
+      const pool = database.open({ max })
+      await using one = createLeases({ store: postgresLeases(pool), durationMs: 2000, logger: false })
+      await using two = createLeases({ store: postgresLeases(database.open()), durationMs: 2000, logger: false })
+      const blocker = await database.admin.connect()
+      await blocker.query('SELECT pg_advisory_lock(1)')
+      const held = await one.hold('job')
+      // No connection of the pool becomes free until the blocker ends.
+      const backlog = Array.from({ length: 30 }, () => pool.query('SELECT pg_advisory_xact_lock_shared(1)'))
+      try {
+        const next = two.hold('job')
+        expect(await Promise.race([next, sleep(3000, 'waiting')])).toBe('waiting')
+        expect(held.isHeld).toBe(true)
+        await held.release()
+        const unreleased = `SELECT 1 FROM hearsay_leases WHERE fence = ${held.fence} AND holder IS NOT NULL`
+        expect(await database.column(unreleased)).toEqual([])
+        expect((await next).fence).toBeGreaterThan(held.fence)
+        expect(pool.waitingCount).toBe(30 - max)
+      } finally {
+        blocker.release(true)
+        await Promise.all(backlog)
+      }
+    },
+  )
 
-  it('of one connection renews during a fenced transaction', async () => {
+  it('renews a lease while a fenced transaction occupies the only pool connection', async () => {
     const pool = (await createDatabase()).open({ max: 1 })
     await using leases = createLeases({ store: postgresLeases(pool), durationMs: 2000 })
     const slow = (client: pg.PoolClient) => client.query('SELECT pg_sleep(2.5)').then(() => 'committed')
     expect(await leases.run('job', (lease) => fencedTransaction(pool, lease, slow))).toBe('committed')
   })
 
-  it('renews while acquisitions of the same store wait for locks', async () => {
+  it('renews a lease while its other acquisitions wait for locks', async () => {
     const database = await createDatabase()
     const store = postgresLeases(database.open())
     const { fence } = await store.acquire(ask('held', 'a'))
@@ -60,7 +63,7 @@ describe.concurrent('a busy pool', () => {
     await Promise.all(waiting)
   })
 
-  it('lends the store a connection when the server allows no more, and is named in the error when exhausted', async () => {
+  it('borrows a pool connection when the server allows no more, and warns if the pool is exhausted', async () => {
     const database = await createDatabase(
       'CREATE ROLE limited LOGIN CONNECTION LIMIT 1; GRANT ALL ON SCHEMA public TO limited',
     )
@@ -77,7 +80,7 @@ describe.concurrent('a busy pool', () => {
     ])
   })
 
-  it('of PgBouncer is named as the cause of a timeout', async () => {
+  it('warns that PgBouncer is the cause when a request times out in its queue', async () => {
     const database = await createDatabase()
     const pool = database.open({ port: database.poolerPort })
     const logger = collectingLogger()
@@ -93,32 +96,35 @@ describe.concurrent('a busy pool', () => {
   })
 })
 
-describe.concurrent('session state', () => {
+describe.concurrent('the PostgreSQL store with application session settings', () => {
   const TENANTS = `CREATE SCHEMA tenant_a; CREATE SCHEMA tenant_b;
     CREATE TABLE tenant_a.writes (who text); GRANT ALL ON SCHEMA tenant_a TO PUBLIC; GRANT ALL ON tenant_a.writes TO PUBLIC`
 
-  it.each(['direct', 'pooler', 'pooler with hooks'])('does not reach the store or its fence: %s', async (route) => {
-    const database = await createDatabase(TENANTS)
-    const role = `tenant_of_${database.name}`
-    await database.admin.query(`CREATE ROLE ${role}`)
-    const open = async (tenant: string): Promise<pg.Pool> => {
-      const pool = database.open({ max: 1, port: route === 'direct' ? database.port : database.poolerPort })
-      if (route === 'pooler with hooks') pool.on('connect', (client) => client.query("SET application_name = 'app'"))
-      await pool.query(`SET search_path = ${tenant}; SET ROLE ${role}; SET default_transaction_read_only = on;
+  it.each(['direct', 'pooler', 'pooler with hooks'])(
+    'ignores the search path, role and transaction defaults set on a connection: %s',
+    async (route) => {
+      const database = await createDatabase(TENANTS)
+      const role = `tenant_of_${database.name}`
+      await database.admin.query(`CREATE ROLE ${role}`)
+      const open = async (tenant: string): Promise<pg.Pool> => {
+        const pool = database.open({ max: 1, port: route === 'direct' ? database.port : database.poolerPort })
+        if (route === 'pooler with hooks') pool.on('connect', (client) => client.query("SET application_name = 'app'"))
+        await pool.query(`SET search_path = ${tenant}; SET ROLE ${role}; SET default_transaction_read_only = on;
         SET default_transaction_isolation = serializable; SET lock_timeout = 1`)
-      return pool
-    }
-    const [a, b] = [await open('tenant_a'), database.open()]
-    const { fence } = await postgresLeases(a).acquire(ask('job', 'a'))
-    const insert = (client: pg.PoolClient) => client.query('INSERT INTO writes VALUES (current_user)')
-    await fencedTransaction(a, { name: 'job', fence }, insert)
-    expect(await database.column('SELECT who FROM tenant_a.writes')).toEqual([role])
-    for (const pool of [b, await open('tenant_b')])
-      expect(await postgresLeases(pool).acquire(ask('job', 'b'))).toMatchObject({ holder: 'a', fence })
-    expect(await database.column(SCHEMAS)).toEqual(['public'])
-  })
+        return pool
+      }
+      const [a, b] = [await open('tenant_a'), database.open()]
+      const { fence } = await postgresLeases(a).acquire(ask('job', 'a'))
+      const insert = (client: pg.PoolClient) => client.query('INSERT INTO writes VALUES (current_user)')
+      await fencedTransaction(a, { name: 'job', fence }, insert)
+      expect(await database.column('SELECT who FROM tenant_a.writes')).toEqual([role])
+      for (const pool of [b, await open('tenant_b')])
+        expect(await postgresLeases(pool).acquire(ask('job', 'b'))).toMatchObject({ holder: 'a', fence })
+      expect(await database.column(SCHEMAS)).toEqual(['public'])
+    },
+  )
 
-  it('does not choose the schema through a wrapped pool either', async () => {
+  it('ignores the search path set on a connection of a wrapped pool', async () => {
     const database = await createDatabase(TENANTS)
     const holders = []
     for (const tenant of ['tenant_a', 'tenant_b']) {
@@ -129,7 +135,7 @@ describe.concurrent('session state', () => {
     expect([holders, await database.column(SCHEMAS)]).toEqual([['tenant_a', 'tenant_a'], ['public']])
   })
 
-  it('does not cancel an acquisition by its statement timeout, or change a result by its type parsers', async () => {
+  it('is not affected by the statement timeout or the type parsers of the pool', async () => {
     const database = await createDatabase(postgresLeasesSql())
     const types = { getTypeParser: () => () => 'parsed by the application' }
     const pool = database.open({ statement_timeout: 100, types })
@@ -142,14 +148,14 @@ describe.concurrent('session state', () => {
     expect([holder, await fencedTransaction(pool, { name: 'job', fence }, async () => 'done')]).toEqual(['a', 'done'])
   })
 
-  it('keeps a read-only default that an operator has configured', async () => {
+  it('respects a read-only default that an operator has configured', async () => {
     const database = await createDatabase(postgresLeasesSql())
     await database.admin.query(`ALTER DATABASE ${database.name} SET default_transaction_read_only = on`)
     await expect(postgresLeases(database.open()).acquire(ask('job', 'a'))).rejects.toMatchObject({ code: '25006' })
   })
 
   it.each(['listener', 'onConnect', 'wrapped'])(
-    'finds the table of 46ded5b on the path that a hook sets: %s',
+    'finds the table that release 46ded5b created on the search path set by a hook: %s',
     async (hook) => {
       const database = await createDatabase('CREATE SCHEMA app')
       const setPath = (client: pg.ClientBase) => client.query('SET search_path = app')
@@ -162,7 +168,7 @@ describe.concurrent('session state', () => {
     },
   )
 
-  it('agrees on the table after a schema has appeared earlier on the path, and warns of a second table', async () => {
+  it('keeps using the existing table after a schema is added earlier in the search path, and warns of a second table', async () => {
     const database = await createDatabase()
     await postgresLeases(database.open()).acquire(ask('job', 'early'))
     await database.admin.query(
@@ -175,10 +181,10 @@ describe.concurrent('session state', () => {
   })
 })
 
-describe.concurrent('isolation', () => {
+describe.concurrent('a fenced transaction', () => {
   const LEVELS = ['read committed', 'repeatable read', 'serializable'] as const
 
-  it('serializable by default does not conflict with renewals', async () => {
+  it('does not conflict with renewals when the default isolation level is serializable', async () => {
     const database = await createDatabase('CREATE TABLE writes (n int)')
     const pool = database.open({ options: '-c default_transaction_isolation=serializable' })
     const store = postgresLeases(pool)
@@ -192,7 +198,7 @@ describe.concurrent('isolation', () => {
     expect(await database.column('SELECT n FROM writes')).toEqual([1])
   })
 
-  it.each(LEVELS)('%s can be chosen, and survives constant renewals', async (isolation) => {
+  it.each(LEVELS)('runs at the isolation level %s during concurrent renewals', async (isolation) => {
     const pool = (await createDatabase()).open()
     const store = postgresLeases(pool)
     const { fence } = await store.acquire(ask('job', 'a'))
@@ -204,27 +210,30 @@ describe.concurrent('isolation', () => {
     }
   })
 
-  it.each(LEVELS)('%s refuses a holder that was replaced after the snapshot', async (isolation) => {
-    const database = await createDatabase()
-    const store = postgresLeases(database.open())
-    const { fence } = await store.acquire(ask('job', 'a'))
-    // The takeover happens between the start of the transaction and its lock, the first statement with parameters.
-    const pool = database.open().on('acquire', (client) => {
-      const query = client.query.bind(client) as (text: string, values?: unknown[]) => Promise<unknown>
-      client.query = (async (text: string, values?: unknown[]) => {
-        if (values) {
-          await store.renew({ ...ask('job', 'a'), fence })
-          await store.release({ lease: 'job', holder: 'a', signal })
-          await store.acquire(ask('job', 'b'))
-        }
-        return query(text, values)
-      }) as never
-    })
-    const transaction = fencedTransaction(pool, { name: 'job', fence }, async () => 'committed', { isolation })
-    await expect(transaction).rejects.toMatchObject({ code: 'LOST' })
-  })
+  it.each(LEVELS)(
+    'at the isolation level %s rejects a holder that was replaced after the snapshot',
+    async (isolation) => {
+      const database = await createDatabase()
+      const store = postgresLeases(database.open())
+      const { fence } = await store.acquire(ask('job', 'a'))
+      // The takeover happens between the start of the transaction and its lock, the first statement with parameters.
+      const pool = database.open().on('acquire', (client) => {
+        const query = client.query.bind(client) as (text: string, values?: unknown[]) => Promise<unknown>
+        client.query = (async (text: string, values?: unknown[]) => {
+          if (values) {
+            await store.renew({ ...ask('job', 'a'), fence })
+            await store.release({ lease: 'job', holder: 'a', signal })
+            await store.acquire(ask('job', 'b'))
+          }
+          return query(text, values)
+        }) as never
+      })
+      const transaction = fencedTransaction(pool, { name: 'job', fence }, async () => 'committed', { isolation })
+      await expect(transaction).rejects.toMatchObject({ code: 'LOST' })
+    },
+  )
 
-  it('must be a level that exists', async () => {
+  it('rejects an unknown isolation level', async () => {
     const options = { isolation: 'snapshot' as never }
     const transaction = fencedTransaction(
       (await createDatabase()).admin,
@@ -239,7 +248,7 @@ describe.concurrent('isolation', () => {
   })
 })
 
-it('keeps an acquisition and a renewal through a crash with synchronous_commit = off', async () => {
+it('keeps an acquisition and a renewal across a server crash with synchronous_commit = off', async () => {
   const server = await startPostgres({ synchronous_commit: 'off', wal_writer_delay: '10s' })
   const pool = poolOf(server.port)
   const crash = async (): Promise<void> => {

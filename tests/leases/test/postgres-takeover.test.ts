@@ -45,7 +45,7 @@ async function startHolder(database: TestDatabase, port: number, settings: Pick<
   return { child, output: () => output }
 }
 
-describe.concurrent('a takeover', () => {
+describe.concurrent('a lease takeover', () => {
   it.each([
     ['SIGKILL', 'hold', 'pooler', 'pg'],
     ['SIGSTOP', 'hold', 'pooler', 'postgres'],
@@ -53,34 +53,40 @@ describe.concurrent('a takeover', () => {
     ['SIGKILL', 'statement', 'pooler', 'postgres'],
     ['SIGSTOP', 'statement', 'pooler', 'pg'],
     ['SIGSTOP', 'statement', 'direct', 'postgres'],
-  ] as const)('follows %s in time: %s, %s, %s', async (stop, task, route, driver) => {
-    const database = await createDatabase('CREATE TABLE writes (who text PRIMARY KEY)')
-    const port = route === 'direct' ? database.port : database.poolerPort
-    const { child, output } = await startHolder(database, port, { driver, task })
-    if (task === 'statement')
-      await vi.waitFor(async () => expect(await database.column(SLEEPERS)).toHaveLength(1), PATIENTLY)
-    await using leases = createLeases({
-      store: postgresLeases(database.open({ port })),
-      durationMs: DURATION_MS,
-      logger: false,
-    })
-    const next = leases.hold('job', { waitMs: 30_000 })
-    // The worst moment is just after a renewal. The second case also outlasts the five seconds in which a waiter tests notifications.
-    const renewals = async () => (await database.column('SELECT renewals::int FROM hearsay_leases'))[0] as number
-    const last = (await renewals()) + (stop === 'SIGSTOP' && task === 'hold' ? 7 : 1)
-    await vi.waitFor(async () => expect(await renewals()).toBeGreaterThanOrEqual(last), { ...PATIENTLY, interval: 20 })
-    child.kill(stop)
-    const stoppedAt = performance.now()
-    await next
-    expect(performance.now() - stoppedAt).toBeLessThan(DURATION_MS + 1000)
-    if (task !== 'statement') return
-    if (stop === 'SIGSTOP') {
-      child.kill('SIGCONT')
-      await vi.waitFor(() => expect(output()).toContain('LOST'), PATIENTLY)
-    }
-    // This would wait for the former holder's transaction, or conflict with its row.
-    expect((await database.admin.query("INSERT INTO writes VALUES ('former')")).rowCount).toBe(1)
-  })
+  ] as const)(
+    'completes within a second of expiry after the holder gets %s (task: %s, route: %s, driver: %s)',
+    async (stop, task, route, driver) => {
+      const database = await createDatabase('CREATE TABLE writes (who text PRIMARY KEY)')
+      const port = route === 'direct' ? database.port : database.poolerPort
+      const { child, output } = await startHolder(database, port, { driver, task })
+      if (task === 'statement')
+        await vi.waitFor(async () => expect(await database.column(SLEEPERS)).toHaveLength(1), PATIENTLY)
+      await using leases = createLeases({
+        store: postgresLeases(database.open({ port })),
+        durationMs: DURATION_MS,
+        logger: false,
+      })
+      const next = leases.hold('job', { waitMs: 30_000 })
+      // The worst moment is just after a renewal. The second case also outlasts the five seconds in which a waiter tests notifications.
+      const renewals = async () => (await database.column('SELECT renewals::int FROM hearsay_leases'))[0] as number
+      const last = (await renewals()) + (stop === 'SIGSTOP' && task === 'hold' ? 7 : 1)
+      await vi.waitFor(async () => expect(await renewals()).toBeGreaterThanOrEqual(last), {
+        ...PATIENTLY,
+        interval: 20,
+      })
+      child.kill(stop)
+      const stoppedAt = performance.now()
+      await next
+      expect(performance.now() - stoppedAt).toBeLessThan(DURATION_MS + 1000)
+      if (task !== 'statement') return
+      if (stop === 'SIGSTOP') {
+        child.kill('SIGCONT')
+        await vi.waitFor(() => expect(output()).toContain('LOST'), PATIENTLY)
+      }
+      // This would wait for the former holder's transaction, or conflict with its row.
+      expect((await database.admin.query("INSERT INTO writes VALUES ('former')")).rowCount).toBe(1)
+    },
+  )
 
   it('terminates only the transactions of the expired lease', async () => {
     const database = await createDatabase()
@@ -146,7 +152,7 @@ it.concurrent.each(['direct', 'pooler'])(
   },
 )
 
-it.concurrent.each(['pg', 'postgres'] as const)('lets a process exit when it ends its pool of %s', async (driver) => {
+it.concurrent.each(['pg', 'postgres'] as const)('a process can exit after it ends its %s pool', async (driver) => {
   const database = await createDatabase()
   const { output } = await startHolder(database, database.port, { driver, task: 'exit' })
   // Idle connections would keep it for ten seconds.

@@ -40,7 +40,7 @@ afterAll(async () => {
   await server.stop('SIGINT')
 })
 
-describe.concurrent('a store of leases', () => {
+describe.concurrent('the PostgreSQL lease store', () => {
   for (const { name, run } of leaseStoreTests({ open: () => postgresLeases(open()), shortestMs: 300 })) it(name, run)
 })
 
@@ -99,12 +99,12 @@ describe('the lease table', () => {
   const run = (store: LeaseStore, name = 'nightly') =>
     createLeases({ store, logger: false }).run(name, () => 'done', { waitMs: 5000 })
 
-  it('cannot be reached with a wrong user or database', async () => {
+  it('is reported as unusable if the user or the database does not exist', async () => {
     for (const options of [{ user: 'nobody' }, { database: 'nowhere' }])
       await expect(run(postgresLeases(open(options)))).rejects.toMatchObject(unusable(/check the user, password/))
   })
 
-  it('cannot be reached without the password, or through a pool that was ended', async () => {
+  it('is reported as unusable if the password is missing or the pool was ended', async () => {
     const file = (await admin.query('SHOW hba_file')).rows[0].hba_file
     writeFileSync(file, `host all locked ${HOST}/32 scram-sha-256\n${readFileSync(file)}`)
     await admin.query("CREATE ROLE locked LOGIN PASSWORD 'right'")
@@ -127,7 +127,7 @@ describe('the lease table', () => {
     ['columns of another type', 'CREATE TABLE misfit (name int PRIMARY KEY, holder text, fence text, expires_at text)'],
     ['an extra NOT NULL column', `${postgresLeasesSql('misfit')} ALTER TABLE misfit ADD owner text NOT NULL`],
     ['a view in its place', 'CREATE VIEW misfit AS SELECT 1 AS name'],
-  ])('is refused with %s', async (_, sql) => {
+  ])('is reported as unusable if it has %s', async (_, sql) => {
     await admin.query(sql)
     const advice =
       /^PostgreSQL cannot keep leases in the table misfit \(.+\): it must match the definition from `postgresLeasesSql\(\)`/
@@ -158,8 +158,8 @@ describe('the lease table', () => {
   })
 })
 
-describe('a fence', () => {
-  it('grows after the row, the rows or the table were deleted', async () => {
+describe('fencing', () => {
+  it('tokens keep increasing after a row, all rows or the table are deleted', async () => {
     const store = postgresLeases(open(), { table: 'lost' })
     let last = 0
     for (const sql of ["DELETE FROM lost WHERE name = 'nightly'", 'TRUNCATE lost', 'DROP TABLE lost', 'SELECT 1']) {
@@ -170,7 +170,7 @@ describe('a fence', () => {
     }
   })
 
-  it('increases under every default isolation level', async () => {
+  it('tokens increase under every default isolation level', async () => {
     for (const level of ['serializable', 'repeatable read']) {
       const options = `-c default_transaction_isolation=${level.replace(' ', '\\ ')}`
       const stores = Array.from({ length: 10 }, () => postgresLeases(open({ options, max: 2 })))
@@ -185,7 +185,7 @@ describe('a fence', () => {
     }
   })
 
-  it('of a former holder is refused, and a new holder waits for the writes of the former one', async () => {
+  it('rejects the transaction of a former holder, and makes a new holder wait for an open one', async () => {
     const store = postgresLeases(open())
     const pool = open()
     await pool.query('CREATE TABLE writes (fence bigint)')
@@ -243,7 +243,7 @@ describe('a fence', () => {
     expect(await written()).toEqual([former.fence])
   })
 
-  it('must belong to a lease in the same table', async () => {
+  it('rejects a lease that is not in the same table', async () => {
     await postgresLeases(open()).acquire(ask('elsewhere', 'a'))
     for (const [lease, message] of [
       [{ name: 'in Redis', fence: 1 }, /^the table hearsay_leases has no lease in Redis: pass/],
@@ -256,7 +256,7 @@ describe('a fence', () => {
       })
   })
 
-  it('guards a transaction that rejects with advice when it exceeds idleMs', async () => {
+  it('rejects a transaction with advice when it is idle for longer than idleMs', async () => {
     const { fence } = await postgresLeases(open()).acquire(ask('idle', 'a'))
     const work = async (client: pg.PoolClient) => {
       await sleep(300)
@@ -272,7 +272,7 @@ describe('a fence', () => {
     await expect(ended).rejects.toThrow('fencedTransaction: idleMS: no such option; did you mean idleMs?')
   })
 
-  it('guards a transaction that fails', async () => {
+  it('rejects a transaction whose callback throws or swallows an SQL error', async () => {
     const { fence } = await postgresLeases(open()).acquire(ask('failing', 'a'))
     const run = (work: (client: pg.PoolClient) => Promise<unknown>) =>
       fencedTransaction(open(), { name: 'failing', fence }, work)
@@ -282,7 +282,7 @@ describe('a fence', () => {
   })
 })
 
-it('has one holder while the clock of the server is set back and forward by hours', async () => {
+it('keeps a single lease holder while the server clock jumps back and forward by hours', async () => {
   const { server: own, setBy } = await startWithClock()
   const pool = open({}, own.port)
   try {
@@ -387,7 +387,7 @@ describe('an unreachable server', () => {
     network.close()
   })
 
-  it('is awaited at startup, and no holder loses its lease when it restarts', async () => {
+  it('delays acquisitions until it starts, and its restart does not end held leases', async () => {
     const leasesOf = (holder: string) =>
       createLeases({ store: postgresLeases(open()), holder, durationMs: 20_000, logger: false })
     await server.stop('SIGINT')

@@ -197,7 +197,7 @@ describe('Redis', () => {
     expect(holders).toEqual([undefined, 'a', undefined, 'last'])
   })
 
-  it('keeps databases and prefixes apart, and their changes', async () => {
+  it('isolates leases and change notifications by database and prefix', async () => {
     const others = [new Redis(url, { db: 1 }), new Redis(url, { keyPrefix: 'app:' })]
     const stores = [
       redisLeases(admin),
@@ -266,7 +266,7 @@ describe('a Redis without persistence', () => {
     expect(await store.acquire({ ...request, lease, holder: 'b' })).toMatchObject({ holder: 'a', fence })
   })
 
-  it('lets the greater fence decide after a loss of data', async () => {
+  it('gives the lease to the holder with the greater fencing token after a loss of data', async () => {
     const lease = 'lost'
     await untilItGivesLeases(5000)
     const first = { ...request, lease, durationMs: 5000 }
@@ -283,7 +283,7 @@ describe('a Redis without persistence', () => {
     expect(await store.renew({ ...first, holder: 'b', fence: next.fence })).toMatchObject({ holder: 'b' })
   })
 
-  it('loses a held lease in FLUSHDB as the README says', async () => {
+  it('may grant a held lease to another holder after FLUSHDB, as the README warns', async () => {
     const [one, two] = [1, 2].map(() => createLeases({ store: redisLeases(client), durationMs: 3000 }))
     const [taken, untouched] = [await one!.hold('flushed'), await one!.hold('restored')]
     await client.flushdb()
@@ -297,7 +297,7 @@ describe('a Redis without persistence', () => {
     await Promise.all([one!.close(), two!.close()])
   })
 
-  it('is awaited while it is unreachable, including at startup', async () => {
+  it('delays acquisitions while it is unreachable, including at startup', async () => {
     await forgetful.stop()
     const late = new Redis(forgetful.port, HOST)
     late.on('error', () => {})
@@ -363,7 +363,7 @@ describe.concurrent('the removal of unused names', () => {
     await client.disconnect()
   })
 
-  it('leaves one key of 2,000, with the rights that the README lists, and fences grow with the clock set back', async ({
+  it('leaves one key after 2,000 leases with the documented ACL, and fencing tokens increase with the clock set back', async ({
     expect,
   }) => {
     const rules = /`(~hearsay.*)`/.exec(sectionOf('Redis'))![1]!.split(' ')
@@ -382,7 +382,7 @@ describe.concurrent('the removal of unused names', () => {
     client.disconnect()
   })
 
-  it('is reported as denied with the permissions of 46ded5b, and leases still work', async ({ expect }) => {
+  it('logs a warning if the ACL is that of release 46ded5b, and leases still work', async ({ expect }) => {
     const rules = '~* &* +eval +time +hmget +exists +hset +info +publish +subscribe +unsubscribe'.split(' ')
     await admin.call('ACL', 'SETUSER', 'former', 'on', '>secret', ...rules)
     const client = new Redis(url, { username: 'former', password: 'secret' })
@@ -398,7 +398,7 @@ describe.concurrent('the removal of unused names', () => {
   })
 })
 
-it('has one holder while the clock of the server is set back and forward by hours', async () => {
+it('keeps a single lease holder while the server clock jumps back and forward by hours', async () => {
   let hours = 0
   // Redis does not start with another clock, so its scripts read one.
   const client = new Redis(url)
