@@ -1,5 +1,8 @@
-/** Runs many seeds of a simulation of whole nodes, and reports each violation with the command that replays it. */
+/** The command line of a whole-node simulation: runs many seeds and reports their violations, or replays one. */
+import { parseArgs } from 'node:util'
 import type { Violation } from '@hearsay/simulator'
+import { UsageError } from '../command-line/usage-error.ts'
+import { wholeNumber } from '../command-line/values.ts'
 import { grouped } from '../swarm/report.ts'
 
 /** One seed in this many runs twice, to check determinism. */
@@ -8,16 +11,47 @@ const TWICE_EVERY = 16
 export interface Simulation<Found extends Violation> {
   /** The name of the simulation's `npm run simulate` command. */
   readonly command: string
+  /** The help text of `--seed`, and of `--about` if the simulation has it. */
+  readonly replayUsage: string
   trial(seed: number): Promise<{
     readonly violations: readonly Found[]
     readonly digest: string
     readonly counts: Readonly<Record<string, number>>
   }>
   described(violation: Found): string
+  /** Runs one seed and prints its details. Resolves with the exit status. */
+  replay(seed: number, about: string | undefined): Promise<number>
 }
 
 /** Returns 0 if no invariant was violated. */
-export async function runSeeds<Found extends Violation>(
+export async function runCommand<Found extends Violation>(
+  simulation: Simulation<Found>,
+  args: readonly string[],
+): Promise<number> {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      seeds: { type: 'string', default: '100' },
+      from: { type: 'string', default: '1' },
+      seed: { type: 'string' },
+      about: { type: 'string' },
+      help: { type: 'boolean', default: false },
+    },
+  })
+  if (values.help) {
+    console.log(`npm run simulate -- ${simulation.command} [options]
+  --seeds N     number of runs, one for each seed (100)
+  --from S      the first seed (1)
+${simulation.replayUsage}`)
+    return 0
+  }
+  if (values.about !== undefined && !simulation.replayUsage.includes('--about'))
+    throw new UsageError(`--about: ${simulation.command} has no such option`)
+  if (values.seed !== undefined) return simulation.replay(wholeNumber('seed', values.seed, 0), values.about)
+  return runSeeds(simulation, wholeNumber('from', values.from, 0), wholeNumber('seeds', values.seeds, 1))
+}
+
+async function runSeeds<Found extends Violation>(
   { command, trial, described }: Simulation<Found>,
   from: number,
   seeds: number,
