@@ -386,7 +386,7 @@ export class OrSet<T> extends PartMap<Element> {
     const ttlMs = lifetimeOf(options)
     const { name, bytes, variant } = identify(encodeValue(value as PlainValue))
     const before = this.parts.get(name)
-    // An element keeps its encoding, or earlier releases would see a second one.
+    // Keeps the existing encoding, because earlier releases identify an element by its bytes and would store a duplicate.
     const pending = { ttlMs, variant: before?.isVisible ? before.variant : variant }
     return withElement(this, name, new Element(before?.bytes ?? bytes, before?.additions, pending))
   }
