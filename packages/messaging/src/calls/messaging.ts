@@ -534,14 +534,19 @@ export class Messaging {
 
   #input(input: ConnectionsInput<Call>): void {
     if (this.#closed) return
-    if (!this.#batcher.isEmpty) this.#batcher.send() // mutant: gathered-first
+    this.#sendPendingBatch()
     this.#driver.input(input)
+  }
+
+  /** Keeps the send order: messages that are being batched go before any later input. */
+  #sendPendingBatch(): void {
+    if (!this.#batcher.isEmpty) this.#batcher.send() // mutant: gathered-first
   }
 
   #sendRetained(member: string, frame: Frame, call: RetainedCall, isShared: boolean, isTopic: boolean): void {
     if (this.#closed) return
     // Sends the pending batch first, because it may also be a retained call and `watch` must see calls in send order.
-    this.#batcher.send()
+    this.#sendPendingBatch()
     const watched = this.#retained.watch(member, call)
     this.#input({ kind: 'send', member, frame, call: watched, isRetained: true, isShared, isTopic })
   }
