@@ -48,13 +48,21 @@ import { type BodyCodec, MapProgress } from './schema.ts'
 /** Size of the prefix that is compressed as a trial. A larger message is compressed only if this prefix shrinks. */
 const SAMPLE_BYTES = 64 * 1024
 
+/**
+ * Above this size, LZW blocks the event loop of both members for more than 100 ms. It is then used only if a sample shrinks to
+ * {@link HUGE_MAX_RATIO}, because on a link of 100 Mbit/s a smaller saving takes longer to compute than to send.
+ */
+const HUGE_BYTES = 4 * 1024 * 1024
+const HUGE_MAX_RATIO = 2 / 3
+
 /** Options for encoding a stream message. */
 export interface StreamOptions {
   /** The compression algorithm. Default `none`. */
   readonly compression?: Compression | undefined
   /**
    * When to compress. `always` compresses even if the message grows, like HashiCorp's memberlist. `if-smaller` (the
-   * default) follows Grafana's fork, and compresses only if the first 64 KiB shrink. It does not try LZW on bytes that look random.
+   * default) follows Grafana's fork, and compresses only if the first 64 KiB shrink. It does not try LZW on bytes that look random,
+   * and above 4 MiB uses it only if it saves about a third.
    */
   readonly when?: 'always' | 'if-smaller' | undefined
   /** The cluster label, used as associated data for encryption. The label header is not written. Default none. */
@@ -81,6 +89,10 @@ function encodeCompact(
   if (compression === 'none' || plain.length > MAX_COMPRESSIBLE_BYTES) return plain
   // Skip LZW for incompressible data, such as a state whose values are already compressed.
   if (when === 'if-smaller' && compression === 'lzw' && looksRandom(plain)) return plain
+  if (when === 'if-smaller' && compression === 'lzw' && plain.length > HUGE_BYTES) {
+    const sample = plain.subarray(plain.length >> 1).subarray(0, SAMPLE_BYTES)
+    if (compressMessage(sample, compression).length > HUGE_MAX_RATIO * SAMPLE_BYTES) return plain
+  }
   if (when === 'if-smaller' && plain.length > SAMPLE_BYTES) {
     if (compression === 'lzw') return compressLargeMessage(plain, SAMPLE_BYTES) ?? plain
     if (compressMessage(plain.subarray(0, SAMPLE_BYTES), compression).length >= SAMPLE_BYTES) return plain

@@ -145,6 +145,22 @@ describe('a stream', () => {
     expect(sizeOf(mixed.toReversed(), 'if-smaller')).toBeLessThan(150_000)
   })
 
+  it('above 4 MiB is compressed with LZW only if that saves about a third', () => {
+    let state = 1
+    // LZW shrinks random text with 32 symbols by less than a fifth, and with 4 symbols by more than half.
+    const ratioOf = (sizeBytes: number, symbols: number, when: 'always' | 'if-smaller'): number => {
+      const text = Uint8Array.from({ length: sizeBytes }, () => {
+        state = (Math.imul(state, 1103515245) + 12345) >>> 0
+        return 64 + ((state >>> 24) % symbols)
+      })
+      return encodeStreamMessage(user(text), { compression: 'lzw', when }).length / sizeBytes
+    }
+    expect(ratioOf(200_000, 32, 'if-smaller')).toBeLessThan(1)
+    expect(ratioOf(4_200_000, 32, 'if-smaller')).toBeGreaterThan(1)
+    expect(ratioOf(4_200_000, 32, 'always')).toBeLessThan(1)
+    expect(ratioOf(4_200_000, 4, 'if-smaller')).toBeLessThan(0.5)
+  })
+
   it.each(['always', 'if-smaller'] as const)(
     'is not compressed above the decompression limit of the Grafana fork (%s)',
     (when) => {
