@@ -180,7 +180,7 @@ export class MultiClient implements KvClient {
         const result = await store.update(key, type, fn, options)
         if ('value' in result) return result as UpdatedValue<State>
         const value = store.get(key, type) ?? type.empty()
-        return withValue({ ...result }, () => value)
+        return withValue({ ...result }, value)
       },
       options?.signal,
     )

@@ -65,9 +65,16 @@ export interface UpdatedValue<Value> extends UpdateResult {
   readonly value: Value
 }
 
-/** Adds `value` to a result. It is computed on demand, because removing the tombstones of a large value takes time. */
-export const withValue = <Value>(result: UpdateResult, get: () => Value): UpdatedValue<Value> =>
-  Object.defineProperty(result, 'value', { get }) as UpdatedValue<Value>
+/** Adds `value` to a result, as a property that is not enumerable. */
+export const withValue = <Value>(result: UpdateResult, value: Value): UpdatedValue<Value> =>
+  Object.defineProperty(result, 'value', { value }) as UpdatedValue<Value>
+
+/** Adds the value of a written entry to a result. Removing the tombstones of a large value takes time, so that is done on demand. */
+function withValueOf(result: UpdateResult, type: AnyValueType, entry: Entry | undefined): UpdateResult {
+  if (entry === undefined || entry.isGone) return withValue(result, type.empty())
+  if (entry.isPacked) return withValue(result, entry.visible)
+  return Object.defineProperty(result, 'value', { get: () => entry.visible })
+}
 
 /**
  * Computes the new value from the current one, or returns `undefined` or `null` to skip the write. May be called more
@@ -90,6 +97,22 @@ export interface EditedStore {
 
 type Settled = Extract<KvEffect, { readonly kind: 'settled' }>
 
+const isSettled = (effect: KvEffect): effect is Settled => effect.kind === 'settled'
+
+/** The result of an edit is a promise only if the edit had to wait. */
+export type Awaitable<T> = T | Promise<T>
+
+/** One call of `update` or `cas`. */
+interface CasEdit<State> {
+  readonly key: string
+  readonly type: ValueType<State>
+  readonly decide: Decide<State>
+  readonly attempts: number
+  readonly options: CasOptions
+  /** True for `update`, which returns the new value and does not retry an edit that changes nothing. */
+  readonly isUpdate: boolean
+}
+
 /** Implements the write methods of `KvStore`, which documents them. */
 export class Edits {
   readonly #store: EditedStore
@@ -103,21 +126,17 @@ export class Edits {
     type: ValueType<State>,
     fn: (state: State) => State | Promise<State>,
     options: Pick<CasOptions, 'attempts' | 'signal'>,
-  ): Promise<UpdatedValue<State>> {
-    const requireState = (state: State | undefined | null): State => {
-      if (state !== undefined && state !== null) return state
-      const rule = 'values are immutable, so it must return the new value'
-      throw new KvError('VALUE_INVALID', `${quote(key)}: the update function returned nothing; ${rule}`)
-    }
+  ): Awaitable<UpdatedValue<State>> {
     const decide: Decide<State> = (current) => {
       const next = this.#call(key, type, fn, current ?? type.empty())
-      return next instanceof Promise ? next.then(requireState) : requireState(next)
+      return next instanceof Promise ? next.then((state) => required(key, state)) : required(key, next)
     }
     const attempts = options.attempts ?? DEFAULT_UPDATE_ATTEMPTS
-    return this.#compareAndSet(key, type, decide, { ...options, attempts }, 'resolve') as Promise<UpdatedValue<State>>
+    const edit = { key, type, decide, attempts, options, isUpdate: true }
+    return this.#compareAndSet(edit) as Awaitable<UpdatedValue<State>>
   }
 
-  cas<State>(key: string, type: ValueType<State>, fn: Decide<State>, options: CasOptions): Promise<UpdateResult> {
+  cas<State>(key: string, type: ValueType<State>, fn: Decide<State>, options: CasOptions): Awaitable<UpdateResult> {
     const fail = (cause: unknown): never => {
       throw new KvError('CAS_FAILED', `${quote(key)}: the update function threw an error`, { cause })
     }
@@ -129,21 +148,22 @@ export class Edits {
         return fail(cause)
       }
     }
-    return this.#compareAndSet(key, type, decide, options, 'retry')
+    const { attempts = DEFAULT_CAS_ATTEMPTS } = options
+    return this.#compareAndSet({ key, type, decide, attempts, options, isUpdate: false })
   }
 
-  async mergeIn<State>(key: string, type: ValueType<State>, state: State): Promise<UpdateResult> {
+  mergeIn<State>(key: string, type: ValueType<State>, state: State): UpdateResult {
     this.#assertWritable(key, type)
     const { codecId } = type
     assertNotDeleted(key, this.#store.machine.entry(key))
     return resultOf(this.#settle({ kind: 'write', mode: 'merge', key, codecId, state, expectedVersion: 0 }), codecId, 1)
   }
 
-  async delete(key: string): Promise<UpdateResult> {
-    const { closing, handle, machine } = this.#store
+  delete(key: string): UpdateResult {
+    const { closing, machine } = this.#store
     closing.throwIfAborted()
     assertValidKey(key)
-    handle({ kind: 'use-hints', key })
+    this.#prepare(key)
     const settled = this.#settle({ kind: 'delete', key })
     return resultOf(settled, machine.entry(key)?.type.codecId ?? '', 1)
   }
@@ -161,62 +181,70 @@ export class Edits {
     return checkingEdits(fn, input, stateClasses.has(type.empty) ? () => this.#store.onUnusedEdit(key) : undefined)
   }
 
-  async #compareAndSet<State>(
-    key: string,
-    type: ValueType<State>,
-    decide: Decide<State>,
-    options: CasOptions,
-    onNoChange: 'resolve' | 'retry',
-  ): Promise<UpdateResult> {
-    this.#assertWritable(key, type)
-    const { attempts = DEFAULT_CAS_ATTEMPTS, expectVersion, signal } = options
-    const { system, counters, closing, machine } = this.#store
-    const { codecId } = type
-    let last: KvOutcome | undefined
+  #compareAndSet<State>(edit: CasEdit<State>): Awaitable<UpdateResult> {
+    this.#assertWritable(edit.key, edit.type)
     try {
-      for (let attempt = 1; attempt <= attempts; attempt++) {
-        const waitMs = options.noChangeRetryMs ?? DEFAULT_NO_CHANGE_RETRY_MS
-        if (last === 'unchanged') await sleep(system, waitMs, signal ? [signal, closing] : [closing])
-        signal?.throwIfAborted()
-        counters.casAttempts++
-        const entry = this.#entry(key, expectVersion)
-        assertType(key, entry, type)
-        assertNotDeleted(key, entry)
+      const result = this.#attempt(edit, 1, undefined)
+      return result instanceof Promise ? result.catch(this.#failed) : result
+    } catch (error) {
+      return this.#failed(error)
+    }
+  }
 
-        const decided = decide(entry === undefined || entry.isGone ? undefined : (machine.read(entry) as State))
-        // A synchronous function is not awaited, so that no other write can intervene.
-        const state = decided instanceof Promise ? await decided : decided
-        signal?.throwIfAborted()
-        const version = entry?.version ?? 0
-        if (state === undefined || state === null)
-          return { changed: false, version, attempts: attempt, change: undefined }
+  readonly #failed = (error: unknown): never => {
+    this.#store.counters.casFailures++
+    throw error
+  }
 
-        const stored = this.#entry(key, expectVersion)
-        // Version numbers restart after a purge, so compare the update time as well to detect a concurrent write.
-        if (entry && stored && stored.updatedAt !== entry.updatedAt) {
-          last = 'version-mismatch'
-          continue
-        }
-        // A key that does not exist has no version to compare, so two edits that create it are merged.
-        const mode = version > 0 ? 'replace' : 'merge'
-        const settled = this.#settle({ kind: 'write', mode, key, codecId, state, expectedVersion: version })
-        last = settled.outcome
-        if (last !== 'version-mismatch' && !(last === 'unchanged' && onNoChange === 'retry')) {
-          const result = resultOf(settled, codecId, attempt)
-          if (result.changed) counters.casSuccesses++
-          if (onNoChange === 'retry') return result
-          // Read the entry before any `await`, because another update could then overwrite it.
-          const written = machine.entry(key)
-          return withValue(result, () => (written === undefined || written.isGone ? type.empty() : written.visible))
-        }
-      }
+  /** Makes an attempt, unless none is left. `last` is the outcome of the previous one. */
+  #attempt<State>(edit: CasEdit<State>, attempt: number, last: KvOutcome | undefined): Awaitable<UpdateResult> {
+    const { key, attempts, options } = edit
+    if (!(attempt <= attempts))
       throw last === 'unchanged'
         ? new KvError('CAS_NO_CHANGE', `${quote(key)}: no change detected after ${attempts} attempt(s)`)
         : new KvError('CAS_EXHAUSTED', `${quote(key)}: all ${attempts} attempt(s) conflicted with a concurrent write`)
-    } catch (error) {
-      counters.casFailures++
-      throw error
-    }
+    const { system, counters, closing, machine } = this.#store
+    const { signal, noChangeRetryMs } = options
+    if (last === 'unchanged')
+      return sleep(system, noChangeRetryMs ?? DEFAULT_NO_CHANGE_RETRY_MS, signal ? [signal, closing] : [closing]).then(
+        () => this.#attempt(edit, attempt, undefined),
+      )
+    signal?.throwIfAborted()
+    counters.casAttempts++
+    const entry = this.#entry(key, options.expectVersion)
+    assertType(key, entry, edit.type)
+    assertNotDeleted(key, entry)
+    const decided = edit.decide(entry === undefined || entry.isGone ? undefined : (machine.read(entry) as State))
+    // A synchronous function is not awaited, so that no other write can intervene.
+    if (decided instanceof Promise) return decided.then((state) => this.#commit(edit, attempt, entry, state))
+    return this.#commit(edit, attempt, entry, decided)
+  }
+
+  /** Writes the state that was computed from `entry`, or starts the next attempt. */
+  #commit<State>(
+    edit: CasEdit<State>,
+    attempt: number,
+    entry: Entry | undefined,
+    state: State | undefined | null,
+  ): Awaitable<UpdateResult> {
+    const { key, type, options, isUpdate } = edit
+    options.signal?.throwIfAborted()
+    const version = entry?.version ?? 0
+    if (state === undefined || state === null) return { changed: false, version, attempts: attempt, change: undefined }
+    const stored = this.#entry(key, options.expectVersion)
+    // Version numbers restart after a purge, so compare the update time as well to detect a concurrent write.
+    if (entry && stored && stored.updatedAt !== entry.updatedAt)
+      return this.#attempt(edit, attempt + 1, 'version-mismatch')
+    // A key that does not exist has no version to compare, so two edits that create it are merged.
+    const mode = version > 0 ? 'replace' : 'merge'
+    const { codecId } = type
+    const settled = this.#settle({ kind: 'write', mode, key, codecId, state, expectedVersion: version })
+    const { outcome } = settled
+    if (outcome === 'version-mismatch' || (outcome === 'unchanged' && !isUpdate))
+      return this.#attempt(edit, attempt + 1, outcome)
+    const result = resultOf(settled, codecId, attempt)
+    if (result.changed) this.#store.counters.casSuccesses++
+    return isUpdate ? withValueOf(result, type, this.#store.machine.entry(key)) : result
   }
 
   /** Returns the entry of a key. Throws PRECONDITION_FAILED on a version mismatch, and STOPPED if the store is closed. */
@@ -237,11 +265,11 @@ export class Edits {
       assertCompatibleState(declared, input.state)
       assertStateClass(input.key, declared, input.state)
     }
-    return this.#store.handle(input).at(-1) as Settled
+    return this.#store.handle(input).findLast(isSettled)!
   }
 
   #assertWritable(key: string, type: AnyValueType): void {
-    const { closing, machine, handle } = this.#store
+    const { closing, machine } = this.#store
     closing.throwIfAborted()
     assertValidKey(key)
     // In plain JavaScript the argument may be missing.
@@ -255,8 +283,21 @@ export class Edits {
         `${quote(key)}: the value type ${quote(codecId)} was not declared. Declare it on every member, ${this.#store.remedies.declareType}.`,
       )
     assertCompatibleType(declared, type)
-    handle({ kind: 'use-hints', key })
+    this.#prepare(key)
   }
+
+  /** Merges a key's hints and expires its entries, so that an edit starts from the current value. */
+  #prepare(key: string): void {
+    const { machine, system, handle } = this.#store
+    if (machine.needsPreparing(key, system.wallNow())) handle({ kind: 'use-hints', key })
+  }
+}
+
+/** Throws VALUE_INVALID if an update function returned nothing. */
+function required<State>(key: string, state: State | undefined | null): State {
+  if (state !== undefined && state !== null) return state
+  const rule = 'values are immutable, so it must return the new value'
+  throw new KvError('VALUE_INVALID', `${quote(key)}: the update function returned nothing; ${rule}`)
 }
 
 function resultOf({ key, outcome, version, cause, change }: Settled, codecId: string, attempts: number): UpdateResult {
@@ -340,43 +381,3 @@ function writeError(key: string, codecId: string, outcome: KvOutcome, cause: unk
 }
 
 const quote = (text: string): string => JSON.stringify(text)
-
-/** Maximum time that consecutive writes may run before they yield to pending I/O. */
-export const WRITE_TURN_MS = 10
-
-/**
- * Makes long runs of writes yield to the event loop. Writes resolve as microtasks, so a loop of `await update()` would otherwise
- * keep the process from answering probes, and the other members would suspect it.
- */
-export class WriteTurns {
-  readonly #system: Pick<KvSystem, 'now' | 'afterIo'>
-  /** Resolves when the current event loop turn ends. `undefined` if nothing has been written in this turn. */
-  #end: Promise<void> | undefined
-  #endsAt = 0
-
-  constructor(system: Pick<KvSystem, 'now' | 'afterIo'>) {
-    this.#system = system
-  }
-
-  /** Performs one write. If writes have used up this turn's time budget, the result is delayed until the next turn. */
-  async write<Result>(work: () => Promise<Result>): Promise<Result> {
-    const end = this.#end ?? this.#begin()
-    try {
-      return await work()
-    } finally {
-      if (this.#system.now() >= this.#endsAt) await end
-    }
-  }
-
-  #begin(): Promise<void> {
-    this.#endsAt = this.#system.now() + WRITE_TURN_MS
-    const end = new Promise<void>((resolve) => {
-      this.#system.afterIo(() => {
-        this.#end = undefined
-        resolve()
-      })
-    })
-    this.#end = end
-    return end
-  }
-}

@@ -5,10 +5,9 @@
 
 import { EventEmitter } from 'node:events'
 import { EventStream, Fifo, MAX_COMPARED_PEERS, OwnClock, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
-import { guarded, messageOf, stackOf } from '@hearsay/runtime/internal'
+import { guarded, isInterested, messageOf, stackOf } from '@hearsay/runtime/internal'
 import type { AnyValueType, ImplausibleEntry } from './contract.ts'
 import { KvError } from './errors.ts'
-import type { KvStore } from './kv-store.ts'
 import type { Remedies } from './remedies.ts'
 import type { Entry } from './replication/entry.ts'
 import type { KvEffect, KvOutcome, PairChannel } from './replication/inputs-effects.ts'
@@ -111,6 +110,8 @@ export class Subscribers {
   readonly dropped = new Map<string, number>()
   /** Receives the errors that no `fault` listener has handled. */
   onUnhandledFault: ((error: unknown) => void) | undefined
+  /** Called for each change. Unlike a listener, it runs in the current async context, which is cheaper. */
+  onChange: ((note: ChangeNote) => void) | undefined
   listenerErrors = 0
   typeErrors = 0
 
@@ -196,9 +197,16 @@ export class Subscribers {
   #publish(note: ChangeNote): void {
     for (const [{ name, prefix }, stream] of this.#watchers)
       if (prefix ? note.key.startsWith(name) : note.key === name) stream.push(note)
-    if (this.#listeners.listenerCount('change') === 0) return
-    const change = this.#read(note)
-    if (change !== undefined) this.#emit('change', change)
+    const listeners = this.#listeners.listeners('change')
+    const change = listeners.length > 0 || this.onChange ? this.#read(note) : undefined
+    if (change === undefined) return
+    try {
+      this.onChange?.(note)
+    } catch (error) {
+      this.#listenerFailed(error)
+    }
+    for (const listener of listeners)
+      if (isInterested(listener, change)) guarded(() => listener(change), this.#listenerFailed)
   }
 
   /** Calls every listener, even if an earlier one throws. */
@@ -309,7 +317,7 @@ const rejectionAdvice = ({ declareType }: Remedies): Partial<Record<KvOutcome, s
 
 /** Logs the problems of a store: one line a minute for each reason and codec. */
 export function logStoreProblems(
-  store: Pick<KvStore, 'on' | 'type'>,
+  store: Subscribers,
   logger: Pick<ProblemLogger, 'warn'>,
   clock: Pick<KvSystem, 'now' | 'wallNow'>,
   remedies: Remedies,
@@ -324,11 +332,11 @@ export function logStoreProblems(
     const aheadMs = clocks.aheadOf(writer, timestampMs, clock.now(), clock.wallNow())
     return aheadMs !== undefined && ownClock.isWrong(writer, aheadMs, { key, entry: name })
   }
-  store.on('change', ({ key, codecId, change, origin }) => {
+  store.onChange = ({ key, type, change, origin }) => {
     if (origin !== 'remote') return
     // With the Unix epoch as the current time, `implausible` lists the timestamp of every entry.
-    for (const entry of store.type(codecId)?.implausible?.(change, asUnixMs(0)) ?? []) compare(key, entry)
-  })
+    for (const entry of type.implausible?.(change, asUnixMs(0)) ?? []) compare(key, entry)
+  }
   store.on('rejected', ({ key, codecId: codec, channel, outcome: reason, cause }) => {
     const error = cause === undefined ? {} : { error: messageOf(cause) }
     const fields = { reason, key, codec, channel, ...error, code: 'HEARSAY_VALUE_REFUSED' } as const

@@ -30,6 +30,7 @@ export type {
 } from './replication/inputs-effects.ts'
 export { KvMachine } from './replication/machine.ts'
 export { Reading } from './replication/reading.ts'
+export { PUBLISHED_PREFIX } from './replication/reserves.ts'
 export { LOG_PAIR } from './replication/stale-data.ts'
 export { type SavedStore, savedStoreOf } from './saved-store.ts'
 export { isStorePair } from './shared-channel.ts'

@@ -1,10 +1,11 @@
 import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
-import { cancellable, markUncompressed, type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
+import { markUncompressed, type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { assertCompatibleType } from './copies.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import type { KvDelegate, KvHost, KvPeers } from './delegate.ts'
 import {
+  type Awaitable,
   assertType,
   type CasOptions,
   type Decide,
@@ -12,7 +13,6 @@ import {
   storedKey,
   type UpdatedValue,
   type UpdateResult,
-  WriteTurns,
 } from './edits.ts'
 import { EncodeAhead } from './encode-ahead.ts'
 import { KvError } from './errors.ts'
@@ -53,6 +53,7 @@ import { asUnixMs, type KvSystem, nodeSystem, randomName } from './system.ts'
 import { bindKey, type CrdtKey, logSkippedValues, type TypedKey } from './typed-key.ts'
 import { builtInTypes } from './values/built-in-types.ts'
 import { register } from './values/register.ts'
+import { WriteTurns } from './write-turns.ts'
 
 /** Number of peers to push/pull with when a type is declared after startup. */
 const DECLARE_PUSH_PULL_PEERS = 2
@@ -109,7 +110,7 @@ export class KvStore {
   #peers: DirectReplicator | undefined
   readonly #propagations: Propagations
   readonly #edits: Edits
-  readonly #requests: RequestTimes
+  readonly #requests = new RequestTimes()
   readonly #writeTurns: WriteTurns
   readonly #subscribers: Subscribers
   readonly #driver: Driver<KvInput, KvEffect>
@@ -141,8 +142,7 @@ export class KvStore {
     this.#sent.onWaiting = () => this.#fullStateFallback.changeWaits()
     this.#subscribers = new Subscribers((key) => machine.entry(key), system)
     this.#propagations = new Propagations(system, remedies)
-    this.#requests = new RequestTimes(() => system.now())
-    this.#writeTurns = new WriteTurns(system)
+    this.#writeTurns = new WriteTurns(system, this.#requests)
     this.#pairs = new PairQueue(settings.inboxPairsPerKey)
     const sliceMs = settings.mergeSliceMs ?? DEFAULT_MERGE_SLICE_MS
     this.#encodeAhead = new EncodeAhead({ system, sliceMs, encode: () => machine.encodeInSteps() })
@@ -194,7 +194,7 @@ export class KvStore {
     for (const type of [...(settings.types ?? []), ...builtInTypes]) this.declare(type)
     this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
     this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
-    if (this.#logger) logStoreProblems(this, this.#logger, system, remedies)
+    if (this.#logger) logStoreProblems(this.#subscribers, this.#logger, system, remedies)
     const logFault = logFaults(loggerOf<'warn'>(settings.logger), system)
     this.#subscribers.onUnhandledFault = logFault
     if (settings.logger) this.on('fault', logFault)
@@ -343,10 +343,10 @@ export class KvStore {
   /** Runs an edit. On a closed store it rejects, but causes no unhandled rejection if the caller does not await it. */
   #edit<Result extends UpdateResult>(
     operation: 'CAS' | 'Delete',
-    edit: () => Promise<Result>,
+    edit: () => Awaitable<Result>,
     signal?: AbortSignal,
   ): Promise<Result> {
-    const result = cancellable(signal, () => this.#writeTurns.write(() => this.#requests.measure(operation, edit)))
+    const result = this.#writeTurns.write(operation, edit, signal)
     return this.closing.aborted ? droppable(result) : result
   }
 

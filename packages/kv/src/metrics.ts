@@ -207,37 +207,23 @@ export interface KvRequestTimes extends HistogramCounts {
 }
 
 export class RequestTimes {
-  readonly #now: () => number
-  readonly #histograms = new Map<`${KvRequest} ${200 | 500}`, Histogram>()
+  readonly #histograms: { operation: KvRequest; statusCode: 200 | 500; histogram: Histogram }[] = []
 
-  /** `now` returns the monotonic time in milliseconds. */
-  constructor(now: () => number) {
-    this.#now = now
-  }
-
-  async measure<Result>(operation: KvRequest, work: () => Result | Promise<Result>): Promise<Result> {
-    const since = this.#now()
-    try {
-      const result = await work()
-      this.#observe(`${operation} 200`, since)
-      return result
-    } catch (error) {
-      this.#observe(`${operation} 500`, since)
-      throw error
+  observe(operation: KvRequest, statusCode: 200 | 500, durationMs: number): void {
+    let found = this.#histograms.find((each) => each.operation === operation && each.statusCode === statusCode)
+    if (found === undefined) {
+      found = { operation, statusCode, histogram: new Histogram() }
+      this.#histograms.push(found)
     }
+    found.histogram.observe(durationMs / 1000)
   }
 
   /** Returns one histogram for each combination of operation and status code that has occurred. */
   all(): readonly KvRequestTimes[] {
-    return Array.from(this.#histograms, ([name, { counts }]) => {
-      const [operation, code] = name.split(' ') as [KvRequest, string]
-      return { operation, statusCode: code === '200' ? 200 : 500, ...counts }
-    })
-  }
-
-  #observe(name: `${KvRequest} ${200 | 500}`, since: number): void {
-    const histogram = this.#histograms.get(name) ?? new Histogram()
-    this.#histograms.set(name, histogram)
-    histogram.observe((this.#now() - since) / 1000)
+    return this.#histograms.map(({ operation, statusCode, histogram }) => ({
+      operation,
+      statusCode,
+      ...histogram.counts,
+    }))
   }
 }

@@ -93,7 +93,7 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
       const edited = next(state)
       return edited instanceof Promise ? edited.then(validated) : validated(edited)
     }
-    return store.update(name, type, edit, options).then((result) => withValue({ ...result }, () => value))
+    return store.update(name, type, edit, options).then((result) => withValue({ ...result }, value))
   }
   // As with `kv.update`, an unawaited write to a closed store causes no unhandled rejection.
   const isClosed = (): boolean => store.closing.aborted

@@ -1,5 +1,5 @@
 // Packing values as encoded pairs, and updating sizes and digests incrementally, must be invisible to readers and peers.
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { AnyValueType, ValueType } from '../src/contract.ts'
 import { ENCODE_AFTER_MS } from '../src/encode-ahead.ts'
 import { decodeFullState, decodePair, encodePair } from '../src/replication/codec.ts'
@@ -90,9 +90,9 @@ it('incrementally updated store size and digests match a full recomputation afte
 
     Array.from(update)
     Array.from(machine.digests.update())
-    const copies = new Map(Array.from(machine.entries(), (entry) => [entry.key, new Entry({ ...entry })]))
-    const fresh = new BucketDigests(copies)
-    for (const key of copies.keys()) fresh.changed(key, undefined)
+    const copies = Array.from(machine.entries(), (entry) => new Entry({ ...entry }))
+    const fresh = new BucketDigests()
+    for (const copy of copies) fresh.changed(copy, undefined)
     Array.from(fresh.update())
     for (const { codecId } of builtInTypes) expect(machine.digests.of(codecId)).toEqual(fresh.of(codecId))
     expect(builtInTypes.map(({ codecId }) => fresh.of(codecId))).not.toEqual(Array(4).fill(new Float64Array(BUCKETS)))
@@ -104,12 +104,17 @@ it('incrementally updated store size and digests match a full recomputation afte
 it('background work after one change does not visit the other keys', () => {
   const { machine, write } = startMachine('a')
   const add = (key: string, name: string) => write(key, lastWriterMap, (state) => state.set(name, 1))
-  const backgroundSteps = () =>
-    [machine.digests.update(), machine.encodeInSteps()].map((steps) => Array.from(steps as Generator).length)
+  const digested = vi.spyOn(lastWriterMap, 'digestInSteps')
+  onTestFinished(() => digested.mockRestore())
+  const backgroundWork = () => {
+    digested.mockClear()
+    Array.from(machine.digests.update())
+    return [digested.mock.calls.length, Array.from(machine.encodeInSteps() as Generator).length]
+  }
   for (let at = 0; at < 500; at++) for (const name of ['a', 'b']) add(`key ${at}`, name)
-  expect(Math.min(...backgroundSteps())).toBeGreaterThanOrEqual(500)
+  expect(Math.min(...backgroundWork())).toBeGreaterThanOrEqual(500)
   add('key 7', 'c')
-  expect(Math.max(...backgroundSteps())).toBeLessThan(5)
+  expect(Math.max(...backgroundWork())).toBeLessThan(5)
 })
 
 it('repeated reads return the same object, and the cache of decoded values is bounded', async () => {

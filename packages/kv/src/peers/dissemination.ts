@@ -4,7 +4,7 @@
  */
 import type { KvHost } from '../delegate.ts'
 import { FullStateReader, MAX_STATE_PAIRS } from '../replication/codec.ts'
-import type { ChangeSource, KvBroadcast } from '../replication/inputs-effects.ts'
+import type { ChangedPart, ChangeSource, KvBroadcast } from '../replication/inputs-effects.ts'
 import type { Disarm, KvSystem } from '../system.ts'
 import { type Packable, packBatches } from './batches.ts'
 import { type Batch, BroadcastTree, MAX_LEAVES } from './broadcast-tree.ts'
@@ -87,7 +87,9 @@ export class Dissemination {
   }
 
   /** Sends or forwards a change that was new to this store, by the route that suits its source. */
-  disseminate(change: KvBroadcast, source: ChangeSource): void {
+  disseminate({ key, names, version, class: broadcastClass, payload, part }: KvBroadcast, source: ChangeSource): void {
+    // Only the next batch needs the decoded change. Retaining its objects for gossip would dominate the cost of garbage collection.
+    const change = { key, names, version, class: broadcastClass, payload }
     const { gossip, scheduleAntiEntropy, system } = this.#options
     const isOversized = change.payload.length > MAX_PAIR_BYTES
     this.hasOversizedValue ||= isOversized
@@ -102,7 +104,7 @@ export class Dissemination {
       this.#unrouted.push(change)
       this.#flushSoon()
     } else {
-      if (source === 'local') this.#broadcast(change)
+      if (source === 'local') this.#broadcast(change, part)
       // mutant: also-gossip
       if (this.#links.hasGossipOnlyMember) gossip(change)
       else this.#recent.add(change, system.now())
@@ -207,8 +209,8 @@ export class Dissemination {
     return !this.hasOversizedValue && !links.hasGossipOnlyMember && links.overlay.members.every(isUp)
   }
 
-  #broadcast(change: KvBroadcast): void {
-    const { key, payload, part } = change
+  #broadcast(change: KvBroadcast, part: ChangedPart | undefined): void {
+    const { key, payload } = change
     const outgoing = { key, payload, part, change, requests: [] }
     this.#localCount++
     this.#outgoing.push(outgoing)
@@ -250,6 +252,7 @@ export class Dissemination {
       this.#inFlight.add(before)
       this.#batchedCount += changes.length
       const requests = changes.map((each) => each.requests)
+      const gossipable = changes.map(({ change }) => change)
       const isAwaited = this.isFlushing || requests.some(({ length }) => length > 0)
       const isGossiped = this.#links.hasGossipOnlyMember
       const batch: Batch = {
@@ -258,8 +261,8 @@ export class Dissemination {
         mayDetour: true,
         onReceipt: isAwaited ? settling(requests, positions) : undefined,
         onUnreached: this.#fallback(pairs, () => {
-          for (const { change, payload } of changes)
-            if (this.#recent.take(payload, system.now()) || !isGossiped) gossip(change)
+          for (const change of gossipable)
+            if (this.#recent.take(change.payload, system.now()) || !isGossiped) gossip(change)
         }),
         onEnd: () => {
           this.#inFlight.delete(before)

@@ -7,6 +7,7 @@ import {
   FieldReader,
   FieldWriter,
   MAX_VARINT_BYTES,
+  TextCache,
   tagSize,
   textSize,
   WireType,
@@ -52,12 +53,17 @@ const DELETION_LOG = 16
 
 const nothing = new Uint8Array(0)
 
+// Unlike `Buffer.toString` and `Buffer.write`, these work on any `Uint8Array`.
+const { latin1Slice, latin1Write } = Buffer.prototype as {
+  latin1Slice(this: Uint8Array, start: number, end: number): string
+  latin1Write(this: Uint8Array, text: string, at: number, size: number): number
+}
+
 /** The bytes of a pair, or the result of {@link packBytes}. */
 export type EncodedPair = Uint8Array | string
 
 /** Copies bytes into a string with one character per byte. A string has 16 bytes of overhead, and a typed array with its buffer about 200. */
-export const packBytes = (bytes: Uint8Array): string =>
-  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
+export const packBytes = (bytes: Uint8Array): string => latin1Slice.call(bytes, 0, bytes.length)
 
 /** The inverse of {@link packBytes}. A small result is a view of Node's buffer pool. */
 export function unpackBytes(packed: string): Uint8Array {
@@ -65,9 +71,42 @@ export function unpackBytes(packed: string): Uint8Array {
   return new Uint8Array(buffer, byteOffset, length)
 }
 
+let unpacked = new Uint8Array(0)
+
+/** Returns the value within a packed pair, in a buffer that the next call overwrites. */
+export function borrowValue(packed: string, key: string, sizeBytes: number): Uint8Array {
+  const end = valueEnd(key, sizeBytes)
+  if (unpacked.length < sizeBytes) unpacked = new Uint8Array(Math.max(2 * sizeBytes, SLAB_BYTES))
+  latin1Write.call(unpacked, packed.slice(end - sizeBytes, end), 0, sizeBytes)
+  return unpacked.subarray(0, sizeBytes)
+}
+
 /** Encodes a pair: fields in ascending order, without zero values. */
 export function encodePair(pair: KvPair): Uint8Array {
-  const fields = new FieldWriter(new ByteWriter(pairBytes(pair)))
+  const out = new ByteWriter(pairBytes(pair))
+  writePair(out, pair)
+  return out.finish()
+}
+
+/** The size of the buffers that {@link encodePooledPair} shares between pairs. */
+const SLAB_BYTES = 8192
+let slab = new ByteWriter(0)
+
+/**
+ * Like {@link encodePair}, but a small result is a view of a shared buffer, because allocating costs more than encoding. The view retains
+ * that buffer, so use it for messages and not for stored pairs.
+ */
+export function encodePooledPair(pair: KvPair): Uint8Array {
+  const sizeBytes = pairBytes(pair)
+  if (sizeBytes > SLAB_BYTES / 8) return encodePair(pair)
+  if (slab.room < sizeBytes) slab = new ByteWriter(SLAB_BYTES)
+  const start = slab.size
+  writePair(slab, pair)
+  return slab.since(start)
+}
+
+function writePair(out: ByteWriter, pair: KvPair): void {
+  const fields = new FieldWriter(out)
   if (pair.key !== '') fields.text(KEY, pair.key)
   if (pair.value.length > 0) fields.bytes(VALUE, pair.value)
   if (pair.codecId !== '') fields.text(CODEC, pair.codecId)
@@ -75,7 +114,6 @@ export function encodePair(pair: KvPair): Uint8Array {
   if (pair.updateTimeMs !== 0) fields.int(UPDATE_TIME, pair.updateTimeMs)
   if (pair.savedAtMs) fields.int(SAVED_AT, pair.savedAtMs)
   if (pair.deletionLog) fields.bytes(DELETION_LOG, pair.deletionLog)
-  return fields.finish()
 }
 
 /**
@@ -128,13 +166,15 @@ export function valueIn(encoded: Uint8Array, key: string, sizeBytes: number): Ui
 const valueEnd = (key: string, sizeBytes: number): number =>
   delimitedSize(KEY, textSize(key)) + delimitedSize(VALUE, sizeBytes)
 
+const codecIds = new TextCache()
+
 function readPair(fields: FieldReader): KvPair {
   let key = ''
   let value: Uint8Array = nothing
   let codecId = ''
   let deleted = false
-  let updateTime = 0n
-  let savedAt = 0n
+  let updateTimeMs = asUnixMs(0)
+  let savedAt: bigint | undefined
   let deletionLog: Uint8Array | undefined
   while (fields.next()) {
     switch (fields.number) {
@@ -145,13 +185,13 @@ function readPair(fields: FieldReader): KvPair {
         value = fields.bytes()
         break
       case CODEC:
-        codecId = fields.text()
+        codecId = fields.text(codecIds)
         break
       case DELETED:
         deleted = fields.bool()
         break
       case UPDATE_TIME:
-        updateTime = fields.int64()
+        updateTimeMs = asTime(fields.int64())
         break
       case SAVED_AT:
         savedAt = fields.int64()
@@ -163,9 +203,9 @@ function readPair(fields: FieldReader): KvPair {
         fields.skip()
     }
   }
-  const pair = { key, value, codecId, deleted, updateTimeMs: asTime(updateTime) }
+  const pair = { key, value, codecId, deleted, updateTimeMs }
   if (deletionLog) return { ...pair, deletionLog }
-  return savedAt === 0n ? pair : { ...pair, savedAtMs: asTime(savedAt) }
+  return savedAt ? { ...pair, savedAtMs: asTime(savedAt) } : pair
 }
 
 /** Converts a decoded timestamp. One outside the safe integer range could not be forwarded unchanged, so it is treated as unset. */
@@ -203,11 +243,11 @@ export const fullStateBytes = (pairs: readonly EncodedPair[]): number =>
 /** Encodes the user state of a push/pull: a sequence of length-prefixed pairs. */
 export function encodeFullState(pairs: readonly EncodedPair[]): Uint8Array {
   const state = new Uint8Array(fullStateBytes(pairs))
-  const view = Buffer.from(state.buffer)
+  const view = new DataView(state.buffer)
   let offset = 0
   for (const pair of pairs) {
-    view.writeUInt32BE(pair.length, offset)
-    if (typeof pair === 'string') view.write(pair, offset + LENGTH_BYTES, 'latin1')
+    view.setUint32(offset, pair.length)
+    if (typeof pair === 'string') latin1Write.call(state, pair, offset + LENGTH_BYTES, pair.length)
     else state.set(pair, offset + LENGTH_BYTES)
     offset += LENGTH_BYTES + pair.length
   }

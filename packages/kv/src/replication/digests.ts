@@ -9,12 +9,16 @@ import { type Entry, hasVisible } from './entry.ts'
 /** Number of buckets that keys are hashed into. */
 export const BUCKETS = 256
 
-/** Length of a digest in hexadecimal digits: 48 bits. */
-const HEX_DIGITS = 12
+const DIGEST_BYTES = 6
 
 /** Returns the 48-bit digest of a byte array or a string. */
-export const digestOf = (content: Uint8Array | string): number =>
-  Number.parseInt(hash('sha256', content, 'hex').slice(0, HEX_DIGITS), 16)
+export function digestOf(content: Uint8Array | string): number {
+  // A string is allocated on the heap, which is much faster than a `Buffer`.
+  const bytes = hash('sha256', content, 'binary')
+  let digest = 0
+  for (let index = 0; index < DIGEST_BYTES; index++) digest = digest * 256 + bytes.charCodeAt(index)
+  return digest
+}
 
 /** Returns the hash of a key: 32-bit FNV-1a with a final mixing step. Two keys may collide. */
 export function placeOf(key: string): number {
@@ -26,31 +30,39 @@ export function placeOf(key: string): number {
 /** Returns the bucket for a key hash from {@link placeOf}. */
 export const bucketOf = (place: number): number => place % BUCKETS
 
-/** Computes the digest of an entry in steps. It is 0 if the entry has no visible data, or its type cannot encode it. */
-function* entryDigest(entry: Entry): Generator<void, number> {
-  entry.digest ??= yield* computeDigest(entry)
-  return entry.digest
+/**
+ * Sets the digest of an entry, which is 0 if it has no visible data or its type cannot encode it. If the type computes digests in steps,
+ * returns the steps that remain to be run.
+ */
+function startDigest(entry: Entry): Generator<void, void> | undefined {
+  if (entry.digest !== undefined) return undefined
+  const { type, isPacked } = entry
+  try {
+    if (entry.isGone || !(isPacked || hasVisible(type, entry.state))) entry.digest = 0
+    else if (type.digestInSteps) return finishDigest(entry, type.digestInSteps(entry.visible, digestOf))
+    else {
+      const isAllVisible = isPacked || entry.visible === entry.state
+      entry.digest = withKey(entry, digestOf(isAllVisible ? entry.borrowedValue : type.encode(entry.visible)))
+    }
+  } catch {
+    entry.digest = 0
+  }
+  return undefined
 }
 
-function* computeDigest(entry: Entry): Generator<void, number> {
-  const { type } = entry
-  // Include the deletion flag in the digest, because a deleted value of a dskit type stays readable until the purge.
-  const key = `${entry.deleted ? 'deleted' : 'stored'} ${entry.key}`
+function* finishDigest(entry: Entry, steps: Iterator<unknown, number>): Generator<void, void> {
   try {
-    const { isPacked } = entry
-    if (entry.isGone || !(isPacked || hasVisible(type, entry.state))) return 0
-    const steps = type.digestInSteps?.(entry.visible, digestOf)
-    if (steps === undefined) {
-      const isAllVisible = isPacked || entry.visible === entry.state
-      return digestOf(`${digestOf(isAllVisible ? entry.value : type.encode(entry.visible))} ${key}`)
-    }
     let step = steps.next()
     for (; !step.done; step = steps.next()) yield
-    return digestOf(`${step.value} ${key}`)
+    entry.digest = withKey(entry, step.value)
   } catch {
-    return 0
+    entry.digest = 0
   }
 }
+
+/** Includes the deletion flag, because a deleted value of a dskit type stays readable until the purge. */
+const withKey = ({ key, deleted }: Entry, valueDigest: number): number =>
+  digestOf(`${valueDigest}${deleted ? ' deleted ' : ' stored '}${key}`)
 
 /** The digest of each hash bucket of one value type, computed as the sum of its entry digests. */
 export type BucketSums = Float64Array
@@ -60,67 +72,62 @@ const ENTRIES_PER_STEP = 256
 
 /** The per-bucket digests of a store. They are updated lazily, and only for the keys that have changed. */
 export class BucketDigests {
-  readonly #entries: ReadonlyMap<string, Entry>
   readonly #sums = new Map<string, BucketSums>()
-  /** Keys changed since the last update, each with the old digest that must be subtracted from its bucket. */
-  readonly #changed = new Map<string, Counted | undefined>()
+  /** The stored entries that are not counted in the sums. Each knows its index, so that it is replaced without a lookup by key. */
+  #pending: Entry[] = []
 
-  constructor(entries: ReadonlyMap<string, Entry>) {
-    this.#entries = entries
+  /** Must be called when an entry is stored. `before` is the version that it replaces. */
+  changed(entry: Entry, before: Entry | undefined): void {
+    if (before) this.removed(before)
+    entry.pendingIndex = this.#pending.push(entry) - 1
   }
 
-  /** Must be called when a key is stored. `before` is the version that it replaces. */
-  changed(key: string, before: Entry | undefined): void {
-    if (!this.#changed.has(key)) this.#changed.set(key, before && counted(before))
-  }
-
-  /** Must be called when a key is removed. */
+  /** Must be called when an entry is removed. */
   removed(entry: Entry): void {
-    const { key } = entry
-    this.#apply(key, this.#changed.has(key) ? this.#changed.get(key) : counted(entry), subtractDigests)
-    this.#changed.delete(key)
+    if (entry.pendingIndex < 0) this.#apply(entry, subtractDigests)
+    else this.#dequeue(entry)
   }
 
-  /** Updates the sums in steps. A key that changes meanwhile may be deferred to the next call. */
+  /** Updates the sums in steps. If many keys change meanwhile, some are left out until the next call. */
   *update(): Generator<void, void> {
-    let leftCount = this.#changed.size
-    for (const key of this.#changed.keys()) {
-      if (leftCount-- === 0) return
-      const entry = this.#entries.get(key)!
-      yield* entryDigest(entry)
-      const current = this.#entries.get(key)
-      if (current === undefined) continue
-      const version = counted(entry)
-      this.#apply(key, this.#changed.get(key), subtractDigests)
-      this.#apply(key, version, addDigests)
-      if (current === entry) this.#changed.delete(key)
-      else this.#changed.set(key, version)
-      if (leftCount % ENTRIES_PER_STEP === 0 && leftCount > 0) yield
+    for (let leftCount = 2 * this.#pending.length; leftCount > 0 && this.#pending.length > 0; leftCount--) {
+      const entry = this.#pending.at(-1)!
+      const steps = startDigest(entry)
+      if (steps) yield* steps
+      if (entry.pendingIndex < 0) continue
+      this.#dequeue(entry)
+      this.#apply(entry, addDigests)
+      if (leftCount % ENTRIES_PER_STEP === 0) yield
     }
+    // Releases the array's capacity.
+    if (this.#pending.length === 0) this.#pending = []
   }
 
-  /** The sums of a value type as of the last {@link update}. The array is borrowed. */
+  /** The sums of a value type, right after an {@link update}. The array is borrowed. */
   of(codecId: string): BucketSums {
-    const sums = this.#sums.get(codecId) ?? new Float64Array(BUCKETS)
-    this.#sums.set(codecId, sums)
+    let sums = this.#sums.get(codecId)
+    if (sums === undefined) {
+      sums = new Float64Array(BUCKETS)
+      this.#sums.set(codecId, sums)
+    }
     return sums
   }
 
-  #apply(key: string, version: Counted | undefined, operation: (sum: number, digest: number) => number): void {
-    if (version === undefined) return
-    const sums = this.of(version.codecId)
+  #dequeue(entry: Entry): void {
+    const last = this.#pending.pop()!
+    if (last !== entry) {
+      this.#pending[entry.pendingIndex] = last
+      last.pendingIndex = entry.pendingIndex
+    }
+    entry.pendingIndex = -1
+  }
+
+  #apply({ key, type, digest }: Entry, operation: (sum: number, digest: number) => number): void {
+    const sums = this.of(type.codecId)
     const bucket = bucketOf(placeOf(key))
-    sums[bucket] = operation(sums[bucket]!, version.digest)
+    sums[bucket] = operation(sums[bucket]!, digest!)
   }
 }
-
-/** The contribution of one version of a key to its bucket's digest. */
-interface Counted {
-  readonly codecId: string
-  readonly digest: number
-}
-
-const counted = ({ type, digest }: Entry): Counted => ({ codecId: type.codecId, digest: digest! })
 
 /** Returns the combined digest of all buckets. */
 export const totalOf = (buckets: BucketSums): number => buckets.reduce(addDigests, 0)
@@ -135,8 +142,10 @@ export function* selectEntries(
   for (const entry of entries) {
     if (++count % ENTRIES_PER_STEP === 0) yield
     const place = placeOf(entry.key)
-    if (isWanted(entry.type.codecId, place))
-      selected.push({ entry, place, digest: entry.digest ?? (yield* entryDigest(entry)) })
+    if (!isWanted(entry.type.codecId, place)) continue
+    const steps = startDigest(entry)
+    if (steps) yield* steps
+    selected.push({ entry, place, digest: entry.digest! })
   }
   return selected
 }

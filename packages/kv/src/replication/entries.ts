@@ -60,7 +60,7 @@ export class EntryTable {
   readonly tombstones = new Map<string, KeyTombstones>()
   /** For each class of reserved capacity, the stored keys that belong to it. */
   readonly reserved: Readonly<Record<Reserve, Set<string>>> = { rings: new Set(), published: new Set() }
-  readonly digests: BucketDigests = new BucketDigests(this.byKey)
+  readonly digests: BucketDigests = new BucketDigests()
   /** The replicated keys that have not been encoded since their last change. */
   readonly unencoded = new Set<string>()
   /** Upper bound of the size of a full state. It is exact except for the {@link unencoded} keys. */
@@ -198,13 +198,17 @@ export class EntryTable {
     }
   }
 
-  /** Sweeps one key ahead of the timer, if part of it has expired, or may have expired before the clock was set back. */
-  sweepKey(key: string, now: number, wallNow: UnixMs): readonly Swept[] {
+  /** Whether part of a key has expired, or may have expired before the clock was set back. */
+  needsSweep(key: string, wallNow: UnixMs): boolean {
     const entry = this.byKey.get(key)
+    if (entry === undefined) return false
+    return (entry.updatedAt > wallNow && entry.type.writtenAfter !== undefined) || entry.at(wallNow) !== entry
+  }
+
+  /** Sweeps a stored key ahead of the timer. */
+  sweepKey(key: string, now: number, wallNow: UnixMs): readonly Swept[] {
     const swept: Swept[] = []
-    if (entry === undefined) return swept
-    const isSetBack = entry.updatedAt > wallNow && entry.type.writtenAfter !== undefined
-    if (isSetBack || entry.at(wallNow) !== entry) this.#sweep(entry, now, wallNow, swept)
+    this.#sweep(this.byKey.get(key)!, now, wallNow, swept)
     return swept
   }
 
@@ -272,7 +276,7 @@ export class EntryTable {
     const before = this.byKey.get(key)
     this.revision++
     this.byKey.set(key, entry)
-    this.digests.changed(key, before)
+    this.digests.changed(entry, before)
     this.#countBytes(entry, before?.sentBytes ?? 0, addedBytes)
     const reserve = reserveOf(key, type.codecId)
     if (reserve) this.reserved[reserve].add(key)

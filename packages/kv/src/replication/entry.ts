@@ -1,9 +1,9 @@
 /** The stored form of one version of a key. */
-import { compareBytes } from '@hearsay/encoding'
+import { equalBytes } from '@hearsay/encoding'
 import type { AnyValueType } from '../contract.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
-import { hasBuiltInStates } from '../values/built-in-types.ts'
-import { type EncodedPair, encodePair, packBytes, unpackBytes, valueIn } from './codec.ts'
+import { encodeBorrowed, hasBuiltInStates } from '../values/built-in-types.ts'
+import { borrowValue, type EncodedPair, encodePair, type KvPair, packBytes, unpackBytes, valueIn } from './codec.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
 
 /** The deletion time of an entry that was never deleted. */
@@ -64,6 +64,7 @@ export class Entry implements EntryFields {
   #sizeBytes = 0
   #sentBytes = 0
   #digest: number | undefined
+  #pendingIndex = -1
 
   /** Propagates errors from the value type. */
   constructor(fields: EntryFields) {
@@ -127,6 +128,15 @@ export class Entry implements EntryFields {
     this.#digest = digest
   }
 
+  /** The entry's position among those whose digests are not counted yet, or -1. Maintained by `BucketDigests`. */
+  get pendingIndex(): number {
+    return this.#pendingIndex
+  }
+
+  set pendingIndex(index: number) {
+    this.#pendingIndex = index
+  }
+
   get isEncoded(): boolean {
     return this.#pair !== undefined
   }
@@ -139,8 +149,8 @@ export class Entry implements EntryFields {
   /** The encoded pair in its stored form, packed or not. Throws if the type cannot encode the state. */
   get encoded(): EncodedPair {
     if (this.#pair === undefined) {
-      const value = this.type.encode(this.#state)
-      this.#pair = encodeEntryPair(this, value)
+      const value = encodeBorrowed(this.type, this.#state)
+      this.#pair = encodePair(pairOf(this, value))
       this.#sizeBytes = value.length
     }
     return this.#pair
@@ -155,6 +165,11 @@ export class Entry implements EntryFields {
   /** The encoded value, as a view of {@link pair}. Throws if the type cannot encode the state. */
   get value(): Uint8Array {
     return valueIn(this.pair, this.key, this.#sizeBytes)
+  }
+
+  /** Like {@link value}, but valid only until another entry is read. */
+  get borrowedValue(): Uint8Array {
+    return typeof this.#pair === 'string' ? borrowValue(this.#pair, this.key, this.#sizeBytes) : this.value
   }
 
   /** Size of the encoded value. Throws as {@link pair} does. */
@@ -176,18 +191,26 @@ export class Entry implements EntryFields {
   }
 
   /**
-   * Saves memory by replacing the decoded state with its encoding, if decoding is fast and lossless. `pair`, if given, is valid only
-   * during the call and must encode this entry with a value of `sizeBytes`. Without it, throws if the type cannot encode the state.
+   * Saves memory by replacing the decoded state with its encoding, if decoding is fast and lossless. `pair`, if given, must encode this
+   * entry with a value of `sizeBytes`. Without it, throws if the type cannot encode the state. Returns whether it packed the entry.
    */
-  pack(pair?: Uint8Array, sizeBytes: number = this.sizeBytes): void {
+  pack(pair?: Uint8Array, sizeBytes: number = this.sizeBytes): boolean {
     const { type } = this
-    if (this.isPacked || this.deleted || sizeBytes >= LARGE_VALUE_BYTES || !hasBuiltInStates(type)) return
+    if (this.isPacked || this.deleted || sizeBytes >= LARGE_VALUE_BYTES || !hasBuiltInStates(type)) return false
     // Do not pack a state with tombstones, because a counter's encoding does not record which counts have expired.
-    if (type.dropTombstones(this.#state, undefined).state !== this.#state) return
+    if (type.dropTombstones(this.#state, undefined).state !== this.#state) return false
     this.#pair = packBytes(pair ?? this.pair)
     this.#sizeBytes = sizeBytes
     this.#visible = undefined
     this.#markUsed()
+    return true
+  }
+
+  /** Stores the entry's encoded pair, which has a value of `sizeBytes`, unless it is encoded already. */
+  cache(pair: Uint8Array, sizeBytes: number): void {
+    if (this.#pair !== undefined) return
+    this.#pair = pair.length === pair.buffer.byteLength ? pair : pair.slice()
+    this.#sizeBytes = sizeBytes
   }
 
   /** Keeps the state of a packed entry decoded. Returns false if it is already retained, or is not packed. */
@@ -205,12 +228,12 @@ export class Entry implements EntryFields {
   /** Whether `value` equals the cached encoding. Returns false, without encoding, if there is none. */
   isEncodedAs(value: Uint8Array): boolean {
     if (this.#pair === undefined || this.#sizeBytes !== value.length || value.length === 0) return false
-    return compareBytes(this.value, value) === 0
+    return equalBytes(this.borrowedValue, value)
   }
 
   #decoded(): unknown {
     if (this.#state === undefined && this.isPacked) {
-      this.#state = this.type.decode(this.value)
+      this.#state = this.type.decode(this.borrowedValue)
       this.#markUsed()
     }
     return this.#state
@@ -231,9 +254,14 @@ const previews = new WeakMap<Entry, Entry>()
 
 const NONE = Number.POSITIVE_INFINITY
 
-/** Encodes a pair with the key and flags of `entry`. `value` may be a delta. */
-export const encodeEntryPair = ({ key, type, deleted, deletedAt }: Entry, value: Uint8Array): Uint8Array =>
-  encodePair({ key, value, codecId: type.codecId, deleted, updateTimeMs: deletedAt })
+/** Returns a pair with the key and flags of `entry`. `value` may be a delta. */
+export const pairOf = ({ key, type, deleted, deletedAt }: Entry, value: Uint8Array): KvPair => ({
+  key,
+  value,
+  codecId: type.codecId,
+  deleted,
+  updateTimeMs: deletedAt,
+})
 
 /** Whether a state contains anything other than tombstones. */
 export const hasVisible = (type: AnyValueType, state: unknown): boolean =>

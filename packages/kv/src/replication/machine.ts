@@ -6,13 +6,14 @@ import type { AnyValueType, ImplausibleEntry } from '../contract.ts'
 import { type ChangeNote, type ChangeOrigin, PendingChanges } from '../events.ts'
 import type { KvMachineOptions } from '../options.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
-import { hasBuiltInStates } from '../values/built-in-types.ts'
+import { encodeBorrowed, hasBuiltInStates } from '../values/built-in-types.ts'
 import { writerName } from '../values/common.ts'
 import { counter } from '../values/counter.ts'
 import { Capacity, MAX_SENT_STATE_BYTES } from './capacity.ts'
 import {
   type EncodedPair,
   encodePair,
+  encodePooledPair,
   isAllOf,
   type KvPair,
   MAX_STATE_PAIRS,
@@ -22,7 +23,7 @@ import {
 } from './codec.ts'
 import { type BucketDigests, placeOf } from './digests.ts'
 import { EntryTable, type KeyTombstones, type Swept } from './entries.ts'
-import { type Entry, encodeEntryPair, NEVER } from './entry.ts'
+import { type Entry, NEVER, pairOf } from './entry.ts'
 import { FullStates } from './full-state.ts'
 import type { KvDeadline, KvDeadlineReason, KvEffect, KvInput, KvOutcome, PairChannel } from './inputs-effects.ts'
 import {
@@ -147,7 +148,8 @@ export class KvMachine {
     if (step) this.#clockStepped(step.setBackMs)
     // Expire the key first, so that no merge or edit sees expired parts if the timer is late. An edit starts with `use-hints`.
     const key = input.kind === 'remote-pair' ? input.pair.key : input.kind === 'use-hints' ? input.key : undefined
-    if (key !== undefined) this.#report(this.#entries.sweepKey(key, now, wallNow))
+    if (key !== undefined && this.#entries.needsSweep(key, wallNow))
+      this.#report(this.#entries.sweepKey(key, now, wallNow))
     switch (input.kind) {
       case 'declare':
         this.#declare(input.type)
@@ -199,6 +201,11 @@ export class KvMachine {
       if (at !== undefined && (next === undefined || at < next.at)) next = { at, reason: deadlineReasons[index]! }
     }
     return next
+  }
+
+  /** Whether a key must get a `use-hints` input before it is edited. */
+  needsPreparing(key: string, wallNow: UnixMs): boolean {
+    return this.#snapshot.hasHints || this.#entries.needsSweep(key, wallNow)
   }
 
   /** Returns the entry of a key, including a deleted one that has not been purged. */
@@ -350,14 +357,15 @@ export class KvMachine {
     const cause = this.#timeProblem(key, type, state)
     if (cause) return { outcome: 'implausible', cause }
     const writer = type.merge === counter.merge ? this.#countWriter : this.#writer
-    const incoming = { type, state, mode, writer, deleted: false, deletedAt: NEVER }
-    return this.#merge(key, { ...incoming, known: this.#knownOf(key, type) }, 'local')
+    const known = this.#knownOf(key, type)
+    return this.#merge(key, { type, state, mode, writer, deleted: false, deletedAt: NEVER, known }, 'local')
   }
 
   #knownOf(key: string, type: AnyValueType): Known | undefined {
     if (type.writtenAfter === undefined) return undefined
     const afterMs = this.#clock.purgedUpTo(this.#tombstoneTimeoutOf(type)) // mutant: stamp-after-purged
-    return { ...this.staleData.deletionsOf(key, type, this.#clock.times.plausibleNow), afterMs }
+    const { keyDeletedAt, find, latestMs } = this.staleData.deletionsOf(key, type, this.#clock.times.plausibleNow)
+    return { keyDeletedAt, find, latestMs, afterMs }
   }
 
   /** Returns an error if a local edit adds a far-future timestamp. Stored ones are allowed, since the clock may have been set back. */
@@ -439,7 +447,15 @@ export class KvMachine {
     } catch (cause) {
       return { outcome: 'decode-failed', cause }
     }
-    const incoming = { type, state: live, mode: 'merge', writer: undefined, deleted, deletedAt } as const
+    const incoming = {
+      type,
+      state: live,
+      mode: 'merge',
+      writer: undefined,
+      deleted,
+      deletedAt,
+      known: undefined,
+    } as const
     const { outcome, cause } = this.#merge(key, incoming, 'relayed', input, isWhole)
     return { outcome, cause, state }
   }
@@ -537,8 +553,13 @@ export class KvMachine {
     if (current === undefined && received) merged = this.#deletions.applyAfter(merged, this.#wallNow)
     const source = isWhole && merged.change === incoming.state ? received : undefined
     let payload: Uint8Array | undefined
+    let sizeBytes = 0
     try {
-      payload = this.#payload(merged, source)
+      if (this.#isSent(merged)) {
+        const value = source?.pair.value ?? encodeBorrowed(merged.entry.type, merged.change)
+        payload = payloadOf(merged.entry, value, source)
+        sizeBytes = value.length
+      }
     } catch (cause) {
       // Reject a local edit that cannot be encoded. A peer's change is kept, although this member cannot forward it.
       if (received === undefined) return { outcome: 'encode-failed', cause }
@@ -549,7 +570,8 @@ export class KvMachine {
     if (refusal) return refusal
     if (payload && received && this.#entries.canEvict) this.#capacity.makeRoom(entry, payload.length)
     if (!received) this.#record(merged, current)
-    if (payload && change === entry.state) entry.pack(payload, source?.pair.value.length)
+    if (payload && change === entry.state && !entry.pack(payload, sizeBytes) && !received)
+      entry.cache(payload, sizeBytes)
     this.#store(merged, received ? 'remote' : 'local', payload?.length ?? 0)
     if (payload !== undefined) {
       const { type, version, deletedAt } = entry
@@ -614,15 +636,9 @@ export class KvMachine {
     this.#notify(entry, watcherChange, origin)
   }
 
-  /** Encodes a change for replication, or returns `undefined` if it must not be sent. `received` is the pair that it arrived in. */
-  #payload({ entry, change, outcome }: Merge, received: RemotePair | undefined): Uint8Array | undefined {
-    if (outcome !== 'stored' || this.#stopped || !this.#maySend(entry.type.codecId)) return undefined
-    if (received) {
-      const { pair, message } = received
-      const isUnchanged = entry.deletedAt === NEVER && message && isAllOf(message, pair)
-      return isUnchanged ? message : encodeEntryPair(entry, pair.value) // mutant: pass-on-change
-    }
-    return change === entry.state ? entry.pair : encodeEntryPair(entry, entry.type.encode(change))
+  /** Whether the change of a merge is replicated. */
+  #isSent({ entry, outcome }: Merge): boolean {
+    return outcome === 'stored' && !this.#stopped && this.#maySend(entry.type.codecId)
   }
 
   #notify({ key, type, version, deleted }: Entry, change: unknown, origin: ChangeOrigin): void {
@@ -702,6 +718,14 @@ export class KvMachine {
         return
     }
   }
+}
+
+/** Encodes a change for replication. `received` is the pair that it arrived in, if the change is all of that pair's value. */
+function payloadOf(entry: Entry, value: Uint8Array, received: RemotePair | undefined): Uint8Array {
+  if (received === undefined) return encodePooledPair(pairOf(entry, value))
+  const { pair, message } = received
+  const isUnchanged = entry.deletedAt === NEVER && message && isAllOf(message, pair)
+  return isUnchanged ? message : encodePooledPair(pairOf(entry, value)) // mutant: pass-on-change
 }
 
 function futureProblem({ name, timestampMs }: ImplausibleEntry): string {

@@ -90,6 +90,7 @@ export class StaleData {
    * to `value.deletedAt` count as already applied. Propagates errors from the value type.
    */
   correctionOf(key: string, value: Correction, wallNow: UnixMs): Correction | undefined {
+    if (this.log.size === 0) return undefined
     const { type, state } = value
     let hasRecord = false
     const correction = this.#correctionOf(key, value, wallNow, (removal) => {

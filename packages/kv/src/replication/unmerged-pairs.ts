@@ -93,6 +93,10 @@ export class SnapshotPairs {
     this.#graceMs = graceMs
   }
 
+  get hasHints(): boolean {
+    return this.#hints.size > 0
+  }
+
   get hints(): readonly SavedPair[] {
     return [...this.#hints.values()].flat()
   }

@@ -1,13 +1,27 @@
 import type { AnyValueType } from '../contract.ts'
 import { counter } from './counter.ts'
 import { lastWriterMap } from './last-writer-map.ts'
+import { POOLED } from './msgpack.ts'
 import { orSet } from './or-set.ts'
 import { register } from './register.ts'
 
 export const builtInTypes: readonly AnyValueType[] = [register, lastWriterMap, orSet, counter]
 
-const stateMethods = ['encode', 'decode', 'merge', 'replace', 'dropTombstones'] as const
-
 /** Whether a type is built in, or is a copy of a built-in type under another codec id. */
-export const hasBuiltInStates = (type: AnyValueType): boolean =>
-  builtInTypes.some((builtIn) => stateMethods.every((method) => builtIn[method] === type[method]))
+export function hasBuiltInStates(type: AnyValueType): boolean {
+  for (const { encode, decode, merge, replace, dropTombstones } of builtInTypes)
+    if (merge === type.merge)
+      return (
+        encode === type.encode &&
+        decode === type.decode &&
+        replace === type.replace &&
+        dropTombstones === type.dropTombstones
+      )
+  return false
+}
+
+/** Encodes a state for a caller that copies the result immediately, so that a built-in type may use a shared buffer. */
+export const encodeBorrowed = (type: AnyValueType, state: unknown): Uint8Array =>
+  hasBuiltInStates(type)
+    ? (type.encode as (state: unknown, mode: typeof POOLED) => Uint8Array)(state, POOLED)
+    : type.encode(state)

@@ -72,7 +72,12 @@ export class ChunkedMap<V extends object> {
       : (this.#chunkOf(slot).items[slot % CHUNK_SIZE] as V)
   }
 
-  *entries(): IterableIterator<[string, V]> {
+  entries(): IterableIterator<[string, V]> {
+    // Most maps are small, and an array iterator is several times faster than a generator.
+    return this.#shift === 0 ? this.#entriesOf(this.#root, 0).values() : this.#entriesByChunk()
+  }
+
+  *#entriesByChunk(): IterableIterator<[string, V]> {
     for (let first = 0; first < this.#slotCount; first += CHUNK_SIZE)
       yield* this.#entriesOf(this.#chunkOf(first), first)
   }
@@ -87,14 +92,14 @@ export class ChunkedMap<V extends object> {
     return this.#select(({ oldestTombstoneMs = NONE }) => oldestTombstoneMs < time)
   }
 
-  /** Yields the entries that are missing or different in `other`. Shared subtrees are skipped. */
-  *entriesUnlike(other: ChunkedMap<V>): IterableIterator<[string, V]> {
+  /** Returns the entries that are missing or different in `other`. Shared subtrees are skipped. */
+  entriesUnlike(other: ChunkedMap<V>): IterableIterator<[string, V]> {
+    const found: [string, V][] = []
     // A map from another copy of this package has other private members.
     if (!(#index in other) || this.#index !== other.#index) {
-      for (const entry of this.entries()) if ((other as ChunkedMap<V>).get(entry[0]) !== entry[1]) yield entry
-      return
+      for (const entry of this.entries()) if ((other as ChunkedMap<V>).get(entry[0]) !== entry[1]) found.push(entry)
+      return found.values()
     }
-    const found: [string, V][] = []
     const visit = (node: TreeNode, shift: number, first: number): void => {
       const theirs = other.#nodeAt(first, shift)
       if (node === theirs) return
@@ -106,7 +111,7 @@ export class ChunkedMap<V extends object> {
       }
     }
     visit(this.#root, this.#shift, 0)
-    yield* found
+    return found.values()
   }
 
   /**

@@ -95,7 +95,8 @@ export const malformedJson = (path: string, what: string): KvError => new KvErro
 
 /** Makes a value type usable both directly, as `orSet`, and with a type argument, as `orSet<string>()`. Both have the same methods. */
 export function callable<Type extends object, Call extends () => unknown>(type: Type): Type & Call {
-  return Object.assign(() => type, type) as unknown as Type & Call
+  // `Object.assign` would put the function into V8's dictionary mode, in which every call of a method needs a hash lookup.
+  return Object.defineProperties(() => type, Object.getOwnPropertyDescriptors(type)) as unknown as Type & Call
 }
 
 /** Digests have 48 bits, so that sums of two are exact. */

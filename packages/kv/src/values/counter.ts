@@ -22,7 +22,7 @@ import {
 import { clearedLine, correctionsOf, keepConcurrentAdds, removalsOf, restoredLine } from './counter-resets.ts'
 import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './counts.ts'
 import { contextAt, stampAfter } from './merge-context.ts'
-import { decodeValue, encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
+import { decodeValue, encodeState, MAX_VALUE_ITEMS, type PlainValue, type POOLED } from './msgpack.ts'
 import { editResult } from './unused-edits.ts'
 
 /** An edit that the store has not stamped yet. */
@@ -164,14 +164,17 @@ function changedCounts({ counts }: Counter, change: (count: Count, writer: strin
 /** Applies changed counts. It reuses objects, so that the store can keep and forward the `received` bytes without encoding them again. */
 function withCounts(state: Counter, changed: Counts, received?: Counter): Merged<Counter> {
   if (changed.size === 0) return { state, change: undefined }
-  const counts = new Map(state.counts)
   let isAllNew = received?.counts.size === changed.size
+  let keptCount = state.counts.size
   for (const [writer, count] of changed) {
-    counts.set(writer, count)
     isAllNew &&= received?.counts.get(writer) === count
+    if (state.counts.has(writer)) keptCount--
   }
   const change = received && isAllNew ? received : new Counter(changed)
-  return { state: counts.size === changed.size ? change : new Counter(counts), change }
+  if (keptCount === 0) return { state: change, change }
+  const counts = new Map(state.counts)
+  for (const [writer, count] of changed) counts.set(writer, count)
+  return { state: new Counter(counts), change }
 }
 
 function merge(
@@ -223,10 +226,16 @@ function replace(
   return { state: merged.state, change: new Counter(new Map([...resets, ...merged.change.counts])) }
 }
 
+function countWhere({ counts }: Counter, matches: (count: Count) => boolean): number {
+  let total = 0
+  for (const count of counts.values()) if (matches(count)) total++
+  return total
+}
+
 /** Filters the counts of a counter. Returns the same object if all are kept. */
 function keep(state: Counter, keeps: (count: Count) => boolean): Counter {
+  if (countWhere(state, keeps) === state.counts.size) return state
   const kept = [...state.counts].filter(([, count]) => keeps(count))
-  if (kept.length === state.counts.size) return state
   return kept.length === 0 && !state.pending ? empty : new Counter(new Map(kept), state.pending)
 }
 
@@ -236,7 +245,7 @@ const retainedFrom = ({ resetAtMs, expiresAtMs, epochMs }: Count): number => Mat
 function dropTombstones(state: Counter, olderThan: UnixMs | undefined): Trimmed<Counter> {
   const limit = olderThan ?? Number.POSITIVE_INFINITY
   const kept = keep(state, (count) => isLive(count) || retainedFrom(count) >= limit)
-  const remainingCount = [...kept.counts.values()].filter((count) => !isLive(count)).length
+  const remainingCount = kept.counts.size - countWhere(kept, isLive)
   return { state: kept, removedCount: state.counts.size - kept.counts.size, remainingCount }
 }
 
@@ -247,24 +256,24 @@ function nextExpiry({ counts }: Counter): UnixMs | undefined {
   return next === Number.POSITIVE_INFINITY ? undefined : asUnixMs(next)
 }
 
-function encode({ counts, pending }: Counter): Uint8Array {
+function encode({ counts, pending }: Counter, mode?: typeof POOLED): Uint8Array {
   if (pending) throw new KvError('VALUE_INVALID', 'an edit cannot be encoded before the store has stamped it')
-  return encodeValue(
+  return encodeState(
     inOrder(counts).map(([writer, { epochMs, added, subtracted, resetAtMs, expiresAtMs }]) =>
       encodeNumbers(writer, [epochMs, added, subtracted, resetAtMs, expiresAtMs]),
     ),
+    mode,
   )
 }
 
 function decode(bytes: Uint8Array): Counter {
   const rows = decodeValue(bytes)
   if (!Array.isArray(rows)) throw new KvError('VALUE_INVALID', 'not a counter')
-  const counts = new Map(
-    (rows as readonly PlainValue[]).map((row): [string, Count] => {
-      const [writer, [epochMs, added = 0, subtracted = 0, resetAtMs = 0, expiresAtMs = 0]] = decodeNumbers(row, 5)
-      return [writer, countOf({ epochMs, added, subtracted, resetAtMs, expiresAtMs }, 'a count')]
-    }),
-  )
+  const counts = new Map<string, Count>()
+  for (const row of rows as readonly PlainValue[]) {
+    const [writer, [epochMs, added, subtracted, resetAtMs, expiresAtMs]] = decodeNumbers(row, 5)
+    counts.set(writer, countOf({ epochMs, added, subtracted, resetAtMs, expiresAtMs }, 'a count'))
+  }
   if (counts.size < rows.length) throw new KvError('VALUE_INVALID', 'the counter has a duplicate writer')
   return counts.size === 0 ? empty : new Counter(counts)
 }

@@ -5,7 +5,7 @@ import { ChunkedMap } from './chunked-map.ts'
 import { addDigests } from './common.ts'
 import { joinLists, splitList } from './lists.ts'
 import { contextAt } from './merge-context.ts'
-import { encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
+import { encodeState, encodeValue, MAX_VALUE_ITEMS, type PlainValue, POOLED } from './msgpack.ts'
 
 /** An immutable, independently merged part of a {@link PartMap}. */
 export interface Part<Self> {
@@ -172,6 +172,9 @@ function withoutTombstones<P extends Part<P>>({ parts }: PartMap<P>, olderThan: 
   return parts.withTombstonesBefore(olderThan).map(([name, part]) => [name, part.withoutTombstones(olderThan)])
 }
 
+/** Number of parts up to which computing an encoding or a digest is faster than caching it. */
+const FEW_PARTS = 8
+
 /** Number of entries decoded per step, which takes about 1 ms. */
 const ENTRIES_PER_STEP = 512
 
@@ -254,7 +257,7 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
     return withParts(state, changes)
   }
 
-  const allItems = (entries: readonly (readonly [string, P])[]): PlainValue[] => {
+  const allItems = (entries: Iterable<readonly [string, P]>): PlainValue[] => {
     const items: PlainValue[] = []
     for (const [name, part] of entries) for (const item of itemsOf(name, part)) items.push(item)
     return items
@@ -279,13 +282,15 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
         : removed.change
       return { state: added.state, change }
     },
-    encode: ({ parts }: State): Uint8Array => joinLists(parts.joined(encodeParts)),
+    encode: ({ parts }: State, mode?: typeof POOLED): Uint8Array =>
+      parts.size <= FEW_PARTS ? encodeState(allItems(parts.entries()), mode) : joinLists(parts.joined(encodeParts)),
     encodeInSteps: ({ parts }: State): Iterator<unknown> => parts.joinedInSteps(encodeParts),
     /** Computes an order-independent digest, because members receive parts in different orders. */
     *digestInSteps({ parts }: State, hash: (bytes: Uint8Array) => number): Generator<unknown, number> {
       let digest = 0
-      const digestParts = (entries: readonly (readonly [string, P])[]): number =>
-        allItems(entries).reduce<number>((sum, item) => addDigests(sum, hash(encodeValue(item))), 0)
+      const digestParts = (entries: Iterable<readonly [string, P]>): number =>
+        allItems(entries).reduce<number>((sum, item) => addDigests(sum, hash(encodeState(item, POOLED))), 0)
+      if (parts.size <= FEW_PARTS) return digestParts(parts.entries())
       for (const each of parts.ofChunks(chunkDigests, digestParts)) {
         digest = addDigests(digest, each)
         yield
@@ -304,7 +309,11 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
         ? `the value is too large: ${parts.size} entries, including tombstones, encode to ${itemCount + 1} items, and the limit is ${MAX_VALUE_ITEMS}. Split it across several keys.`
         : undefined,
     isEmpty: ({ parts }: State) => parts.size === 0,
-    names: ({ parts }: State) => Array.from(parts.entries(), ([name]) => name),
+    names: ({ parts }: State) => {
+      const names: string[] = []
+      for (const [name] of parts.entries()) names.push(name)
+      return names
+    },
     dropTombstones: (state: State, olderThan: UnixMs | undefined): Trimmed<State> => {
       const kept =
         olderThan === undefined

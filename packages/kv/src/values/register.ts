@@ -4,7 +4,7 @@ import { KvError } from '../errors.ts'
 import { isPlausible, type UnixMs } from '../system.ts'
 import { callable, type WriteOptions } from './common.ts'
 import { Written, type WrittenJson } from './lww-value.ts'
-import { decodeValue, encodeValue, type PlainValue } from './msgpack.ts'
+import { decodeValue, encodeState, type PlainValue, type POOLED } from './msgpack.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
 import { editResult } from './unused-edits.ts'
 
@@ -96,7 +96,7 @@ function decode(bytes: Uint8Array): Any {
 const type: RegisterType<PlainValue> = {
   codecId: 'hearsay.register',
   empty: () => empty,
-  encode: ({ written }) => encodeValue(written?.encode() ?? []),
+  encode: ({ written }, mode?: typeof POOLED) => encodeState(written?.encode() ?? [], mode),
   decode,
   merge,
   replace,
@@ -104,9 +104,9 @@ const type: RegisterType<PlainValue> = {
   dropTombstones,
   writtenAfter: (state, time, wallNow) =>
     state.written?.writtenAfter(time, wallNow) === state.written ? state : empty,
-  *removals({ written }, before) {
+  removals: ({ written }, before) => {
     const removal = written && removalOf(NAME, written, before.written)
-    if (removal) yield removal
+    return removal ? [removal] : []
   },
   tombstonesFor: ({ written }, find, wallNow) => {
     const tombstone = written && tombstoneFor(NAME, written, find, wallNow)
