@@ -2,8 +2,8 @@
 
 import { type JoinFailure, SeedJoiner } from '@hearsay/discovery'
 import { CountingResolver, seedOptionNames } from '@hearsay/discovery/internal'
-import type { KvStore, PlainValue } from '@hearsay/kv'
-import { Histogram, isStorePair, PublishedState, storeDelegate } from '@hearsay/kv/internal'
+import type { KvChange, KvStore, PlainValue } from '@hearsay/kv'
+import { Histogram, isStorePair, PUBLISHED_PREFIX, PublishedState, storeDelegate } from '@hearsay/kv/internal'
 import {
   type JoinResult,
   type Member,
@@ -33,6 +33,7 @@ import { shown } from '@hearsay/runtime'
 import {
   cancellable,
   detached,
+  filtered,
   isAccessDenied,
   messageOf,
   permissionRemedy,
@@ -199,10 +200,15 @@ class ClusterNode implements HearsayNode {
       this.#published.memberChanged()
       diagnostics['hearsay:member'].publish({ node: this, event: this.#members.event(event) })
     })
-    this.kv.on('change', (change) => {
-      this.#published.storeChanged(change)
-      diagnostics['hearsay:kv'].publish({ node: this, change })
-    })
+    const isNeeded = ({ key }: KvChange): boolean =>
+      key.startsWith(PUBLISHED_PREFIX) || diagnostics['hearsay:kv'].hasSubscribers
+    this.kv.on(
+      'change',
+      filtered(isNeeded, (change) => {
+        this.#published.storeChanged(change)
+        diagnostics['hearsay:kv'].publish({ node: this, change })
+      }),
+    )
     if (propagationDelayTracker)
       this.#delays = new DelayTracker(
         { name, kv: this.kv, delays: new Histogram() },

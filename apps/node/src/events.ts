@@ -35,7 +35,9 @@ export interface Diagnostics {
 }
 
 /** Publishing on a channel without subscribers does nothing. */
-export const diagnostics: { readonly [Name in keyof Diagnostics]: { publish(message: Diagnostics[Name]): void } } = {
+export const diagnostics: {
+  readonly [Name in keyof Diagnostics]: { readonly hasSubscribers: boolean; publish(message: Diagnostics[Name]): void }
+} = {
   'hearsay:start': channel('hearsay:start'),
   'hearsay:close': channel('hearsay:close'),
   'hearsay:member': channel('hearsay:member'),

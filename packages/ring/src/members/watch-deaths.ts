@@ -4,6 +4,7 @@ import {
   type Checks,
   checkedLater,
   clustersMerged,
+  filtered,
   flag,
   hasMethods,
   isClockIncarnation,
@@ -136,7 +137,10 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   for (const member of memberlist.members()) onMember({ type: eventOfStatus[member.status], member })
   for (const key of store.keys()) onChange({ key, value: store.get(key) })
   memberlist.on('member', onMember)
-  store.on('change', onChange)
+  store.on(
+    'change',
+    filtered(({ value }) => value instanceof RingDesc, onChange),
+  )
   watched.add(memberlist)
   let isClosed = false
   return {
