@@ -154,6 +154,19 @@ describe('a change sent over direct connections', () => {
     expect(network.packets).toEqual([])
   })
 
+  it('is sent again to a member that has just joined, unless it is from early in a burst', async () => {
+    const { network, stores, system } = await settledCluster(2)
+    for (let i = 0; i < 2000; i++) await stores[0]!.update(`k${i}`, register, (state) => state.set('v'.repeat(200)))
+    await system.advance(50)
+    const before = network.bytes()
+    network.add('m2')
+    await system.advance(20)
+    expect(lacking(network, 'k1999')).toEqual([])
+    expect(network.bytes() - before).toBeLessThan(2000 * 200)
+    await system.advance(5000)
+    expect(network.members.get('m2')!.store.keys()).toHaveLength(2000)
+  })
+
   it('costs one message per member in a large cluster, with a bounded fan-out', async () => {
     const { network, system } = await settledCluster(100)
     await write(network, 'm5', 'k')

@@ -24,6 +24,11 @@ export const MAX_HEDGED_PAIRS = 8
 const STALL_CONFIRMATION_MS = 2000
 /** Time without a repaired key after which a large repair is considered finished. */
 const REPAIR_GAP_MS = 500
+/**
+ * Maximum size of the recent changes sent to a newly connected successor. It gets most of them in the join's push/pull too, and gossips
+ * and forwards those that are new to it, so a burst would cross its link several times.
+ */
+const MAX_CATCH_UP_BYTES = 32 * 1024
 
 /** Called with whether a member has merged a change, or with `undefined` if that is unknown. */
 export type OnSettled = (member: string, isAccepted: boolean | undefined) => void
@@ -160,10 +165,17 @@ export class Dissemination {
     return true
   }
 
-  /** Sends the recent changes to a newly connected successor, which may have joined after they were broadcast. */
+  /** Sends the latest changes to a newly connected successor, which may have joined after they were broadcast. */
   connected(member: string): void {
     if (!this.#successors().includes(member)) return
-    this.#sendUnrouted(this.#recent.all(this.#options.system.now()), [member]) // mutant: catch-up
+    const recent = this.#recent.all(this.#options.system.now())
+    let sizeBytes = 0
+    const lastOmitted = recent.findLastIndex(({ payload }) => {
+      sizeBytes += payload.length
+      return sizeBytes > MAX_CATCH_UP_BYTES
+    })
+    if (lastOmitted >= 0) this.#options.scheduleAntiEntropy()
+    this.#sendUnrouted(recent.slice(lastOmitted + 1), [member]) // mutant: catch-up
   }
 
   /** Requests confirmation that members have merged a pair. The pair is sent separately unless the next batch contains it. */
