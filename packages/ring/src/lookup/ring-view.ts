@@ -215,7 +215,7 @@ export class RingView {
 
   /** A fingerprint of ids, addresses, zones, states and tokens, the same in every process; see `ringHash`. */
   hash(): string {
-    this.#hash ??= ringHash(this.instances)
+    this.#hash ??= ringHash(this.#roster.all())
     return this.#hash
   }
 
