@@ -142,9 +142,12 @@ export class Written<T> implements Part<Written<T>> {
     writer: string,
     context: MergeContext = contextAt(wallNow),
   ): Written<T> | undefined {
-    return this.isTombstone || next !== undefined
-      ? undefined
-      : new Written<T>(stampAfter(plausibleStamp(this, wallNow), context), writer, undefined)
+    if (this.isTombstone || next !== undefined) return undefined
+    // The tombstone that watchers get for a key deletion has no writer. It must not be later than the deletion, or it would win against
+    // the next write.
+    const isAtDeletion = writer === '' && context.deletions === undefined && this.timestampMs === context.stampMs
+    const timestampMs = isAtDeletion ? this.timestampMs : stampAfter(plausibleStamp(this, wallNow), context)
+    return new Written<T>(timestampMs, writer, undefined)
   }
 
   /**
