@@ -1,6 +1,7 @@
 /** Local edits by compare-and-set: read the value, let the application change it, and write it unless another write intervened. */
 
 import { asReceived } from '@hearsay/encoding/internal'
+import { shown, unlessAborted } from '@hearsay/runtime'
 import { isInstance, messageOf } from '@hearsay/runtime/internal'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { assertCompatibleState, assertCompatibleType } from './copies.ts'
@@ -10,6 +11,7 @@ import type { Remedies } from './remedies.ts'
 import type { Entry } from './replication/entry.ts'
 import type { KvEffect, KvInput, KvOutcome } from './replication/inputs-effects.ts'
 import type { KvMachine } from './replication/machine.ts'
+import { RetryQueues } from './retry-queues.ts'
 import { type KvSystem, sleep } from './system.ts'
 import { Counter, counter } from './values/counter.ts'
 import { LastWriterMap, lastWriterMap } from './values/last-writer-map.ts'
@@ -43,7 +45,7 @@ export interface CasOptions {
   readonly expectVersion?: number | undefined
   /** Delay before retrying an attempt that changed nothing. Default 1000 ms. */
   readonly noChangeRetryMs?: number | undefined
-  /** Aborts waits and further attempts. The promise rejects with the signal's reason. */
+  /** Aborts the edit, even while its function is running. The promise rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -113,12 +115,19 @@ interface CasEdit<State> {
   readonly isUpdate: boolean
 }
 
+type RetryReason = Extract<KvOutcome, 'version-mismatch' | 'unchanged'>
+
+/** The result of one attempt of an edit. */
+type Attempted = UpdateResult | RetryReason
+
 /** Implements the write methods of `KvStore`, which documents them. */
 export class Edits {
   readonly #store: EditedStore
+  readonly #retries: RetryQueues
 
   constructor(store: EditedStore) {
     this.#store = store
+    this.#retries = new RetryQueues(store.system)
   }
 
   update<State>(
@@ -128,6 +137,7 @@ export class Edits {
     options: Pick<CasOptions, 'attempts' | 'signal'>,
   ): Awaitable<UpdatedValue<State>> {
     const decide: Decide<State> = (current) => {
+      assertFunction(key, fn)
       const next = this.#call(key, type, fn, current ?? type.empty())
       return next instanceof Promise ? next.then((state) => required(key, state)) : required(key, next)
     }
@@ -184,67 +194,90 @@ export class Edits {
   #compareAndSet<State>(edit: CasEdit<State>): Awaitable<UpdateResult> {
     this.#assertWritable(edit.key, edit.type)
     try {
-      const result = this.#attempt(edit, 1, undefined)
-      return result instanceof Promise ? result.catch(this.#failed) : result
+      assertAttemptLeft(edit, 1, undefined)
+      const first = this.#attempt(edit, 1)
+      return first instanceof Promise || typeof first === 'string' ? this.#finish(edit, first) : first
     } catch (error) {
-      return this.#failed(error)
+      this.#store.counters.casFailures++
+      throw error
     }
   }
 
-  readonly #failed = (error: unknown): never => {
-    this.#store.counters.casFailures++
-    throw error
+  /** Waits for the first attempt, and retries until one succeeds. */
+  async #finish<State>(edit: CasEdit<State>, first: Awaitable<Attempted>): Promise<UpdateResult> {
+    try {
+      let result = await first
+      for (let attempt = 2; typeof result === 'string'; attempt++) {
+        assertAttemptLeft(edit, attempt, result)
+        result = await this.#retry(edit, attempt, result)
+      }
+      return result
+    } catch (error) {
+      this.#store.counters.casFailures++
+      throw error
+    }
   }
 
-  /** Makes an attempt, unless none is left. `last` is the outcome of the previous one. */
-  #attempt<State>(edit: CasEdit<State>, attempt: number, last: KvOutcome | undefined): Awaitable<UpdateResult> {
-    const { key, attempts, options } = edit
-    if (!(attempt <= attempts))
-      throw last === 'unchanged'
-        ? new KvError('CAS_NO_CHANGE', `${quote(key)}: no change detected after ${attempts} attempt(s)`)
-        : new KvError('CAS_EXHAUSTED', `${quote(key)}: all ${attempts} attempt(s) conflicted with a concurrent write`)
-    const { system, counters, closing, machine } = this.#store
-    const { signal, noChangeRetryMs } = options
-    if (last === 'unchanged')
-      return sleep(system, noChangeRetryMs ?? DEFAULT_NO_CHANGE_RETRY_MS, signal ? [signal, closing] : [closing]).then(
-        () => this.#attempt(edit, attempt, undefined),
-      )
-    signal?.throwIfAborted()
+  async #retry<State>(edit: CasEdit<State>, attempt: number, reason: RetryReason): Promise<Attempted> {
+    const signals = this.#signalsOf(edit)
+    if (reason === 'unchanged')
+      await sleep(this.#store.system, edit.options.noChangeRetryMs ?? DEFAULT_NO_CHANGE_RETRY_MS, signals)
+    if (!edit.isUpdate) return this.#attempt(edit, attempt)
+    const queued = this.#retries.acquire(edit.key).then(async (release) => {
+      try {
+        return await this.#attempt(edit, attempt)
+      } finally {
+        release()
+      }
+    })
+    return unlessAborted(queued, ...signals)
+  }
+
+  #signalsOf({ options: { signal } }: Pick<CasEdit<unknown>, 'options'>): AbortSignal[] {
+    return signal ? [signal, this.#store.closing] : [this.#store.closing]
+  }
+
+  #attempt<State>(edit: CasEdit<State>, attempt: number): Awaitable<Attempted> {
+    const { key, options } = edit
+    const { counters, machine } = this.#store
+    options.signal?.throwIfAborted()
     counters.casAttempts++
     const entry = this.#entry(key, options.expectVersion)
     assertType(key, entry, edit.type)
     assertNotDeleted(key, entry)
     const decided = edit.decide(entry === undefined || entry.isGone ? undefined : (machine.read(entry) as State))
     // A synchronous function is not awaited, so that no other write can intervene.
-    if (decided instanceof Promise) return decided.then((state) => this.#commit(edit, attempt, entry, state))
-    return this.#commit(edit, attempt, entry, decided)
+    if (!(decided instanceof Promise)) return this.#commit(edit, attempt, entry, decided)
+    return unlessAborted(decided, ...this.#signalsOf(edit)).then((state) => this.#commit(edit, attempt, entry, state))
   }
 
-  /** Writes the state that was computed from `entry`, or starts the next attempt. */
+  /** Writes the state that was computed from `entry`, unless the key has changed since. */
   #commit<State>(
     edit: CasEdit<State>,
     attempt: number,
     entry: Entry | undefined,
     state: State | undefined | null,
-  ): Awaitable<UpdateResult> {
+  ): Attempted {
     const { key, type, options, isUpdate } = edit
     options.signal?.throwIfAborted()
     const version = entry?.version ?? 0
     if (state === undefined || state === null) return { changed: false, version, attempts: attempt, change: undefined }
     const stored = this.#entry(key, options.expectVersion)
     // Version numbers restart after a purge, so compare the update time as well to detect a concurrent write.
-    if (entry && stored && stored.updatedAt !== entry.updatedAt)
-      return this.#attempt(edit, attempt + 1, 'version-mismatch')
-    // A key that does not exist has no version to compare, so two edits that create it are merged.
+    if (entry && stored && stored.updatedAt !== entry.updatedAt) return 'version-mismatch'
+    // As in dskit, `cas` merges two edits that create the same key. That would lose the write of an `update`.
+    if (!entry && stored && isUpdate) return 'version-mismatch'
     const mode = version > 0 ? 'replace' : 'merge'
     const { codecId } = type
     const settled = this.#settle({ kind: 'write', mode, key, codecId, state, expectedVersion: version })
     const { outcome } = settled
-    if (outcome === 'version-mismatch' || (outcome === 'unchanged' && !isUpdate))
-      return this.#attempt(edit, attempt + 1, outcome)
+    if (outcome === 'version-mismatch' || (outcome === 'unchanged' && !isUpdate)) return outcome
     const result = resultOf(settled, codecId, attempt)
     if (result.changed) this.#store.counters.casSuccesses++
-    return isUpdate ? withValueOf(result, type, this.#store.machine.entry(key)) : result
+    if (!isUpdate) return result
+    // The stored entry may already include the write of a listener, and parts may have expired while the function ran.
+    const written = settled.entry
+    return withValueOf(result, type, written?.expiresAt ? written.at(this.#store.system.wallNow()) : written)
   }
 
   /** Returns the entry of a key. Throws PRECONDITION_FAILED on a version mismatch, and STOPPED if the store is closed. */
@@ -257,7 +290,7 @@ export class Edits {
     throw new KvError('PRECONDITION_FAILED', `${quote(key)}: ${versions}`)
   }
 
-  /** Applies a local edit and returns its `settled` effect, which is always the last one. */
+  /** Applies a local edit and returns its `settled` effect. */
   #settle(input: Extract<KvInput, { readonly kind: 'write' | 'delete' }>): Settled {
     this.#store.closing.throwIfAborted()
     if (input.kind === 'write') {
@@ -291,6 +324,27 @@ export class Edits {
     const { machine, system, handle } = this.#store
     if (machine.needsPreparing(key, system.wallNow())) handle({ kind: 'use-hints', key })
   }
+}
+
+/** Throws CAS_NO_CHANGE or CAS_EXHAUSTED if `attempt` exceeds the limit. `reason` is why the previous attempt failed. */
+function assertAttemptLeft(
+  { key, attempts }: Pick<CasEdit<unknown>, 'key' | 'attempts'>,
+  attempt: number,
+  reason: RetryReason | undefined,
+): void {
+  if (attempt <= attempts) return
+  if (reason === 'unchanged')
+    throw new KvError('CAS_NO_CHANGE', `${quote(key)}: no change detected after ${attempts} attempt(s)`)
+  const problem = reason
+    ? `all ${attempts} attempt(s) conflicted with a concurrent write`
+    : `attempts must be at least 1, not ${shown(attempts)}`
+  throw new KvError('CAS_EXHAUSTED', `${quote(key)}: ${problem}`)
+}
+
+/** Throws OPTION_INVALID unless `fn` is a function, which plain JavaScript does not guarantee. */
+export function assertFunction(key: string, fn: unknown): void {
+  if (typeof fn !== 'function')
+    throw new KvError('OPTION_INVALID', `${quote(key)}: update() takes a function that returns the new value`)
 }
 
 /** Throws VALUE_INVALID if an update function returned nothing. */

@@ -311,6 +311,7 @@ export class KvStore {
    * Compare-and-swap with dskit's semantics. It differs from {@link update} as follows:
    *
    * - `fn` receives `undefined` for an unknown key, and may return `undefined` to skip the write.
+   * - Two concurrent calls that create a key are merged instead of retried. Pass `expectVersion: 0` to allow only one.
    * - A write that changes nothing is retried after one second, and eventually fails with CAS_NO_CHANGE.
    * - An error from `fn` is wrapped in CAS_FAILED.
    *

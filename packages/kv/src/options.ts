@@ -102,7 +102,7 @@ export const checkStoreOptions = (options: KvStoreOptions): void => assertOption
 
 /** Throws OPTION_INVALID if the options of a call are invalid. Returns immediately in the common case of no options. */
 export function checkCallOptions<Options extends object>(options: Options, checks: Checks<NoInfer<Options>>): void {
-  if (Object.keys(options).length > 0) assertOptions(options, checks, invalidOptions)
+  if (options === null || Object.keys(options).length > 0) assertOptions(options, checks, invalidOptions)
 }
 
 /** The option names that each method accepts. The values are validated where they are used. */

@@ -3,7 +3,7 @@ import { droppableIf, type ProblemLogger, shown, ThrottledLogger } from '@hearsa
 import { messageOf, type StandardSchema, validate } from '@hearsay/runtime/internal'
 import type { ValueType } from './contract.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
-import { type CasOptions, type UpdatedValue, type UpdateResult, withValue } from './edits.ts'
+import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValue } from './edits.ts'
 import { KvError } from './errors.ts'
 import type { WatchOptions } from './events.ts'
 import type { KvStore } from './kv-store.ts'
@@ -107,6 +107,7 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
         () => isClosed() || options?.signal?.aborted === true,
         () => {
           checkCallOptions(options, callChecks.keyUpdate)
+          assertFunction(name, fn)
           const { ttlMs, ...rest } = options
           return write((state) => {
             const next = fn(read(state))

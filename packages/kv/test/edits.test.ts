@@ -1,6 +1,8 @@
 // Tests of local edits by compare-and-set.
 import { describe, expect, it } from 'vitest'
+import { defineKey } from '../src/define-key.ts'
 import { KvError } from '../src/errors.ts'
+import { MAX_RETRY_HOLD_MS } from '../src/retry-queues.ts'
 import { counter } from '../src/values/counter.ts'
 import { type LastWriterMap, lastWriterMap } from '../src/values/last-writer-map.ts'
 import { register } from '../src/values/register.ts'
@@ -235,7 +237,100 @@ describe('update', () => {
   })
 })
 
+describe('concurrent asynchronous updates', () => {
+  it.each([
+    ['does not exist', undefined],
+    ['exists', 5],
+  ])('lose no write and retry once each if the key %s', async (_, initial) => {
+    const key = new StorePeer().store.key(defineKey<number>('k'))
+    if (initial) await key.set(initial)
+    const results = await Promise.all(Array.from({ length: 1000 }, () => key.update(async (value) => (value ?? 0) + 1)))
+    expect(key.get()).toBe((initial ?? 0) + 1000)
+    expect(Math.max(...results.map(({ attempts }) => attempts))).toBe(2)
+  })
+
+  it('do not overwrite a key that was created while their function ran', async () => {
+    const key = new StorePeer().store.key(defineKey<string>('k'))
+    const initializing = key.update(async (value) => value ?? 'default')
+    await key.set('chosen')
+    expect((await initializing).value).toBe('chosen')
+  })
+
+  it('are delayed only briefly by a retry that hangs', async () => {
+    const { store, system } = new StorePeer()
+    const key = store.key(defineKey<number>('k'))
+    const hanging = codeOf(key.update(async (value) => (value === undefined ? 0 : new Promise<number>(() => {}))))
+    const waiting = key.update(async (value) => (value ?? 0) + 1)
+    await key.set(10)
+    await system.advance(MAX_RETRY_HOLD_MS - 1)
+    expect(key.get()).toBe(10)
+    await system.advance(1)
+    expect((await waiting).value).toBe(11)
+    store.close()
+    expect(await hanging).toBe('STOPPED')
+  })
+})
+
+describe.each(['update', 'cas'] as const)('%s with a function that hangs', (method) => {
+  it('rejects when its signal aborts, and when the store is closed', async () => {
+    const { store } = new StorePeer()
+    const aborting = new AbortController()
+    const hang = () => new Promise<never>(() => {})
+    const aborted = codeOf(store[method]('k', mapType, hang, { signal: aborting.signal }))
+    const stopped = codeOf(store[method]('k', mapType, hang))
+    aborting.abort(new Error('enough'))
+    expect(await aborted).toBe('Error: enough')
+    store.close()
+    expect(await stopped).toBe('STOPPED')
+  })
+})
+
+describe('the value of an update', () => {
+  it.each(['writes', 'deletes'])('is unaffected by a listener that %s the key', async (action) => {
+    const { store } = new StorePeer()
+    store.on('change', ({ version }) => {
+      if (version === 1) void (action === 'writes' ? store.update('k', counter, (c) => c.add(100)) : store.delete('k'))
+    })
+    const result = await store.update('k', counter, (c) => c.add(1))
+    expect([result.version, result.value.value]).toEqual([1, 1])
+  })
+
+  it('leaves out an entry that expired while the function ran', async () => {
+    const { store, system } = new StorePeer()
+    await store.update('k', mapType, (map) => map.set('a', 1, { ttlMs: 30 }))
+    const updating = store.update('k', mapType, (map) => {
+      system.costPerClockReadMs = 60
+      system.now()
+      system.costPerClockReadMs = 0
+      return map.set('b', 2)
+    })
+    await system.settle()
+    expect(contents((await updating).value)).toEqual({ b: 2 })
+  })
+})
+
+describe('a write in the same millisecond as a write and a deletion', () => {
+  it('is in the coalesced delta of a watcher', async () => {
+    const { store } = new StorePeer()
+    const changes = store.watch('k')
+    await store.update('k', mapType, (map) => map.set('a', 1).set('b', 1))
+    await store.delete('k')
+    await store.update('k', mapType, (map) => map.set('a', 2))
+    expect(contents((await changes.next()).value.change)).toEqual({ a: 2, b: GONE })
+  })
+})
+
 describe('a rejected store call', () => {
+  it('has the code OPTION_INVALID for a missing function or null options', async () => {
+    const { store } = new StorePeer()
+    const calls = [
+      store.update('k', mapType, undefined as never),
+      store.key(defineKey('k')).update(5 as never),
+      store.update('k', mapType, (map) => map, null as never),
+    ]
+    expect(await Promise.all(calls.map(codeOf))).toEqual(calls.map(() => 'OPTION_INVALID'))
+  })
+
   it('has an error code', async () => {
     const { store } = new StorePeer()
     const unknown = { ...mapType, codecId: 'never declared' }

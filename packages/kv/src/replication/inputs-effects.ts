@@ -4,6 +4,7 @@ import type { ChangeNote, KvTypeFailure } from '../events.ts'
 import type { MemberReport } from '../propagation.ts'
 import type { UnixMs } from '../system.ts'
 import type { KvPair } from './codec.ts'
+import type { Entry } from './entry.ts'
 import type { UnknownDeletions } from './stale-data.ts'
 
 /** The channel on which a pair arrived. */
@@ -161,13 +162,15 @@ export type KvEffect =
       readonly codecId: string
       readonly entries: readonly ImplausibleEntry[]
     }
-  /** The result of a local edit; the last effect of its input. */
+  /** The result of a local edit. */
   | {
       readonly kind: 'settled'
       readonly key: string
       readonly outcome: KvOutcome
       readonly version: number
       readonly cause?: unknown
+      /** The key's entry right after the edit. */
+      readonly entry?: Entry | undefined
       /** The delta, if the edit was stored. */
       readonly change?: unknown
     }

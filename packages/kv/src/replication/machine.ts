@@ -390,7 +390,8 @@ export class KvMachine {
   }
 
   #settle(key: string, result: Result): void {
-    this.#effects.push({ kind: 'settled', key, version: this.entry(key)?.version ?? 0, ...result })
+    const entry = this.entry(key)
+    this.#effects.push({ kind: 'settled', key, version: entry?.version ?? 0, entry, ...result })
   }
 
   #receive(input: RemotePair): void {
