@@ -314,14 +314,8 @@ export function entryInfo(entry: Entry): KvEntryInfo {
 
 /** Returns the next version of an entry after an expiry. A previously deleted key that is left empty is marked as deleted again. */
 export function afterExpiry(entry: Entry, state: unknown, wallNow: UnixMs): Entry {
-  const { type, deletedAt, version } = entry
+  const { key, type, deletedAt } = entry
   const deleted = type.writtenAfter ? deletedAt > NEVER && !hasVisible(type, state) : entry.deleted
-  return new Entry({
-    ...entry,
-    state,
-    version: version + 1,
-    deleted,
-    updatedAt: wallNow,
-    isExpired: entry.isExpired || !entry.deleted,
-  })
+  const isExpired = entry.isExpired || !entry.deleted
+  return new Entry({ key, type, state, version: entry.version + 1, deleted, deletedAt, updatedAt: wallNow, isExpired })
 }
