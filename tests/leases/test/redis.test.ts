@@ -7,6 +7,7 @@ import { createClient, createCluster } from 'redis'
 import { createClient as createClient4, createCluster as createCluster4 } from 'redis-4'
 import { createClient as createClient5, createCluster as createCluster5 } from 'redis-5'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { freePort } from '../../../scripts/free-port.mjs'
 import { keepsHolderWhileClockIsSet } from '../src/clock.ts'
 import { crowd } from '../src/crowd.ts'
 import { HOST } from '../src/processes.ts'
@@ -14,9 +15,11 @@ import { runSample, sectionOf } from '../src/readme.ts'
 import { startRedis, untilItGivesLeases } from '../src/servers/redis.ts'
 
 const shortestMs = 100
+// The default, 10,000 above the server's port, can be the ephemeral port of another connection.
+const busPort = String(await freePort())
 const [server, cluster, forgetful] = await Promise.all([
   startRedis(),
-  startRedis('--cluster-enabled', 'yes', '--cluster-announce-ip', HOST),
+  startRedis('--cluster-enabled', 'yes', '--cluster-port', busPort, '--cluster-announce-ip', HOST),
   startRedis(),
 ])
 const url = `redis://${HOST}:${server.port}`
