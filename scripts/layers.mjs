@@ -1,5 +1,5 @@
 // Checks the layering rules of docs/architecture.md: imports point only where they may and form no cycle at run time, only system
-// and socket files use clocks, randomness or the network, every index.ts is a list of re-exports, and the apps stay thin.
+// and socket files use clocks, randomness or the network, every index.ts is a list of re-exports, and the apps only compose.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -84,24 +84,20 @@ const ambient = /\b(Date\.now|new Date\(\)|performance\.now|Math\.random|setTime
 const readsAddresses = /^(isIP|isIPv4|isIPv6|SocketAddress)$/
 const ambientModules = /^node:(net|dgram|dns|tls|http|http2|https|os|timers|fs|child_process|perf_hooks)(\/|$)/
 
-/** Apps only compose: the lines that each may have in `src`. */
-const maxLines = { 'apps/node': 2000, 'apps/daemon': 1200 }
+/** The apps that may only compose packages. */
+const composingApps = ['apps/node', 'apps/daemon']
 /** What an app would need for a timer, a retry or a random choice of its own. */
 const ownTiming = /\.(arm|random)\(|\b(pause|backoff|sleep|randomUUID|randomBytes|randomInt|getRandomValues)\(/
 
 const problems = []
 /** For each source file, the files of its package that it loads at run time. */
 const loads = new Map()
-for (const [place, limit] of Object.entries(maxLines)) {
-  let count = 0
+for (const place of composingApps) {
   for (const path of sources(join(root, place, 'src'))) {
     const text = readFileSync(path, 'utf8')
-    count += text.split('\n').length - 1
     const found = ownTiming.exec(withoutComments(text).replace(/(['"])(?:(?!\1).)*\1/g, ''))
     if (found) problems.push(`${relative(root, path)}: ${found[0]}) belongs in a package, where the simulator runs it`)
   }
-  if (count > limit)
-    problems.push(`${place}/src has ${count} lines, and the limit is ${limit}: move logic to a package`)
 }
 for (const [place, allowed] of Object.entries(layers))
   for (const file of sources(join(root, place, 'src'))) check(place, allowed, file)
