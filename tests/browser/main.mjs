@@ -4,14 +4,10 @@
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
+import { findProgram, requirePrograms } from '../../scripts/debian-packages.mjs'
 import { root } from '../../scripts/lock.mjs'
 
-const HEARSAY_CHROMIUM = process.env.HEARSAY_CHROMIUM ?? find() ?? install()
-if (HEARSAY_CHROMIUM === undefined) {
-  console.log('There is no Chromium, and it could not be installed. The page is part of this gate: install one.')
-  console.log('0 passed, 1 failed')
-  process.exit(1)
-}
+const HEARSAY_CHROMIUM = process.env.HEARSAY_CHROMIUM ?? installedChromium()
 const vitest = join(root, 'node_modules/vitest/vitest.mjs')
 const statuses = ['packages/admin/browser', 'examples/socket.io-chat/browser'].map(
   (folder) =>
@@ -23,16 +19,9 @@ const statuses = ['packages/admin/browser', 'examples/socket.io-chat/browser'].m
 )
 process.exit(statuses.every((status) => status === 0) ? 0 : 1)
 
-function find() {
-  return ['chromium', 'chromium-browser', 'google-chrome']
-    .map((name) => spawnSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).stdout.trim())
-    .find((path) => path !== '')
-}
-
-function install() {
-  console.log('installing chromium …')
-  spawnSync('sh', ['-c', 'apt-get update -qq && apt-get install -y -qq --no-install-recommends chromium'], {
-    stdio: ['ignore', 'ignore', 'inherit'],
-  })
-  return find()
+function installedChromium() {
+  const found = ['chromium', 'chromium-browser', 'google-chrome'].map(findProgram).find(Boolean)
+  if (found) return found
+  requirePrograms({ chromium: 'chromium' })
+  return findProgram('chromium')
 }

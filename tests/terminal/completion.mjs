@@ -7,6 +7,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { requirePrograms } from '../../scripts/debian-packages.mjs'
 import { root } from '../../scripts/lock.mjs'
 
 const run = join(root, 'scripts', 'run.mjs')
@@ -15,7 +16,7 @@ const env = { ...process.env, HOME: folder, ZDOTDIR: folder, XDG_CONFIG_HOME: fo
 let passed = 0
 let failed = 0
 
-install(['bash', 'zsh', 'fish'])
+requirePrograms({ bash: 'bash', zsh: 'zsh', fish: 'fish' })
 const daemon = await start()
 try {
   env.HEARSAY_HTTP = daemon.http
@@ -121,13 +122,4 @@ async function start() {
   })
   const [line] = await once(createInterface({ input: child.stdout }), 'line')
   return { child, http: JSON.parse(line).http }
-}
-
-function install(shells) {
-  const missing = shells.filter((shell) => spawnSync(shell, ['--version']).error)
-  if (missing.length === 0) return
-  const command = `apt-get update -qq && apt-get install -y -qq --no-install-recommends ${missing.join(' ')}`
-  if (spawnSync('sh', ['-c', command], { stdio: ['ignore', 2, 2] }).status === 0) return
-  console.error(`${missing.join(', ')} could not be installed; do that, then try again`)
-  process.exit(1)
 }

@@ -1,13 +1,14 @@
 /** Installs and builds the suites' programs before the first test, so that parallel suites do not each repeat the work. */
+
+import { requirePrograms } from '../../../scripts/debian-packages.mjs'
 import { etcdProgram } from '../../leases/src/servers/etcd.ts'
 import { consulProgram } from './consul-program.ts'
-import { requirePrograms } from './debian-packages.ts'
 import { goMemberBinary } from './differential/go-member-binary.ts'
 import { goBinary } from './go-build.ts'
 import { buildMemberlistPeers } from './memberlist-peer.ts'
 
 export function setup(): void {
-  requirePrograms('the comparison with other programs', {
+  requirePrograms({
     serf: 'serf',
     'prometheus-alertmanager': 'prometheus-alertmanager',
     promtool: 'prometheus',

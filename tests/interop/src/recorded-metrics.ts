@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { createAdmin } from '@hearsay/admin'
 import { createNode, type HearsayNode, type MemoryNetwork, memoryNetwork, type NodeOptions } from '@hearsay/node'
 import { vi } from 'vitest'
-import { requirePrograms } from './debian-packages.ts'
+import { requirePrograms } from '../../../scripts/debian-packages.mjs'
 
 const SCRAPE_SECONDS = 15
 const JOB = 'cluster'
@@ -107,7 +107,7 @@ export class RecordedCluster {
 
   /** Runs `promtool test rules`. Returns its failure output, or an empty string if every expression has the expected result. */
   complaints(rules: string, questions: readonly Question[]): string {
-    requirePrograms('a test of alerts', { promtool: 'prometheus' })
+    requirePrograms({ promtool: 'prometheus' })
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-rules-'))
     const interval = `${SCRAPE_SECONDS}s`
     const test = {

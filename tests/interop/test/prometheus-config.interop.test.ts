@@ -4,10 +4,10 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { requirePrograms } from '../src/debian-packages.ts'
+import { requirePrograms } from '../../../scripts/debian-packages.mjs'
 
 it('the Prometheus configuration in the manual is valid, and loads the alert rules', () => {
-  requirePrograms('the check of a configuration', { promtool: 'prometheus' })
+  requirePrograms({ promtool: 'prometheus' })
   const docs = join(import.meta.dirname, '..', '..', '..', 'docs')
   const [, config = ''] = /```yaml\n([\s\S]*?)```/.exec(readFileSync(join(docs, 'troubleshooting.md'), 'utf8'))!
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-prometheus-'))

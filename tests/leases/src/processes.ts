@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { requirePrograms } from '../../../scripts/debian-packages.mjs'
 
 export const HOST = '127.0.0.1'
 const START_MS = 300_000
@@ -16,9 +17,6 @@ const programs = fileURLToPath(new URL('../node_modules/.programs/', import.meta
 const env = {
   ...process.env,
   PATH: [join(programs, 'bin'), process.env.PATH, '/usr/sbin', '/usr/lib/postgresql/15/bin'].join(delimiter),
-  DEBIAN_FRONTEND: 'noninteractive',
-  // Debian's packages would start servers of their own.
-  RUNLEVEL: '1',
 }
 
 /** Where a program comes from when it is not on the PATH. */
@@ -34,23 +32,18 @@ export function programOf(name: string, { debian = [], conda = [] }: Source): st
   const find = (): string => spawnSync('sh', ['-c', `command -v ${name}`], { env, encoding: 'utf8' }).stdout.trim()
   const found = find()
   if (found) return found
-  const command =
-    conda.length > 0
-      ? `micromamba $(test -e ${programs}conda-meta && echo install || echo create) -y -q -p ${programs} -c conda-forge ${conda.join(' ')}`
-      : `apt-get install -y -qq --no-install-recommends ${debian.join(' ')}`
-  const mayInstall = conda.length > 0 || process.getuid?.() === 0
+  if (conda.length === 0) {
+    requirePrograms({ [name]: debian.join(' ') })
+    return find()
+  }
+  const command = `micromamba $(test -e ${programs}conda-meta && echo install || echo create) -y -q -p ${programs} -c conda-forge ${conda.join(' ')}`
   console.error(`installing ${name} with: ${command}`)
   mkdirSync(programs, { recursive: true })
   // Only one test file installs at a time, so the next may find the program already installed.
-  const run = (line: string) => {
-    const unlessFound = `command -v ${name} >/dev/null || { ${line}; }`
-    return spawnSync('flock', [`${programs}../.programs.lock`, 'sh', '-c', unlessFound], { env, encoding: 'utf8' })
-  }
-  const done = mayInstall ? run(command) : undefined
-  // A new machine has no list of packages yet.
-  if (done?.status !== 0 && mayInstall && conda.length === 0) run(`apt-get update -qq && ${command}`)
+  const unlessFound = `command -v ${name} >/dev/null || { ${command}; }`
+  const done = spawnSync('flock', [`${programs}../.programs.lock`, 'sh', '-c', unlessFound], { env, encoding: 'utf8' })
   const installed = find()
-  if (!installed) throw new Error(`${name} must be installed, such as by: ${command}\n${done?.stderr ?? ''}`)
+  if (!installed) throw new Error(`${name} must be installed, such as by: ${command}\n${done.stderr ?? ''}`)
   return installed
 }
 

@@ -7,6 +7,7 @@ import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
 
 const host = '127.0.0.1'
 /** Debian installs nats-server in /usr/sbin, which is only on root's PATH. */
@@ -32,18 +33,7 @@ const programs = {
 
 /** Installs missing servers. If that is not permitted, throws an error that gives the install command. */
 export function installServers(names = Object.keys(programs)) {
-  const missing = names.filter((name) => spawnSync(name, ['--version'], { env }).error)
-  if (missing.length === 0) return
-  const command = `apt-get install -y --no-install-recommends ${missing.join(' ')}`
-  const mayInstall = process.getuid?.() === 0 && !spawnSync('apt-get', ['--version']).error
-  if (!mayInstall) throw new Error(`${missing.join(' and ')} must be installed, such as by: sudo ${command}`)
-  console.error(`installing ${missing.join(' and ')}, which hearsay is compared with …`)
-  const { status, stderr } = spawnSync('sh', ['-c', command], {
-    encoding: 'utf8',
-    // RUNLEVEL=1 prevents Debian's redis package from starting a server.
-    env: { ...env, DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' },
-  })
-  if (status !== 0) throw new Error(`${command} ended with ${status}; after apt-get update it may work\n${stderr}`)
+  requirePrograms(Object.fromEntries(names.map((name) => [name, name])))
 }
 
 /** Returns the version that a server reports. */

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
 import { freePort } from '../../../../scripts/free-port.mjs'
-import { requirePrograms } from '../debian-packages.ts'
 import { PATIENCE_MS, waitFor } from '../wait-for.ts'
 import { Agent } from './agent.ts'
 
@@ -34,7 +34,7 @@ export class Alertmanager extends Agent {
 
   /** Starts an Alertmanager on free loopback ports, and waits until it responds. */
   static async start({ join: peer, webhook, flags = [] }: AlertmanagerOptions = {}): Promise<Alertmanager> {
-    requirePrograms('a suite with real Alertmanagers', { 'prometheus-alertmanager': 'prometheus-alertmanager' })
+    requirePrograms({ 'prometheus-alertmanager': 'prometheus-alertmanager' })
     const address = `127.0.0.1:${await freePort()}`
     const web = `127.0.0.1:${await freePort()}`
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-alertmanager-'))

@@ -1,8 +1,8 @@
 /** A real Serf agent: Debian's package `serf`. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
+import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
 import { freePort } from '../../../../scripts/free-port.mjs'
-import { requirePrograms } from '../debian-packages.ts'
 import { PATIENCE_MS, waitFor } from '../wait-for.ts'
 import { Agent } from './agent.ts'
 
@@ -90,4 +90,4 @@ export class SerfAgent extends Agent {
   }
 }
 
-const requireSerf = (): void => requirePrograms('a suite with real Serf agents', { serf: 'serf' })
+const requireSerf = (): void => requirePrograms({ serf: 'serf' })

@@ -1,7 +1,7 @@
 /** System requirements of the chaos suite: root, `ip` and `nft`. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { requirePrograms } from '../debian-packages.ts'
+import { requirePrograms } from '../../../../scripts/debian-packages.mjs'
 
 const execute = promisify(execFile)
 
@@ -15,7 +15,7 @@ const packages = { ip: 'iproute2', nft: 'nftables' } as const
 export function requireTools(): void {
   if (process.platform !== 'linux') throw new Error('the chaos suite needs Linux: network namespaces and nftables')
   if (process.getuid?.() !== 0) throw new Error('the chaos suite needs root: it makes network namespaces and filters')
-  requirePrograms('the chaos suite', packages)
+  requirePrograms(packages)
 }
 
 /** Runs a program to completion and returns its output. Rejects with its error output on failure. */
