@@ -50,7 +50,10 @@ export function errorsPage({ checker, exports }, problems) {
         if (known || !(symbol.flags & ts.SymbolFlags.Class)) continue
         const [code] = checker.getDeclaredTypeOfSymbol(symbol).getProperty('code')?.declarations ?? []
         if (!code || !ts.isPropertyDeclaration(code)) continue
-        const [summary, fix] = ts.displayPartsToString(symbol.getDocumentationComment(checker)).split(' Fix: ')
+        const [summary, fix] = ts
+          .displayPartsToString(symbol.getDocumentationComment(checker))
+          .replace(/\s+/g, ' ')
+          .split(' Fix: ')
         const codes = code.type
           ? codesOf(declared(checker, checker.getSymbolAtLocation(code.type.typeName)))
           : [said(code.initializer.text, summary, fix)]
