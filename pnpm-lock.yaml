@@ -974,36 +974,9 @@ importers:
         specifier: workspace:^
         version: link:../../packages/wire
     devDependencies:
-      '@hearsay/admin':
-        specifier: workspace:^
-        version: link:../../packages/admin
-      '@hearsay/discovery':
-        specifier: workspace:^
-        version: link:../../packages/discovery
-      '@hearsay/etcd':
-        specifier: workspace:^
-        version: link:../../packages/etcd
-      '@hearsay/ring-stores':
-        specifier: workspace:^
-        version: link:../../packages/ring-stores
-      '@hearsay/serf':
-        specifier: workspace:^
-        version: link:../../packages/serf
-      '@hearsay/socket.io-adapter':
-        specifier: workspace:^
-        version: link:../../packages/socket.io-adapter
       esbuild:
         specifier: 'catalog:'
         version: 0.27.7
-      socket.io:
-        specifier: 'catalog:'
-        version: 4.8.4
-      yjs:
-        specifier: 'catalog:'
-        version: 13.6.33
-      zod:
-        specifier: 'catalog:'
-        version: 4.6.7
 
   tests/fuzz:
     dependencies:
@@ -1179,6 +1152,60 @@ importers:
       socket.io-msgpack-parser:
         specifier: 'catalog:'
         version: 3.0.2
+
+  tests/whole-nodes:
+    devDependencies:
+      '@hearsay/admin':
+        specifier: workspace:^
+        version: link:../../packages/admin
+      '@hearsay/discovery':
+        specifier: workspace:^
+        version: link:../../packages/discovery
+      '@hearsay/etcd':
+        specifier: workspace:^
+        version: link:../../packages/etcd
+      '@hearsay/kv':
+        specifier: workspace:^
+        version: link:../../packages/kv
+      '@hearsay/lease':
+        specifier: workspace:^
+        version: link:../../packages/lease
+      '@hearsay/membership':
+        specifier: workspace:^
+        version: link:../../packages/membership
+      '@hearsay/messaging':
+        specifier: workspace:^
+        version: link:../../packages/messaging
+      '@hearsay/node':
+        specifier: workspace:^
+        version: link:../../apps/node
+      '@hearsay/ring':
+        specifier: workspace:^
+        version: link:../../packages/ring
+      '@hearsay/ring-stores':
+        specifier: workspace:^
+        version: link:../../packages/ring-stores
+      '@hearsay/sharding':
+        specifier: workspace:^
+        version: link:../../packages/sharding
+      '@hearsay/simulator':
+        specifier: workspace:^
+        version: link:../../packages/simulator
+      '@hearsay/socket.io-adapter':
+        specifier: workspace:^
+        version: link:../../packages/socket.io-adapter
+      '@hearsay/transport':
+        specifier: workspace:^
+        version: link:../../packages/transport
+      socket.io:
+        specifier: 'catalog:'
+        version: 4.8.4
+      yjs:
+        specifier: 'catalog:'
+        version: 13.6.33
+      zod:
+        specifier: 'catalog:'
+        version: 4.6.7
 
 packages:
 

@@ -13,7 +13,7 @@ const programs = [
 ]
 /** Long runs of clusters on virtual time. */
 const simulations = [
-  'tests/experiments/test/**/*.test.ts',
+  'tests/{experiments,whole-nodes}/test/**/*.test.ts',
   'packages/kv/test/{anti-entropy,dissemination}.test.ts',
   'packages/membership/test/{forged-members,forged-suspicions,invariants}.test.ts',
   'packages/simulator/test/{bytes,checkers/laws,determinism}.test.ts',

@@ -1,4 +1,4 @@
-// Goal: types, options and arguments. Method: one node. Clusters are in tests/experiments.
+// Goal: types, options and arguments. Method: one node. Clusters are in tests/whole-nodes.
 import { createNode, type HearsayNode, memoryNetwork } from '@hearsay/node'
 import { afterEach, beforeEach, expect, expectTypeOf, it } from 'vitest'
 import { ShardingError, shardedState } from '../src/index.ts'

@@ -2,7 +2,7 @@
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
-import { advance, finish } from '../src/nodes/time.ts'
+import { advance, finish } from '../../experiments/src/nodes/time.ts'
 
 interface Member {
   readonly node: HearsayNode

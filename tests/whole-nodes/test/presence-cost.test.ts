@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import type { HearsayNode, PresenceHandle } from '@hearsay/node'
 import { expect, it } from 'vitest'
-import { Cluster } from '../src/presence/cluster.ts'
+import { Cluster } from './presence-cluster.ts'
 
 const RECEIVERS = 2
 const user = (index: number) => ({ key: `user-${100_000 + index}`, meta: { name: `User ${index}`, status: 'online' } })

@@ -1,7 +1,7 @@
-/** Whole nodes with default options on virtual time, for the tests of topics. */
+/** Whole nodes with default options on virtual time. */
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
-import { advance, finish } from '../src/nodes/time.ts'
+import { advance, finish } from '../../experiments/src/nodes/time.ts'
 
 export interface Member {
   readonly node: HearsayNode

@@ -3,7 +3,7 @@
 import { counter, createNode, type HearsayNode, lastWriterMap, orSet, register } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
-import { advance, finish } from '../src/nodes/time.ts'
+import { advance, finish } from '../../experiments/src/nodes/time.ts'
 
 const MINUTE_MS = 60_000
 const DAY_MS = 24 * 60 * MINUTE_MS

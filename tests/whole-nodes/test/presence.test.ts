@@ -3,7 +3,7 @@ import { Memberlist } from '@hearsay/membership'
 import type { Presence, PresenceDiff } from '@hearsay/node'
 import { Host } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member } from '../src/presence/cluster.ts'
+import { Cluster, type Member } from './presence-cluster.ts'
 
 const room = ({ node }: Member) => node.presence('room')
 const line = (key: string, member: string, meta: unknown) => `${key}@${member}${meta === undefined ? '' : `=${meta}`}`

@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { shardedState } from '@hearsay/sharding'
 import { describe, expect, it } from 'vitest'
 import * as Y from 'yjs'
-import { overtakenClaim } from '../src/sharding/overtaken-claim.ts'
+import { overtakenClaim } from '../../experiments/src/sharding/overtaken-claim.ts'
 import { Cluster, type Member, upTo } from './topic-cluster.ts'
 
 type Room = { ops: unknown[] }
