@@ -13,8 +13,16 @@ const source = readFileSync(join(import.meta.dirname, 'program.ts'), 'utf8')
 /** The version of the packages that a node is built from. */
 export type Version = 'today' | Release
 
-/** Builds the program from the current source, and returns its content-addressed path. */
-export async function nodeProgram(version: Version): Promise<string> {
+const programs = new Map<Version, Promise<string>>()
+
+/** Builds the program once for each version, and returns its content-addressed path. */
+export function nodeProgram(version: Version): Promise<string> {
+  const program = programs.get(version) ?? bundle(version)
+  programs.set(version, program)
+  return program
+}
+
+async function bundle(version: Version): Promise<string> {
   const { outputFiles } = await build({
     stdin: {
       contents: source,
@@ -29,6 +37,7 @@ export async function nodeProgram(version: Version): Promise<string> {
     target: 'node20',
     conditions: ['@hearsay/source'],
     sourcemap: 'inline',
+    sourcesContent: false,
     write: false,
     logLevel: 'silent',
   })
