@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration, type TestUserConfig } from 'vitest/config'
-import { shared, usual } from './vitest.shared.ts'
+import { nativeSources, shared, usual } from './vitest.shared.ts'
 
 /** Tests that bundle an application and run it, and the tests of the gate, which start Vitest. */
 const programs = [
@@ -45,10 +45,6 @@ console.error(`Property tests use HEARSAY_TEST_SEED=${process.env.HEARSAY_TEST_S
 
 const inRoot = (path: string): string => join(import.meta.dirname, path)
 
-/**
- * A project whose workers import the sources with Node's own loader. Vitest's module runner turns every use of an import into a
- * getter call, which makes codecs and simulations much slower.
- */
 function project(
   name: string,
   test: Pick<TestUserConfig, 'include' | 'exclude' | 'isolate' | 'testTimeout' | 'hookTimeout'>,
@@ -57,13 +53,13 @@ function project(
     ...shared,
     test: {
       ...usual,
+      ...nativeSources,
       name,
-      setupFiles: ['register-hooks', 'seed-properties', 'compare-bytes'].map((file) =>
-        inRoot(`scripts/vitest/${file}.mjs`),
-      ),
-      server: { deps: { external: [/\/(packages\/[^/]+|apps\/[^/]+|experiments)\/src\//, /\/register-hooks\.mjs$/] } },
-      // Fewer garbage collections of short-lived messages, and no helper threads that compete with the other workers.
-      execArgv: ['--max-semi-space-size=32', '--single-threaded-gc'],
+      setupFiles: [
+        ...nativeSources.setupFiles,
+        inRoot('scripts/vitest/seed-properties.mjs'),
+        inRoot('scripts/vitest/compare-bytes.mjs'),
+      ],
       // Concurrent tests mostly wait for timers.
       maxConcurrency: 10,
       ...test,

@@ -22,6 +22,21 @@ export const shared = {
   ssr: { resolve: { conditions, externalConditions: conditions } },
 }
 
+/**
+ * Options that make workers import the sources with Node's own loader. Vitest's module runner transforms them again in
+ * every run, and turns each use of an import into a getter call, which makes codecs and simulations much slower.
+ */
+export const nativeSources = {
+  setupFiles: [fileURLToPath(new URL('scripts/vitest/register-hooks.mjs', import.meta.url))],
+  server: {
+    deps: {
+      external: [/\/(packages\/[^/]+|apps\/[^/]+|experiments)\/src\//, /\/register-hooks\.mjs$/, /\/interop\/bin\//],
+    },
+  },
+  // Fewer garbage collections of short-lived messages, and no helper threads that compete with the other workers.
+  execArgv: ['--max-semi-space-size=32', '--single-threaded-gc'],
+}
+
 /** Default options for most suites. */
 export const usual = {
   // Tests are slow on a busy machine, so the timeout is only meant to end hangs.

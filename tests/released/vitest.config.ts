@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { requireHistory } from '../../scripts/releases.mjs'
-import { shared, usual } from '../../vitest.shared.ts'
+import { nativeSources, shared, usual } from '../../vitest.shared.ts'
 import { extract, folderOf } from './extract.ts'
 import { RELEASES, type Release } from './sources.ts'
 
@@ -41,6 +41,7 @@ const oldTests = RELEASES.flatMap((release) => {
 export default defineConfig({
   ...shared,
   test: {
+    ...nativeSources,
     include: ['*.test.ts', ...oldTests],
     testTimeout: usual.testTimeout,
     hookTimeout: usual.testTimeout,

@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config'
 import { requireHistory } from '../../scripts/releases.mjs'
-import { shared, usual } from '../../vitest.shared.ts'
+import { nativeSources, shared, usual } from '../../vitest.shared.ts'
 
 requireHistory()
 
@@ -8,6 +8,7 @@ requireHistory()
 export default defineConfig({
   ...shared,
   test: {
+    ...nativeSources,
     ...usual,
     name: 'socket-io',
     include: ['test/**/*.test.ts'],

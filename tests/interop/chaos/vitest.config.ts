@@ -1,10 +1,11 @@
 import { defineConfig } from 'vitest/config'
-import { shared } from '../../../vitest.shared.ts'
+import { nativeSources, shared } from '../../../vitest.shared.ts'
 
 // The chaos suite is a separate command, because it needs root and exclusive use of the machine.
 export default defineConfig({
   ...shared,
   test: {
+    ...nativeSources,
     name: 'chaos',
     include: ['*.test.ts'],
     fileParallelism: false,
