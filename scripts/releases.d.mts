@@ -2,8 +2,9 @@
  * - `607bccd`: its store has only gossip and push/pull.
  * - `46ded5b`: adds messaging, leases and the Socket.IO adapter. Its store has connections, and does not relay.
  * - `addca39`: adds relays, the deletion log, topics, presence and scheduled jobs.
+ * - `ac46a89`: adds sharded state, the ownership check of ring requests, and separate files for the deletion log.
  */
-export type Release = '607bccd' | '46ded5b' | 'addca39'
+export type Release = '607bccd' | '46ded5b' | 'addca39' | 'ac46a89'
 export declare const RELEASED_COMMITS: Readonly<Record<Release, string>>
 export declare const RELEASES: readonly Release[]
 export declare function checkoutRoot(): string

@@ -9,6 +9,7 @@ export const RELEASED_COMMITS = {
   '607bccd': '607bccd5b768d54b121f6f24224adbcb5568111c',
   '46ded5b': '46ded5b2b92dfbd1f6f189794861f3cef09470cc',
   addca39: 'addca391f5292fddafea58223893642e70e2e210',
+  ac46a89: 'ac46a8926f668ac94b3c8cb0a03a9fa091e163a4',
 }
 
 export const RELEASES = Object.keys(RELEASED_COMMITS)
