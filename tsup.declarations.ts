@@ -39,6 +39,7 @@ function emit(entries: string[], outDir: string): void {
     noCheck: true,
     declaration: true,
     emitDeclarationOnly: true,
+    stripInternal: true,
     rootDir: resolve('src'),
     outDir,
     typeRoots: [join(root, 'node_modules/@types')],

@@ -45,3 +45,9 @@ export function isOwn(symbol) {
   const from = declaration && relative(root, declaration.getSourceFile().fileName)
   return Boolean(from && !from.includes('node_modules'))
 }
+
+/** Whether a member or signature is tagged as internal, which keeps it out of the published declarations. */
+export function isInternal({ declaration, declarations = declaration ? [declaration] : [] }) {
+  const isTagged = (each) => ts.getJSDocTags(each).some(({ tagName }) => tagName.text === 'internal')
+  return declarations.length > 0 && declarations.every(isTagged)
+}

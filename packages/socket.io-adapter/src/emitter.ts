@@ -37,7 +37,7 @@ export class BroadcastOperator<Events extends object = AnyEvents> {
   readonly #outbox: Outbox
   readonly #options: BroadcastOptions
 
-  /** @internal Use the methods of an {@link Emitter}. */
+  /** Not for applications: use the methods of an {@link Emitter}. */
   constructor(outbox: unknown, nsp: string, options: BroadcastOptions) {
     this.#outbox = outbox as Outbox
     this.nsp = nsp

@@ -3,7 +3,7 @@
 import { relative } from 'node:path'
 import ts from 'typescript'
 import { root } from '../../lock.mjs'
-import { declared, isOwn } from '../../public-api.mjs'
+import { declared, isInternal, isOwn } from '../../public-api.mjs'
 import { importSource } from '../source.mjs'
 import { aligned } from '../table.mjs'
 
@@ -65,7 +65,7 @@ export function optionsPage({ checker, exports }, problems) {
     const withOptions = (called, signatures) =>
       signatures.flatMap((signature) => {
         const parameter = signature.parameters.at(-1)
-        if (!parameter || !takesOptions(parameter) || isDeprecated(signature)) return []
+        if (!parameter || !takesOptions(parameter) || isDeprecated(signature) || isInternal(signature)) return []
         // A destructured parameter has no name.
         const parameters = signature.parameters
           .map((each) => (each.name.startsWith('__') ? 'options' : each.name))
@@ -79,7 +79,7 @@ export function optionsPage({ checker, exports }, problems) {
     return [
       ...withOptions(name, type?.getCallSignatures() ?? []),
       ...methods
-        .filter((method) => isOwn(method) && !/^__|#/.test(method.name))
+        .filter((method) => isOwn(method) && !isInternal(method) && !/^__|#/.test(method.name))
         .flatMap((method) =>
           withOptions(`${object}.${method.name}`, checker.getTypeOfSymbol(method).getCallSignatures()),
         ),
@@ -96,7 +96,7 @@ export function optionsPage({ checker, exports }, problems) {
   function rowsOf(type, prefix, isOfNode) {
     return checker
       .getPropertiesOfType(type)
-      .filter((option) => isOwn(option) && !isDeprecated(option))
+      .filter((option) => isOwn(option) && !isInternal(option) && !isDeprecated(option))
       .flatMap((option) => {
         const path = prefix + option.name
         const ofOption = checker.getNonNullableType(checker.getTypeOfSymbol(option))
