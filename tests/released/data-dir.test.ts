@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import * as today from '../../apps/node/src/index.ts'
-import { savedStoreOf } from '../../packages/kv/src/internal.ts'
 import { DataDir } from '../../packages/persistence/src/index.ts'
 import { importReleased, RELEASES } from './sources.ts'
 
@@ -25,7 +24,7 @@ async function run({ createNode, register }: Version, dataDir: string, name: str
   const node = await createNode({ name: 'a', bindAddress: '127.0.0.1', bindPort: 0, dataDir, logger })
   const { kv } = node
   const values = kv.keys().flatMap((key) => (Object(kv.get(key)).value === 1 ? [key] : []))
-  const records = savedStoreOf(kv)?.log.size
+  const records = kv.savedStore?.().log.size
   for (const key of [name, `${name}/deleted`]) await kv.update(key, register, (state) => state.set(1))
   await kv.delete(`${name}/deleted`)
   await node.close()
@@ -63,7 +62,7 @@ it('keeps a log of addca39 whose tombstones are purged, also when DataDir is giv
   // The first start converts the directory, and the second reads the result.
   for (let start = 0; start < 2; start++) {
     const node = await today.createNode({ bindAddress: '127.0.0.1', bindPort: 0, dataDir: path })
-    const { log } = savedStoreOf(node.kv)!
+    const { log } = node.kv.savedStore()
     await node.close()
     expect(keys.filter((key) => log.find(key, '') === undefined)).toEqual([])
   }

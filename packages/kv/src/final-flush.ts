@@ -1,6 +1,6 @@
 /** Flushes a member's last changes before it leaves the cluster. */
 import { type Timers, withTimeout } from '@hearsay/runtime/internal'
-import { hasUnspreadRepair, type KvStore } from './kv-store.ts'
+import type { KvStore } from './kv-store.ts'
 
 /**
  * How long a leaving member waits for gossip before it falls back to a full-state exchange. Gossip sends a few hundred changes per
@@ -19,7 +19,7 @@ export async function flushBeforeLeaving(
   signal: AbortSignal,
 ): Promise<void> {
   const [isFlushed, isRepairPending] = await withTimeout(timers, GOSSIP_ONLY_MS, signal, (gossipOnly) =>
-    Promise.all([store.flushed(gossipOnly), hasUnspreadRepair(store, gossipOnly)]),
+    Promise.all([store.flushed(gossipOnly), store.hasUnspreadRepair(gossipOnly)]),
   )
   if (isRepairPending) return store.sendTo(otherMembers(), signal)
   if (isFlushed) return

@@ -48,7 +48,7 @@ import { type LogMergeTarget, mergeLogInSteps } from './replication/log-merge.ts
 import { KvMachine } from './replication/machine.ts'
 import { LOG_PAIR } from './replication/stale-data.ts'
 import { hintOf, type KvHint, type UndeclaredPair } from './replication/unmerged-pairs.ts'
-import { SAVED_STORE, type SavedStore } from './saved-store.ts'
+import type { SavedStore } from './saved-store.ts'
 import { asUnixMs, type KvSystem, nodeSystem, randomName } from './system.ts'
 import { bindKey, type CrdtKey, logSkippedValues, type TypedKey } from './typed-key.ts'
 import { builtInTypes } from './values/built-in-types.ts'
@@ -63,12 +63,6 @@ const DECLARE_PUSH_PULL_PEERS = 2
  * mostly of incompressible hashes.
  */
 const LARGE_LOG_BYTES = 512 * 1024
-
-/** Returns a key's entry as stored, including an expired one that `entry` hides. Used by invariant checkers. */
-export let storedEntry: (store: KvStore, key: string) => KvEntry | undefined
-
-/** See `DirectReplicator.hasUnspreadRepair`. */
-export let hasUnspreadRepair: (store: KvStore, signal: AbortSignal) => Promise<boolean> | undefined
 
 const describeEntry = (entry: Entry | undefined): KvEntry | undefined =>
   entry && {
@@ -91,11 +85,6 @@ const describeEntry = (entry: Entry | undefined): KvEntry | undefined =>
  * and sent to the other members. Pass its {@link delegate} to a memberlist. Errors are instances of KvError.
  */
 export class KvStore {
-  static {
-    storedEntry = (store, key) => describeEntry(store.#machine.entry(key))
-    hasUnspreadRepair = (store, signal) => store.#peers?.hasUnspreadRepair(signal)
-  }
-
   readonly #options: KvStoreOptions
   readonly #system: KvSystem
   readonly #machine: KvMachine
@@ -180,17 +169,6 @@ export class KvStore {
       },
       system,
     )
-    const saved: SavedStore = {
-      log: machine.staleData.log,
-      snapshot: (logPair) => this.#snapshot(logPair),
-      mergeLog: (log) =>
-        this.#mergeLog(log, (part, places) => {
-          // Skip the timestamp check: saved records have already passed it, and a clock that is now behind would reject them.
-          for (const place of saved.log.merge(part, asUnixMs(Number.POSITIVE_INFINITY)) ?? []) places.add(place)
-        }),
-      restore: (snapshot) => this.#restore(snapshot),
-    }
-    Object.defineProperty(this, SAVED_STORE, { value: saved })
     for (const type of [...(settings.types ?? []), ...builtInTypes]) this.declare(type)
     this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
     this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
@@ -242,6 +220,11 @@ export class KvStore {
   /** Returns a key's state and metadata, or `undefined` if the key is unknown or fully expired. */
   entry(key: string): KvEntry | undefined {
     return describeEntry(this.#read(storedKey(key)))
+  }
+
+  /** @internal Returns a key's entry as stored, including an expired one that `entry` hides. For invariant checkers. */
+  storedEntry(key: string): KvEntry | undefined {
+    return describeEntry(this.#machine.entry(key))
   }
 
   /**
@@ -464,6 +447,21 @@ export class KvStore {
     this.#driver.handle({ kind: 'restore', ...snapshot })
   }
 
+  /** @internal Returns the interface through which `@hearsay/persistence` saves and restores this store. */
+  savedStore(): SavedStore {
+    const { log } = this.#machine.staleData
+    return {
+      log,
+      snapshot: (logPair) => this.#snapshot(logPair),
+      mergeLog: (encoded) =>
+        this.#mergeLog(encoded, (part, places) => {
+          // Skip the timestamp check: saved records have passed it, and a clock that is now behind would reject them.
+          for (const place of log.merge(part, asUnixMs(Number.POSITIVE_INFINITY)) ?? []) places.add(place)
+        }),
+      restore: (snapshot) => this.#restore(snapshot),
+    }
+  }
+
   /** Returns the keys from a stale snapshot that have not been merged yet. */
   hints(): readonly KvHint[] {
     const wallNow = this.#system.wallNow()
@@ -501,6 +499,11 @@ export class KvStore {
   async flushed(signal?: AbortSignal): Promise<boolean> {
     const isSentDirectly = (await this.#peers?.flushed(signal)) ?? true
     return (await this.#sent.flushed(signal)) && isSentDirectly
+  }
+
+  /** @internal See `DirectReplicator.hasUnspreadRepair`. */
+  hasUnspreadRepair(signal: AbortSignal): Promise<boolean> | undefined {
+    return this.#peers?.hasUnspreadRepair(signal)
   }
 
   /** Sends the full state to up to eight of these members. Resolves when they have received it or the signal aborts. */

@@ -11,10 +11,3 @@ export interface SavedStore {
   /** Like `KvStore.restore`. */
   restore(snapshot: Snapshot): void
 }
-
-/** A registered symbol, because the store may come from another copy of this package. */
-export const SAVED_STORE: unique symbol = Symbol.for('hearsay.savedStore.1')
-
-/** Returns the persistence interface of a store, or `undefined` if the store is from an older release. */
-export const savedStoreOf = (store: object): SavedStore | undefined =>
-  (store as { readonly [SAVED_STORE]?: SavedStore })[SAVED_STORE]

@@ -7,7 +7,6 @@ import type { KvStoreOptions } from '../src/options.ts'
 import { decodeFullState, encodeFullState, encodePair } from '../src/replication/codec.ts'
 import { DeletionLog, RECORDS_PER_STEP } from '../src/replication/deletion-log.ts'
 import { NEVER } from '../src/replication/entry.ts'
-import { savedStoreOf } from '../src/saved-store.ts'
 import { asUnixMs, MAX_CLOCK_SKEW_MS } from '../src/system.ts'
 import { counter } from '../src/values/counter.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
@@ -207,7 +206,7 @@ describe('a store with a deletion log', () => {
     await away.update('deleted', register, (state) => state.set(1))
     const stale = away.delegate().localState(true)
     expect(isMarkedUncompressed(a.delegate().localState(true))).toBe(false)
-    const { log } = savedStoreOf(a)!
+    const { log } = a.savedStore()
     for (let name = 0; name < 10 * RECORDS_PER_STEP; name++) log.add('old', { part: `${name}`, upTo: 1, atMs: 1 }, NOW)
     log.add('deleted', { part: '', upTo: NOW + 1, atMs: NOW + 1 }, NOW)
     const state = a.delegate().localState(true)
@@ -216,7 +215,7 @@ describe('a store with a deletion log', () => {
     const turns: (() => void)[] = []
     const clock = { now: () => 0, wallNow: () => system.wallNow(), arm: () => () => {} }
     const joiner = make({ mergeSliceMs: 0, system: { ...clock, afterIo: (run) => void turns.push(run) } })
-    const merged = savedStoreOf(joiner)!.log
+    const merged = joiner.savedStore().log
     const sizesAtChanges: number[] = []
     const receive = async (bytes: Uint8Array): Promise<void> => {
       let isIdle = false

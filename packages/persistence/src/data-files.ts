@@ -1,7 +1,7 @@
 /** The files of `dataDir`: the store, the tokens of instances in rings, and the incarnation. */
 import { dirname, join } from 'node:path'
 import { KvError, type KvStore } from '@hearsay/kv'
-import { decodeSnapshot, savedStoreOf } from '@hearsay/kv/internal'
+import { decodeSnapshot, type SavedStore } from '@hearsay/kv/internal'
 import type { IncarnationStore } from '@hearsay/membership'
 import { RingError, type TokenStore } from '@hearsay/ring'
 import { formatTokensFile, MAX_TOKENS_FILE_BYTES, parseTokensFile } from '@hearsay/ring/internal'
@@ -51,7 +51,8 @@ export class StoreFile {
     this.#disk = settings.system.disk
     this.#store = store
     this.#settings = settings
-    const saved = savedStoreOf(store)
+    // A store of an older release and an application's wrapper lack this method.
+    const saved: SavedStore | undefined = store.savedStore?.()
     this.#logged = saved && new LoggedSnapshot(this.#path, saved, this.#disk, settings.logger)
   }
 

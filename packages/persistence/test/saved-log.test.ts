@@ -1,7 +1,6 @@
 // A save writes only the changed records of the deletion log, and after any crash the values and the log belong to the same save. The
 // tests use an in-memory disk that records each intermediate state, and compare a store opened from it with the original.
 import { KvStore, register, type UnixMs } from '@hearsay/kv'
-import { savedStoreOf } from '@hearsay/kv/internal'
 import { describe, expect, it } from 'vitest'
 import { StoreFile } from '../src/data-files.ts'
 import { nodeSystem } from '../src/system.ts'
@@ -29,7 +28,7 @@ async function open(files?: Files, wallNow: number = NOW) {
     logger: { debug() {}, info() {}, warn, error: warn },
     system: { ...nodeSystem, arm, disk: disk.disk },
   }).open()
-  const { log } = savedStoreOf(store)!
+  const { log } = store.savedStore()
   let count = 0
   return {
     disk,

@@ -8,7 +8,6 @@ import { join } from 'node:path'
 import { createNode, register } from '@hearsay/node'
 import { build } from 'esbuild'
 import { expect, it, onTestFinished } from 'vitest'
-import { savedStoreOf } from '../../../packages/kv/src/internal.ts'
 
 const MOMENTS = [/\.log\.new$/, /\.log$/, /\.snapshot\.new$/, /\.snapshot$/]
 /** Number of completed saves before the kill, so that each process saves something. */
@@ -47,7 +46,7 @@ it('a process killed during a save leaves a consistent snapshot and deletion log
     const logger = { debug() {}, info() {}, warn, error: warn }
     const node = await createNode({ bindAddress: '127.0.0.1', bindPort: 0, dataDir, logger })
     const count = node.kv.get('count', register<number>())?.value ?? 0
-    const { log } = savedStoreOf(node.kv)!
+    const { log } = node.kv.savedStore()
     const deleted = node.kv.entries().filter((entry) => entry.deleted).length
     await node.close()
     expect(count).toBeGreaterThan(before)

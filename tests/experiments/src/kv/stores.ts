@@ -1,7 +1,6 @@
 /** The stores of a run: one production store per process, running on that process's virtual time. */
 import { setMaxListeners } from 'node:events'
 import { asUnixMs, type KvPeers, KvStore, type KvSystem } from '@hearsay/kv'
-import { storedEntry } from '@hearsay/kv/internal'
 import type { Delegate, DelegateHost } from '@hearsay/membership'
 import type { MessagingError } from '@hearsay/messaging'
 import { ringDesc } from '@hearsay/ring'
@@ -100,7 +99,7 @@ export class SimStore implements StoreView {
   }
 
   read(key: string): Reading | undefined {
-    const entry = storedEntry(this.store, key)
+    const entry = this.store.storedEntry(key)
     return entry && new EntryReading(entry)
   }
 
