@@ -33,7 +33,6 @@ import { shown } from '@hearsay/runtime'
 import {
   cancellable,
   detached,
-  filtered,
   isAccessDenied,
   messageOf,
   permissionRemedy,
@@ -202,13 +201,11 @@ class ClusterNode implements HearsayNode {
     })
     const isNeeded = ({ key }: KvChange): boolean =>
       key.startsWith(PUBLISHED_PREFIX) || diagnostics['hearsay:kv'].hasSubscribers
-    this.kv.on(
-      'change',
-      filtered(isNeeded, (change) => {
-        this.#published.storeChanged(change)
-        diagnostics['hearsay:kv'].publish({ node: this, change })
-      }),
-    )
+    const onChange = (change: KvChange): void => {
+      this.#published.storeChanged(change)
+      diagnostics['hearsay:kv'].publish({ node: this, change })
+    }
+    this.kv.on('change', onChange, isNeeded)
     if (propagationDelayTracker)
       this.#delays = new DelayTracker(
         { name, kv: this.kv, delays: new Histogram() },

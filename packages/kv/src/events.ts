@@ -5,7 +5,7 @@
 
 import { EventEmitter } from 'node:events'
 import { EventStream, Fifo, MAX_COMPARED_PEERS, OwnClock, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
-import { guarded, isInterested, messageOf, stackOf } from '@hearsay/runtime/internal'
+import { guarded, messageOf, stackOf } from '@hearsay/runtime/internal'
 import type { AnyValueType, ImplausibleEntry } from './contract.ts'
 import { KvError } from './errors.ts'
 import type { Remedies } from './remedies.ts'
@@ -97,12 +97,17 @@ export function assertValidName(name: unknown): void {
     throw new KvError('KEY_EMPTY', `the key or prefix to watch must be a string, not ${name}`)
 }
 
+/** Returns whether a listener needs a change. It must not throw. */
+export type ChangeFilter = (change: KvChange) => boolean
+
 /** The watchers and listeners of a store. */
 export class Subscribers {
   readonly #entry: (key: string) => Entry | undefined
   readonly #system: Pick<KvSystem, 'wallNow'>
   readonly #watchers = new Map<{ readonly name: string; readonly prefix: boolean }, EventStream<KvChange, ChangeNote>>()
   readonly #listeners = new EventEmitter<KvStoreEvents>()
+  /** The filters of those `change` listeners that have one. */
+  readonly #filters = new Map<unknown, ChangeFilter>()
   /** Pending notifications, in the order in which their events occurred. */
   readonly #waiting = new Fifo<() => void>()
   #isFlushing = false
@@ -148,12 +153,18 @@ export class Subscribers {
     return stream.reader()
   }
 
-  on<Name extends keyof KvStoreEvents>(name: Name, listener: (...args: KvStoreEvents[Name]) => void): void {
+  on<Name extends keyof KvStoreEvents>(
+    name: Name,
+    listener: (...args: KvStoreEvents[Name]) => void,
+    filter?: ChangeFilter,
+  ): void {
     this.#listeners.on(name, listener as never)
+    if (typeof filter === 'function') this.#filters.set(listener, filter)
   }
 
   off<Name extends keyof KvStoreEvents>(name: Name, listener: (...args: KvStoreEvents[Name]) => void): void {
     this.#listeners.off(name, listener as never)
+    this.#filters.delete(listener)
   }
 
   /** Queues the notification for an effect. {@link flush} delivers it. */
@@ -206,7 +217,7 @@ export class Subscribers {
       this.#listenerFailed(error)
     }
     for (const listener of listeners)
-      if (isInterested(listener, change)) guarded(() => listener(change), this.#listenerFailed)
+      if (this.#filters.get(listener)?.(change) ?? true) guarded(() => listener(change), this.#listenerFailed)
   }
 
   /** Calls every listener, even if an earlier one throws. */

@@ -18,6 +18,7 @@ import { EncodeAhead } from './encode-ahead.ts'
 import { KvError } from './errors.ts'
 import {
   assertValidName,
+  type ChangeFilter,
   DEFAULT_WATCH_PREFIX_BUFFER_SIZE,
   type KvChange,
   type KvStoreEvents,
@@ -348,9 +349,16 @@ export class KvStore {
     return changes as AsyncIterableIterator<KvChange<State>>
   }
 
+  /** @internal Skips the changes that `filter` rejects, without the cost of entering the listener's async context. */
+  on(name: 'change', listener: (change: KvChange) => void, filter: ChangeFilter): this
   /** Adds a listener. A listener that throws does not prevent the others from running; see the `fault` event. */
-  on<Name extends keyof KvStoreEvents>(name: Name, listener: (...args: KvStoreEvents[Name]) => void): this {
-    this.#subscribers.on(name, listener)
+  on<Name extends keyof KvStoreEvents>(name: Name, listener: (...args: KvStoreEvents[Name]) => void): this
+  on<Name extends keyof KvStoreEvents>(
+    name: Name,
+    listener: (...args: KvStoreEvents[Name]) => void,
+    filter?: ChangeFilter,
+  ): this {
+    this.#subscribers.on(name, listener, filter)
     return this
   }
 

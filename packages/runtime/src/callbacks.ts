@@ -24,18 +24,3 @@ function callAndCatch<T>(call: () => T, onError: ((error: unknown) => unknown) |
 function report(error: unknown, onError: ((error: unknown) => unknown) | undefined): void {
   if (onError) guarded(() => onError(error))
 }
-
-const FILTER: unique symbol = Symbol.for('hearsay.listener.filter')
-
-/**
- * Declares which events a listener needs, so that an emitter can skip the others without entering an async context. An emitter may
- * ignore the filter. `filter` must not throw.
- */
-export const filtered = <Event>(
-  filter: (event: Event) => boolean,
-  listener: (event: Event) => void,
-): ((event: Event) => void) => Object.assign(listener, { [FILTER]: filter })
-
-/** Returns false if the listener is {@link filtered} and does not need the event. */
-export const isInterested = (listener: object, event: unknown): boolean =>
-  (listener as { readonly [FILTER]?: (event: unknown) => boolean })[FILTER]?.(event) ?? true

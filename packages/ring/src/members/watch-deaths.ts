@@ -4,7 +4,6 @@ import {
   type Checks,
   checkedLater,
   clustersMerged,
-  filtered,
   flag,
   hasMethods,
   isClockIncarnation,
@@ -43,6 +42,8 @@ type WatchedStore = RingStore & {
   readonly isAttached?: boolean | undefined
   keys(): readonly string[]
   get(key: string): unknown
+  /** @internal `filter` only saves work, so a store may ignore it. */
+  on(type: 'change', listener: (change: StoreChange) => void, filter: (change: StoreChange) => boolean): unknown
   on(type: 'change', listener: (change: StoreChange) => void): unknown
   off(type: 'change', listener: (change: StoreChange) => void): unknown
 }
@@ -137,10 +138,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   for (const member of memberlist.members()) onMember({ type: eventOfStatus[member.status], member })
   for (const key of store.keys()) onChange({ key, value: store.get(key) })
   memberlist.on('member', onMember)
-  store.on(
-    'change',
-    filtered(({ value }) => value instanceof RingDesc, onChange),
-  )
+  store.on('change', onChange, ({ value }) => value instanceof RingDesc)
   watched.add(memberlist)
   let isClosed = false
   return {
