@@ -92,6 +92,8 @@ export interface ValueType<State, Json = unknown> {
   readonly refusesDeletedKeys?: true
   empty(): State
   encode(state: State): Uint8Array
+  /** @internal Like `encode`, but the result may be a view of a shared buffer. Used only for the built-in types. */
+  encodePooled?(state: State): Uint8Array
   /**
    * Does the work of {@link encode} in steps of about 1 ms, so that a later `encode` of the same state is fast. This
    * keeps a large value from delaying a state exchange.

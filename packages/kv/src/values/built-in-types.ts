@@ -1,7 +1,6 @@
 import type { AnyValueType } from '../contract.ts'
 import { counter } from './counter.ts'
 import { lastWriterMap } from './last-writer-map.ts'
-import { POOLED } from './msgpack.ts'
 import { orSet } from './or-set.ts'
 import { register } from './register.ts'
 
@@ -22,6 +21,4 @@ export function hasBuiltInStates(type: AnyValueType): boolean {
 
 /** Encodes a state for a caller that copies the result immediately, so that a built-in type may use a shared buffer. */
 export const encodeBorrowed = (type: AnyValueType, state: unknown): Uint8Array =>
-  hasBuiltInStates(type)
-    ? (type.encode as (state: unknown, mode: typeof POOLED) => Uint8Array)(state, POOLED)
-    : type.encode(state)
+  type.encodePooled && hasBuiltInStates(type) ? type.encodePooled(state) : type.encode(state)

@@ -22,7 +22,7 @@ import {
 import { clearedLine, correctionsOf, keepConcurrentAdds, removalsOf, restoredLine } from './counter-resets.ts'
 import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './counts.ts'
 import { contextAt, stampAfter } from './merge-context.ts'
-import { decodeValue, encodeState, MAX_VALUE_ITEMS, type PlainValue, type POOLED } from './msgpack.ts'
+import { decodeValue, encodePooled, encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
 import { editResult } from './unused-edits.ts'
 
 /** An edit that the store has not stamped yet. */
@@ -256,13 +256,10 @@ function nextExpiry({ counts }: Counter): UnixMs | undefined {
   return next === Number.POSITIVE_INFINITY ? undefined : asUnixMs(next)
 }
 
-function encode({ counts, pending }: Counter, mode?: typeof POOLED): Uint8Array {
+function toItems({ counts, pending }: Counter): PlainValue {
   if (pending) throw new KvError('VALUE_INVALID', 'an edit cannot be encoded before the store has stamped it')
-  return encodeState(
-    inOrder(counts).map(([writer, { epochMs, added, subtracted, resetAtMs, expiresAtMs }]) =>
-      encodeNumbers(writer, [epochMs, added, subtracted, resetAtMs, expiresAtMs]),
-    ),
-    mode,
+  return inOrder(counts).map(([writer, { epochMs, added, subtracted, resetAtMs, expiresAtMs }]) =>
+    encodeNumbers(writer, [epochMs, added, subtracted, resetAtMs, expiresAtMs]),
   )
 }
 
@@ -322,7 +319,8 @@ const ITEMS_PER_LINE = 7
 const type: ValueType<Counter, CounterJson> = {
   codecId: 'hearsay.counter',
   empty: () => empty,
-  encode,
+  encode: (state) => encodeValue(toItems(state)),
+  encodePooled: (state) => encodePooled(toItems(state)),
   decode,
   merge,
   replace,

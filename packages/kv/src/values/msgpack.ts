@@ -37,12 +37,8 @@ export function encodeValueAt(value: PlainValue, path: string): Uint8Array {
   return encodeData(value, path, invalidValue)
 }
 
-/** The second argument with which the store calls `encode` of a built-in type if it copies the result immediately. */
-export const POOLED: unique symbol = Symbol('pooled')
-
-/** Encodes the state of a built-in type. With {@link POOLED}, the result may be a view of a shared buffer, which saves an allocation. */
-export const encodeState = (items: PlainValue, mode?: typeof POOLED): Uint8Array =>
-  mode === POOLED ? encodePooledData(items, '$', invalidValue) : encodeValue(items)
+/** Like {@link encodeValue}, but the result may be a view of a shared buffer, which saves an allocation. */
+export const encodePooled = (value: PlainValue): Uint8Array => encodePooledData(value, '$', invalidValue)
 
 /**
  * Decodes one MessagePack value. The result does not reference `bytes`. Safe for untrusted input: throws VALUE_INVALID

@@ -5,7 +5,7 @@ import { ChunkedMap } from './chunked-map.ts'
 import { addDigests } from './common.ts'
 import { joinLists, splitList } from './lists.ts'
 import { contextAt } from './merge-context.ts'
-import { encodeState, encodeValue, MAX_VALUE_ITEMS, type PlainValue, POOLED } from './msgpack.ts'
+import { encodePooled, encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
 
 /** An immutable, independently merged part of a {@link PartMap}. */
 export interface Part<Self> {
@@ -265,6 +265,10 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
 
   const encodeParts = (entries: readonly (readonly [string, P])[]): Uint8Array => encodeValue(allItems(entries))
 
+  const encodeWith =
+    (encodeItems: (items: PlainValue) => Uint8Array) =>
+    ({ parts }: State): Uint8Array =>
+      parts.size <= FEW_PARTS ? encodeItems(allItems(parts.entries())) : joinLists(parts.joined(encodeParts))
   return {
     empty: () => empty,
     merge,
@@ -282,14 +286,14 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
         : removed.change
       return { state: added.state, change }
     },
-    encode: ({ parts }: State, mode?: typeof POOLED): Uint8Array =>
-      parts.size <= FEW_PARTS ? encodeState(allItems(parts.entries()), mode) : joinLists(parts.joined(encodeParts)),
+    encode: encodeWith(encodeValue),
+    encodePooled: encodeWith(encodePooled),
     encodeInSteps: ({ parts }: State): Iterator<unknown> => parts.joinedInSteps(encodeParts),
     /** Computes an order-independent digest, because members receive parts in different orders. */
     *digestInSteps({ parts }: State, hash: (bytes: Uint8Array) => number): Generator<unknown, number> {
       let digest = 0
       const digestParts = (entries: Iterable<readonly [string, P]>): number =>
-        allItems(entries).reduce<number>((sum, item) => addDigests(sum, hash(encodeState(item, POOLED))), 0)
+        allItems(entries).reduce<number>((sum, item) => addDigests(sum, hash(encodePooled(item))), 0)
       if (parts.size <= FEW_PARTS) return digestParts(parts.entries())
       for (const each of parts.ofChunks(chunkDigests, digestParts)) {
         digest = addDigests(digest, each)

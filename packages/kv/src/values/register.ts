@@ -4,7 +4,7 @@ import { KvError } from '../errors.ts'
 import { isPlausible, type UnixMs } from '../system.ts'
 import { callable, type WriteOptions } from './common.ts'
 import { Written, type WrittenJson } from './lww-value.ts'
-import { decodeValue, encodeState, type PlainValue, type POOLED } from './msgpack.ts'
+import { decodeValue, encodePooled, encodeValue, type PlainValue } from './msgpack.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
 import { editResult } from './unused-edits.ts'
 
@@ -96,7 +96,8 @@ function decode(bytes: Uint8Array): Any {
 const type: RegisterType<PlainValue> = {
   codecId: 'hearsay.register',
   empty: () => empty,
-  encode: ({ written }, mode?: typeof POOLED) => encodeState(written?.encode() ?? [], mode),
+  encode: ({ written }) => encodeValue(written?.encode() ?? []),
+  encodePooled: ({ written }) => encodePooled(written?.encode() ?? []),
   decode,
   merge,
   replace,
