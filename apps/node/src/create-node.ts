@@ -16,7 +16,6 @@ import {
 } from '@hearsay/membership'
 import {
   alertmanagerRelay,
-  hasMetFarClock,
   hasTags,
   type TaggedMember,
   type TaggedMemberEvent,
@@ -239,7 +238,7 @@ class ClusterNode implements HearsayNode {
     if (failure) throw joinError(failure)
     if (this.#routing) this.#routing.hasJoined = true
     // If clocks are skewed, measure the offset first. Otherwise peers would reject the first write, or it would lose to older writes.
-    if (this.#settings.kvTraffic && hasMetFarClock(this.#memberlist)) await this.#messages.clocks.measured()
+    if (this.#settings.kvTraffic && this.#memberlist.hasMetFarClock) await this.#messages.clocks.measured()
     // The seeds' state is merged incrementally. Wait for the merge, so that the application sees the full state after a join.
     await this.kv.idle()
     // A node without peers uses the values of an old snapshot, because no other member can have newer ones.

@@ -14,7 +14,6 @@ export {
   TaggedMembers,
   tagsInMeta,
 } from './member-tags.ts'
-export { hasMetFarClock } from './memberlist.ts'
 export { checkMemberName, memberlistChecks } from './options.ts'
 export { startedAtMs } from './protocol/clock-incarnation.ts'
 export type { MachineOptions } from './protocol/context.ts'

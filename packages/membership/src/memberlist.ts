@@ -1,6 +1,5 @@
 /** `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application. */
 import { droppable } from '@hearsay/runtime'
-import { memberChecks } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
 import { assertDelegate, bytes, Calls, memberName, payloadWithin, type SpreadResult, seedList } from './calls.ts'
@@ -38,18 +37,11 @@ export interface WaitOptions {
 }
 type SignalOption = Pick<WaitOptions, 'signal'>
 
-/** See {@link Network.hasMetFarClock}. */
-export let hasMetFarClock: (memberlist: Memberlist) => boolean
-
 /**
  * One member of a cluster. Construct it, add delegates with `use`, then call `start` and `join`. To shut down, call
  * `leave` and then `close`.
  */
 export class Memberlist {
-  static {
-    hasMetFarClock = (memberlist) => memberlist.#network.hasMetFarClock
-  }
-
   readonly #settings: MemberlistSettings
   readonly #counters = new Counters()
   readonly #input = (input: Input): void => this.#driver?.input(input)
@@ -95,7 +87,6 @@ export class Memberlist {
       timeoutMs: tuning.streamTimeoutMs,
       answer: (ask, accept) => this.#input({ kind: 'merge-answer', ask, accept }),
     })
-    memberChecks().set(this, (names) => this.#input({ kind: 'check-members', names }))
     this.#resolver = new SharedLookups(system.resolver)
     this.#seeds = new SeedMemory(settings, counters, {
       isLive: (address) => this.#rangeJoiner?.isLive(address) ?? this.#isLive(address),
@@ -125,6 +116,16 @@ export class Memberlist {
     if (this.#starting) return Promise.reject(new MemberlistError('ALREADY_STARTED', 'start() was already called'))
     this.#starting = this.#start()
     return this.#starting
+  }
+
+  /** @internal Probes the named members immediately, and suspects those that do not respond. */
+  probeMembers(names: readonly string[]): void {
+    this.#input({ kind: 'check-members', names })
+  }
+
+  /** @internal See {@link Network.hasMetFarClock}. */
+  get hasMetFarClock(): boolean {
+    return this.#network.hasMetFarClock
   }
 
   get name(): string {

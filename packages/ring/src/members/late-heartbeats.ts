@@ -2,7 +2,6 @@
  * Requests probes of members whose heartbeats are late while other members are suspect. Views attribute a late heartbeat to clock skew
  * unless its member is suspect, and after a mass failure the regular probes would take minutes to reach every member.
  */
-import type { MemberCheck } from '@hearsay/runtime/internal'
 import { RingDesc } from '../instances/ring-desc.ts'
 import type { Disarm, RingSystem } from '../system.ts'
 import type { DeadMembers, MemberEvent } from './dead-members.ts'
@@ -17,7 +16,7 @@ const CHECK_PERIOD_MS = 5000
 
 export class LateHeartbeats {
   readonly #members: Pick<DeadMembers, 'nameIfAlive'>
-  readonly #probe: MemberCheck
+  readonly #probe: (names: readonly string[]) => void
   readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
   /** The stored rings, by key. */
   readonly #rings = new Map<string, RingDesc>()
@@ -26,7 +25,7 @@ export class LateHeartbeats {
 
   constructor(
     members: Pick<DeadMembers, 'nameIfAlive'>,
-    probe: MemberCheck,
+    probe: (names: readonly string[]) => void,
     system: Pick<RingSystem, 'wallNow' | 'arm'>,
   ) {
     this.#members = members

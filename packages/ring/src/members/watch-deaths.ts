@@ -9,7 +9,6 @@ import {
   isClockIncarnation,
   isPartOfNode,
   loggerWith,
-  memberChecks,
   mustWithoutValue,
   required,
 } from '@hearsay/runtime/internal'
@@ -33,6 +32,8 @@ interface WatchedMemberlist {
   readonly name: string
   members(): readonly Member[]
   member(name: string): Member | undefined
+  /** @internal Without it, a late heartbeat does not trigger a probe. */
+  probeMembers?(names: readonly string[]): void
   on(type: 'member', listener: (event: MemberEvent) => void): unknown
   off(type: 'member', listener: (event: MemberEvent) => void): unknown
 }
@@ -107,7 +108,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     const self = writesMarks ? memberlist.member(memberlist.name) : undefined
     return self && markOfMember(self)
   })
-  const probe = memberChecks().get(memberlist)
+  const probe = memberlist.probeMembers?.bind(memberlist)
   const late = probe && new LateHeartbeats(dead, probe, system)
   const merges = new RingMerges({
     name: memberlist.name,
