@@ -73,6 +73,8 @@ export interface KvDelegate {
   onMessage(payload: Uint8Array, source: KvSource): void
   /** The local state for a push/pull. */
   localState(join: boolean): Uint8Array
+  /** @internal Returns whether compressing a result of `localState` would block the event loop and save little. */
+  isIncompressible?(state: Uint8Array): boolean
   /** Merges a peer's full state. `state` is valid only during the call. */
   mergeRemoteState(state: Uint8Array, join: boolean, source: KvSource): void
   /** Handles a message received over a direct connection (`KvHost.peers`). `payload` is valid only during the call. */

@@ -1,5 +1,5 @@
 import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
-import { markUncompressed, type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
+import { type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { assertCompatibleType } from './copies.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
@@ -41,7 +41,7 @@ import { type Propagation, type PropagationOptions, Propagations } from './propa
 import { DEFAULT_MERGE_SLICE_MS, Receiver } from './receive.ts'
 import { remediesOf } from './remedies.ts'
 import { MAX_SENT_STATE_BYTES } from './replication/capacity.ts'
-import { decodeSnapshot, encodeSnapshot, prependLog, type Snapshot } from './replication/codec.ts'
+import { decodeSnapshot, encodeSnapshot, prependedLogBytes, prependLog, type Snapshot } from './replication/codec.ts'
 import { EMPTY_LOG } from './replication/deletion-log.ts'
 import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from './replication/entry.ts'
 import type { Content, KvEffect, KvInput } from './replication/inputs-effects.ts'
@@ -387,6 +387,7 @@ export class KvStore {
         if (!this.closing.aborted) this.#receiver.broadcast(payload, member && propagations.processOf(member))
       },
       localState: (join) => (this.closing.aborted ? new Uint8Array(0) : this.#localState(join)),
+      isIncompressible: (state) => prependedLogBytes(state, LOG_PAIR) > LARGE_LOG_BYTES,
       mergeRemoteState: (state, _join, { member }) => {
         if (this.closing.aborted) return
         if (member) this.#sent.answered(member)
@@ -595,7 +596,6 @@ export class KvStore {
     const { log } = this.#machine.staleData
     if (log.isEmpty || maySend?.(register.codecId) === false) return state
     const both = prependLog(state, LOG_PAIR, log.chunks())
-    if (log.sizeBytes > LARGE_LOG_BYTES) markUncompressed(both)
     return both.length > maxStateBytes ? state : both
   }
 

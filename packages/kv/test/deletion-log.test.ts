@@ -1,5 +1,4 @@
 // Tests the deletion log: its merge, its size limit, its replication, and its effect on stored values.
-import { isMarkedUncompressed } from '@hearsay/runtime/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { KvStore } from '../src/kv-store.ts'
@@ -205,12 +204,12 @@ describe('a store with a deletion log', () => {
     await set(a, 'x')
     await away.update('deleted', register, (state) => state.set(1))
     const stale = away.delegate().localState(true)
-    expect(isMarkedUncompressed(a.delegate().localState(true))).toBe(false)
+    expect(a.delegate().isIncompressible(a.delegate().localState(true))).toBe(false)
     const { log } = a.savedStore()
     for (let name = 0; name < 10 * RECORDS_PER_STEP; name++) log.add('old', { part: `${name}`, upTo: 1, atMs: 1 }, NOW)
     log.add('deleted', { part: '', upTo: NOW + 1, atMs: NOW + 1 }, NOW)
     const state = a.delegate().localState(true)
-    expect(isMarkedUncompressed(state)).toBe(true)
+    expect(a.delegate().isIncompressible(state)).toBe(true)
 
     const turns: (() => void)[] = []
     const clock = { now: () => 0, wallNow: () => system.wallNow(), arm: () => () => {} }

@@ -77,6 +77,8 @@ export interface Delegate {
    * first non-empty one is used. It is sent asynchronously; do not modify it afterwards.
    */
   localState?(join: boolean): Uint8Array
+  /** @internal Returns whether compressing a result of `localState` would block the event loop and save little. */
+  isIncompressible?(state: Uint8Array): boolean
   /**
    * Receives the peer's application state from a push/pull, unless it is empty. Called on every delegate. `state` is
    * valid only during the call.
@@ -195,6 +197,12 @@ export class Delegates {
   /** Returns the first non-empty application state. */
   localState(join: boolean): Uint8Array {
     return this.#first((delegate) => delegate.localState?.(join))
+  }
+
+  /** @internal Returns whether any delegate advises against compressing an application state. */
+  isIncompressible(state: Uint8Array): boolean {
+    const ask = (delegate: Delegate): boolean | undefined => delegate.isIncompressible?.(state)
+    return this.#all.some((delegate) => callGuarded(ask, delegate, this.#failed) === true)
   }
 
   /** Returns the metadata of the first delegate that provides any, or `undefined`. Throws `META_TOO_LONG`. */

@@ -78,6 +78,7 @@ export class Memberlist {
       this.#input(input)
     })
     this.#listeners = new EventListeners(settings, counters, () => this.#machine?.recordCount ?? 1)
+    this.#network.isIncompressible = (state) => this.#listeners.delegates.isIncompressible(state)
     this.#connections = new Connections(this.#network, () => this.#running(), this.#listeners, policy)
     this.#incarnations = incarnationStore && new IncarnationKeeper(incarnationStore, settings, counters)
     this.#mergeDecisions = new MergeDecisions({

@@ -266,6 +266,12 @@ export function prependLog(state: Uint8Array, pair: KvPair, chunks: readonly Uin
   return concatBytes([length, fields.finish(), ...chunks, state])
 }
 
+/** Returns the size of the pair and log that {@link prependLog} has put before a full state, or 0 if there are none. */
+export function prependedLogBytes(state: Uint8Array, pair: KvPair): number {
+  const hasLog = encodePair(pair).every((byte, at) => state[LENGTH_BYTES + at] === byte)
+  return hasLog ? new DataView(state.buffer, state.byteOffset).getUint32(0) : 0
+}
+
 /** Decodes a full state up to `maxPairs`. Never throws. */
 export function decodeFullState(state: Uint8Array, maxPairs?: number): DecodedFullState {
   const reader = new FullStateReader(state, maxPairs)

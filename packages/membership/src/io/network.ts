@@ -1,6 +1,5 @@
 /** The network layer of a member: turns inbound traffic into inputs, and effects into packets and streams. */
 import { MAX_CLOCK_DIFFERENCE_MS, OwnClock, type ProblemFields, ThrottledLogger } from '@hearsay/runtime'
-import { isMarkedUncompressed } from '@hearsay/runtime/internal'
 import type { Address, StreamHandler, TransportDropReason, TransportHandler, TransportStream } from '@hearsay/transport'
 import {
   type DecodedPacket,
@@ -69,6 +68,8 @@ export class Network implements TransportHandler {
   /** If set, each outbound packet is offered to this carrier before the transport. */
   carried: CarriedPackets | undefined
   links: LinkHints | undefined
+  /** Returns whether a push/pull with this application state is better sent uncompressed. */
+  isIncompressible: ((state: Uint8Array) => boolean) | undefined
   /** Total bytes received since the start. Read-only outside this class. */
   receivedBytes = 0
   readonly #promptLimits: PacketLimits
@@ -195,7 +196,7 @@ export class Network implements TransportHandler {
   /** Encodes a stream message. For a reply, pass the label of the request as `label`. */
   encodeStreamMessage(message: StreamMessage, peer: Address, label: string = this.settings.label): Uint8Array {
     const { streamCompression, encryption, system } = this.settings
-    const isPlain = message.type === 'push-pull' && isMarkedUncompressed(message.userState)
+    const isPlain = message.type === 'push-pull' && this.isIncompressible?.(message.userState)
     const compression = isPlain && streamCompression !== 'always' ? 'none' : this.settings.compression
     const clock = Math.min(MAX_CLOCK_SECONDS, Math.max(0, Math.floor(system.wallNow() / 1000)))
     const dated = message.type === 'push-pull' ? { ...message, clock } : message
