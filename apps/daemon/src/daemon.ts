@@ -16,7 +16,7 @@ import {
   spreadMinimizingTokens,
 } from '@hearsay/node'
 import { droppable, nodeClock } from '@hearsay/runtime'
-import { isAccessDenied, withDefaultId } from '@hearsay/runtime/internal'
+import { isAccessDenied } from '@hearsay/runtime/internal'
 import { listenError, StartError } from './errors.ts'
 import { createLogger } from './log.ts'
 import type { Notify } from './process.ts'
@@ -224,7 +224,7 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config): Rin
   return node.ring(key, {
     // Avoid `node.name` as the default: with a random suffix, a restarted daemon would not find its previous ring entry.
     instanceId: values['ring.instance-id'] || values['memberlist.nodename'] || hostName(),
-    ...(values['ring.instance-id'] === '' && withDefaultId),
+    hasDefaultId: values['ring.instance-id'] === '',
     address: `${isIPv6(host) ? `[${host}]` : host}:${port}`,
     zone: values['ring.instance-availability-zone'],
     replicationFactor: values['ring.replication-factor'],

@@ -44,7 +44,6 @@ import {
   hexDigits,
   must,
   number,
-  partOfNode,
   pick,
 } from '@hearsay/runtime/internal'
 import { encodeTags, SerfError } from '@hearsay/serf'
@@ -406,7 +405,7 @@ export function memberlistOptions(settings: Settings, transport: Transport, rout
       'waitingPackets',
       'logger',
     ),
-    ...partOfNode,
+    isPartOfNode: true,
     transport,
     tuning: isBridge ? { ...tuning, pushPull: { ...tuning.pushPull, nodes: BRIDGE_PUSH_PULL_NODES } } : tuning,
     encryption: encryptionOf(settings),

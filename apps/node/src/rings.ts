@@ -12,9 +12,9 @@ import {
   type RingStore,
   watchDeaths,
 } from '@hearsay/ring'
-import { guardDefaultId, OwnedKeys, RingCache, ringIdOf, withOrigin } from '@hearsay/ring/internal'
+import { OwnedKeys, RingCache, ringIdOf, withOrigin } from '@hearsay/ring/internal'
 import { given } from '@hearsay/runtime'
-import { hasDefaultId, isClockIncarnation, partOfNode } from '@hearsay/runtime/internal'
+import { isClockIncarnation } from '@hearsay/runtime/internal'
 import { isWildcard, parseAddress, type Transport } from '@hearsay/transport'
 import type { HearsayNode, RingOptions } from './node.ts'
 import type { Settings } from './options.ts'
@@ -53,7 +53,7 @@ export class Rings {
     this.store = typeof ringStore === 'function' ? ringStore(node.kv) : ringStore
     this.#isShared = this.store !== node.kv || transport.carriedPackets !== undefined
     this.#deaths = watchDeaths({
-      ...partOfNode,
+      isPartOfNode: true,
       memberlist,
       store: node.kv,
       // Entries in an external store do not record their member: readers in other clusters would not know it, and treat it as dead.
@@ -110,7 +110,7 @@ export class Rings {
     const { name, address: nodeAddress } = this.#node
     const { logger, system, profile } = this.#settings
     const own = { id: name, address: nodeAddress, zone: '', ...given(options.instance ?? {}) }
-    const { instanceId = own.id, address = own.address, zone = own.zone, tokensFile, ...rest } = options
+    const { instanceId = own.id, address = own.address, zone = own.zone, tokensFile, hasDefaultId, ...rest } = options
     // With a wildcard address, clients would connect to their own host.
     if (isWildcard(parseAddress(address)?.ip ?? address))
       logger?.warn(
@@ -130,11 +130,11 @@ export class Rings {
     const forgetAfterMs = profile === 'mimir' ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
     // Under `mimir`, ring entries contain only the fields that dskit writes.
     const origin = this.#isShared && profile !== 'mimir' && { versions: withOrigin(options.instance?.versions) }
-    const isIdDefault = hasDefaultId(options) || (options.instanceId ?? options.instance?.id) === undefined
+    const isIdDefault = hasDefaultId || (options.instanceId ?? options.instance?.id) === undefined
     return {
       ...rest,
-      ...partOfNode,
-      ...(isIdDefault && this.#isShared && guardDefaultId(this.#sharesRings)),
+      isPartOfNode: true,
+      sharesRing: isIdDefault && this.#isShared ? this.#sharesRings : undefined,
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
       autoForgetOnlyHearsay: this.#isShared && options.autoForgetAfterMs === undefined,
       key,

@@ -2,7 +2,7 @@
 import { KvStore, type KvSystem, nodeSystem } from '@hearsay/kv'
 import { MAX_BURST_BYTES } from '@hearsay/membership/internal'
 import { partitionRingDesc, propagationDelayTracker, replicaDesc, ringDesc } from '@hearsay/ring'
-import { partOfNode, pick } from '@hearsay/runtime/internal'
+import { pick } from '@hearsay/runtime/internal'
 import { MAX_FRAME_BYTES } from '@hearsay/wire'
 import type { Settings } from './options.ts'
 
@@ -19,7 +19,7 @@ export function createStore(
 ): KvStore {
   const { name, logger, values = [] } = settings
   return new KvStore({
-    ...partOfNode,
+    isPartOfNode: true,
     types: [
       ...[ringDesc, partitionRingDesc, replicaDesc],
       ...(settings.propagationDelayTracker ? [propagationDelayTracker] : []),

@@ -6,6 +6,8 @@ import {
   checkedLater,
   type ErrorFactory,
   each,
+  flag,
+  internal,
   loggerWith,
   number,
 } from '@hearsay/runtime/internal'
@@ -77,6 +79,8 @@ export interface KvStoreOptions extends KvMachineOptions {
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
   /** Clocks and timers. Default: Node's. */
   readonly system?: KvSystem | undefined
+  /** @internal Set by `createNode`, so that messages name the options and methods of a node. */
+  readonly isPartOfNode?: boolean | undefined
 }
 
 const storeChecks: Checks<KvStoreOptions> = {
@@ -92,6 +96,7 @@ const storeChecks: Checks<KvStoreOptions> = {
   messageHistoryBytes: number(0),
   maxGossipedBytes: number(1),
   logger: loggerWith('warn'),
+  isPartOfNode: internal(flag),
   ...each(['writer', 'maySend', 'types', 'system'], checkedLater),
 }
 

@@ -1,5 +1,5 @@
 /** The advice in error messages that differs between a standalone store and the store of a node. */
-import { isPartOfNode } from '@hearsay/runtime/internal'
+import type { KvStoreOptions } from './options.ts'
 
 export interface Remedies {
   /** Completes the advice "declare its type …" in an error message. */
@@ -18,4 +18,4 @@ const ofNode: Remedies = {
 }
 
 /** Returns the error advice for a standalone store or for a node's store, depending on the options. */
-export const remediesOf = (options: object): Remedies => (isPartOfNode(options) ? ofNode : standalone)
+export const remediesOf = (options: KvStoreOptions): Remedies => (options.isPartOfNode ? ofNode : standalone)

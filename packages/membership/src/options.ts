@@ -18,7 +18,7 @@ import {
   each,
   flag,
   group,
-  isPartOfNode,
+  internal,
   loggerWith,
   mustWithoutValue,
   objectWith,
@@ -120,6 +120,8 @@ export interface MemberlistOptions {
   readonly logger?: Logger | false | undefined
   /** Clock, timers, random source and DNS resolver. Default: those of this process. */
   readonly system?: NodeSystem | undefined
+  /** @internal Set by `createNode`, so that messages name the options and methods of a node. */
+  readonly isPartOfNode?: boolean | undefined
 }
 
 /** The argument of `new Memberlist`: {@link MemberlistOptions}, with the short forms of `transport` and `tuning` that `createNode` accepts. */
@@ -204,6 +206,7 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
   incarnationStore: objectWith('load', 'save'),
   maxDecompressedBytes: count(1),
   mapsAddress: flag,
+  isPartOfNode: internal(flag),
   seedPort: count(1, 65_535),
   packetSizeBytes: count(MIN_PACKET_BUDGET_BYTES, MAX_PACKET_SIZE_BYTES),
   waitingPackets: count(1),
@@ -278,7 +281,7 @@ export function checkOptions(init: MemberlistInit) {
       delegateMax: delegateProtocol.max,
       delegateCurrent: delegateProtocol.current,
     },
-    isPartOfNode: isPartOfNode(options),
+    isPartOfNode: options.isPartOfNode ?? false,
     mapsAddress: options.mapsAddress ?? false,
     seedPort: options.seedPort,
     packetSizeBytes: packetSizeOf(options),

@@ -23,10 +23,12 @@ export interface RingOptions
   readonly autoForgetAfterMs?: number | undefined
   /** The file that persists this instance's tokens across restarts, in dskit's format. Default: one in `dataDir`, if that is set. */
   readonly tokensFile?: string | undefined
+  /** @internal Whether `instanceId` is a computed default, which must not take over another program's entry. */
+  readonly hasDefaultId?: boolean | undefined
 }
 
 /** The names that an error suggests in place of an unknown option of `node.ring`. */
-export const nodeRingOptionNames: Readonly<Record<keyof RingOptions, true>> = {
+export const nodeRingOptionNames: Readonly<Record<Exclude<keyof RingOptions, 'hasDefaultId'>, true>> = {
   instanceId: true,
   address: true,
   zone: true,

@@ -9,7 +9,8 @@ export class RingCache {
 
   /** Returns the ring for a key and options. Without options, returns the key's joined ring, or else its newest one. */
   get(key: string, options: object, create: () => Ring): Ring {
-    const given = Object.entries(options).filter(([, value]) => value !== undefined)
+    // The same id selects the same ring, whether it was computed or chosen.
+    const given = Object.entries(options).filter(([name, value]) => value !== undefined && name !== 'hasDefaultId')
     const usual = given.length === 0 ? this.#usual(key) : undefined
     if (usual) return usual
     const id = JSON.stringify([key, given.sort(([a], [b]) => (a < b ? -1 : 1))])

@@ -10,7 +10,7 @@ import {
   each,
   flag,
   hasMethods,
-  isPartOfNode,
+  internal,
   loggerWith,
   must,
   mustWithoutValue,
@@ -116,6 +116,10 @@ export interface RingOptions extends RingViewOptions {
   readonly logger?: RingLogger | false | undefined
   /** Clocks, timers and random numbers. Default: those of Node.js. */
   readonly system?: RingSystem | undefined
+  /** @internal Set by `createNode`, so that messages name the options and methods of a node. */
+  readonly isPartOfNode?: boolean | undefined
+  /** @internal Set if the instance has a default id. Returns whether other programs may have entries in the ring. */
+  readonly sharesRing?: (() => boolean) | undefined
 }
 
 const checkStore = must('a store, such as new KvStore()', (value) => hasMethods(value, 'get'))
@@ -132,6 +136,8 @@ const ringChecks: Checks<RingOptions> = {
   logger: loggerWith('warn'),
   deaths: mustWithoutValue('the result of watchDeaths()', (value) => hasMethods(value, 'isDead')),
   autoForgetOnlyHearsay: flag,
+  isPartOfNode: internal(flag),
+  sharesRing: internal(checkedLater),
   ...each(['heartbeatPeriodMs', 'autoForgetAfterMs', 'tokenStore', 'ask', 'system'], checkedLater),
 }
 
@@ -168,7 +174,7 @@ export function checkRingOptions(options: RingOptions): void {
   const { key, instance, heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS, autoForgetAfterMs = 1 } = options
   const periodMs = heartbeatPeriodOf(options)
   const problems = new OptionProblems()
-  if (isPartOfNode(options)) checkOptionsOfNodeRing(problems, options)
+  if (options.isPartOfNode) checkOptionsOfNodeRing(problems, options)
   else checkOptions(problems, options, ringChecks)
   problems.require(
     periodMs > 0 && periodMs <= heartbeatTimeoutMs,

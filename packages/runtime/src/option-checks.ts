@@ -6,6 +6,8 @@ export interface Check {
   (problems: OptionProblems, value: unknown, path: string): unknown
   /** Whether the check also runs when the option is missing. */
   readonly isRequired?: boolean
+  /** Whether the option is left out of the names that an error suggests. */
+  readonly isInternal?: boolean
 }
 
 /** A table with one {@link Check} for each option. */
@@ -70,6 +72,9 @@ export const group =
 
 /** Returns a variant of `check` that also runs when the option is missing. */
 export const required = (check: Check): Check => Object.assign(check.bind(undefined), { isRequired: true })
+
+/** Returns a variant of `check` for an option that only hearsay's own packages set. */
+export const internal = (check: Check): Check => Object.assign(check.bind(undefined), { isInternal: true })
 
 /** Returns a table that applies the same check to each of the named options. */
 export const each = <Name extends string>(names: readonly Name[], check: Check): Record<Name, Check> =>

@@ -35,7 +35,7 @@ export class OptionProblems {
   /** Records a problem for each name that is not in `known`, so that a misspelt option is not silently ignored. */
   names(group: object, known: object, path = ''): void {
     for (const name of Object.keys(group))
-      if (!Object.hasOwn(known, name)) this.require(false, `${path}${name}`, noSuchOption(name, Object.keys(known)))
+      if (!Object.hasOwn(known, name)) this.require(false, `${path}${name}`, noSuchOption(name, publicNames(known)))
   }
 
   /** Requires a finite number from `least` to `most`, inclusive. */
@@ -95,6 +95,10 @@ export class OptionProblems {
     return this.require(typeof value === 'function', path, `must be ${what}, not ${shown(value)}`)
   }
 }
+
+/** Returns the names in a table of checks, except those of internal options. */
+const publicNames = (known: object): string[] =>
+  Object.entries(known).flatMap(([name, check]) => (check?.isInternal ? [] : name))
 
 const range = (least: number, most: number): string =>
   most === Number.POSITIVE_INFINITY ? `of at least ${least}` : `from ${least} to ${most}`

@@ -2,7 +2,7 @@
 
 import { asReceived } from '@hearsay/encoding/internal'
 import { Driver, whenAborted } from '@hearsay/runtime'
-import { cancellable, guarded, isPartOfNode } from '@hearsay/runtime/internal'
+import { cancellable, guarded } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import type { Call, RetainedCall } from '../sessions/call.ts'
 import { Connections } from '../sessions/connections.ts'
@@ -278,7 +278,7 @@ export class Messaging {
   sendTopicFrame(member: string, body: Uint8Array, call: RetainedCall): void {
     // A peer without session support means that the subscriber has restarted with an older release, which has no topics.
     if (this.isConnected(member) && !this.hasSessions(member))
-      return call.reject(sendError(member, 'memberlist-only', '', isPartOfNode(this.#options)))
+      return call.reject(sendError(member, 'memberlist-only', '', this.#options.isPartOfNode))
     const frame = { kind: 'messages', count: 1, body } as const
     this.#sendRetained(member, frame, call, true, true)
   }
@@ -650,7 +650,7 @@ export class Messaging {
   }
 
   #sendError(member: string, problem: SendProblem, detail: string): MessagingError {
-    const make = (): MessagingError => sendError(member, problem, detail, isPartOfNode(this.#options))
+    const make = (): MessagingError => sendError(member, problem, detail, this.#options.isPartOfNode)
     const isOverload = problem === 'too-slow' || problem === 'stalled'
     return this.#closed ?? (isOverload ? this.#sharedError(`${problem} ${member}`, make) : make())
   }

@@ -46,6 +46,8 @@ export interface MessagingOptions {
   readonly onFault?: ((error: unknown) => void) | undefined
   /** The clock and timers. Default: those of Node.js. */
   readonly system?: MessagingSystem | undefined
+  /** @internal Set by `createNode`, so that messages name the options and methods of a node. */
+  readonly isPartOfNode?: boolean | undefined
 }
 
 /** The interface through which messaging uses topics. */

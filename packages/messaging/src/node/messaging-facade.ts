@@ -15,7 +15,6 @@ import {
   flag,
   isThenable,
   must,
-  partOfNode,
   type RequestDefinition,
   type StandardSchema,
 } from '@hearsay/runtime/internal'
@@ -126,7 +125,7 @@ export class MessagingFacade {
       },
     })
     const messaging: Messaging = new Messaging(memberlist, {
-      ...partOfNode,
+      isPartOfNode: true,
       system,
       onStore,
       onMessages: (messages) => this.#deliver(messages),

@@ -4,20 +4,15 @@ import type { RingDesc } from '../instances/ring-desc.ts'
 import { isOfHearsay } from '../members/marks.ts'
 import type { RingOptions } from '../ring-options.ts'
 
-const SHARES_RING = Symbol.for('hearsay.ring.sharesRing')
-
-/** Ring options for an instance with a default id. `sharesRing` returns whether other programs may have entries in the ring. */
-export const guardDefaultId = (sharesRing: () => boolean): object => ({ [SHARES_RING]: sharesRing })
-
 /** Returns the error for a join that would take over another program's entry, or `undefined` if the join may proceed. */
 export function defaultIdConflict(
-  options: RingOptions & { readonly [SHARES_RING]?: () => boolean },
+  options: RingOptions,
   ring: RingDesc,
   savedTokens: Uint32Array | undefined,
 ): RingError | undefined {
   const { key, instance, deaths } = options
   const entry = ring.get(instance.id)
-  if (entry === undefined || entry.isTombstone || !options[SHARES_RING]?.()) return undefined
+  if (entry === undefined || entry.isTombstone || !options.sharesRing?.()) return undefined
   const saved = new Set(savedTokens)
   const isOwn =
     entry.addr === instance.address ||

@@ -8,7 +8,7 @@ import {
   ThrottledLogger,
   whenAborted,
 } from '@hearsay/runtime'
-import { type Deferred, deferred, detached, isPartOfNode, stringOf, watchClockJumps } from '@hearsay/runtime/internal'
+import { type Deferred, deferred, detached, stringOf, watchClockJumps } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
@@ -282,7 +282,7 @@ export class Registration {
       case 'id-in-use':
         this.#warnings.warn(
           'id-in-use',
-          `another instance uses the same id, so both share one ring entry. Give each a unique id (${isPartOfNode(this.#options) ? 'instanceId, -ring.instance-id' : 'instance.id'})`,
+          `another instance uses the same id, so both share one ring entry. Give each a unique id (${this.#options.isPartOfNode ? 'instanceId, -ring.instance-id' : 'instance.id'})`,
           {
             ring: key,
             instance: instance.id,

@@ -6,8 +6,8 @@ import {
   clustersMerged,
   flag,
   hasMethods,
+  internal,
   isClockIncarnation,
-  isPartOfNode,
   loggerWith,
   mustWithoutValue,
   required,
@@ -64,6 +64,8 @@ export interface WatchDeathsOptions {
   readonly logger?: RingLogger | false | undefined
   /** Clocks and timers. Default: those of Node.js. */
   readonly system?: (Pick<RingSystem, 'now' | 'arm'> & { wallNow(): number }) | undefined
+  /** @internal Set by `createNode`, whose store may be unreplicated on purpose. */
+  readonly isPartOfNode?: boolean | undefined
 }
 
 /** The result of {@link watchDeaths}: a value for the `deaths` option of any number of rings. */
@@ -80,6 +82,7 @@ const checks: Checks<WatchDeathsOptions> = {
   ),
   store: required(mustWithoutValue('a KvStore', (value) => hasMethods(value, 'keys', 'get', 'update', 'on', 'off'))),
   writesMarks: flag,
+  isPartOfNode: internal(flag),
   logger: loggerWith('warn'),
   system: checkedLater,
 }
@@ -117,7 +120,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     warnOfMerge: (message, fields) => logger.warn(message, { ...fields, ...clustersMerged }),
   })
   // A memberlist attaches its delegates before its first event. Rings in external stores and a node's rings skip this check.
-  let shouldCheckStore = writesMarks && !isPartOfNode(options)
+  let shouldCheckStore = writesMarks && !options.isPartOfNode
   const onMember = (event: MemberEvent): void => {
     if (shouldCheckStore && store.isAttached === false)
       logger.warn(
