@@ -4,7 +4,7 @@ import { RingError } from './errors.ts'
 import { InstanceState, type InstanceStateName, sameTokens } from './instances/instance-desc.ts'
 import { type MovedRange, movedRanges } from './lookup/key-ranges.ts'
 import { type Operation, operations, servesIn } from './lookup/replicas.ts'
-import { type InstanceView, partOf, type RingView, rosterOf, tokenOf } from './lookup/ring-view.ts'
+import { type InstanceView, type RingView, tokenOf } from './lookup/ring-view.ts'
 import { firstWhere } from './lookup/token-index.ts'
 import type { MemberMarks } from './members/marks.ts'
 import { nodeSystem, type RingSystem } from './system.ts'
@@ -63,12 +63,12 @@ function withoutDead(view: RingView, deaths: DeathWatch): RingView {
 /** Filters a view incrementally, checking only entries changed since `before`. Returns `undefined` if a full pass is needed. */
 function withSameDead(before: RingMoment, view: RingView, deaths: DeathWatch): RingView | undefined {
   if (!routeAlike(before.view, view)) return undefined
-  const renewed = rosterOf(view).renewedSince(rosterOf(before.view))
+  const renewed = view.roster.renewedSince(before.view.roster)
   if (renewed.some((instance) => deaths.isDead(instance) === isAlive(before, instance))) return undefined
-  return before.alive === before.view ? view : partOf(view, rosterOf(before.alive).topology)
+  return before.alive === before.view ? view : view.part(before.alive.roster.topology)
 }
 
-const routeAlike = (a: RingView, b: RingView): boolean => rosterOf(a).routesLike(rosterOf(b))
+const routeAlike = (a: RingView, b: RingView): boolean => a.roster.routesLike(b.roster)
 
 /** A snapshot of a ring, with and without its dead instances. */
 export interface RingMoment {

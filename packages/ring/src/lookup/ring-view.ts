@@ -43,22 +43,12 @@ export interface ShardOptions {
   readonly since?: UnixMs | undefined
 }
 
-/** Returns the instances of a view. Internal, so it is not a property. */
-export const rosterOf = (view: RingView): Roster => internals.rosterOf(view)
-/** Returns the view of a subring. `part` must be derived from the topology of `view`. */
-export const partOf = (view: RingView, part: Topology): RingView => internals.partOf(view, part)
-let internals: { readonly rosterOf: typeof rosterOf; readonly partOf: typeof partOf }
-
 /**
  * An immutable snapshot of a ring for lookups. It has no tombstones, each token has one owner, and heartbeats are
  * evaluated as of `wallNow`. String keys are hashed with 32-bit FNV-1a over UTF-8. A number is not hashed: it is a
  * position in the ring, so pass ids as strings. Indexes are built lazily.
  */
 export class RingView {
-  static {
-    internals = { rosterOf: (view) => view.#roster, partOf: (view, part) => view.#part(part) }
-  }
-
   /** The time at which heartbeats were evaluated. */
   readonly wallNow: UnixMs
   readonly #rules: ViewRules
@@ -170,14 +160,14 @@ export class RingView {
     const positions: number[] = []
     for (let position = 0; position < this.#roster.size; position++)
       if (servesIn(operation, this.#roster.state(position))) positions.push(position)
-    return this.#part(this.#topology.part(positions))
+    return this.part(this.#topology.part(positions))
   }
 
   /** Returns the ring without these instances, or this view if it contains none of them. */
   without(ids: ReadonlySet<string>): RingView {
     const { names } = this.#topology
     const positions = Array.from(names.keys()).filter((position) => !ids.has(names[position]!))
-    return positions.length === names.length ? this : this.#part(this.#topology.part(positions))
+    return positions.length === names.length ? this : this.part(this.#topology.part(positions))
   }
 
   /**
@@ -194,7 +184,7 @@ export class RingView {
         const positions = drawShard(this.#topology, { identifier, size, isZoneAware, sinceS })
         return positions && this.#topology.part(positions)
       })
-      return topology === undefined ? this : this.#part(topology)
+      return topology === undefined ? this : this.part(topology)
     })
   }
 
@@ -219,7 +209,13 @@ export class RingView {
     return this.#hash
   }
 
-  #part(topology: Topology): RingView {
+  /** @internal The instances, with their topology and health. */
+  get roster(): Roster {
+    return this.#roster
+  }
+
+  /** @internal Returns the view of a subring. `topology` must be derived from that of this view. */
+  part(topology: Topology): RingView {
     return new RingView(this.#roster.part(topology), this.wallNow, this.#rules)
   }
 
