@@ -1,15 +1,12 @@
 // Reads the exports of the published packages with the TypeScript compiler.
 
-import { join, relative, resolve } from 'node:path'
+import { join, relative } from 'node:path'
 import ts from 'typescript'
 import { root } from './lock.mjs'
 import { published } from './packages/published.mjs'
 
-/**
- * Returns the entry points of a checkout, such as `@hearsay/kv/contract`, with their exported symbols and the type checker. `probe` is the
- * source of a program that imports them, and `probeErrors()` type-checks it.
- */
-export function publicApi({ checkout = root, probe = '' } = {}) {
+/** Returns a checkout's entry points, such as `@hearsay/kv/contract`, with their exports and the type checker. */
+export function publicApi(checkout = root) {
   const entries = new Map()
   for (const { folder, name, exports = {} } of published(checkout))
     for (const [path, conditions] of Object.entries(exports)) {
@@ -19,10 +16,7 @@ export function publicApi({ checkout = root, probe = '' } = {}) {
   const config = ts.readConfigFile(join(root, 'tsconfig.base.json'), ts.sys.readFile)
   const { options } = ts.parseJsonConfigFileContent(config.config, ts.sys, root)
   options.paths = Object.fromEntries(Array.from(entries, ([name, path]) => [name, [path]]))
-  const probePath = join(checkout, 'probe.mts')
-  const host = ts.createCompilerHost(options)
-  host.readFile = (path) => (resolve(path) === probePath ? probe : ts.sys.readFile(path))
-  const program = ts.createProgram([...entries.values(), probePath], options, host)
+  const program = ts.createProgram([...entries.values()], options)
   const checker = program.getTypeChecker()
   const symbolsOf = (path) =>
     checker
@@ -31,7 +25,6 @@ export function publicApi({ checkout = root, probe = '' } = {}) {
   return {
     checker,
     exports: new Map([...entries].sort().map(([name, path]) => [name, symbolsOf(path)])),
-    probeErrors: () => ts.getPreEmitDiagnostics(program, program.getSourceFile(probePath)),
   }
 }
 

@@ -1,6 +1,5 @@
-// Compares what the packages export with what they exported when they were released: every name can still be imported from
-// the same place, as a value where it was one, with the members it had, no option has become mandatory, and every structural copy
-// of a type that compiled then compiles now.
+// Compares the packages with each release. Every name can still be imported from the same place, as a value where it
+// was one, with the members that it had. Whatever a program could pass in is still accepted (accepted-inputs.mjs).
 //
 //   node scripts/released-api.mjs                 fails for each thing that is missing; needs no git history
 //   node scripts/released-api.mjs --record NAME   writes tests/released/api/NAME.json from that release in git history
@@ -10,12 +9,13 @@ import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync
 import { join, relative } from 'node:path'
 import { parseArgs } from 'node:util'
 import ts from 'typescript'
-import { laterMembers } from '../tests/released/later-members.mjs'
+import { isChangedLater, laterMembers } from '../tests/released/later-members.mjs'
+import { rejectedInputs } from './accepted-inputs.mjs'
 import { root } from './lock.mjs'
 import { published } from './packages/published.mjs'
-import { declared, isOwn, publicApi } from './public-api.mjs'
+import { declared, isInternal, isOwn, publicApi } from './public-api.mjs'
 import { git, RELEASED_COMMITS, RELEASES } from './releases.mjs'
-import { copiesOf, failuresOf, programOf } from './structural-copies.mjs'
+import { typeGraph } from './type-graph.mjs'
 
 const snapshotOf = (release) => join(root, 'tests', 'released', 'api', `${release}.json`)
 const { values } = parseArgs({ options: { record: { type: 'string' } } })
@@ -23,43 +23,34 @@ if (values.record === undefined) check()
 else record(values.record)
 
 function check() {
-  const releases = RELEASES.map((release) => ({ release, ...JSON.parse(readFileSync(snapshotOf(release), 'utf8')) }))
-  // A copy that several releases have in common is checked once, for the latest.
-  const distinct = new Map(
-    releases.flatMap(({ release, copies }) => copies.map((copy) => [JSON.stringify(copy), { release, ...copy }])),
-  )
-  const copies = Array.from(distinct.values(), (copy) => ({
-    ...copy,
-    extraKeys: laterMembers(copy.release, copy.name),
-  }))
-  const today = publicApi({ probe: programOf(copies) })
+  const today = publicApi()
   const api = readApi(today)
-  const problems = [
-    ...releases.flatMap(({ release, exports }) => compare(exports, api).map((problem) => `${release}: ${problem}`)),
-    ...Array.from(
-      failuresOf(copies, today.probeErrors()),
-      ([{ release, entry, name, kind }, message]) => `${release}: ${entry} ${name}: a ${kind} copy fails: ${message}`,
-    ),
-  ]
+  const graph = graphOf(today)
+  const problems = RELEASES.flatMap((release) => {
+    const { exports, ...released } = JSON.parse(readFileSync(snapshotOf(release), 'utf8'))
+    const rejected = rejectedInputs(released, graph, (name) => laterMembers(release, name))
+    const newlyRejected = rejected.filter((problem) => !isChangedLater(release, problem))
+    return [...compare(exports, api), ...newlyRejected].map((problem) => `${release}: ${problem}`)
+  })
   for (const problem of problems) console.error(problem)
-  console.log(`released API: ${RELEASES.length} releases, ${copies.length} copies, ${problems.length} problems`)
+  console.log(`released API: ${RELEASES.length} releases, ${problems.length} problems`)
   process.exitCode = problems.length > 0 ? 1 : 0
 }
 
 function record(release) {
   if (!RELEASES.includes(release)) throw new Error(`${release} is not a release: add it to scripts/releases.mjs first`)
   const checkout = checkOut(release)
-  const then = publicApi({ checkout })
+  const then = publicApi(checkout)
   // Internal entry points may change in any release. Only the snapshot of 46ded5b has them.
   for (const entry of then.exports.keys())
     if (entry.endsWith('/internal') && release !== '46ded5b') then.exports.delete(entry)
-  const candidates = Array.from(then.exports).flatMap(([entry, symbols]) =>
-    symbols.flatMap((exported) => candidatesOf(then.checker, entry, exported)),
-  )
-  const failures = failuresOf(candidates, publicApi({ checkout, probe: programOf(candidates) }).probeErrors())
-  const copies = candidates.filter((copy) => !failures.has(copy)).map((copy) => JSON.stringify(copy))
+  const { roots, objects } = graphOf(then)
+  const lines = objects.map((object) => JSON.stringify(object)).join(',\n')
   const exports = JSON.stringify(readApi(then), null, 1)
-  writeFileSync(snapshotOf(release), `{"exports": ${exports},\n"copies": [\n${copies.join(',\n')}\n]}\n`)
+  writeFileSync(
+    snapshotOf(release),
+    `{"exports": ${exports},\n"roots": ${JSON.stringify(roots)},\n"objects": [\n${lines}\n]}\n`,
+  )
   rmSync(checkout, { recursive: true })
 }
 
@@ -77,12 +68,12 @@ function checkOut(release) {
   return checkout
 }
 
-function candidatesOf(checker, entry, exported) {
-  const symbol = declared(checker, exported)
-  if (!(symbol.flags & ts.SymbolFlags.Type)) return []
-  const typeParameters = symbol.declarations.find((each) => each.typeParameters)?.typeParameters.length
-  const copies = copiesOf(checker, checker.getDeclaredTypeOfSymbol(symbol))
-  return copies.map((copy) => ({ entry, name: exported.name, typeParameters, ...copy }))
+function graphOf({ checker, exports }) {
+  const all = Array.from(exports).flatMap(([entry, symbols]) =>
+    symbols.map((exported) => [`${entry} ${exported.name}`, declared(checker, exported)]),
+  )
+  const values = all.filter(([, { flags }]) => flags & ts.SymbolFlags.Value)
+  return typeGraph(checker, values)
 }
 
 /** `{ '@hearsay/kv/contract': { ValueType: { value: false, members: { merge: 'needed' } } } }` */
@@ -132,7 +123,10 @@ function membersOf(checker, type) {
   if (!(type.flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection))) return undefined
   const own = checker
     .getPropertiesOfType(type)
-    .filter((property) => isOwn(property) && !property.name.startsWith('__#') && !property.name.startsWith('#'))
+    .filter(
+      (property) =>
+        isOwn(property) && !isInternal(property) && !property.name.startsWith('__#') && !property.name.startsWith('#'),
+    )
   if (own.length === 0) return undefined
   const entries = own.map((property) => [
     property.name.replace(/^__(@\w+)@\d+$/, '$1'),
