@@ -1,4 +1,6 @@
-// Goal: the structural copies that scripts/released-api.mjs type-checks also work. Method: copies as programs of earlier releases wrote them.
+// Goal: the copies, test doubles and implementations that the types accept (scripts/released-api.mjs) also work.
+// Method: they are written as programs of earlier releases wrote them.
+
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, memoryNetwork } from '../../apps/node/src/index.ts'
 import {
@@ -10,6 +12,8 @@ import {
   orSet,
   register,
 } from '../../packages/kv/src/index.ts'
+import { Memberlist } from '../../packages/membership/src/index.ts'
+import { Messaging } from '../../packages/messaging/src/index.ts'
 import { decodeRing, encodeRing, InstanceDesc, movedRanges, RingDesc } from '../../packages/ring/src/index.ts'
 import { Forecast } from '../../packages/simulator/src/index.ts'
 
@@ -99,4 +103,18 @@ it('a structural copy of a forecast evaluates its own plan', () => {
   const { cuts, during, has, isConnected, isFair } = forecast
   const copy: Forecast = { ...forecast, plan: [], cuts, during, has, isConnected, isFair }
   expect([forecast.isHarmless(), copy.isHarmless()]).toEqual([false, true])
+})
+
+it('messaging drains a topics port that has only the members of addca39', async () => {
+  const memberlist = new Memberlist({ name: 'a', transport: memoryNetwork() })
+  const messaging = new Messaging(memberlist)
+  onTestFinished(() => memberlist.close())
+  const gauges = () => ({ subscriptions: 0, remoteSubscriptions: 0 })
+  const port = { isFlushed: true, hasUnread: true, stalled: () => [], gauges, receive() {}, close() {} }
+  messaging.attachTopics(port)
+  await memberlist.start()
+  const drained = messaging.drain.finishStarted(new AbortController().signal)
+  expect([messaging.drain.hasAwaitedCallbacks, messaging.unfinished().hasUnread]).toEqual([true, true])
+  port.hasUnread = false
+  await drained
 })

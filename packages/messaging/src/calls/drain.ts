@@ -77,7 +77,7 @@ export class Drain {
   async finishStarted(signal: AbortSignal): Promise<void> {
     const { receiver, handlers, requests, topics } = this.#host
     const blocked = this.#blocked
-    const hasListeners = (): boolean => topics()?.hasListenersBeyond(blocked.listener) === true
+    const hasListeners = (): boolean => hasListenersBeyond(topics(), blocked.listener)
     this.hasAwaitedCallbacks ||= !receiver.isEmpty || this.#hasHandlers || hasListeners()
     await this.#while(receiver.markWaiting(), signal)
     // Returns after a timeout, because another `markRunning()` call would reset the counter that the next stage uses.
@@ -96,7 +96,7 @@ export class Drain {
       const { local, remote } = requests.markInFlight()()
       const isAnswered = remote === 0 && local <= this.#blocked.handler
       // Messages that were waiting for schema validation may reach the local listeners only at this stage.
-      if (topics()?.hasListenersBeyond(this.#blocked.listener)) return true
+      if (hasListenersBeyond(topics(), this.#blocked.listener)) return true
       return !isAnswered || topics()?.isFlushed === false || connections.unacknowledged().length > 0
     }, signal)
   }
@@ -122,3 +122,7 @@ export class Drain {
     while (!signal.aborted && !isClosed() && isPending()) await pause(system, POLL_MS, signal)
   }
 }
+
+/** A port written for an earlier release has only `hasUnread`. */
+const hasListenersBeyond = (topics: TopicsPort | undefined, count: number): boolean =>
+  topics?.hasListenersBeyond?.(count) ?? topics?.hasUnread ?? false

@@ -458,7 +458,7 @@ export class Messaging {
     const members = this.#machine.awaited(({ name }) => name !== SYSTEM_REQUEST)
     return {
       handlers: this.#handlers.unfinished().filter(({ name }) => name !== SYSTEM_REQUEST),
-      members: Array.from(new Set([...members, ...(this.#topics?.awaited() ?? [])])),
+      members: Array.from(new Set([...members, ...(this.#topics?.awaited?.() ?? [])])),
       requests: this.#requests.count,
       hasUnread: !this.#receiver.isEmpty || (this.#topics?.hasUnread || this.#topics?.hasDiscarded) === true,
     }

@@ -57,11 +57,11 @@ export interface TopicsPort {
   /** Whether a listener is running or has queued messages. */
   readonly hasUnread: boolean
   /** Like {@link hasUnread}, but ignores `count` running listeners and the messages queued for them. */
-  hasListenersBeyond(count: number): boolean
+  hasListenersBeyond?(count: number): boolean
   /** Whether queued messages were discarded because the member is leaving. */
-  readonly hasDiscarded: boolean
+  readonly hasDiscarded?: boolean
   /** Members for which messages are held until they have sent their subscriptions. */
-  awaited(): readonly string[]
+  awaited?(): readonly string[]
   /** Returns the topics that have a stalled listener. */
   stalled(): readonly string[]
   gauges(): { readonly subscriptions: number; readonly remoteSubscriptions: number }
