@@ -14,7 +14,15 @@ import {
 } from '../../packages/kv/src/index.ts'
 import { Memberlist } from '../../packages/membership/src/index.ts'
 import { Messaging } from '../../packages/messaging/src/index.ts'
-import { decodeRing, encodeRing, InstanceDesc, movedRanges, RingDesc } from '../../packages/ring/src/index.ts'
+import {
+  decodeRing,
+  encodeRing,
+  InstanceDesc,
+  movedRanges,
+  Ring,
+  RingDesc,
+  watchDeaths,
+} from '../../packages/ring/src/index.ts'
 import { Forecast } from '../../packages/simulator/src/index.ts'
 
 it('movedRanges moves every key off its owner when structural copies of the instances are marked dead', async () => {
@@ -117,4 +125,40 @@ it('messaging drains a topics port that has only the members of addca39', async 
   expect([messaging.drain.hasAwaitedCallbacks, messaging.unfinished().hasUnread]).toEqual([true, true])
   port.hasUnread = false
   await drained
+})
+
+/** A double that forwards only the named methods, with at most `count` arguments. */
+const forwarding = <Real, Name extends keyof Real>(real: Real, names: Name[], count?: number): Pick<Real, Name> =>
+  Object.fromEntries(
+    names.map((name) => [
+      name,
+      (...args: unknown[]) => Reflect.apply(real[name] as () => void, real, args.slice(0, count)),
+    ]),
+  ) as Pick<Real, Name>
+
+it('members share a ring through doubles of the memberlist, the store and its delegate', async () => {
+  const transport = memoryNetwork()
+  const start = async (name: string) => {
+    const kv = new KvStore()
+    const store = {
+      ...forwarding(kv, ['get', 'keys', 'update', 'watch', 'declare']),
+      ...forwarding(kv, ['on', 'off'], 2),
+    }
+    const real = new Memberlist({ name, transport })
+    real.use(forwarding(kv.delegate(), ['attach', 'onMessage', 'localState', 'mergeRemoteState']))
+    const deaths = watchDeaths({ store, memberlist: { name, ...forwarding(real, ['members', 'member', 'on', 'off']) } })
+    await real.start()
+    const ring = new Ring({ key: 'ring', store, deaths, instance: { id: name, address: real.address } })
+    onTestFinished(async () => {
+      for (const part of [ring, deaths, real, kv]) await part.close()
+    })
+    await ring.join({ tokens: 8 })
+    return { real, ring }
+  }
+  const [a, b] = [await start('a'), await start('b')]
+  await b.real.join([a.real.address])
+  const working = () => a.ring.working().map(({ id }) => id)
+  await expect.poll(working).toEqual(['a', 'b'])
+  await b.real.leave()
+  await expect.poll(working).toEqual(['a'])
 })
