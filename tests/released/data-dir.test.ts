@@ -67,3 +67,16 @@ it('keeps a log of addca39 whose tombstones are purged, also when DataDir is giv
     expect(keys.filter((key) => log.find(key, '') === undefined)).toEqual([])
   }
 })
+
+it('saves the deletion log in its own files when DataDir is given a store of ac46a89', async () => {
+  const released = await importReleased<typeof import('../../packages/kv/src/index.ts')>('ac46a89', 'kv')
+  const path = await directory()
+  const store = new released.KvStore()
+  const dataDir = new DataDir({ path, name: 'a', store })
+  await dataDir.open()
+  await store.update('key', released.register, (state) => state.set(1))
+  await store.delete('key')
+  store.close()
+  await dataDir.close()
+  expect(await readdir(path)).toContainEqual(expect.stringMatching(/^deletions-/))
+})

@@ -29,6 +29,13 @@ const MIN_RETRY_PAUSE_MS = 100
 const CLOSING_RETRIES = 2
 
 /**
+ * The store may come from another installed copy of `@hearsay/kv`. One earlier release has the interface under a
+ * symbol, and would lose its saved deletion log without it. Those before have none.
+ */
+const savedStoreOf = (store: KvStore): SavedStore | undefined =>
+  store.savedStore?.() ?? Reflect.get(store, Symbol.for('hearsay.savedStore.1'))
+
+/**
  * Persists a store in a file, so that a restarted member has its values. A saved file is never overwritten without being read: a
  * corrupt file is renamed, and an unreadable one fails the start. A failed save is retried with backoff, and logged once until a
  * save succeeds.
@@ -51,8 +58,7 @@ export class StoreFile {
     this.#disk = settings.system.disk
     this.#store = store
     this.#settings = settings
-    // A store of an older release and an application's wrapper lack this method.
-    const saved: SavedStore | undefined = store.savedStore?.()
+    const saved = savedStoreOf(store)
     this.#logged = saved && new LoggedSnapshot(this.#path, saved, this.#disk, settings.logger)
   }
 
