@@ -83,23 +83,12 @@ export interface RingRpc<Definition extends RequestDefinition> {
   ): Promise<RequestTypes<Definition>['answer']>
 }
 
-/** Returns the owner of a token that another member has sent. Internal, so it is not a method. */
-export const ownerOfToken = (ring: Ring, token: number): InstanceView | undefined => findOwner(ring, token)
-let findOwner: typeof ownerOfToken
-
 /**
  * A consistent hash ring kept in a store. Lookups need no registration; {@link join} registers this instance. String
  * keys are always hashed with 32-bit FNV-1a over UTF-8. A number is not hashed: it is a position in the ring,
  * so pass ids as strings.
  */
 export class Ring {
-  static {
-    findOwner = (ring, token) => {
-      ring.#numericKeys.skip(token)
-      return ring.#alive().preferred(token, 1)[0]
-    }
-  }
-
   /** The ring's key in the store. */
   readonly key: string
   /** This instance. */
@@ -459,6 +448,12 @@ export class Ring {
   /** The same as {@link close}. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
+  }
+
+  /** @internal Returns the owner of a token that another member has sent, without the warning about numeric keys. */
+  ownerOfToken(token: number): InstanceView | undefined {
+    this.#numericKeys.skip(token)
+    return this.#alive().preferred(token, 1)[0]
   }
 
   #alive(): RingView {

@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto'
 import { KvStore } from '@hearsay/kv'
 import { expect, it, onTestFinished } from 'vitest'
 import { PartitionRing, partitionRingDesc, Ring, ringDesc } from '../src/index.ts'
-import { ownerOfToken } from '../src/ring.ts'
 
 const numbers = (count: number, at: (index: number) => number) => Array.from({ length: count }, (_, index) => at(index))
 const hashes = numbers(20_000, (index) => createHash('sha256').update(String(index)).digest().readUInt32BE())
@@ -63,6 +62,6 @@ it.each<[string, (rings: Awaited<ReturnType<typeof setUp>>, key: number) => unkn
 
 it("the receiver of requests does not warn of its callers' keys", async () => {
   const { ring, codes } = await setUp()
-  for (const id of ids) expect(ownerOfToken(ring, id)?.id).toBe('a')
+  for (const id of ids) expect(ring.ownerOfToken(id)?.id).toBe('a')
   expect(codes).toEqual([])
 })

@@ -1,6 +1,6 @@
 /** Decides whether a member owns the key of a request that it has received. */
 import { fnv1a32, type InstanceView } from '../lookup/ring-view.ts'
-import { ownerOfToken, type Ring } from '../ring.ts'
+import type { Ring } from '../ring.ts'
 
 /** Hashes a ring's key into the fixed-size id that identifies the ring in a request. */
 export const ringIdOf = (key: string): number => fnv1a32(key)
@@ -41,7 +41,7 @@ export class OwnedKeys {
     if (rings === undefined) return true
     const hasJoined = rings.some(isJoined)
     for (const ring of rings) {
-      const owner = hasJoined && !ring.isJoined ? undefined : ownerOfToken(ring, token)
+      const owner = hasJoined && !ring.isJoined ? undefined : ring.ownerOfToken(token)
       if (owner && this.#isLocal(owner, rings, hasJoined)) return true
     }
     return false
