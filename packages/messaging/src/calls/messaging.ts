@@ -278,7 +278,7 @@ export class Messaging {
   sendTopicFrame(member: string, body: Uint8Array, call: RetainedCall): void {
     // A peer without session support means that the subscriber has restarted with an older release, which has no topics.
     if (this.isConnected(member) && !this.hasSessions(member))
-      return call.reject(sendError(member, 'memberlist-only', '', this.#options.isPartOfNode))
+      return call.reject(sendError(member, 'memberlist-only', '', this.#options.isPartOfNode ?? false))
     const frame = { kind: 'messages', count: 1, body } as const
     this.#sendRetained(member, frame, call, true, true)
   }
@@ -650,7 +650,7 @@ export class Messaging {
   }
 
   #sendError(member: string, problem: SendProblem, detail: string): MessagingError {
-    const make = (): MessagingError => sendError(member, problem, detail, this.#options.isPartOfNode)
+    const make = (): MessagingError => sendError(member, problem, detail, this.#options.isPartOfNode ?? false)
     const isOverload = problem === 'too-slow' || problem === 'stalled'
     return this.#closed ?? (isOverload ? this.#sharedError(`${problem} ${member}`, make) : make())
   }
