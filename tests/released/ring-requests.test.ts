@@ -1,11 +1,12 @@
-// Goal: `ring.request` works in both directions between today's members and released ones, which know no ring keys. Method: their real code, on a
+// Goal: `ring.request` works in both directions between today's members and released ones. Method: their real code, on a
 // network in memory. Release 607bccd has no requests.
 
-import { expect, it, onTestFinished } from 'vitest'
-import { createNode, memoryNetwork } from '../../apps/node/src/index.ts'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { createNode, memoryNetwork, type RingOptions } from '../../apps/node/src/index.ts'
+import { MixedCluster, type Version } from './mixed-cluster.ts'
 import { importReleased } from './sources.ts'
 
-it.each(['46ded5b', 'addca39'] as const)(
+it.each(['46ded5b', 'addca39', 'ac46a89'] as const)(
   'a member of %s sends and handles the requests of a ring',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
@@ -38,3 +39,49 @@ it.each(['46ded5b', 'addca39'] as const)(
   },
   200_000,
 )
+
+/** A gateway, and a worker in each of the zones `a` and `b`, on virtual time. */
+async function zonedCluster(caller: Version, receiver: Version, options: RingOptions) {
+  const cluster = new MixedCluster()
+  const gateway = await cluster.start('gateway', caller)
+  const workers = [await cluster.start('a', receiver), await cluster.start('b', receiver)]
+  for (const worker of workers) {
+    worker.handle('who', () => worker.name)
+    await cluster.finish(worker.ring('workers', { zone: worker.name }).join())
+  }
+  await cluster.wait(1000)
+  return { cluster, workers, ring: gateway.ring('workers', options) }
+}
+
+const TOKENS = Array.from({ length: 40 }, (_, at) => at * 100_000_000)
+
+// A caller of ac46a89 is missing: it requests the check without sending its options, so no receiver can apply them.
+it.each([
+  ['today', 'today'],
+  ['today', 'ac46a89'],
+  ['today', 'addca39'],
+  ['addca39', 'today'],
+] as const)('a caller of %s that excludes a zone is served by the other zone of %s', async (caller, receiver) => {
+  const { cluster, workers, ring } = await zonedCluster(caller, receiver, { excludedZones: ['a'] })
+  // The large requests are chunked.
+  for (const size of [1, 100_000]) {
+    const answers = TOKENS.map((token) => ring.request(token, 'who', new Uint8Array(size), { headers: { a: 'b' } }))
+    expect(await cluster.finish(Promise.all(answers))).toEqual(TOKENS.map(() => 'b'))
+  }
+  expect(workers.flatMap((node) => [...node.metrics().messaging.drops])).toEqual([])
+})
+
+describe.each([
+  ['today', 'ac46a89'],
+  ['ac46a89', 'today'],
+] as const)('a stale caller of %s and a receiver of %s', (caller, receiver) => {
+  it.each([{}, { heartbeatTimeoutMs: 20_000, excludedZones: ['c'] }])('check ownership with %j', async (options) => {
+    const { cluster, workers, ring } = await zonedCluster(caller, receiver, options)
+    const token = TOKENS.find((each) => ring.owner(each)!.instance.id === 'a')!
+    // The key moves while the request is in flight.
+    const answer = ring.request(token, 'who')
+    await cluster.finish(workers[0]!.ring('workers').setState('JOINING'))
+    expect(await cluster.finish(answer)).toBe('b')
+    expect(workers[0]!.metrics().messaging.drops.get('not-owner')).toBe(1)
+  })
+})

@@ -12,7 +12,7 @@ import {
   type RingStore,
   watchDeaths,
 } from '@hearsay/ring'
-import { guardDefaultId, OwnedKeys, RingCache, ringIdOf, withOrigin } from '@hearsay/ring/internal'
+import { guardDefaultId, OwnedKeys, RingCache, withOrigin } from '@hearsay/ring/internal'
 import { given } from '@hearsay/runtime'
 import { hasDefaultId, isClockIncarnation, partOfNode } from '@hearsay/runtime/internal'
 import { isWildcard, parseAddress, type Transport } from '@hearsay/transport'
@@ -63,16 +63,22 @@ export class Rings {
     })
     const reading = { store: this.store, deaths: this.#deaths, system: settings.system }
     this.#ownedKeys = new OwnedKeys({
+      deaths: this.#deaths,
+      system: settings.system,
       address: () => node.address,
       receivesFor: (instance) => this.#deaths.memberOf(instance) === node.name,
       storedKeys: () => node.rings(),
       createReader: (key) => new Ring({ ...reading, key, instance: { id: node.name, address: node.address } }),
     })
-    messages.messaging.ownsKey = ({ ring, token }) => this.#ownedKeys.owns(ring, token)
+    messages.messaging.ownsKey = (key) => this.#ownedKeys.owns(key)
   }
 
   get(key: string, options: RingOptions): Ring {
-    return this.#rings.get(key, options, () => this.#ownedKeys.add(new Ring(this.#fullOptions(key, options))))
+    return this.#rings.get(key, options, () => {
+      const full = { ...this.#fullOptions(key, options), ask: this.#askIn(() => ring) }
+      const ring: Ring = new Ring(full)
+      return this.#ownedKeys.add(ring, full)
+    })
   }
 
   partitionRing(key: string): PartitionRing {
@@ -91,11 +97,12 @@ export class Rings {
     for (const ring of this.all()) await ring.close()
   }
 
-  #askIn(ring: number): AskInstance {
+  #askIn(ring: () => Ring): AskInstance {
     return (instance, name, body, time, token) => {
       const member = this.#deaths.memberOf(instance)
+      const key = this.#ownedKeys.requestKey(ring(), token!, instance)
       if (this.#node.member(member)?.status !== 'suspect')
-        return this.#messages.request(member, name, body, time, undefined, { ring, token: token! })
+        return this.#messages.request(member, name, body, time, undefined, key)
       // Fail fast: a connection to a crashed host stays open, and a request sent on it could not be retried on the next owner.
       const message = `${member} is suspected of having failed, so the request was not sent`
       return Promise.reject(new MessagingError('UNREACHABLE', message))
@@ -140,7 +147,6 @@ export class Rings {
       key,
       store: this.store,
       deaths: this.#deaths,
-      ask: this.#askIn(ringIdOf(String(key))),
       instance: { ...own, ...origin, id: instanceId, address, zone },
       ...(tokenStore && { tokenStore }),
       system,

@@ -37,3 +37,37 @@ describe('a batch', () => {
     expect(plain(singly(read))).toEqual(plain(sent))
   })
 })
+
+describe('a ring rules frame', () => {
+  const frame = (kind: number, hex: string): string =>
+    `${kind.toString(16).padStart(2, '0')}${(hex.length / 2).toString(16).padStart(8, '0')}${hex}`
+  const read = (...parts: string[]) => readFrames(Buffer.from(parts.join(''), 'hex'))?.frames
+  const KEY = '0000000100000002'
+  const ONE_SECOND = '408f400000000000'
+  const rules = (zones: string, timeout = ONE_SECOND) => frame(19, KEY + timeout + zones)
+  const [key, request] = [frame(18, KEY), frame(2, '00000001020178')]
+
+  it.each([
+    ['alone', [rules('0100000003')]],
+    ['before a ring key', [rules('0100000003'), key]],
+    ['with the fields of a later version', [rules('0100000003ffff')]],
+  ])('applies to the next request only, %s', (_, parts) => {
+    expect(read(...parts, request, request)?.map((each) => 'ringKey' in each && each.ringKey)).toEqual([
+      { ring: 1, token: 2, rules: { heartbeatTimeoutMs: 1000, excludedZones: [3] } },
+      false,
+    ])
+  })
+
+  it.each([
+    ['no count', [rules(''), request]],
+    ['fewer zones than its count', [rules('0200000003'), request]],
+    ['65 zones', [rules(`41${'00000003'.repeat(65)}`), request]],
+    ['a timeout of 0', [rules('00', '0000000000000000'), request]],
+    ['a timeout of NaN', [rules('00', '7ff8000000000000'), request]],
+    ['no request', [rules('00')]],
+    ['a ring key and no request', [rules('00'), key]],
+    ['a second one', [rules('00'), rules('00'), request]],
+    ['a ring key before it', [key, rules('00'), request]],
+    ['two ring keys', [rules('00'), key, key, request]],
+  ])('is malformed with %s', (_, parts) => expect(read(...parts)).toBeUndefined())
+})

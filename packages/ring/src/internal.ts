@@ -24,7 +24,7 @@ export {
   partitionStateNumber,
 } from './partitions/partition-ring-desc.ts'
 export { MAX_PARTITION_SHARDS } from './partitions/partition-ring-view.ts'
-export { OwnedKeys, ringIdOf } from './requests/owned-keys.ts'
+export { OwnedKeys } from './requests/owned-keys.ts'
 export { RingCache } from './ring-cache.ts'
 export { endable } from './ring-changes.ts'
 export { nodeSystem } from './system.ts'

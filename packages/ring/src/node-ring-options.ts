@@ -1,7 +1,10 @@
 /** The options of `node.ring`. */
 import type { RingOptions as FullRingOptions, RingInstanceOptions } from './ring-options.ts'
 
-/** Options of `node.ring`. All readers must use the same replication factor, zone awareness and excluded zones. */
+/**
+ * Options of `node.ring`. Readers that differ in replication factor, zone awareness or excluded zones place keys
+ * differently.
+ */
 export interface RingOptions
   extends Pick<
     FullRingOptions,

@@ -333,9 +333,10 @@ export class Ring {
 
   /**
    * Sends a request to the named handler on a key's {@link owner}, local or remote, and resolves with the response. On
-   * a node, the handler starts only if its member owns the key in its own view. If it does not, or if the request was not
-   * delivered, the owner is looked up again and the request is retried. With `repeatable`, it is also retried when
-   * delivery is uncertain. Rejects with the last attempt's error, such as NOT_OWNER, or with {@link RingError} EMPTY_RING.
+   * a node, the handler starts only if its member owns the key in its own copy of the ring, read with the caller's
+   * options. If it does not, or if the request was not delivered, the owner is looked up again and the request is
+   * retried. With `repeatable`, it is also retried when delivery is uncertain. Rejects with the last attempt's error,
+   * such as NOT_OWNER, or with {@link RingError} EMPTY_RING.
    * A number is not hashed: it is a position in the ring, so pass ids as strings.
    */
   request<Answer = unknown>(

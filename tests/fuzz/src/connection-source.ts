@@ -51,7 +51,7 @@ export const KEY = new Uint8Array(32).fill(5)
 export const handlers = ['echo', 'wait'] as const
 /** The first unknown frame kind. Receivers skip frames of this and higher kinds. */
 const FIRST_UNKNOWN_KIND = 11
-const FIRST_UNKNOWN_KIND_WITH_SESSIONS = 19
+const FIRST_UNKNOWN_KIND_WITH_SESSIONS = 21
 /** Marks a gap in the list of received bodies. */
 export const GAP = 'a gap'
 /** One byte above the packet limit of a connection. Such a packet is dropped, and the connection stays open. */
@@ -209,7 +209,7 @@ export class ConnectionSource {
           return random.oneIn(2)
             ? frame(6, bigEndian(0, 4))
             : frame(
-                (hasSessions ? FIRST_UNKNOWN_KIND_WITH_SESSIONS : FIRST_UNKNOWN_KIND) + random.below(237),
+                (hasSessions ? FIRST_UNKNOWN_KIND_WITH_SESSIONS : FIRST_UNKNOWN_KIND) + random.below(235),
                 random.bytes(9),
               )
         case 8:

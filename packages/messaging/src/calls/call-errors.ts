@@ -39,7 +39,7 @@ export function failureError(member: string, name: string, { code, cause, messag
   if (code === notOwnerRefusal.code)
     return new MessagingError(
       'NOT_OWNER',
-      `${member} does not own the key in its own view of the ring, so the handler of ${shown(name)} did not run. Retry. If this persists, give all members the same ring options, and check their clocks and their access to the ring's store.`,
+      `${member} does not own the key in its own view of the ring, so the handler of ${shown(name)} did not run. Retry. If this persists, check the members' clocks and their access to the ring's store. Members of an older release also need the same ring options.`,
     )
   const known = Object.hasOwn(remoteCodes, code) ? remoteCodes[code]! : 'HANDLER_FAILED'
   if (known === 'NO_HANDLER')

@@ -40,7 +40,7 @@ import { nodeSystem, type SystemWithWallClock } from '../system.ts'
 import type { OpenSpan } from '../telemetry/opentelemetry.ts'
 import { Topics } from '../topics/topics.ts'
 import { type Body, decodeBody, encodePooledBody } from '../wire/bodies.ts'
-import { Format, type RingKey } from '../wire/frames.ts'
+import { Format, MAX_EXCLUDED_ZONES, type RingKey } from '../wire/frames.ts'
 import type { ReceivedMessages } from '../wire/received-messages.ts'
 import { Announcements } from './announcements.ts'
 import { BodyValidation } from './body-validation.ts'
@@ -215,7 +215,8 @@ export class MessagingFacade {
       const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
       asking.span = outgoing?.span
       const { format, bytes } = encoded
-      const sent = ringKey ? { format, bytes, headers: outgoing?.body.headers, ringKey } : (outgoing?.body ?? encoded)
+      const isChecked = ringKey && (ringKey.rules?.excludedZones.length ?? 0) <= MAX_EXCLUDED_ZONES
+      const sent = isChecked ? { format, bytes, headers: outgoing?.body.headers, ringKey } : (outgoing?.body ?? encoded)
       this.messaging.ask(to, name, sent, options, asking)
       return asking.promise
     } catch (mistake) {

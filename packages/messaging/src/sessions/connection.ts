@@ -239,8 +239,8 @@ export class Connection<Call> {
     this.#epoch = undefined
     for (const { bytes, chunk } of parts)
       if (chunk) writer.write({ kind: 'chunk', ...chunk, body: bytes })
-      else if (this.session.hasRingKeys) writer.append(bytes)
-      else for (const frames of supportedFrames(bytes, this.session.hasHeaders)) writer.append(frames)
+      else if (this.session.hasRingRules) writer.append(bytes)
+      else for (const frames of supportedFrames(bytes, this.session)) writer.append(frames)
     this.#writeStatus(writer)
     this.#written = sequence
     this.usedAtMs = now

@@ -475,6 +475,7 @@ export class Connections<Call> {
     session.isResumable = hasSessions
     session.hasHeaders = hasHeaders
     session.hasRingKeys = input.hasRingKeys ?? false
+    session.hasRingRules = input.hasRingRules ?? false
     session.lacksStore = input.lacksStore ?? false
     if (!hasHeaders) this.#effects.push(...failCallsWithHeaders(session))
     const connection = new Connection<Call>(id, session, this.#now, packetAddress)

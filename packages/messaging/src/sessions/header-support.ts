@@ -20,13 +20,18 @@ export function failCallsWithHeaders<Call>(session: Session<Call>): ConnectionsE
     : []
 }
 
-/** Splits encoded frames into the ranges that an older release understands, omitting ring keys, and headers unless it supports them. */
-export function supportedFrames(frames: Uint8Array, hasHeaders: boolean): Uint8Array[] {
+/** Splits encoded frames into the ranges that a release without ring rules understands. */
+export function supportedFrames(frames: Uint8Array, { hasHeaders, hasRingKeys }: Session<unknown>): Uint8Array[] {
   const runs: Uint8Array[] = []
   let start = 0
   for (let at = 0; at < frames.length; ) {
     const end = at + FRAME_HEADER_BYTES + uint32(frames, at + 1)
-    if (frames[at] === FrameKind.ringKey || (frames[at] === FrameKind.headers && !hasHeaders)) {
+    const kind = frames[at]
+    if (
+      kind === FrameKind.ringRules ||
+      (kind === FrameKind.ringKey && !hasRingKeys) ||
+      (kind === FrameKind.headers && !hasHeaders)
+    ) {
       runs.push(frames.subarray(start, at))
       start = end
     }

@@ -78,6 +78,8 @@ export type ConnectionsInput<Call> =
       readonly hasHeaders?: boolean | undefined
       /** Both sides accept ring keys on requests. */
       readonly hasRingKeys?: boolean | undefined
+      /** Both sides accept the caller's ring options with a ring key. */
+      readonly hasRingRules?: boolean | undefined
       /** Whether the other side discards store frames. */
       readonly lacksStore?: boolean | undefined
       /** Whether both sides have agreed to exchange clock frames. */

@@ -33,6 +33,8 @@ export class Session<Call> {
   hasHeaders = false
   /** Whether the member accepts ring keys on requests. */
   hasRingKeys = false
+  /** Whether the member accepts the caller's ring options with a ring key. */
+  hasRingRules = false
   /** Whether the other side discards store frames. */
   lacksStore = false
   /** Whether the process at the other side is known to send messages. */

@@ -12,6 +12,7 @@ import {
   hasClocks,
   hasHeaders,
   hasRingKeys,
+  hasRingRules,
   hasSessions,
   lacksStore,
   runOf,
@@ -154,6 +155,7 @@ export class Streams {
       hasSessions: hasSessions(hello) && hasSessions(ownHello),
       hasHeaders: hasHeaders(hello) && hasHeaders(ownHello),
       hasRingKeys: hasRingKeys(hello) && hasRingKeys(ownHello),
+      hasRingRules: hasRingRules(hello) && hasRingRules(ownHello),
       lacksStore: lacksStore(hello),
       hasClocks: hasClocks(hello) && hasClocks(ownHello),
     })

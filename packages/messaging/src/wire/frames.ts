@@ -40,6 +40,8 @@ export const FrameKind = {
   clock: 17,
   /** The ring key of the request that follows, before its headers. Only sent when both sides have offered ring keys. */
   ringKey: 18,
+  /** A ring key with the caller's ring options. It precedes and overrides `ringKey`, and has its own feature flag. */
+  ringRules: 19,
   /** Messages of topics. Only sent to a member that has subscribed. */
   topic: 20,
 } as const
@@ -61,6 +63,8 @@ export const MAX_ERROR_TEXT_BYTES = 4096
 export const MAX_FRAMES_PER_BATCH = 16_384
 /** The largest membership packet on a connection. Larger packets are sent through the transport, and dropped if received on a connection. */
 export const MAX_CARRIED_PACKET_BYTES = 64 * 1024
+/** Excluded zones sent with a ring request. If the caller excludes more, the receiver does not check ownership. */
+export const MAX_EXCLUDED_ZONES = 64
 
 /** Flag in the first byte of a packet frame: the sender wants its batch acknowledged. */
 const WANTS_ACK = 1
@@ -71,6 +75,8 @@ const WAS_DECLARED_DEAD = 2
 const CLOCK_BYTES = 25
 /** A ring key frame has two 32-bit numbers. */
 const RING_KEY_BYTES = 8
+/** A ring rules frame has a ring key, a 64-bit float and a count, followed by the zones. */
+const RING_RULES_BYTES = RING_KEY_BYTES + 9
 /** Maximum number of replies to the first frame of a clock exchange. */
 const MAX_CLOCK_REPLIES = 2
 
@@ -93,6 +99,17 @@ export interface RingKey {
   /** The 32-bit hash of the ring's name. */
   readonly ring: number
   readonly token: number
+  /** Absent if the caller's release does not send them. */
+  readonly rules?: RingRules | undefined
+  /** Whether the key must be withheld from a receiver that cannot read `rules`, as it would find another owner. */
+  readonly needsRules?: boolean | undefined
+}
+
+/** The ring options with which the caller chose the owner. */
+interface RingRules {
+  readonly heartbeatTimeoutMs: number
+  /** The 32-bit hashes of the zones' names. */
+  readonly excludedZones: readonly number[]
 }
 
 export interface RequestFrame {
@@ -259,11 +276,7 @@ export class BatchWriter {
       case 'messages':
         return this.append(frame.body)
       case 'request':
-        if (frame.ringKey) {
-          const at = this.#begin(FrameKind.ringKey, RING_KEY_BYTES)
-          this.#uint32(at, frame.ringKey.ring)
-          this.#uint32(at + 4, frame.ringKey.token)
-        }
+        if (frame.ringKey) this.#ringKey(frame.ringKey)
         if (frame.headers) {
           const at = this.#begin(FrameKind.headers, frame.headers.bytes.length)
           this.#bytes.set(frame.headers.bytes, at)
@@ -344,6 +357,23 @@ export class BatchWriter {
         return
       }
     }
+  }
+
+  /** Writes both forms of a ring key, because a request is encoded before its receiver's features are known. */
+  #ringKey({ ring, token, rules, needsRules }: RingKey): void {
+    if (rules) {
+      const zones = rules.excludedZones
+      const at = this.#begin(FrameKind.ringRules, RING_RULES_BYTES + 4 * zones.length)
+      this.#uint32(at, ring)
+      this.#uint32(at + 4, token)
+      new DataView(this.#bytes.buffer, this.#bytes.byteOffset).setFloat64(at + 8, rules.heartbeatTimeoutMs)
+      this.#bytes[at + 16] = zones.length
+      for (const [index, zone] of zones.entries()) this.#uint32(at + RING_RULES_BYTES + 4 * index, zone)
+    }
+    if (needsRules) return
+    const at = this.#begin(FrameKind.ringKey, RING_KEY_BYTES)
+    this.#uint32(at, ring)
+    this.#uint32(at + 4, token)
   }
 
   /** Writes the header, and returns where the body begins. */
@@ -469,8 +499,11 @@ export function frameRoom(frame: Frame): number {
   const room = FRAME_HEADER_BYTES + 6 + frame.body.length
   if (frame.kind !== 'request') return room
   const headersRoom = frame.headers ? FRAME_HEADER_BYTES + frame.headers.bytes.length : 0
-  return room + 3 * frame.name.length + headersRoom + (frame.ringKey ? FRAME_HEADER_BYTES + RING_KEY_BYTES : 0)
+  return room + 3 * frame.name.length + headersRoom + (frame.ringKey ? ringKeyRoom(frame.ringKey) : 0)
 }
+
+const ringKeyRoom = ({ rules }: RingKey): number =>
+  2 * FRAME_HEADER_BYTES + RING_KEY_BYTES + RING_RULES_BYTES + 4 * (rules?.excludedZones.length ?? 0)
 
 const textRoom = (text: string): number => Math.min(3 * text.length, MAX_ERROR_TEXT_BYTES)
 
@@ -526,13 +559,16 @@ export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = fa
   let messagesAt = 0
   let headers: RequestHeaders | undefined
   let ringKey: RingKey | undefined
+  let previousKind = 0
   for (let at = 0; at < bytes.length; ) {
     if (at + FRAME_HEADER_BYTES > bytes.length || ++count > MAX_FRAMES_PER_BATCH) return undefined
     const kind = bytes[at]!
     const start = at + FRAME_HEADER_BYTES
     const end = start + uint32(bytes, at + 1)
     if (end > bytes.length) return undefined
-    if (headers || (ringKey && kind !== FrameKind.headers)) {
+    const isKeyAfterRules = kind === FrameKind.ringKey && previousKind === FrameKind.ringRules
+    previousKind = kind
+    if (headers || (ringKey && kind !== FrameKind.headers && !isKeyAfterRules)) {
       const request = kind === FrameKind.request ? readFrame(kind, bytes, start, end, view) : undefined
       if (request?.kind !== 'request') return undefined
       const { id, name, format, body } = request
@@ -551,7 +587,10 @@ export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = fa
         if (read.clock === undefined) return undefined
       } else if (kind === FrameKind.ringKey && hasSessions) {
         if (end - start !== RING_KEY_BYTES || end === bytes.length) return undefined
-        ringKey = { ring: uint32(bytes, start), token: uint32(bytes, start + 4) }
+        ringKey ??= { ring: uint32(bytes, start), token: uint32(bytes, start + 4) }
+      } else if (kind === FrameKind.ringRules && hasSessions) {
+        ringKey = readRingRules(new DataView(buffer, byteOffset + start, end - start))
+        if (ringKey === undefined || end === bytes.length) return undefined
       } else if (kind === 0 || kind > lastKind) read.unknown++
       else if (kind === FrameKind.headers) {
         headers = readRequestHeaders(bytes.subarray(start, end))
@@ -643,6 +682,18 @@ function readFrame(kind: number, bytes: Uint8Array, start: number, end: number, 
   if (nameEnd > end) return undefined
   const name = readName(bytes, start + 6, nameEnd)
   return { kind: 'request', id, name, format, body: view(nameEnd, end) }
+}
+
+/** Decodes a ring rules frame. Trailing bytes are ignored, so that later versions can add fields. */
+function readRingRules(view: DataView): RingKey | undefined {
+  if (view.byteLength < RING_RULES_BYTES) return undefined
+  const heartbeatTimeoutMs = view.getFloat64(8)
+  const count = view.getUint8(16)
+  const end = RING_RULES_BYTES + 4 * count
+  if (!(heartbeatTimeoutMs > 0) || count > MAX_EXCLUDED_ZONES || end > view.byteLength) return undefined
+  const excludedZones: number[] = []
+  for (let at = RING_RULES_BYTES; at < end; at += 4) excludedZones.push(view.getUint32(at))
+  return { ring: view.getUint32(0), token: view.getUint32(4), rules: { heartbeatTimeoutMs, excludedZones } }
 }
 
 /** Decodes a clock frame. Trailing bytes are ignored, so that later versions can add fields. */

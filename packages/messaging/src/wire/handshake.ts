@@ -17,6 +17,7 @@ const HAS_HEADERS = 4
 const LACKS_STORE = 8
 const HAS_CLOCKS = 16
 const HAS_RING_KEYS = 32
+const HAS_RING_RULES = 64
 
 /** Creates the handshake messages (hellos) of the local process. */
 export class Handshake {
@@ -28,6 +29,7 @@ export class Handshake {
       HAS_SESSIONS |
         HAS_HEADERS |
         HAS_RING_KEYS |
+        HAS_RING_RULES |
         (carriesPackets ? CARRIES_PACKETS : 0) |
         (lacksStore ? LACKS_STORE : 0),
     )
@@ -62,6 +64,10 @@ export const hasHeaders = (hello: Uint8Array): boolean =>
 /** Whether the sender of a hello accepts ring keys on requests. They require headers. */
 export const hasRingKeys = (hello: Uint8Array): boolean =>
   hasHeaders(hello) && ((hello[HELLO_BYTES] ?? 0) & HAS_RING_KEYS) !== 0
+
+/** Whether the sender of a hello accepts the caller's ring options with a ring key. */
+export const hasRingRules = (hello: Uint8Array): boolean =>
+  hasRingKeys(hello) && ((hello[HELLO_BYTES] ?? 0) & HAS_RING_RULES) !== 0
 
 /** Whether the sender of a hello discards store frames. */
 export const lacksStore = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & LACKS_STORE) !== 0

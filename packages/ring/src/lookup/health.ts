@@ -13,8 +13,11 @@ import type { ViewRules } from './ring-view.ts'
 const SUSPECTED_WITHIN_MS = 30_000
 
 /** Whether the last heartbeat is recent and not dated in the far future. */
-export const isRecent = ({ timestamp }: InstanceDesc, wallNow: UnixMs, rules: ViewRules): boolean =>
-  wallNow - Number(timestamp) * 1000 <= rules.heartbeatTimeoutMs && isPlausible(timestamp, wallNow)
+export const isRecent = (
+  { timestamp }: InstanceDesc,
+  wallNow: UnixMs,
+  rules: Pick<ViewRules, 'heartbeatTimeoutMs'>,
+): boolean => wallNow - Number(timestamp) * 1000 <= rules.heartbeatTimeoutMs && isPlausible(timestamp, wallNow)
 
 /**
  * If clock skew could explain a stale heartbeat, returns the identifier (mark) of the member that runs the instance. The instance stays

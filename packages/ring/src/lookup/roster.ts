@@ -1,6 +1,6 @@
 /** The instances of a ring snapshot, by position. Snapshots that differ only by heartbeats share all other data. */
 import type { UnixMs } from '@hearsay/kv/contract'
-import type { InstanceDesc } from '../instances/instance-desc.ts'
+import { type InstanceDesc, InstanceState } from '../instances/instance-desc.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { countExpiry, type Expiry, excusingMark, healthChangesAt, isRecent, noExpiry } from './health.ts'
 import { InstanceView } from './instance-view.ts'
@@ -125,6 +125,35 @@ export class Roster {
       if (position >= 0) renewed.push(this.at(position))
     })
     return renewed
+  }
+
+  /**
+   * Returns a token's owner in the whole ring for a reader with another heartbeat timeout. It walks the tokens instead
+   * of building a view, so that options from the network cannot fill or churn a cache.
+   */
+  ownerFor(
+    token: number,
+    wallNow: UnixMs,
+    heartbeatTimeoutMs: number,
+    isIgnored: (instance: InstanceView) => boolean,
+  ): InstanceView | undefined {
+    if (this.whole !== undefined) return this.whole.ownerFor(token, wallNow, heartbeatTimeoutMs, isIgnored)
+    const { ring, rules } = this.#moment
+    const { owners, index, names } = this.topology
+    if (owners.length === 0) return undefined
+    const start = index.after(token)
+    let skipped: Set<number> | undefined
+    for (let step = 0; step < owners.length && skipped?.size !== this.size; step++) {
+      const position = owners[(start + step) % owners.length]!
+      if (skipped?.has(position)) continue
+      const entry = ring.get(names[position]!)!
+      const isHealthy =
+        isRecent(entry, wallNow, { heartbeatTimeoutMs }) || isExcused(excusingMark(entry, wallNow, rules), rules)
+      if (isHealthy && entry.state === InstanceState.ACTIVE && !isIgnored(this.at(position))) return this.at(position)
+      skipped ??= new Set()
+      skipped.add(position)
+    }
+    return undefined
   }
 
   #createView(position: number): InstanceView {

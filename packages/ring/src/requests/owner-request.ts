@@ -17,8 +17,8 @@ export interface RequestTime {
 
 /**
  * Sends a request to an instance's process. Rejects with an error whose `code` gives the reason. `token` is the key's
- * position in the ring, and is always passed. A receiver for which `ring.owns(token)` is false should not handle the
- * request: reject with the code NOT_OWNER, and it is retried.
+ * position in the ring, and is always passed. A receiver for which `ring.owns(token)` is false, with the caller's ring
+ * options, should not handle the request: reject with the code NOT_OWNER, and it is retried.
  */
 export type AskInstance = (
   instance: InstanceView,

@@ -1,0 +1,32 @@
+/** Whole nodes of today and of releases in one cluster, on virtual time. */
+import * as today from '../../apps/node/src/index.ts'
+import { Host, World } from '../../packages/simulator/src/index.ts'
+import { advance, finish } from '../experiments/src/nodes/time.ts'
+import { importReleased, type Release } from './sources.ts'
+
+export type Version = Release | 'today'
+
+export class MixedCluster {
+  readonly world = new World({ seed: 1 })
+  readonly #random = this.world.random('delays')
+  readonly #network = this.world.network({ delayMs: () => 0.2 + this.#random() })
+  readonly #addresses: string[] = []
+
+  /** Starts a member, which joins the first one. */
+  async start(name: string, version: Version): Promise<today.HearsayNode> {
+    const { createNode } = version === 'today' ? today : await importReleased<typeof today>(version, 'node')
+    const join = this.#addresses.slice(0, 1)
+    const address = `10.0.0.${this.#addresses.length + 1}:7946`
+    this.#addresses.push(address)
+    const { options } = new Host(this.world, this.#network, address).spawn()
+    return this.finish(createNode({ name, join, logger: false, ...options }))
+  }
+
+  finish<T>(promise: Promise<T>): Promise<T> {
+    return finish(this.world, 'a call', promise)
+  }
+
+  wait(ms: number): Promise<void> {
+    return advance(this.world, ms)
+  }
+}
