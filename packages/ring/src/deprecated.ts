@@ -1,6 +1,9 @@
 /** Deprecated exports that have moved or been renamed. Each is a declaration, because the build drops the tag from a re-export. */
+
 import * as internal from './internal.ts'
 import type { LifecyclerMetrics } from './lifecycler/registration.ts'
+import type { InstanceView } from './lookup/ring-view.ts'
+import type { Ring } from './ring.ts'
 
 /** @deprecated Import it from `@hearsay/ring/internal`. */
 export const MAX_PARTITIONS = internal.MAX_PARTITIONS
@@ -70,3 +73,5 @@ export const tokenList = internal.tokenList
 export const tombstone = internal.tombstone
 /** @deprecated Use {@link LifecyclerMetrics}. */
 export type ParticipationMetrics = LifecyclerMetrics
+/** @deprecated Use `ring.owner(token)?.instance`. */
+export const ownerOfToken = (ring: Ring, token: number): InstanceView | undefined => ring.ownerOfToken(token)
