@@ -45,11 +45,12 @@ function record(release) {
   for (const entry of then.exports.keys())
     if (entry.endsWith('/internal') && release !== '46ded5b') then.exports.delete(entry)
   const { roots, objects } = graphOf(then)
+  const rootLines = Object.entries(roots).map(([name, type]) => `"${name}": ${JSON.stringify(type)}`)
   const lines = objects.map((object) => JSON.stringify(object)).join(',\n')
   const exports = JSON.stringify(readApi(then), null, 1)
   writeFileSync(
     snapshotOf(release),
-    `{"exports": ${exports},\n"roots": ${JSON.stringify(roots)},\n"objects": [\n${lines}\n]}\n`,
+    `{"exports": ${exports},\n"roots": {\n${rootLines.join(',\n')}\n},\n"objects": [\n${lines}\n]}\n`,
   )
   rmSync(checkout, { recursive: true })
 }
