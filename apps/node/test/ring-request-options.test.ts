@@ -25,6 +25,7 @@ const VALUES: { readonly [Name in keyof RingOptions]-?: readonly RingOptions[Nam
   address: ['10.1.1.1:80'],
   zone: ['a'],
   tokensFile: ['unused.json'],
+  hasDefaultId: [true],
 }
 const CASES = Object.entries(VALUES).flatMap(([name, values]) => values.map((value) => ({ name, value })))
 
