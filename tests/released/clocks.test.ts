@@ -1,4 +1,4 @@
-// Goal: released members are unaffected when other members compare clocks. Method: their real code, on an in-memory network.
+// Goal: released members take part in comparing clocks, or are unaffected. Method: their real code, on an in-memory network.
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, type HearsayNode, memoryNetwork, register } from '../../apps/node/src/index.ts'
 import { nodeSystem } from '../../packages/membership/src/index.ts'
@@ -7,12 +7,12 @@ import { importReleased, RELEASES } from './sources.ts'
 const patience = { timeout: 60_000 }
 
 it.each(RELEASES)(
-  'a member of %s receives no clock frames, and is not reported for clock skew',
+  'a member of %s receives no frame that it cannot read, and is not reported for clock skew',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
     const transport = memoryNetwork()
     const noticed: unknown[] = []
-    const warn = (...line: unknown[]) => void noticed.push(line)
+    const warn = (_: string, fields?: object) => void noticed.push(fields)
     const old = await createOld({ name: 'old', transport, logger: { debug() {}, info() {}, warn, error: warn } })
     onTestFinished(() => old.close())
     let aheadMs = 0
@@ -29,9 +29,11 @@ it.each(RELEASES)(
 
     await nodes[0]!.kv.update('flag', register, (flag) => flag.set(true))
     await expect.poll(() => old.kv.get('flag', register)?.value, patience).toBe(true)
+    const expected = release === 'ac46a89' ? [{ code: 'HEARSAY_CLOCK_SKEW', member: 'c' }] : []
+    await expect.poll(() => noticed, patience).toMatchObject(expected)
     // The first release has no connections.
     const { messaging } = old.metrics() as Partial<ReturnType<HearsayNode['metrics']>>
-    expect([noticed, [...(messaging?.drops ?? [])]]).toEqual([[], []])
+    expect([...(messaging?.drops ?? [])]).toEqual([])
   },
   120_000,
 )

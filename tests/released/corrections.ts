@@ -52,12 +52,19 @@ export const CORRECTIONS: readonly Correction[] = [
       'Its next release looks in every agreement, too.',
   },
   {
-    releases: ['addca39'],
+    releases: ['addca39', 'ac46a89'],
     file: 'docs/test/plain-data.test.ts',
     before: `'../../packages/kv/src/index.ts'
 import { decodeBody, encodeBody } from '../../packages/messaging/src/index.ts'`,
     after: `'@hearsay/kv'
 import { decodeBody, encodeBody } from '@hearsay/messaging'`,
     reason: 'Not a change: the test imports the packages by their paths in the old repository.',
+  },
+  {
+    releases: ['ac46a89'],
+    file: 'docs/test/monitoring.test.ts',
+    before: "describe('the documented table of metric reasons'",
+    after: "describe('the table of reasons'",
+    reason: 'Not a change: this block reads the old sources, and vitest.config.ts removes it by its earlier title.',
   },
 ]

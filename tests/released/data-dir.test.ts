@@ -68,3 +68,35 @@ it('keeps a log of addca39 whose tombstones are purged, also when DataDir is giv
     expect(keys.filter((key) => log.find(key, '') === undefined)).toEqual([])
   }
 })
+
+it.each([
+  ['ac46a89', 'today'],
+  ['today', 'ac46a89'],
+] as const)('the deletion log files of %s keep a stale store from resurrecting keys in %s', async (writer, reader) => {
+  const versions = { today, ac46a89: await importReleased<Version>('ac46a89', 'node') }
+  const dataDir = await directory()
+  const start = async (version: keyof typeof versions) => {
+    const purging = { obsoleteEntriesTimeoutMs: 10, leftIngestersTimeoutMs: 10 }
+    const node = await versions[version].createNode({
+      name: 'a',
+      transport: today.memoryNetwork(),
+      dataDir,
+      ...purging,
+    })
+    onTestFinished(() => node.close())
+    return node
+  }
+  const first = await start(writer)
+  const keys = Array.from({ length: 100 }, (_, index) => `key-${index}`)
+  for (const key of ['kept', ...keys]) await first.kv.update(key, versions[writer].register, (state) => state.set(1))
+  const stale = first.kv.delegate().localState(false)
+  for (const key of keys) await first.kv.delete(key)
+  // Once the tombstones are purged, only the log knows of the deletions.
+  await expect.poll(() => first.kv.keys()).toEqual(['kept'])
+  await first.close()
+  expect(await readdir(dataDir)).toContainEqual(expect.stringMatching(/^deletions-/))
+  const { kv } = await start(reader)
+  kv.delegate().mergeRemoteState(stale, false, { from: 'peer', channel: 'stream' })
+  await kv.idle()
+  expect(kv.keys().filter((key) => kv.get(key) !== undefined)).toEqual(['kept'])
+})

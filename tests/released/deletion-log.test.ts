@@ -102,12 +102,15 @@ it('a store of 46ded5b receives corrections over its connection, and no unknown 
 describe.each([
   ['addca39', 'today'],
   ['today', 'addca39'],
+  ['ac46a89', 'today'],
+  ['today', 'ac46a89'],
 ] as const)('a log that was written by %s and is read by %s', (writer, reader) => {
   it.each(['snapshot', 'full state'])(
     'removes deleted keys from a stale store after it arrives in a %s',
     async (way) => {
-      const { world, released, options, tell, old: stale } = await stores('addca39')
-      const versions = { today: { KvStore, register }, addca39: released }
+      const release = (writer === 'today' ? reader : writer) as Release
+      const { world, released, options, tell, old: stale } = await stores(release)
+      const versions = { today: { KvStore, register }, addca39: released, ac46a89: released }
       const deleter = new versions[writer].KvStore(options('deleter'))
       await tell(stale, deleter)
       await deleter.delete('deleted')

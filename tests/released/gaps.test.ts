@@ -1,13 +1,14 @@
-// Goal: notices of departures and the wait for presence work beside members of addca39. Method: its real code, on a network in memory.
+// Goal: notices of departures and the wait for presence work beside released members. Method: their real code, on a network in memory.
 
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, type HearsayNode, memoryNetwork } from '../../apps/node/src/index.ts'
-import { importReleased } from './sources.ts'
+import { MixedCluster } from './mixed-cluster.ts'
+import { importReleased, type Release } from './sources.ts'
 
 const patience = { timeout: 60_000 }
 
-async function mixedCluster() {
-  const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>('addca39', 'node')
+async function mixedCluster(release: Release) {
+  const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
   const network = memoryNetwork()
   const nodes: HearsayNode[] = []
   const start = async (name: string, create = createNode) => {
@@ -27,7 +28,7 @@ async function mixedCluster() {
 }
 
 it('a member of addca39 ignores the handover of a leaving sender, which a current witness passes on', async () => {
-  const { network, start, old } = await mixedCluster()
+  const { network, start, old } = await mixedCluster('addca39')
   const [witness, sender, cutOff] = [await start('witness'), await start('sender'), await start('cut-off')]
   for (const { node } of [witness, sender, cutOff]) await node.announce()
   for (const { node } of [old, witness, sender]) network.cut(node.address, cutOff.node.address, 'both')
@@ -38,13 +39,35 @@ it('a member of addca39 ignores the handover of a leaving sender, which a curren
   expect(old.codes).not.toContain('HEARSAY_HANDLER_FAILED')
 }, 200_000)
 
-it('announce() waits for the presence entries of a member of addca39, and not for one that has none', async () => {
-  const { start, old } = await mixedCluster()
-  const first = await start('first')
-  await first.node.announce()
-  expect(first.codes).not.toContain('HEARSAY_PRESENCE_NOT_REPLICATED')
-  for (let user = 0; user < 5000; user++) old.node.presence('room').track(`user-${user}`)
-  const { node } = await start('second')
-  await node.announce()
-  expect(node.presence('room').size).toBe(5000)
-}, 200_000)
+it.each([
+  ['today', 'ac46a89'],
+  ['ac46a89', 'today'],
+] as const)('the handover of a leaving sender of %s is passed on by a witness of %s', async (ofSender, ofWitness) => {
+  const cluster = new MixedCluster()
+  const witness = await cluster.start('witness', ofWitness)
+  const [sender, cutOff] = [await cluster.start('sender', ofSender), await cluster.start('cut-off', ofSender)]
+  const gaps: string[] = []
+  cutOff.on('gap', ({ member }) => gaps.push(member))
+  await cluster.wait(1000)
+  for (const { address } of [witness, sender]) cluster.network.cut(address, cutOff.address, 'both')
+  void sender.broadcast('lost', { to: 'all' })
+  await cluster.finish(sender.leave({ timeoutMs: 1000 }))
+  cluster.network.heal()
+  await cluster.wait(10_000)
+  expect(gaps).toEqual(['sender'])
+})
+
+it.each(['addca39', 'ac46a89'] as const)(
+  'announce() waits for the presence entries of a member of %s, and not for one that has none',
+  async (release) => {
+    const { start, old } = await mixedCluster(release)
+    const first = await start('first')
+    await first.node.announce()
+    expect(first.codes).not.toContain('HEARSAY_PRESENCE_NOT_REPLICATED')
+    for (let user = 0; user < 5000; user++) old.node.presence('room').track(`user-${user}`)
+    const { node } = await start('second')
+    await node.announce()
+    expect(node.presence('room').size).toBe(5000)
+  },
+  200_000,
+)

@@ -6,9 +6,13 @@ import { importReleased } from './sources.ts'
 
 const patience = { timeout: 60_000 }
 
-it.each(['46ded5b', 'addca39'] as const)(
+it.each([
+  ['46ded5b', 'NO_HANDLER'],
+  ['addca39', 'NO_HANDLER'],
+  ['ac46a89', 'UNKNOWN_MEMBER'],
+] as const)(
   'a leaving member refuses the requests of %s with the code that its ring retries',
-  async (release) => {
+  async (release, refusal) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
     const network = memoryNetwork()
     const old = await createOld({ name: 'old', transport: network.transport('10.0.0.1:7946') })
@@ -23,7 +27,7 @@ it.each(['46ded5b', 'addca39'] as const)(
     const answer = old.request('new', 'slow', undefined, { timeoutMs: 200_000 })
     await expect.poll(() => finish, patience).toBeDefined()
     const leaving = node.leave()
-    await expect.poll(() => old.request('new', 'fast').catch(({ code }) => code), patience).toBe('NO_HANDLER')
+    await expect.poll(() => old.request('new', 'fast').catch(({ code }) => code), patience).toBe(refusal)
     finish!('done')
     expect(await answer).toBe('done')
     await leaving

@@ -9,7 +9,7 @@ export type Version = Release | 'today'
 export class MixedCluster {
   readonly world = new World({ seed: 1 })
   readonly #random = this.world.random('delays')
-  readonly #network = this.world.network({ delayMs: () => 0.2 + this.#random() })
+  readonly network = this.world.network({ delayMs: () => 0.2 + this.#random() })
   readonly #addresses: string[] = []
 
   /** Starts a member, which joins the first one. */
@@ -18,7 +18,7 @@ export class MixedCluster {
     const join = this.#addresses.slice(0, 1)
     const address = `10.0.0.${this.#addresses.length + 1}:7946`
     this.#addresses.push(address)
-    const { options } = new Host(this.world, this.#network, address).spawn()
+    const { options } = new Host(this.world, this.network, address).spawn()
     return this.finish(createNode({ name, join, logger: false, ...options }))
   }
 

@@ -43,18 +43,21 @@ it.each(['607bccd', '46ded5b'] as const)(
   200_000,
 )
 
-it("a member of addca39 and a current member list each other's entries until a member leaves", async () => {
-  const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>('addca39', 'node')
-  const network = memoryNetwork()
-  const current = await createNode({ name: 'a', transport: network.transport('10.0.0.1:7946') })
-  onTestFinished(() => current.close())
-  current.presence('room').track('ann')
-  const old = await createOld({ name: 'b', join: [current.address], transport: network.transport('10.0.0.2:7946') })
-  onTestFinished(() => old.close())
-  old.presence('room').track('bob')
-  for (const node of [current, old]) await expect.poll(keys(node), patience).toEqual(['ann', 'bob'])
-  current.presence('room').track('amy')
-  await expect.poll(keys(old), patience).toEqual(['amy', 'ann', 'bob'])
-  await old.leave()
-  await expect.poll(keys(current), patience).toEqual(['amy', 'ann'])
-})
+it.each(['addca39', 'ac46a89'] as const)(
+  "a member of %s and a current member list each other's entries until a member leaves",
+  async (release) => {
+    const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
+    const network = memoryNetwork()
+    const current = await createNode({ name: 'a', transport: network.transport('10.0.0.1:7946') })
+    onTestFinished(() => current.close())
+    current.presence('room').track('ann')
+    const old = await createOld({ name: 'b', join: [current.address], transport: network.transport('10.0.0.2:7946') })
+    onTestFinished(() => old.close())
+    old.presence('room').track('bob')
+    for (const node of [current, old]) await expect.poll(keys(node), patience).toEqual(['ann', 'bob'])
+    current.presence('room').track('amy')
+    await expect.poll(keys(old), patience).toEqual(['amy', 'ann', 'bob'])
+    await old.leave()
+    await expect.poll(keys(current), patience).toEqual(['amy', 'ann'])
+  },
+)

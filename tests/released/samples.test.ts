@@ -22,6 +22,7 @@ declare const lastWriterMap: typeof import('@hearsay/node').lastWriterMap
 declare const admin: ReturnType<typeof import('@hearsay/admin').createAdmin>
 declare const requestListener: typeof import('@hearsay/admin').requestListener
 declare const leases: ReturnType<typeof import('@hearsay/lease').createLeases>
+declare const shardedState: typeof import('@hearsay/sharding').shardedState
 declare const machine: import('@hearsay/membership').Machine
 declare const input: Parameters<typeof machine.handle>[0]
 declare const now: number
@@ -34,7 +35,7 @@ declare const TicketOffice: typeof import('../examples/failover/src/ticket-offic
 declare const describe: typeof import('node:test').describe
 declare const it: typeof import('node:test').it
 // The reader's own code.
-declare const app: any, doTheJob: any, myState: any, myTransport: any, myType: any
+declare const app: any, doTheJob: any, myState: any, myTransport: any, myType: any, Y: any
 `
 
 /** Errors that say only that JavaScript has no type annotations. */
@@ -61,6 +62,26 @@ const UNRELATED_ERRORS: Readonly<Record<Release, readonly string[]>> = {
     'socket.io-chat/src/server.js(17,',
     'socket.io-chat/src/server.js(18,',
     'README.md-1.js(19,',
+    'packages-lease-README.md-5.js(4,',
+    'packages-lease-README.md-6.js(6,',
+    'packages-lease-README.md-8.js(4,',
+    'packages-socket.io-adapter-README.md-1.js(8,',
+    'packages-socket.io-adapter-README.md-2.js(6,',
+  ],
+  ac46a89: [
+    'flag-service.js(39,',
+    'flag-service.js(58,',
+    'flag-service.js(60,',
+    'nightly-job.js(40,',
+    // JavaScript does not declare the type of a method's argument, or of a request's body.
+    'rooms/src/server.js(55,',
+    'docs-getting-started.md-2.js(7,',
+    'rooms/src/server.js(60,',
+    'rooms/src/server.js(71,',
+    'socket.io-chat/src/server.js(17,',
+    'socket.io-chat/src/server.js(18,',
+    'README.md-1.js(23,',
+    'README.md-1.js(24,',
     'packages-lease-README.md-5.js(4,',
     'packages-lease-README.md-6.js(6,',
     'packages-lease-README.md-8.js(4,',

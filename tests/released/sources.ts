@@ -24,6 +24,11 @@ export function packagesAt(commit: string): string {
 
 /** Imports a package of a release, such as `kv`. `Exports` is the current type of the part that the caller uses. */
 export function importReleased<Exports>(release: Release, name: string): Promise<Exports> {
+  return import(pathToFileURL(bundleReleased(release, name)).href)
+}
+
+/** Bundles a package of a release into one module, and returns its path. */
+export function bundleReleased(release: Release, name: string): string {
   const root = checkoutRoot()
   const folder = packagesAt(RELEASED_COMMITS[release])
   const file = join(folder, `${name}-exports.mjs`)
@@ -37,7 +42,7 @@ export function importReleased<Exports>(release: Release, name: string): Promise
         env: { ...process.env, NODE_PATH: join(root, 'packages', 'kv', 'node_modules') },
       }),
     )
-  return import(pathToFileURL(file).href)
+  return file
 }
 
 /** Creates a file or folder atomically. Concurrent runs each build a temporary copy, and any of them may win the rename. */
