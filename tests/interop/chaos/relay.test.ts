@@ -3,26 +3,25 @@
 import { expect, it } from 'vitest'
 import { type Fault, links, onLinks } from '../src/chaos/faults.ts'
 import { memberPort, Network } from '../src/chaos/network.ts'
+import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess, type ProcessOptions } from '../src/nodes/node-process.ts'
 import { waitFor } from '../src/wait-for.ts'
 
 const both = [...links([0], [1]), ...links([1], [0])]
-/** Generous timeout for a busy machine. The tests on virtual time limit the recovery to 5 s. */
-const patience = { timeoutMs: 90_000 }
 
-it.concurrent.for<[string, ProcessOptions, readonly Fault[]]>([
-  ['everything', { encryptionKeys: ['07'.repeat(16)], label: 'blue' }, onLinks(both, 100)],
-  ['tcp', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp'])],
-])('a pair whose link drops %s is relayed and reported until it heals', async ([name, options, faults]) => {
+it.concurrent.for<[string, ProcessOptions, readonly Fault[], Version]>([
+  ['everything', { encryptionKeys: ['07'.repeat(16)], label: 'blue' }, onLinks(both, 100), 'today'],
+  ['tcp', { transport: 'tcp' }, onLinks(links([0], [1]), 100, ['tcp']), 'ac46a89'],
+])('a pair whose link drops %s is relayed and reported until it heals', async ([name, options, faults, versionOfB]) => {
   await using network = await Network.make(`relay-${name}`, 4)
   const joining = { ...options, join: [`${network.host(3)}:${memberPort}`] }
   await using d = await NodeProcess.start('d', 'today', options, { network, port: 3 })
   await using a = await NodeProcess.start('a', 'today', joining, { network, port: 0 })
-  await using b = await NodeProcess.start('b', 'today', joining, { network, port: 1 })
+  await using b = await NodeProcess.start('b', versionOfB, joining, { network, port: 1 })
   await using c = await NodeProcess.start('c', 'addca39', joining, { network, port: 2 })
   const all = [a, b, c, d]
   for (const node of all)
-    await waitFor(`${node.name} knows all`, async () => (await node.states()).length === all.length, patience)
+    await waitFor(`${node.name} knows all`, async () => (await node.states()).length === all.length)
   expect(await Promise.all([a.request('b', 'before'), a.request('c', 'before')])).toEqual(['before', 'before'])
 
   await network.faults.set(faults)
@@ -32,15 +31,15 @@ it.concurrent.for<[string, ProcessOptions, readonly Fault[]]>([
   console.log(JSON.stringify({ scenario: `relay, ${name}`, recoveryMs: Math.round(performance.now() - brokenAtMs) }))
   const brokenLinks = async (node: NodeProcess) => (await node.metrics()).messaging.brokenLinks ?? []
   for (const node of [a, b])
-    await waitFor(`${node.name} reports the link`, async () => (await brokenLinks(node)).length > 0, patience)
+    await waitFor(`${node.name} reports the link`, async () => (await brokenLinks(node)).length > 0)
   expect(await brokenLinks(a)).toEqual([{ member: 'b', relay: 'd' }])
   expect(await brokenLinks(b)).toEqual([{ member: 'a', relay: 'd' }])
   expect(a.logged(/between a and b.*HEARSAY_LINK_BROKEN/)).toHaveLength(1)
 
   await network.faults.heal()
   for (const node of [a, b])
-    await waitFor(`${node.name} uses the link`, async () => (await brokenLinks(node)).length === 0, patience)
-  await waitFor('d relays nothing', async () => (await d.metrics()).messaging.relayedConnections === 0, patience)
+    await waitFor(`${node.name} uses the link`, async () => (await brokenLinks(node)).length === 0)
+  await waitFor('d relays nothing', async () => (await d.metrics()).messaging.relayedConnections === 0)
   expect(await a.request('b', 'direct')).toBe('direct')
   expect(all.flatMap(({ events }) => events.filter(({ event }) => event === 'fail'))).toEqual([])
 })
