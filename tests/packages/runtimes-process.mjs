@@ -11,7 +11,8 @@ export const PROGRAM = 'runtimes-program.mjs'
 export const HEARSAYD = 'node_modules/@hearsay/daemon/dist/hearsayd.js'
 export const HEARSAY = 'node_modules/@hearsay/daemon/dist/hearsay.js'
 
-const TIMEOUT_MS = 60_000
+/** The longest wait is a start after a crash, which includes 3 s for the lock of `dataDir` to expire. */
+const TIMEOUT_MS = 12_000
 
 /** The processes of one check. All run in `folder`. */
 export class Processes {
