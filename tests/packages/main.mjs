@@ -14,7 +14,7 @@ import { root } from '../../scripts/lock.mjs'
 import { nodeBinary, SUPPORTED_NODES } from '../../scripts/node-binary.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
-import { requireHistory } from '../../scripts/releases.mjs'
+import { RELEASES, requireHistory } from '../../scripts/releases.mjs'
 import { checkAlone } from './alone.mjs'
 import { check, finish } from './check.mjs'
 import { checkComposing } from './composing.mjs'
@@ -27,7 +27,7 @@ import { checkRooms } from './rooms.mjs'
 import { checkRuntimes } from './runtimes.mjs'
 import { checkNames, checkTypes, checkUse, writeReadmePrograms } from './stranger.mjs'
 import { install, pack } from './tarballs.mjs'
-import { checkStored, checkTogether, installEarlier } from './together.mjs'
+import { checkStored, checkTogether, installBundled, installEarlier } from './together.mjs'
 import { checkTracing } from './tracing.mjs'
 
 /** Corrects a released sample that expects 200. A PUT that creates a key returns 201 (RFC 9110, 9.3.4). */
@@ -76,6 +76,10 @@ try {
     await checkTogether([earlier, folder], release)
     await checkStored(earlier, folder, work, release)
   }
+  const latest = RELEASES.at(-1)
+  await check(`install ${latest}`, () => installBundled(join(work, latest), latest))
+  await checkTogether([join(work, latest), folder], latest)
+  await checkStored(join(work, latest), folder, work, latest)
   for (const version of values.node.split(',').filter(Boolean))
     await checkUse(folder, packages, programs, nodeBinary(version))
   await checkRuntimes(folder, SUPPORTED_NODES.map(nodeBinary))

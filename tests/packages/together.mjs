@@ -1,13 +1,14 @@
-// Runs the last release and the current packages in one cluster. Each version is installed from tarballs in its own folder, and runs as
+// Runs the last release and the current packages in one cluster. Each version is installed in its own folder, and runs as
 // processes on loopback.
 
 import { spawn } from 'node:child_process'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { root } from '../../scripts/lock.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
+import { withSourceModule } from '../interop/src/typescript.mjs'
 import { check } from './check.mjs'
 import { install, pack } from './tarballs.mjs'
 
@@ -41,6 +42,16 @@ export function installEarlier(folder, work, look) {
     run('git', ['worktree', 'remove', '--force', checkout], root)
   }
   return FIRST.slice(0, 7)
+}
+
+/** Installs `@hearsay/node` of a released commit as one bundle, which is much faster than packing its packages. */
+export async function installBundled(folder, release) {
+  const home = join(folder, 'node_modules', '@hearsay', 'node')
+  mkdirSync(home, { recursive: true })
+  writeFileSync(join(home, 'package.json'), '{"exports":"./index.mjs"}')
+  await withSourceModule(join(root, 'tests/released/sources.ts'), ({ bundleReleased }) =>
+    copyFileSync(bundleReleased(release, 'node'), join(home, 'index.mjs')),
+  )
 }
 
 /**
@@ -145,7 +156,7 @@ process.exit()
 /** Checks that the current packages can read a data directory written by the released packages. */
 export async function checkStored(earlier, today, work, what) {
   await check(`today's packages open what ${what} stored`, () => {
-    const dataDir = join(work, 'kept')
+    const dataDir = join(work, `kept-${encodeURIComponent(what)}`)
     const [before, after] = [
       [earlier, 'write'],
       [today, 'read'],

@@ -16,7 +16,7 @@ const allSee = async (size: number, ...members: Messenger[]) => {
 }
 
 describe.concurrent('messaging between real processes', () => {
-  it.for([undefined, '46ded5b', 'addca39'] as const)(
+  it.for([undefined, '46ded5b', 'addca39', 'ac46a89'] as const)(
     'a member (release %s) whose event loop is blocked for 12 s misses no broadcast',
     async (release) => {
       using a = await startMessenger('a')
@@ -50,14 +50,15 @@ describe.concurrent('messaging between real processes', () => {
     using old = await startMessenger('old', { join: a, release: '46ded5b' })
     using oldest = await startMessenger('oldest', { join: a, release: '607bccd' })
     using recent = await startMessenger('recent', { join: a, release: 'addca39' })
-    await allSee(5, a, b, old, oldest, recent)
+    using latest = await startMessenger('latest', { join: a, release: 'ac46a89' })
+    await allSee(6, a, b, old, oldest, recent, latest)
     using fresh = await startMessenger('fresh', { join: a })
     const { reached, missed } = await fresh.announce()
-    await Promise.all([a.broadcast(1), b.broadcast(2), old.broadcast(3), recent.broadcast(4)])
-    expect([reached.toSorted(), missed]).toEqual([['a', 'b', 'old', 'oldest', 'recent'], []])
-    await soon(async () => expect((await fresh.state()).heard.toSorted()).toEqual([1, 2, 3, 4]))
-    expect((await oldest.state()).alive).toBe(6)
-    expect((await fresh.broadcastBytes(7)).reached.length).toBe(5)
+    await Promise.all([a.broadcast(1), b.broadcast(2), old.broadcast(3), recent.broadcast(4), latest.broadcast(5)])
+    expect([reached.toSorted(), missed]).toEqual([['a', 'b', 'latest', 'old', 'oldest', 'recent'], []])
+    await soon(async () => expect((await fresh.state()).heard.toSorted()).toEqual([1, 2, 3, 4, 5]))
+    expect((await oldest.state()).alive).toBe(7)
+    expect((await fresh.broadcastBytes(7)).reached.length).toBe(6)
     await soon(async () => expect((await oldest.state()).heard).toEqual([7]))
   })
 
@@ -144,7 +145,7 @@ describe('unawaited calls under a heap limit of 256 MB', () => {
   })
 })
 
-it.each(['46ded5b', 'addca39'] as const)(
+it.each(['46ded5b', 'addca39', 'ac46a89'] as const)(
   'release %s exchanges large bodies and many requests with the current version, and waits for a slow reader',
   async (release) => {
     using today = await startMessenger('today')

@@ -41,13 +41,16 @@ it.for(['esm', 'cjs'] as const)('a trace continues in a process that is bundled 
   ])
 })
 
-it('release addca39 answers a traced caller that sends explicit headers', async () => {
-  using old = await startMessenger('old', { release: 'addca39' })
-  using sdk = registerSdk()
-  const a = await joinedTo((await old.state()).address)
-  expect(await a.request('old', 'echo', 1, { headers: { tenant: 'acme' } })).toBe(1)
-  expect([sdk.spans().map(({ kind }) => kind), (await old.state()).warnings]).toEqual([['CLIENT'], []])
-})
+it.each(['addca39', 'ac46a89'] as const)(
+  'release %s answers a traced caller that sends explicit headers',
+  async (release) => {
+    using old = await startMessenger('old', { release })
+    using sdk = registerSdk()
+    const a = await joinedTo((await old.state()).address)
+    expect(await a.request('old', 'echo', 1, { headers: { tenant: 'acme' } })).toBe(1)
+    expect([sdk.spans().map(({ kind }) => kind), (await old.state()).warnings]).toEqual([['CLIENT'], []])
+  },
+)
 
 it('release 46ded5b answers a traced caller, and never receives a call stripped of its explicit headers', async () => {
   using old = await startMessenger('old', { release: '46ded5b' })

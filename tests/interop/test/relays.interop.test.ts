@@ -1,4 +1,4 @@
-// Goal: current members share a store with members of 46ded5b, which have connections but do not relay, and of addca39, which relay.
+// Goal: current members share a store with members of 46ded5b, which have connections but do not relay, and of later releases, which relay.
 // Method: real processes whose names alternate, so that each is in the range of the other kind. Only delivered changes count, not
 // repairs by push/pull or anti-entropy.
 import { expect, it, onTestFinished } from 'vitest'
@@ -12,6 +12,7 @@ it.each<readonly Version[]>([
   ['today', '46ded5b', 'today', '46ded5b', '46ded5b'],
   ['today', '46ded5b', '607bccd', 'today'],
   ['addca39', 'today', 'addca39', 'today', '46ded5b'],
+  ['ac46a89', 'today', 'ac46a89', 'today'],
 ])('every member gets every change in a cluster of %s, %s, %s and more', async (...versions) => {
   const nodes: NodeProcess[] = []
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.kill()))))

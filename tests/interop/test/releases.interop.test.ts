@@ -1,4 +1,4 @@
-// Goal: Go members and nodes of 607bccd, addca39 and the current version form one cluster. The last two keep connections open, and
+// Goal: Go members and nodes of 607bccd, addca39, ac46a89 and today form one cluster. The last three keep connections open, and
 // traffic to the others is unchanged. Method: processes of each kind, over memberlist's and dskit's transports, write, send messages,
 // rotate keys and replace each other. No Go member may log a warning, and no member may be suspected.
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -30,9 +30,9 @@ const MANY = 3000
  */
 const repair = { timeoutMs: 4 * 30_000 }
 
-type Ours = readonly [oldest: NodeProcess, today: NodeProcess, today: NodeProcess, recent: NodeProcess]
+type Ours = readonly [oldest: NodeProcess, today: NodeProcess, today: NodeProcess, ...recent: NodeProcess[]]
 
-/** Starts one 607bccd node, two current nodes and one addca39 node, joined to a Go member. Dispose of them with `await using`. */
+/** Starts two current nodes and three released ones, joined to a Go member. Dispose of them with `await using`. */
 async function nodes(seed: string, options: ProcessOptions) {
   const joining = { ...options, join: [seed], requireJoin: true }
   const all: Ours = await Promise.all([
@@ -40,6 +40,7 @@ async function nodes(seed: string, options: ProcessOptions) {
     NodeProcess.start('new-1', 'today', joining),
     NodeProcess.start('new-2', 'today', joining),
     NodeProcess.start('recent-1', 'addca39', joining),
+    NodeProcess.start('recent-2', 'ac46a89', joining),
   ])
   return { all, [Symbol.asyncDispose]: async () => void (await Promise.all(all.map((node) => node.kill()))) }
 }
@@ -63,22 +64,23 @@ const doubts = (ours: readonly NodeProcess[]): string[] =>
   )
 
 /** Checks that thousands of changes from a current node reach the other hearsay nodes. */
-async function manyChanges([old, first, second, recent]: Ours): Promise<void> {
+async function manyChanges([old, first, second, ...recent]: Ours): Promise<void> {
   await first.write('many', 'by', 'new-1', MANY)
-  for (const node of [second, old, recent])
+  for (const node of [second, old, ...recent])
     await waitFor(`${node.name} has all`, async () => (await node.written('many', 'by', 'new-1')) === MANY)
 }
 
 /** Checks that byte messages reach every hearsay node, and that structured data and requests reach all but the oldest. */
-async function messages([old, first, second, recent]: Ours, go: string): Promise<void> {
-  for (const to of [old, second, recent]) {
+async function messages([old, first, second, ...recent]: Ours, go: string): Promise<void> {
+  for (const to of [old, second, ...recent]) {
     await first.send(to.name, Buffer.from('bytes'))
     await waitFor(`${to.name} has the bytes`, () => to.messages().includes('bytes'))
   }
   await old.send('new-1', Buffer.from('bytes'))
   await waitFor('new-1 has the bytes', () => first.messages().includes('bytes'))
   expect(await first.request('new-2', 'text')).toBe('text')
-  expect([await first.request('recent-1', 'text'), await recent.request('new-1', 'text')]).toEqual(['text', 'text'])
+  for (const node of recent)
+    expect([await first.request(node.name, 'text'), await node.request('new-1', 'text')]).toEqual(['text', 'text'])
   await first.sendData('new-2', 'text')
   for (const name of ['old-1', go]) {
     await expect(first.request(name, 'text')).rejects.toThrow('NOT_SUPPORTED')
@@ -86,15 +88,15 @@ async function messages([old, first, second, recent]: Ours, go: string): Promise
   }
 }
 
-describe('a cluster of Go members, nodes of two releases and two current nodes', () => {
+describe('a cluster of Go members, nodes of three releases and two current nodes', () => {
   it("works over memberlist's transport with a label, during a key rotation", async () => {
     const theirs = { label: 'prod', secretKeys: [oldKey] }
     await using go1 = await MemberlistPeer.start({ name: 'go-1', ...theirs })
     await using go2 = await MemberlistPeer.start({ name: 'go-2', ...theirs })
     await go2.join(go1.address)
     await using ours = await nodes(go1.address, { label: 'prod', encryptionKeys: [hex(oldKey)] })
-    const [old, first, second, recent] = ours.all
-    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', 'recent-1')
+    const [old, first, second, ...recent] = ours.all
+    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', 'recent-1', 'recent-2')
     await manyChanges(ours.all)
     await messages(ours.all, 'go-2')
 
@@ -111,7 +113,7 @@ describe('a cluster of Go members, nodes of two releases and two current nodes',
       ['remove', oldKey],
     ] as const) {
       const before = traffic.rounds
-      for (const each of [go1, first, go2, old, second, recent]) {
+      for (const each of [go1, first, go2, old, second, ...recent]) {
         await each.keyring(change, key)
         await sleep(100)
       }
@@ -140,7 +142,7 @@ describe('a cluster of Go members, nodes of two releases and two current nodes',
     await go2.join(go1.address)
     const options = { profile: 'mimir', label: 'prod', tls: certificate.tls, allowForeignCodecs: true } as const
     await using ours = await nodes(go1.address, options)
-    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', 'recent-1')
+    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', 'recent-1', 'recent-2')
     await go1.takePart('ring', 'go-1', { zone: '', port: 9001, tokens: 64 })
     await go2.takePart('ring', 'go-2', { zone: '', port: 9002, tokens: 64 })
     await Promise.all(ours.all.map((node) => node.takePart('ring', node.name, 64)))
@@ -149,9 +151,9 @@ describe('a cluster of Go members, nodes of two releases and two current nodes',
         .map(([id, { state, tokens }]) => `${id} ${state} ${tokens}`)
         .sort()
         .join('\n')
-    await waitFor('all have one ring of six', async () => {
+    await waitFor('all have one ring of seven', async () => {
       const [one, ...others] = await Promise.all([go1, go2, ...ours.all].map(ringOf))
-      return one!.split('ACTIVE').length === 7 && others.every((other) => other === one)
+      return one!.split('ACTIVE').length === 8 && others.every((other) => other === one)
     })
     await messages(ours.all, 'go-2')
     for (const go of [go1, go2]) expect(go.complaints()).toEqual([])

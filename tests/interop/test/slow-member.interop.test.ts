@@ -140,6 +140,7 @@ describe.concurrent('a slow member among dskit members', () => {
 describe.concurrent.each([
   ['that does not know packet frames', WITHOUT_PACKET_FRAMES],
   ['of addca39', RELEASED_COMMITS.addca39],
+  ['of ac46a89', RELEASED_COMMITS.ac46a89],
 ])('a member %s', (_, commit) => {
   it('shares a persistent connection with a current member, and receives every packet', async ({ expect }) => {
     using earlier = await buildProgram(commit)

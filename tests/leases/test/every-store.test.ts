@@ -1,4 +1,4 @@
-// Goal: store-independent guarantees hold in all four stores, including alongside processes of 46ded5b and addca39. Method: one server
+// Goal: store-independent guarantees hold in all four stores, including alongside processes of older releases. Method: one server
 // of each kind, which 46ded5b uses first, so that every test runs on the tables and keys that it created.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LeaseHolder, RunOnceOptions, TickLease } from '@hearsay/lease'
@@ -37,6 +37,7 @@ function longJob() {
 vi.setConfig({ maxConcurrency: 20 })
 afterAll(await buildReleased('46ded5b'))
 afterAll(await buildReleased('addca39'))
+afterAll(await buildReleased('ac46a89'))
 
 describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
   let backend: Backend
@@ -250,26 +251,27 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
     ).toBeLessThanOrEqual(6 * 6)
   })
 
-  describe.concurrent('compatibility with the older release addca39', () => {
+  describe.concurrent.each(['addca39', 'ac46a89'] as const)('compatibility with the older release %s', (release) => {
     it("both versions respect each other's job records and leases, including after a crash", async (test) => {
       const { expect } = test
-      const recent = await startProcess('addca39')
+      const name = `shared-${release}`
+      const recent = await startProcess(release)
       test.onTestFinished(recent.kill)
       const { leases } = replica(test)
       const here = async (minute: number, options = {}) =>
-        (await leases.runOnce('shared', nothing, { tick: tickAt(minute), ...options })).reason ?? 'ran'
-      const there = (minute: number) => recent.call('runTick', 'shared', tickAt(minute).getTime())
+        (await leases.runOnce(name, nothing, { tick: tickAt(minute), ...options })).reason ?? 'ran'
+      const there = (minute: number) => recent.call('runTick', name, tickAt(minute).getTime())
       expect([await there(0), await here(0), await here(1), await there(1)]).toEqual(['ran', 'taken', 'ran', 'taken'])
 
       const job = longJob()
-      const running = leases.runOnce('shared', job.run, { tick: tickAt(2) })
+      const running = leases.runOnce(name, job.run, { tick: tickAt(2) })
       await job.started
-      expect([await there(3), await recent.call('tryRun', 'shared')]).toEqual(['overlap', 'HELD'])
+      expect([await there(3), await recent.call('tryRun', name)]).toEqual(['overlap', 'HELD'])
       job.end()
       await running
 
-      await recent.call('startTick', 'shared', tickAt(4).getTime())
-      await expect(leases.run('shared', nothing, { waitMs: 0 })).rejects.toMatchObject({ code: 'HELD' })
+      await recent.call('startTick', name, tickAt(4).getTime())
+      await expect(leases.run(name, nothing, { waitMs: 0 })).rejects.toMatchObject({ code: 'HELD' })
       recent.kill()
       // The record says that the run did not finish.
       expect([await here(4, { onCrash: 'retry' }), await here(4, { onCrash: 'retry' })]).toEqual(['ran', 'taken'])

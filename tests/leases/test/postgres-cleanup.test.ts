@@ -1,4 +1,4 @@
-// Goal: the rows of unused leases are deleted from PostgreSQL while fences keep growing, also for processes of 46ded5b and addca39.
+// Goal: the rows of unused leases are deleted from PostgreSQL while fences keep growing, also for processes of older releases.
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   createLeases,
@@ -93,7 +93,7 @@ describe.concurrent('cleanup of unused lease rows', () => {
     }
   })
 
-  it.each(['46ded5b', 'addca39'] as const)(
+  it.each(['46ded5b', 'addca39', 'ac46a89'] as const)(
     'keeps mutual exclusion and increasing fencing tokens while release %s and this version compete for leases being deleted',
     async (release) => {
       const database = await createDatabase()

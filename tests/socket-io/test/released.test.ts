@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { flush, withHearsay } from '../src/deployment.ts'
 
-it.each(['46ded5b', 'addca39'] as const)(
+it.each(['46ded5b', 'addca39', 'ac46a89'] as const)(
   'every operation works between the adapter of %s and the current one',
   (release) =>
     withHearsay(async (deployment) => {
@@ -55,10 +55,10 @@ it('does not report recovery for a client that missed an event from the adapter 
     expect((await current.call('state')).warnings).toEqual(['HEARSAY_SOCKET_IO_NO_RECOVERY'])
   }))
 
-it('recovers a client that missed an event of the adapter of addca39', () =>
+it.each(['addca39', 'ac46a89'] as const)('recovers a client that missed an event of the adapter of %s', (release) =>
   withHearsay(async (deployment) => {
     const current = await deployment.process({ connectionStateRecovery: {} })
-    const released = await deployment.process({ connectionStateRecovery: {} }, 'addca39')
+    const released = await deployment.process({ connectionStateRecovery: {} }, release)
     for (const server of [current, released]) await expect.poll(() => server.call('serverCount')).toBe(2)
     const [client, witness] = [await deployment.client(current), await deployment.client(current)]
     await current.call('socketsJoin', 'room')
@@ -69,4 +69,5 @@ it('recovers a client that missed an event of the adapter of addca39', () =>
     expect(await client.reconnect(current.url)).toBe(true)
     await expect.poll(() => client.events).toContainEqual(['missed', expect.any(String)])
     expect((await current.call('state')).warnings).toEqual([])
-  }))
+  }),
+)
