@@ -84,12 +84,15 @@ describe.each(['remote', 'local'])('a %s subscriber', (where) => {
       const listener = (body: { text: string }) => bodies.push(body) && (kind === 'asynchronous' ? setImmediate() : 0)
       const news = b.topic<{ text: string }>('news')
       await Promise.all(upTo(3000).map(() => news.subscribe(listener)))
-      const heapBefore = process.memoryUsage().heapUsed
+      // Only the growth counts, because earlier tests share the process.
+      const usedBytes = ({ heapUsed, external } = process.memoryUsage()) => heapUsed + external
+      const before = usedBytes()
       // The second message is queued for every asynchronous listener.
       await Promise.all([text, text].map((text) => a.topic('news').publish({ text })))
       await soon(() => expect(bodies.length).toBe(6000))
       expect(b.metrics().messaging.topicGaps).toBe(0)
-      expect(process.memoryUsage().heapUsed - heapBefore).toBeLessThan((bodies.length * text.length) / 3)
+      // A copy for each listener would take 600 MB. Queues and garbage take up to 14 MB.
+      expect(usedBytes() - before).toBeLessThan((bodies.length * text.length) / 10)
     },
   )
 

@@ -3,6 +3,9 @@ import { register } from '@hearsay/kv'
 import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
 
+/** Time to announce the leave: two gossip rounds of 200 ms, and the steps around them. */
+const GOODBYE_MS = 500
+
 const sleep = ({ world }: Cluster, ms: number) => new Promise<void>((resolve) => world.schedule(ms, resolve))
 const outcomeOf = (call: Promise<unknown>): Promise<string> =>
   call.then(
@@ -69,7 +72,7 @@ describe.each(['alone', 'with peers'])('leave() of a member %s', (company) => {
     await serve(cluster, b, run)
     const outcome = outcomeOf(triggers[kind](a))
     await cluster.wait(100)
-    expect(await leave(cluster, b)).toBeLessThan(9500)
+    expect(await leave(cluster, b)).toBeLessThan(8500)
     expect([calls.finished, await outcome, b.warnings]).toEqual([1, 'ok', []])
   })
 
@@ -87,7 +90,7 @@ describe.each(['alone', 'with peers'])('leave() of a member %s', (company) => {
     })
     void a.node.notify('b', 'other')
     void outcomeOf(triggers[kind](a))
-    await cluster.wait(5000)
+    await cluster.wait(3500)
     expect(finishedAtLeave).toBe(1)
   })
 
@@ -131,7 +134,7 @@ describe.each(['alone', 'with peers'])('leave() of a member %s', (company) => {
     b.node.handle('work', run)
     const stop = steadily(cluster, () => triggers[kind](a))
     await cluster.wait(300)
-    expect(await leave(cluster, b)).toBeLessThan(3000 + 4 * durationMs)
+    expect(await leave(cluster, b)).toBeLessThan(1500 + 4 * durationMs)
     expect([calls.finished, b.warnings]).toEqual([calls.started, []])
     expect(countOk(await stop())).toBeLessThanOrEqual(calls.finished)
   })
@@ -150,14 +153,14 @@ describe('leave() under load', () => {
     expect([countOk(outcomes), b.warnings]).toEqual([calls.started, []])
   })
 
-  it('completes within 5 s and loses no acknowledged notification while a connected sender keeps sending', async () => {
+  it('completes within 2 s and loses no acknowledged notification while a connected sender keeps sending', async () => {
     const { cluster, a, b } = await trio()
     const { calls, run } = work(cluster, 300)
     a.node.handle('reconnect', () => {})
     b.node.handle('work', () => run().then(() => outcomeOf(b.node.notify('a', 'reconnect'))))
     const stop = steadily(cluster, () => triggers.notification(a))
     await cluster.wait(300)
-    expect(await leave(cluster, b)).toBeLessThan(5000)
+    expect(await leave(cluster, b)).toBeLessThan(2000)
     expect(calls.finished).toBe(calls.started)
     expect(countOk(await stop())).toBeLessThanOrEqual(calls.finished)
   })
@@ -172,9 +175,29 @@ describe('leave() under load', () => {
     await cluster.wait(2000)
     const stop = steadily(cluster, (number) => a.node.ring('workers').request(`key ${number}`, 'work'))
     await cluster.wait(300)
-    expect(await leave(cluster, b)).toBeLessThan(5000)
+    expect(await leave(cluster, b)).toBeLessThan(3000)
     const outcomes = await stop()
     expect([new Set(outcomes), countOk(outcomes), b.warnings]).toEqual([new Set(['ok']), calls.started, []])
+  })
+
+  // Released programs rely on their calls being sent during leave(), so calls that always overlap use up the timeout.
+  it('ends after flushTimeoutMs with a warning if its own ring requests never pause', async () => {
+    const { cluster, a, b, c } = await trio()
+    for (const { node } of [a, b, c]) {
+      node.handle('work', () => sleep(cluster, 100))
+      await cluster.finish(node.ring('workers').join())
+    }
+    await cluster.wait(2000)
+    const stops = [a, b].map(({ node }) => {
+      const ring = node.ring('workers')
+      return steadily(cluster, (number) => ring.request(`key ${number}`, 'work'))
+    })
+    await cluster.wait(300)
+    expect(await leave(cluster, b)).toBeLessThan(10_000 + GOODBYE_MS)
+    const own = await stops[1]!()
+    const others = await stops[0]!()
+    expect([new Set(others), b.warnings]).toEqual([new Set(['ok']), ['HEARSAY_LEAVE_CUT_SHORT']])
+    expect(new Set(own.slice(0, 10_000 / 20))).toEqual(new Set(['ok']))
   })
 
   it('replicates the store writes that a handler makes during the leave', async () => {
@@ -216,12 +239,16 @@ describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during l
 
   it('delivers a long sequence of messages without a gap event', async () => {
     const { cluster, b, heard, send } = await scene()
+    let sentAtMs = 0
     const sequence = async () => {
       for (const number of upTo(1000)) await send(number)
+      sentAtMs = cluster.world.now
     }
     const outcome = outcomeOf(sequence())
     await cluster.wait(50)
     await leave(cluster, b)
+    // leave() waits for the sequence, as released programs expect, so its bound counts from the last message.
+    expect(cluster.world.now - sentAtMs).toBeLessThan(GOODBYE_MS)
     await cluster.wait(5000)
     expect([await outcome, heard, b.warnings]).toEqual(['ok', upTo(1000), []])
   })
@@ -231,9 +258,21 @@ describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during l
     const stop = steadily(cluster, send)
     await cluster.wait(300)
     expect(await leave(cluster, b)).toBeLessThan(2000)
-    await stop()
+    const outcomes = await stop()
     await cluster.wait(5000)
-    expect(heard).toEqual(upTo(heard.length))
+    expect([heard, b.warnings]).toEqual([upTo(countOk(outcomes)), []])
     expect(heard.length).toBeGreaterThan(15)
+  })
+
+  // It is not refused, because released programs may send until leave() resolves.
+  it('is delivered to a reachable member after the flush', async () => {
+    const { cluster, b, heard, send } = await scene()
+    await cluster.finish(send(0))
+    let outcome: Promise<string> | undefined
+    b.node.on('member', ({ type, member }) => {
+      if (type === 'leave' && member.isSelf) outcome = outcomeOf(send(1))
+    })
+    await leave(cluster, b)
+    expect([await outcome, heard]).toEqual(['ok', [0, 1]])
   })
 })

@@ -78,20 +78,28 @@ describe('a job that publishes its first message and leaves while a subscriber i
     const heardAtLeave = [...heard]
     job.process.crash()
     await cluster.wait(60_000)
-    return { heard, heardAtLeave, isCutShort: job.warnings.includes('HEARSAY_LEAVE_CUT_SHORT') }
+    return { heard, heardAtLeave, warnings: job.warnings }
   }
 
-  it.each([0, 2, 4])('waits for a pause of 4 s that begins after %i ms', async (afterMs) => {
-    expect(await run(afterMs, 4000)).toEqual({ heard: ['only'], heardAtLeave: ['only'], isCutShort: false })
+  it.each([0, 2])('waits for a pause of 4 s that begins after %i ms', async (afterMs) => {
+    expect(await run(afterMs, 4000)).toEqual({ heard: ['only'], heardAtLeave: ['only'], warnings: [] })
   })
 
-  it.each([0, 2, 4])(
-    'delivers the message or causes a gap if it times out during a pause that begins after %i ms',
-    async (afterMs) => {
-      const { heard, isCutShort } = await run(afterMs, 4500, 200)
-      expect([heard[0], isCutShort]).toEqual([expect.stringMatching(/^only$|^gap of job$/), true])
-    },
-  )
+  it.each([0, 2])('causes a gap and a warning if it times out in a pause that begins after %i ms', async (afterMs) => {
+    const { heard, warnings } = await run(afterMs, 4500, 200)
+    expect([new Set(heard), warnings]).toEqual([new Set(['gap of job']), ['HEARSAY_LEAVE_CUT_SHORT']])
+  })
+
+  // After 4 ms the subscriber has sent its topics, so the message is written, and waits in its socket unacknowledged.
+  it('waits for a pause of 4 s with the message in flight, and replaces the silent connection', async () => {
+    const warnings = ['HEARSAY_CONNECTION_REPLACED']
+    expect(await run(4, 4000)).toEqual({ heard: ['only'], heardAtLeave: ['only'], warnings })
+  })
+
+  it('causes a gap and a warning if it times out with the message in flight, which still arrives', async () => {
+    const { heard, warnings } = await run(4, 4500, 200)
+    expect([heard, warnings]).toEqual([['only', 'gap of job'], ['HEARSAY_LEAVE_CUT_SHORT']])
+  })
 })
 
 /** Ways in which a listener on `node` can reach `publish`. All but the first lose the listener's asynchronous context. */
