@@ -1,4 +1,6 @@
-// Goal: the structural copies that scripts/released-api.mjs type-checks also work. Method: copies as programs of earlier releases wrote them.
+// Goal: the copies, test doubles and implementations that the types accept (scripts/released-api.mjs) also work.
+// Method: they are written as programs of earlier releases wrote them.
+
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, memoryNetwork } from '../../apps/node/src/index.ts'
 import {
@@ -10,7 +12,17 @@ import {
   orSet,
   register,
 } from '../../packages/kv/src/index.ts'
-import { decodeRing, encodeRing, InstanceDesc, movedRanges, RingDesc } from '../../packages/ring/src/index.ts'
+import { Memberlist } from '../../packages/membership/src/index.ts'
+import { Messaging } from '../../packages/messaging/src/index.ts'
+import {
+  decodeRing,
+  encodeRing,
+  InstanceDesc,
+  movedRanges,
+  Ring,
+  RingDesc,
+  watchDeaths,
+} from '../../packages/ring/src/index.ts'
 import { Forecast } from '../../packages/simulator/src/index.ts'
 
 it('movedRanges moves every key off its owner when structural copies of the instances are marked dead', async () => {
@@ -99,4 +111,54 @@ it('a structural copy of a forecast evaluates its own plan', () => {
   const { cuts, during, has, isConnected, isFair } = forecast
   const copy: Forecast = { ...forecast, plan: [], cuts, during, has, isConnected, isFair }
   expect([forecast.isHarmless(), copy.isHarmless()]).toEqual([false, true])
+})
+
+it('messaging drains a topics port that has only the members of addca39', async () => {
+  const memberlist = new Memberlist({ name: 'a', transport: memoryNetwork() })
+  const messaging = new Messaging(memberlist)
+  onTestFinished(() => memberlist.close())
+  const gauges = () => ({ subscriptions: 0, remoteSubscriptions: 0 })
+  const port = { isFlushed: true, hasUnread: true, stalled: () => [], gauges, receive() {}, close() {} }
+  messaging.attachTopics(port)
+  await memberlist.start()
+  const drained = messaging.drain.finishStarted(new AbortController().signal)
+  expect([messaging.drain.hasAwaitedCallbacks, messaging.unfinished().hasUnread]).toEqual([true, true])
+  port.hasUnread = false
+  await drained
+})
+
+/** A double that forwards only the named methods, with at most `count` arguments. */
+const forwarding = <Real, Name extends keyof Real>(real: Real, names: Name[], count?: number): Pick<Real, Name> =>
+  Object.fromEntries(
+    names.map((name) => [
+      name,
+      (...args: unknown[]) => Reflect.apply(real[name] as () => void, real, args.slice(0, count)),
+    ]),
+  ) as Pick<Real, Name>
+
+it('members share a ring through doubles of the memberlist, the store and its delegate', async () => {
+  const transport = memoryNetwork()
+  const start = async (name: string) => {
+    const kv = new KvStore()
+    const store = {
+      ...forwarding(kv, ['get', 'keys', 'update', 'watch', 'declare']),
+      ...forwarding(kv, ['on', 'off'], 2),
+    }
+    const real = new Memberlist({ name, transport })
+    real.use(forwarding(kv.delegate(), ['attach', 'onMessage', 'localState', 'mergeRemoteState']))
+    const deaths = watchDeaths({ store, memberlist: { name, ...forwarding(real, ['members', 'member', 'on', 'off']) } })
+    await real.start()
+    const ring = new Ring({ key: 'ring', store, deaths, instance: { id: name, address: real.address } })
+    onTestFinished(async () => {
+      for (const part of [ring, deaths, real, kv]) await part.close()
+    })
+    await ring.join({ tokens: 8 })
+    return { real, ring }
+  }
+  const [a, b] = [await start('a'), await start('b')]
+  await b.real.join([a.real.address])
+  const working = () => a.ring.working().map(({ id }) => id)
+  await expect.poll(working).toEqual(['a', 'b'])
+  await b.real.leave()
+  await expect.poll(working).toEqual(['a'])
 })

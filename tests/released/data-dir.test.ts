@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import * as today from '../../apps/node/src/index.ts'
-import { savedStoreOf } from '../../packages/kv/src/internal.ts'
 import { DataDir } from '../../packages/persistence/src/index.ts'
 import { importReleased, RELEASES } from './sources.ts'
 
@@ -25,7 +24,7 @@ async function run({ createNode, register }: Version, dataDir: string, name: str
   const node = await createNode({ name: 'a', bindAddress: '127.0.0.1', bindPort: 0, dataDir, logger })
   const { kv } = node
   const values = kv.keys().flatMap((key) => (Object(kv.get(key)).value === 1 ? [key] : []))
-  const records = savedStoreOf(kv)?.log.size
+  const records = kv.savedStore?.().log.size
   for (const key of [name, `${name}/deleted`]) await kv.update(key, register, (state) => state.set(1))
   await kv.delete(`${name}/deleted`)
   await node.close()
@@ -63,8 +62,53 @@ it('keeps a log of addca39 whose tombstones are purged, also when DataDir is giv
   // The first start converts the directory, and the second reads the result.
   for (let start = 0; start < 2; start++) {
     const node = await today.createNode({ bindAddress: '127.0.0.1', bindPort: 0, dataDir: path })
-    const { log } = savedStoreOf(node.kv)!
+    const { log } = node.kv.savedStore()
     await node.close()
     expect(keys.filter((key) => log.find(key, '') === undefined)).toEqual([])
   }
+})
+
+it('saves the deletion log in its own files when DataDir is given a store of ac46a89', async () => {
+  const released = await importReleased<typeof import('../../packages/kv/src/index.ts')>('ac46a89', 'kv')
+  const path = await directory()
+  const store = new released.KvStore()
+  const dataDir = new DataDir({ path, name: 'a', store })
+  await dataDir.open()
+  await store.update('key', released.register, (state) => state.set(1))
+  await store.delete('key')
+  store.close()
+  await dataDir.close()
+  expect(await readdir(path)).toContainEqual(expect.stringMatching(/^deletions-/))
+})
+
+it.each([
+  ['ac46a89', 'today'],
+  ['today', 'ac46a89'],
+] as const)('the deletion log files of %s keep a stale store from resurrecting keys in %s', async (writer, reader) => {
+  const versions = { today, ac46a89: await importReleased<Version>('ac46a89', 'node') }
+  const dataDir = await directory()
+  const start = async (version: keyof typeof versions) => {
+    const purging = { obsoleteEntriesTimeoutMs: 10, leftIngestersTimeoutMs: 10 }
+    const node = await versions[version].createNode({
+      name: 'a',
+      transport: today.memoryNetwork(),
+      dataDir,
+      ...purging,
+    })
+    onTestFinished(() => node.close())
+    return node
+  }
+  const first = await start(writer)
+  const keys = Array.from({ length: 100 }, (_, index) => `key-${index}`)
+  for (const key of ['kept', ...keys]) await first.kv.update(key, versions[writer].register, (state) => state.set(1))
+  const stale = first.kv.delegate().localState(false)
+  for (const key of keys) await first.kv.delete(key)
+  // Once the tombstones are purged, only the log knows of the deletions.
+  await expect.poll(() => first.kv.keys()).toEqual(['kept'])
+  await first.close()
+  expect(await readdir(dataDir)).toContainEqual(expect.stringMatching(/^deletions-/))
+  const { kv } = await start(reader)
+  kv.delegate().mergeRemoteState(stale, false, { from: 'peer', channel: 'stream' })
+  await kv.idle()
+  expect(kv.keys().filter((key) => kv.get(key) !== undefined)).toEqual(['kept'])
 })

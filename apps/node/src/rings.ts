@@ -12,9 +12,9 @@ import {
   type RingStore,
   watchDeaths,
 } from '@hearsay/ring'
-import { guardDefaultId, OwnedKeys, RingCache, ringIdOf, withOrigin } from '@hearsay/ring/internal'
+import { OwnedKeys, RingCache, withOrigin } from '@hearsay/ring/internal'
 import { given } from '@hearsay/runtime'
-import { hasDefaultId, isClockIncarnation, partOfNode } from '@hearsay/runtime/internal'
+import { isClockIncarnation } from '@hearsay/runtime/internal'
 import { isWildcard, parseAddress, type Transport } from '@hearsay/transport'
 import type { HearsayNode, RingOptions } from './node.ts'
 import type { Settings } from './options.ts'
@@ -53,7 +53,7 @@ export class Rings {
     this.store = typeof ringStore === 'function' ? ringStore(node.kv) : ringStore
     this.#isShared = this.store !== node.kv || transport.carriedPackets !== undefined
     this.#deaths = watchDeaths({
-      ...partOfNode,
+      isPartOfNode: true,
       memberlist,
       store: node.kv,
       // Entries in an external store do not record their member: readers in other clusters would not know it, and treat it as dead.
@@ -63,16 +63,22 @@ export class Rings {
     })
     const reading = { store: this.store, deaths: this.#deaths, system: settings.system }
     this.#ownedKeys = new OwnedKeys({
+      deaths: this.#deaths,
+      system: settings.system,
       address: () => node.address,
       receivesFor: (instance) => this.#deaths.memberOf(instance) === node.name,
       storedKeys: () => node.rings(),
       createReader: (key) => new Ring({ ...reading, key, instance: { id: node.name, address: node.address } }),
     })
-    messages.messaging.ownsKey = ({ ring, token }) => this.#ownedKeys.owns(ring, token)
+    messages.messaging.ownsKey = (key) => this.#ownedKeys.owns(key)
   }
 
   get(key: string, options: RingOptions): Ring {
-    return this.#rings.get(key, options, () => this.#ownedKeys.add(new Ring(this.#fullOptions(key, options))))
+    return this.#rings.get(key, options, () => {
+      const full = { ...this.#fullOptions(key, options), ask: this.#askIn(() => ring) }
+      const ring: Ring = new Ring(full)
+      return this.#ownedKeys.add(ring, full)
+    })
   }
 
   partitionRing(key: string): PartitionRing {
@@ -91,11 +97,12 @@ export class Rings {
     for (const ring of this.all()) await ring.close()
   }
 
-  #askIn(ring: number): AskInstance {
+  #askIn(ring: () => Ring): AskInstance {
     return (instance, name, body, time, token) => {
       const member = this.#deaths.memberOf(instance)
+      const key = this.#ownedKeys.requestKey(ring(), token!, instance)
       if (this.#node.member(member)?.status !== 'suspect')
-        return this.#messages.request(member, name, body, time, undefined, { ring, token: token! })
+        return this.#messages.request(member, name, body, time, undefined, key)
       // Fail fast: a connection to a crashed host stays open, and a request sent on it could not be retried on the next owner.
       const message = `${member} is suspected of having failed, so the request was not sent`
       return Promise.reject(new MessagingError('UNREACHABLE', message))
@@ -110,7 +117,7 @@ export class Rings {
     const { name, address: nodeAddress } = this.#node
     const { logger, system, profile } = this.#settings
     const own = { id: name, address: nodeAddress, zone: '', ...given(options.instance ?? {}) }
-    const { instanceId = own.id, address = own.address, zone = own.zone, tokensFile, ...rest } = options
+    const { instanceId = own.id, address = own.address, zone = own.zone, tokensFile, hasDefaultId, ...rest } = options
     // With a wildcard address, clients would connect to their own host.
     if (isWildcard(parseAddress(address)?.ip ?? address))
       logger?.warn(
@@ -130,17 +137,16 @@ export class Rings {
     const forgetAfterMs = profile === 'mimir' ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
     // Under `mimir`, ring entries contain only the fields that dskit writes.
     const origin = this.#isShared && profile !== 'mimir' && { versions: withOrigin(options.instance?.versions) }
-    const isIdDefault = hasDefaultId(options) || (options.instanceId ?? options.instance?.id) === undefined
+    const isIdDefault = hasDefaultId || (options.instanceId ?? options.instance?.id) === undefined
     return {
       ...rest,
-      ...partOfNode,
-      ...(isIdDefault && this.#isShared && guardDefaultId(this.#sharesRings)),
+      isPartOfNode: true,
+      sharesRing: isIdDefault && this.#isShared ? this.#sharesRings : undefined,
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
       autoForgetOnlyHearsay: this.#isShared && options.autoForgetAfterMs === undefined,
       key,
       store: this.store,
       deaths: this.#deaths,
-      ask: this.#askIn(ringIdOf(String(key))),
       instance: { ...own, ...origin, id: instanceId, address, zone },
       ...(tokenStore && { tokenStore }),
       system,

@@ -1,5 +1,5 @@
 import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
-import { markUncompressed, type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
+import { type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { assertCompatibleType } from './copies.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
@@ -18,6 +18,7 @@ import { EncodeAhead } from './encode-ahead.ts'
 import { KvError } from './errors.ts'
 import {
   assertValidName,
+  type ChangeFilter,
   DEFAULT_WATCH_PREFIX_BUFFER_SIZE,
   type KvChange,
   type KvStoreEvents,
@@ -40,7 +41,7 @@ import { type Propagation, type PropagationOptions, Propagations } from './propa
 import { DEFAULT_MERGE_SLICE_MS, Receiver } from './receive.ts'
 import { remediesOf } from './remedies.ts'
 import { MAX_SENT_STATE_BYTES } from './replication/capacity.ts'
-import { decodeSnapshot, encodeSnapshot, prependLog, type Snapshot } from './replication/codec.ts'
+import { decodeSnapshot, encodeSnapshot, prependedLogBytes, prependLog, type Snapshot } from './replication/codec.ts'
 import { EMPTY_LOG } from './replication/deletion-log.ts'
 import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from './replication/entry.ts'
 import type { Content, KvEffect, KvInput } from './replication/inputs-effects.ts'
@@ -48,7 +49,7 @@ import { type LogMergeTarget, mergeLogInSteps } from './replication/log-merge.ts
 import { KvMachine } from './replication/machine.ts'
 import { LOG_PAIR } from './replication/stale-data.ts'
 import { hintOf, type KvHint, type UndeclaredPair } from './replication/unmerged-pairs.ts'
-import { SAVED_STORE, type SavedStore } from './saved-store.ts'
+import type { SavedStore } from './saved-store.ts'
 import { asUnixMs, type KvSystem, nodeSystem, randomName } from './system.ts'
 import { bindKey, type CrdtKey, logSkippedValues, type TypedKey } from './typed-key.ts'
 import { builtInTypes } from './values/built-in-types.ts'
@@ -63,12 +64,6 @@ const DECLARE_PUSH_PULL_PEERS = 2
  * mostly of incompressible hashes.
  */
 const LARGE_LOG_BYTES = 512 * 1024
-
-/** Returns a key's entry as stored, including an expired one that `entry` hides. Used by invariant checkers. */
-export let storedEntry: (store: KvStore, key: string) => KvEntry | undefined
-
-/** See `DirectReplicator.hasUnspreadRepair`. */
-export let hasUnspreadRepair: (store: KvStore, signal: AbortSignal) => Promise<boolean> | undefined
 
 const describeEntry = (entry: Entry | undefined): KvEntry | undefined =>
   entry && {
@@ -91,11 +86,6 @@ const describeEntry = (entry: Entry | undefined): KvEntry | undefined =>
  * and sent to the other members. Pass its {@link delegate} to a memberlist. Errors are instances of KvError.
  */
 export class KvStore {
-  static {
-    storedEntry = (store, key) => describeEntry(store.#machine.entry(key))
-    hasUnspreadRepair = (store, signal) => store.#peers?.hasUnspreadRepair(signal)
-  }
-
   readonly #options: KvStoreOptions
   readonly #system: KvSystem
   readonly #machine: KvMachine
@@ -180,17 +170,6 @@ export class KvStore {
       },
       system,
     )
-    const saved: SavedStore = {
-      log: machine.staleData.log,
-      snapshot: (logPair) => this.#snapshot(logPair),
-      mergeLog: (log) =>
-        this.#mergeLog(log, (part, places) => {
-          // Skip the timestamp check: saved records have already passed it, and a clock that is now behind would reject them.
-          for (const place of saved.log.merge(part, asUnixMs(Number.POSITIVE_INFINITY)) ?? []) places.add(place)
-        }),
-      restore: (snapshot) => this.#restore(snapshot),
-    }
-    Object.defineProperty(this, SAVED_STORE, { value: saved })
     for (const type of [...(settings.types ?? []), ...builtInTypes]) this.declare(type)
     this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
     this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
@@ -242,6 +221,11 @@ export class KvStore {
   /** Returns a key's state and metadata, or `undefined` if the key is unknown or fully expired. */
   entry(key: string): KvEntry | undefined {
     return describeEntry(this.#read(storedKey(key)))
+  }
+
+  /** @internal Returns a key's entry as stored, including an expired one that `entry` hides. For invariant checkers. */
+  storedEntry(key: string): KvEntry | undefined {
+    return describeEntry(this.#machine.entry(key))
   }
 
   /**
@@ -365,9 +349,16 @@ export class KvStore {
     return changes as AsyncIterableIterator<KvChange<State>>
   }
 
+  /** @internal Skips the changes that `filter` rejects, without the cost of entering the listener's async context. */
+  on(name: 'change', listener: (change: KvChange) => void, filter: ChangeFilter): this
   /** Adds a listener. A listener that throws does not prevent the others from running; see the `fault` event. */
-  on<Name extends keyof KvStoreEvents>(name: Name, listener: (...args: KvStoreEvents[Name]) => void): this {
-    this.#subscribers.on(name, listener)
+  on<Name extends keyof KvStoreEvents>(name: Name, listener: (...args: KvStoreEvents[Name]) => void): this
+  on<Name extends keyof KvStoreEvents>(
+    name: Name,
+    listener: (...args: KvStoreEvents[Name]) => void,
+    filter?: ChangeFilter,
+  ): this {
+    this.#subscribers.on(name, listener, filter)
     return this
   }
 
@@ -396,6 +387,7 @@ export class KvStore {
         if (!this.closing.aborted) this.#receiver.broadcast(payload, member && propagations.processOf(member))
       },
       localState: (join) => (this.closing.aborted ? new Uint8Array(0) : this.#localState(join)),
+      isIncompressible: (state) => prependedLogBytes(state, LOG_PAIR) > LARGE_LOG_BYTES,
       mergeRemoteState: (state, _join, { member }) => {
         if (this.closing.aborted) return
         if (member) this.#sent.answered(member)
@@ -464,6 +456,21 @@ export class KvStore {
     this.#driver.handle({ kind: 'restore', ...snapshot })
   }
 
+  /** @internal Returns the interface through which `@hearsay/persistence` saves and restores this store. */
+  savedStore(): SavedStore {
+    const { log } = this.#machine.staleData
+    return {
+      log,
+      snapshot: (logPair) => this.#snapshot(logPair),
+      mergeLog: (encoded) =>
+        this.#mergeLog(encoded, (part, places) => {
+          // Skip the timestamp check: saved records have passed it, and a clock that is now behind would reject them.
+          for (const place of log.merge(part, asUnixMs(Number.POSITIVE_INFINITY)) ?? []) places.add(place)
+        }),
+      restore: (snapshot) => this.#restore(snapshot),
+    }
+  }
+
   /** Returns the keys from a stale snapshot that have not been merged yet. */
   hints(): readonly KvHint[] {
     const wallNow = this.#system.wallNow()
@@ -501,6 +508,11 @@ export class KvStore {
   async flushed(signal?: AbortSignal): Promise<boolean> {
     const isSentDirectly = (await this.#peers?.flushed(signal)) ?? true
     return (await this.#sent.flushed(signal)) && isSentDirectly
+  }
+
+  /** @internal See `DirectReplicator.hasUnspreadRepair`. */
+  hasUnspreadRepair(signal: AbortSignal): Promise<boolean> | undefined {
+    return this.#peers?.hasUnspreadRepair(signal)
   }
 
   /** Sends the full state to up to eight of these members. Resolves when they have received it or the signal aborts. */
@@ -584,7 +596,6 @@ export class KvStore {
     const { log } = this.#machine.staleData
     if (log.isEmpty || maySend?.(register.codecId) === false) return state
     const both = prependLog(state, LOG_PAIR, log.chunks())
-    if (log.sizeBytes > LARGE_LOG_BYTES) markUncompressed(both)
     return both.length > maxStateBytes ? state : both
   }
 

@@ -1,5 +1,4 @@
 // Tests the deletion log: its merge, its size limit, its replication, and its effect on stored values.
-import { isMarkedUncompressed } from '@hearsay/runtime/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { KvStore } from '../src/kv-store.ts'
@@ -7,7 +6,6 @@ import type { KvStoreOptions } from '../src/options.ts'
 import { decodeFullState, encodeFullState, encodePair } from '../src/replication/codec.ts'
 import { DeletionLog, RECORDS_PER_STEP } from '../src/replication/deletion-log.ts'
 import { NEVER } from '../src/replication/entry.ts'
-import { savedStoreOf } from '../src/saved-store.ts'
 import { asUnixMs, MAX_CLOCK_SKEW_MS } from '../src/system.ts'
 import { counter } from '../src/values/counter.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
@@ -206,17 +204,17 @@ describe('a store with a deletion log', () => {
     await set(a, 'x')
     await away.update('deleted', register, (state) => state.set(1))
     const stale = away.delegate().localState(true)
-    expect(isMarkedUncompressed(a.delegate().localState(true))).toBe(false)
-    const { log } = savedStoreOf(a)!
+    expect(a.delegate().isIncompressible(a.delegate().localState(true))).toBe(false)
+    const { log } = a.savedStore()
     for (let name = 0; name < 10 * RECORDS_PER_STEP; name++) log.add('old', { part: `${name}`, upTo: 1, atMs: 1 }, NOW)
     log.add('deleted', { part: '', upTo: NOW + 1, atMs: NOW + 1 }, NOW)
     const state = a.delegate().localState(true)
-    expect(isMarkedUncompressed(state)).toBe(true)
+    expect(a.delegate().isIncompressible(state)).toBe(true)
 
     const turns: (() => void)[] = []
     const clock = { now: () => 0, wallNow: () => system.wallNow(), arm: () => () => {} }
     const joiner = make({ mergeSliceMs: 0, system: { ...clock, afterIo: (run) => void turns.push(run) } })
-    const merged = savedStoreOf(joiner)!.log
+    const merged = joiner.savedStore().log
     const sizesAtChanges: number[] = []
     const receive = async (bytes: Uint8Array): Promise<void> => {
       let isIdle = false

@@ -1,7 +1,7 @@
 /** The files of `dataDir`: the store, the tokens of instances in rings, and the incarnation. */
 import { dirname, join } from 'node:path'
 import { KvError, type KvStore } from '@hearsay/kv'
-import { decodeSnapshot, savedStoreOf } from '@hearsay/kv/internal'
+import { decodeSnapshot, type SavedStore } from '@hearsay/kv/internal'
 import type { IncarnationStore } from '@hearsay/membership'
 import { RingError, type TokenStore } from '@hearsay/ring'
 import { formatTokensFile, MAX_TOKENS_FILE_BYTES, parseTokensFile } from '@hearsay/ring/internal'
@@ -27,6 +27,13 @@ const MAX_INCARNATION_FILE_BYTES = 4096
 const MIN_RETRY_PAUSE_MS = 100
 /** Number of retries of the final save. They delay closing by less than a second. */
 const CLOSING_RETRIES = 2
+
+/**
+ * The store may come from another installed copy of `@hearsay/kv`. One earlier release has the interface under a
+ * symbol, and would lose its saved deletion log without it. Those before have none.
+ */
+const savedStoreOf = (store: KvStore): SavedStore | undefined =>
+  store.savedStore?.() ?? Reflect.get(store, Symbol.for('hearsay.savedStore.1'))
 
 /**
  * Persists a store in a file, so that a restarted member has its values. A saved file is never overwritten without being read: a

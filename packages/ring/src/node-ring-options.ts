@@ -1,7 +1,10 @@
 /** The options of `node.ring`. */
 import type { RingOptions as FullRingOptions, RingInstanceOptions } from './ring-options.ts'
 
-/** Options of `node.ring`. All readers must use the same replication factor, zone awareness and excluded zones. */
+/**
+ * Options of `node.ring`. Readers that differ in replication factor, zone awareness or excluded zones place keys
+ * differently.
+ */
 export interface RingOptions
   extends Pick<
     FullRingOptions,
@@ -23,10 +26,12 @@ export interface RingOptions
   readonly autoForgetAfterMs?: number | undefined
   /** The file that persists this instance's tokens across restarts, in dskit's format. Default: one in `dataDir`, if that is set. */
   readonly tokensFile?: string | undefined
+  /** @internal Whether `instanceId` is a computed default, which must not take over another program's entry. */
+  readonly hasDefaultId?: boolean | undefined
 }
 
 /** The names that an error suggests in place of an unknown option of `node.ring`. */
-export const nodeRingOptionNames: Readonly<Record<keyof RingOptions, true>> = {
+export const nodeRingOptionNames: Readonly<Record<Exclude<keyof RingOptions, 'hasDefaultId'>, true>> = {
   instanceId: true,
   address: true,
   zone: true,

@@ -83,23 +83,12 @@ export interface RingRpc<Definition extends RequestDefinition> {
   ): Promise<RequestTypes<Definition>['answer']>
 }
 
-/** Returns the owner of a token that another member has sent. Internal, so it is not a method. */
-export const ownerOfToken = (ring: Ring, token: number): InstanceView | undefined => findOwner(ring, token)
-let findOwner: typeof ownerOfToken
-
 /**
  * A consistent hash ring kept in a store. Lookups need no registration; {@link join} registers this instance. String
  * keys are always hashed with 32-bit FNV-1a over UTF-8. A number is not hashed: it is a position in the ring,
  * so pass ids as strings.
  */
 export class Ring {
-  static {
-    findOwner = (ring, token) => {
-      ring.#numericKeys.skip(token)
-      return ring.#alive().preferred(token, 1)[0]
-    }
-  }
-
   /** The ring's key in the store. */
   readonly key: string
   /** This instance. */
@@ -333,9 +322,10 @@ export class Ring {
 
   /**
    * Sends a request to the named handler on a key's {@link owner}, local or remote, and resolves with the response. On
-   * a node, the handler starts only if its member owns the key in its own view. If it does not, or if the request was not
-   * delivered, the owner is looked up again and the request is retried. With `repeatable`, it is also retried when
-   * delivery is uncertain. Rejects with the last attempt's error, such as NOT_OWNER, or with {@link RingError} EMPTY_RING.
+   * a node, the handler starts only if its member owns the key in its own copy of the ring, read with the caller's
+   * options. If it does not, or if the request was not delivered, the owner is looked up again and the request is
+   * retried. With `repeatable`, it is also retried when delivery is uncertain. Rejects with the last attempt's error,
+   * such as NOT_OWNER, or with {@link RingError} EMPTY_RING.
    * A number is not hashed: it is a position in the ring, so pass ids as strings.
    */
   request<Answer = unknown>(
@@ -459,6 +449,12 @@ export class Ring {
   /** The same as {@link close}. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
+  }
+
+  /** @internal Returns the owner of a token that another member has sent, without the warning about numeric keys. */
+  ownerOfToken(token: number): InstanceView | undefined {
+    this.#numericKeys.skip(token)
+    return this.#alive().preferred(token, 1)[0]
   }
 
   #alive(): RingView {

@@ -46,6 +46,8 @@ export interface MessagingOptions {
   readonly onFault?: ((error: unknown) => void) | undefined
   /** The clock and timers. Default: those of Node.js. */
   readonly system?: MessagingSystem | undefined
+  /** @internal Set by `createNode`, so that messages name the options and methods of a node. */
+  readonly isPartOfNode?: boolean | undefined
 }
 
 /** The interface through which messaging uses topics. */
@@ -55,11 +57,11 @@ export interface TopicsPort {
   /** Whether a listener is running or has queued messages. */
   readonly hasUnread: boolean
   /** Like {@link hasUnread}, but ignores `count` running listeners and the messages queued for them. */
-  hasListenersBeyond(count: number): boolean
+  hasListenersBeyond?(count: number): boolean
   /** Whether queued messages were discarded because the member is leaving. */
-  readonly hasDiscarded: boolean
+  readonly hasDiscarded?: boolean
   /** Members for which messages are held until they have sent their subscriptions. */
-  awaited(): readonly string[]
+  awaited?(): readonly string[]
   /** Returns the topics that have a stalled listener. */
   stalled(): readonly string[]
   gauges(): { readonly subscriptions: number; readonly remoteSubscriptions: number }

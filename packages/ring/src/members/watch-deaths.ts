@@ -4,13 +4,11 @@ import {
   type Checks,
   checkedLater,
   clustersMerged,
-  filtered,
   flag,
   hasMethods,
+  internal,
   isClockIncarnation,
-  isPartOfNode,
   loggerWith,
-  memberChecks,
   mustWithoutValue,
   required,
 } from '@hearsay/runtime/internal'
@@ -34,6 +32,8 @@ interface WatchedMemberlist {
   readonly name: string
   members(): readonly Member[]
   member(name: string): Member | undefined
+  /** @internal Without it, a late heartbeat does not trigger a probe. */
+  probeMembers?(names: readonly string[]): void
   on(type: 'member', listener: (event: MemberEvent) => void): unknown
   off(type: 'member', listener: (event: MemberEvent) => void): unknown
 }
@@ -43,6 +43,8 @@ type WatchedStore = RingStore & {
   readonly isAttached?: boolean | undefined
   keys(): readonly string[]
   get(key: string): unknown
+  /** @internal `filter` only saves work, so a store may ignore it. */
+  on(type: 'change', listener: (change: StoreChange) => void, filter: (change: StoreChange) => boolean): unknown
   on(type: 'change', listener: (change: StoreChange) => void): unknown
   off(type: 'change', listener: (change: StoreChange) => void): unknown
 }
@@ -62,6 +64,8 @@ export interface WatchDeathsOptions {
   readonly logger?: RingLogger | false | undefined
   /** Clocks and timers. Default: those of Node.js. */
   readonly system?: (Pick<RingSystem, 'now' | 'arm'> & { wallNow(): number }) | undefined
+  /** @internal Set by `createNode`, whose store may be unreplicated on purpose. */
+  readonly isPartOfNode?: boolean | undefined
 }
 
 /** The result of {@link watchDeaths}: a value for the `deaths` option of any number of rings. */
@@ -78,6 +82,7 @@ const checks: Checks<WatchDeathsOptions> = {
   ),
   store: required(mustWithoutValue('a KvStore', (value) => hasMethods(value, 'keys', 'get', 'update', 'on', 'off'))),
   writesMarks: flag,
+  isPartOfNode: internal(flag),
   logger: loggerWith('warn'),
   system: checkedLater,
 }
@@ -106,7 +111,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     const self = writesMarks ? memberlist.member(memberlist.name) : undefined
     return self && markOfMember(self)
   })
-  const probe = memberChecks().get(memberlist)
+  const probe = memberlist.probeMembers?.bind(memberlist)
   const late = probe && new LateHeartbeats(dead, probe, system)
   const merges = new RingMerges({
     name: memberlist.name,
@@ -115,7 +120,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     warnOfMerge: (message, fields) => logger.warn(message, { ...fields, ...clustersMerged }),
   })
   // A memberlist attaches its delegates before its first event. Rings in external stores and a node's rings skip this check.
-  let shouldCheckStore = writesMarks && !isPartOfNode(options)
+  let shouldCheckStore = writesMarks && !options.isPartOfNode
   const onMember = (event: MemberEvent): void => {
     if (shouldCheckStore && store.isAttached === false)
       logger.warn(
@@ -137,10 +142,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   for (const member of memberlist.members()) onMember({ type: eventOfStatus[member.status], member })
   for (const key of store.keys()) onChange({ key, value: store.get(key) })
   memberlist.on('member', onMember)
-  store.on(
-    'change',
-    filtered(({ value }) => value instanceof RingDesc, onChange),
-  )
+  store.on('change', onChange, ({ value }) => value instanceof RingDesc)
   watched.add(memberlist)
   let isClosed = false
   return {
