@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import * as today from '../../apps/node/src/index.ts'
+import { KvStore, register } from '../../packages/kv/src/index.ts'
 import { DataDir } from '../../packages/persistence/src/index.ts'
 import { importReleased, RELEASES } from './sources.ts'
 
@@ -68,13 +69,13 @@ it('keeps a log of addca39 whose tombstones are purged, also when DataDir is giv
   }
 })
 
-it('saves the deletion log in its own files when DataDir is given a store of ac46a89', async () => {
-  const released = await importReleased<typeof import('../../packages/kv/src/index.ts')>('ac46a89', 'kv')
+it.each(['kv', 'persistence'])('saves the deletion log in its own files when only %s is of ac46a89', async (name) => {
+  const packages = { DataDir, KvStore, register, ...(await importReleased<object>('ac46a89', name)) }
   const path = await directory()
-  const store = new released.KvStore()
-  const dataDir = new DataDir({ path, name: 'a', store })
+  const store = new packages.KvStore()
+  const dataDir = new packages.DataDir({ path, name: 'a', store })
   await dataDir.open()
-  await store.update('key', released.register, (state) => state.set(1))
+  await store.update('key', packages.register, (state) => state.set(1))
   await store.delete('key')
   store.close()
   await dataDir.close()

@@ -510,6 +510,11 @@ export class KvStore {
     return (await this.#sent.flushed(signal)) && isSentDirectly
   }
 
+  /** @internal An installed copy of the previous `@hearsay/persistence` ignores the saved deletion log without this. */
+  get [Symbol.for('hearsay.savedStore.1')](): SavedStore {
+    return this.savedStore()
+  }
+
   /** @internal See `DirectReplicator.hasUnspreadRepair`. */
   hasUnspreadRepair(signal: AbortSignal): Promise<boolean> | undefined {
     return this.#peers?.hasUnspreadRepair(signal)
