@@ -3,6 +3,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { hasNightlyPassed } from './gate/nightly-record.mjs'
 import { root } from './lock.mjs'
 import { published } from './packages/published.mjs'
 import { linkToRepository } from './packages/readme.mjs'
@@ -17,6 +18,10 @@ if (changed !== '') {
     `release: there are changes that no commit has, but what is published must be found again:\n${changed}`,
   )
   process.exit(1)
+}
+if (!hasNightlyPassed()) {
+  process.stderr.write('release: the nightly stage has not passed on this commit. Run `npm run nightly` first.\n')
+  if (!isRehearsal) process.exit(1)
 }
 run('turbo', ['run', 'build'], root)
 // The registry checks the manifest's repository against the package's provenance.

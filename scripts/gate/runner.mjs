@@ -13,8 +13,10 @@ import { hasOnlyFailedDownloads, isRetryable } from './retry-policy.mjs'
 const LINES_SHOWN = 12
 /** Lines of a suite that are printed when it has failed. */
 const LINES_OF_FAILURE = 400
-/** Suites in these lanes start real programs or download packages. The others have no reason to fail by chance. */
-const RETRIED_LANES = ['waiting', 'building']
+/** Suites in this lane start real programs or download packages. The others have no reason to fail by chance. */
+const RETRIED_LANE = 'waiting'
+/** Rows in the table of the slowest suites. */
+const SLOWEST_SHOWN = 15
 
 export class SuiteRunner {
   #results = []
@@ -30,8 +32,8 @@ export class SuiteRunner {
   }
 
   /** Runs one suite. The test runner's own counts are added up; anything else counts as one check. */
-  async run(suite, { isLowPriority = false } = {}) {
-    const first = await this.#attempt(suite, suite.name, suite.run, isLowPriority)
+  async run(suite) {
+    const first = await this.#attempt(suite, suite.name, suite.run)
     this.#results.push({ ...first, suite, flaky: [] })
   }
 
@@ -42,12 +44,13 @@ export class SuiteRunner {
   async retry() {
     for (const result of this.#results) {
       const { suite, failed, titles, files, mayRetry } = result
-      if (failed === 0 || !mayRetry || !RETRIED_LANES.includes(suite.lane)) continue
+      if (failed === 0 || !mayRetry || suite.lane !== RETRIED_LANE) continue
       const isPartial = files.length > 0 && suite.run.includes('npm ')
       const command = isPartial ? withFiles(suite.run, files) : suite.run
       const second = await this.#attempt(suite, `${suite.name}, retried`, command)
       const total = Math.max(result.passed + failed, second.passed + second.failed)
       result.passed = isPartial ? total - second.failed : second.passed
+      result.seconds += second.seconds
       result.failed = second.failed
       result.titles = second.titles
       // A title may stand for a file or a hook, whose tests then failed under their own titles.
@@ -55,6 +58,13 @@ export class SuiteRunner {
       result.flaky =
         second.failed === 0 || second.files.length > 0 ? titles.filter((each) => !hasFailedAgain(each)) : []
     }
+  }
+
+  /** Prints the wall time of the slowest suites, including retries. */
+  printSlowest() {
+    this.#print('\nSlowest suites\nseconds  lane       suite')
+    for (const { seconds, suite } of this.#results.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_SHOWN))
+      this.#print(`${String(seconds).padStart(7)}  ${suite.lane.padEnd(9)}  ${suite.name}`)
   }
 
   /** Prints the names of flaky and failed tests, then the totals. Returns whether the gate has passed. */
@@ -69,18 +79,18 @@ export class SuiteRunner {
     return sum('failed') === 0
   }
 
-  async #attempt({ shown = LINES_SHOWN, run, node = this.#node }, heading, command, isLowPriority = false) {
+  async #attempt({ shown = LINES_SHOWN, run, node = this.#node }, heading, command) {
     const started = Date.now()
-    const { status, output, reports } = await execute(command, { cwd: this.#cwd, isLowPriority, node })
+    const { status, output, reports } = await execute(command, { cwd: this.#cwd, node })
     const { passed, failed } = countsOf(output, status)
     const seconds = Math.round((Date.now() - started) / 1000)
     const lines = output.trimEnd().split('\n')
     this.#print(`\n=== ${heading}: ${command} (Node.js ${node})`)
     this.#print(lines.slice(failed === 0 ? -shown : -LINES_OF_FAILURE).join('\n'))
     this.#print(`=== ${heading}: ${passed} passed, ${failed} failed, ${seconds} s${status ? `, status ${status}` : ''}`)
-    if (failed === 0) return { passed, failed, titles: [], files: [], mayRetry: false }
+    if (failed === 0) return { passed, failed, seconds, titles: [], files: [], mayRetry: false }
     const { titles, ...rest } = reports.length > 0 ? failuresOfVitest(reports) : failuresOfScript(output, failed)
-    return { passed, failed, titles: titles.length > 0 ? [...new Set(titles)] : [run], ...rest }
+    return { passed, failed, seconds, titles: titles.length > 0 ? [...new Set(titles)] : [run], ...rest }
   }
 }
 
@@ -105,17 +115,13 @@ const withFiles = (command, files) =>
   [command, ...(command.includes(' -- ') ? [] : ['--']), ...files.map((file) => JSON.stringify(file))].join(' ')
 
 /** Runs a shell command. Resolves with its status, its output, and the report of each Vitest process that it started. */
-export async function execute(command, { cwd = root, isLowPriority = false, node = process.versions.node } = {}) {
+export async function execute(command, { cwd = root, node = process.versions.node } = {}) {
   const PATH = `${dirname(nodeBinary(node))}${delimiter}${process.env.PATH}`
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-gate-'))
   const plain = { CI: 'true', TURBO_TELEMETRY_DISABLED: '1', NO_COLOR: '1', FORCE_COLOR: '0' }
   const env = { ...process.env, ...plain, PATH, HEARSAY_GATE_REPORTS: folder }
   try {
-    const options = { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] }
-    // Lowering the priority after the start would miss the processes that the shell has already forked.
-    const child = isLowPriority
-      ? spawn('nice', ['-n', '19', 'sh', '-c', command], options)
-      : spawn(command, { ...options, shell: true })
+    const child = spawn(command, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], shell: true })
     const chunks = []
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk))
     const status = await new Promise((resolve) => child.on('close', (code, signal) => resolve(code ?? signal)))

@@ -3,9 +3,12 @@
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import { hasOnlyFailedDownloads, isRetryable } from '../gate/retry-policy.mjs'
 import { SuiteRunner } from '../gate/runner.mjs'
+import { runInLanes } from '../gate/schedule.mjs'
+import { stages } from '../gate/suites.mjs'
 import { root } from '../lock.mjs'
 
 const PRELUDE = `
@@ -132,6 +135,27 @@ describe.concurrent('the gate', () => {
 
   it('does not retry suites in the computing lane', async () => {
     expect(await gate({ 'a.test.js': slowServer }, { lane: 'computing' })).toMatchObject({ hasPassed: false, runs: 1 })
+  })
+})
+
+describe('the schedule', () => {
+  it('runs npm test first and alone, then every other suite once, and one computing suite at a time', async () => {
+    const running = new Set()
+    const starts = []
+    await runInLanes(stages.gate, async (suite) => {
+      starts.push({ suite, beside: [...running].map(({ lane }) => lane) })
+      running.add(suite)
+      await setImmediate()
+      running.delete(suite)
+    })
+    expect([starts[0].suite.run, starts[1].beside]).toEqual(['npm test', []])
+    expect(starts.map(({ suite }) => suite.run).sort()).toEqual(stages.gate.map(({ run }) => run).sort())
+    const parallel = starts.filter(({ suite, beside }) => beside.includes(suite.lane))
+    expect(new Set(parallel.map(({ suite }) => suite.lane))).toEqual(new Set(['waiting']))
+  })
+
+  it('rejects a suite with an unknown lane instead of skipping it', async () => {
+    await expect(runInLanes([{ name: 'a', lane: 'wating' }], async () => {})).rejects.toThrow('unknown lane')
   })
 })
 

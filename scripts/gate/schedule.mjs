@@ -1,0 +1,31 @@
+// Decides which suites run at the same time.
+
+/**
+ * The steps of a stage, each with the number of suites of a lane that run in parallel.
+ *
+ * - `first` is the README's test command, which also installs the dependencies.
+ * - `waiting` suites run real programs, which mostly wait for each other.
+ * - `computing` suites keep one process busy. With more, they would make the real programs miss their deadlines.
+ * - `alone` suites measure time or use every core.
+ */
+const STEPS = [{ first: 1 }, { waiting: 2, computing: 1 }, { alone: 1 }]
+
+/**
+ * Runs every suite once. The suites of a lane start in the given order.
+ *
+ * @param {readonly import('./suites.mjs').Suite[]} suites
+ * @param {(suite: import('./suites.mjs').Suite) => Promise<void>} run
+ */
+export async function runInLanes(suites, run) {
+  const stray = suites.find(({ lane }) => !STEPS.some((step) => lane in step))
+  if (stray) throw new Error(`the suite "${stray.name}" has the unknown lane "${stray.lane}"`)
+  for (const step of STEPS)
+    await Promise.all(
+      Object.entries(step).flatMap(([lane, length]) => {
+        const queue = suites.filter((suite) => suite.lane === lane)
+        return Array.from({ length }, async () => {
+          while (queue.length > 0) await run(queue.shift())
+        })
+      }),
+    )
+}
