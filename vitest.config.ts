@@ -13,17 +13,14 @@ const programs = [
 ]
 /** Long runs of clusters on virtual time. */
 const simulations = [
-  'tests/{experiments,whole-nodes}/test/**/*.test.ts',
+  'tests/experiments/test/**/*.test.ts',
+  'tests/whole-nodes/test/{absence,callbacks,clock-jumps,delivery,mass-crash}.test.ts',
+  'tests/whole-nodes/test/{presence,presence-cost,ring-restarts,topic-laws,topic-stalls}.test.ts',
   'packages/kv/test/{anti-entropy,dissemination}.test.ts',
   'packages/membership/test/{forged-members,forged-suspicions,invariants}.test.ts',
   'packages/simulator/test/{bytes,checkers/laws,determinism}.test.ts',
 ]
-/**
- * The gate runs simulations at the lowest priority, where they get about 1/70 of a core beside one busy process. Their deadlines are in
- * virtual time, so this timeout only ends a hang. Do not give them shorter ones.
- */
-const STARVED_MS = 20 * 60_000
-/** Floods and size limits. Some run in real time, so the gate must not starve them of CPU. */
+/** Floods and size limits. Some run in real time. */
 const load = [
   'apps/node/test/{overload,silent-connections,store-input}.test.ts',
   'packages/kv/test/{accepted-writes,expiry-cost,large-values,size-limits,values-in-parts}.test.ts',
@@ -47,7 +44,7 @@ const inRoot = (path: string): string => join(import.meta.dirname, path)
 
 function project(
   name: string,
-  test: Pick<TestUserConfig, 'include' | 'exclude' | 'isolate' | 'testTimeout' | 'hookTimeout'>,
+  test: Pick<TestUserConfig, 'include' | 'exclude' | 'isolate' | 'testTimeout'>,
 ): TestProjectInlineConfiguration {
   return {
     ...shared,
@@ -74,11 +71,19 @@ export default defineConfig({
       // the folder of a package.
       project('unit', {
         include: ['**/test/**/*.test.ts'],
-        exclude: ['**/node_modules', '{docs,examples,tests}/**', ...programs, ...simulations, ...load, ...heap],
+        exclude: [
+          '**/node_modules',
+          '{docs,examples}/**',
+          'tests/!(whole-nodes)/**',
+          ...programs,
+          ...simulations,
+          ...load,
+          ...heap,
+        ],
       }),
       project('heap', { include: heap, isolate: true }),
       project('programs', { include: programs }),
-      project('simulations', { include: simulations, testTimeout: STARVED_MS, hookTimeout: STARVED_MS }),
+      project('simulations', { include: simulations, testTimeout: 60_000 }),
       project('load', { include: load }),
       project('docs', { include: ['docs/test/*.test.ts'] }),
       'examples/*',
