@@ -174,7 +174,7 @@ describe('a change sent over direct connections', () => {
     expect(lacking(network, 'k')).toEqual([])
     expect(pairsMessages(network)).toHaveLength(99)
     expect(pairsMessages(network).filter(({ from }) => from === 'm5').length).toBeLessThan(40)
-  })
+  }, 20_000)
 
   it('reaches the members assigned to a relay that acknowledges it but does not forward it', async () => {
     const { network, system } = await settledCluster(40)

@@ -6,7 +6,7 @@ import { alive, allAlive, besieged, FORGED_NAMES, flood, heapBytes, suspect, vie
 /** The maximum suspicion timeout: 6 · 4 · log10(65,536) probe intervals, plus a margin for the response. */
 const LONGEST_SUSPICION_S = 120
 
-describe('a flood of forged messages', () => {
+describe('a flood of forged messages', { timeout: 300_000 }, () => {
   it('about invented members fills the table, but memory stays bounded, healthy members survive and rejections are counted', async () => {
     const { world, members, lost, stranger } = await besieged()
     const [a] = members

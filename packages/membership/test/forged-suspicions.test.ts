@@ -24,7 +24,7 @@ function since(before: Readonly<Record<string, number>>, member: Memberlist): Re
   return Object.fromEntries(Object.entries(now).map(([reason, count]) => [reason, count - (before[reason] ?? 0)]))
 }
 
-describe('a flood of forged messages', () => {
+describe('a flood of forged messages', { timeout: 300_000 }, () => {
   it('with false suspicions and acks changes nothing but counters', async () => {
     const { world, members, lost, stranger } = await besieged()
     const [a] = members

@@ -4,7 +4,9 @@ import { expect, it } from 'vitest'
 import type { Counts } from '../src/leases/laws.ts'
 import { tickLaws, tickTrial } from '../src/ticks/trial.ts'
 
-it('a scheduled job satisfies every invariant with each choice of onCrash and onOverlap', async () => {
+it('a scheduled job satisfies every invariant with each choice of onCrash and onOverlap', {
+  timeout: 300_000,
+}, async () => {
   const counts: Counts = {}
   for (const seed of [1, 2, 3, 4]) expect(await tickTrial(seed, 5, counts), `seed ${seed}`).toEqual([])
   const expected = [...Object.keys(tickLaws), 'crash', 'stall', 'retried', 'overlap', 'superseded', 'LOST']

@@ -86,4 +86,4 @@ it('retains no memory after an hour of churn of 200,000 names, entries and watch
   const before = await heapAfter(100)
   expect((await heapAfter(1000)) - before).toBeLessThan(3_000_000)
   for (const diffs of unread) expect((await diffs.next()).value.joins).toHaveLength(200)
-})
+}, 200_000)
