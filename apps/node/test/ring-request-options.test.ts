@@ -32,6 +32,8 @@ const CASES = Object.entries(VALUES).flatMap(([name, values]) => values.map((val
 async function scene(ofGateway: RingOptions, ofWorkers: RingOptions | undefined) {
   const [store, copy] = [new KvStore({ types: [ringDesc] }), new KvStore({ types: [ringDesc] })]
   onTestFinished(async () => void (await Promise.all([store.close(), copy.close()])))
+  // A node checks a ring that it has not opened only if its store lists it.
+  Object.assign(store, { ringKeys: () => ['r'] })
   // Without probes, a busy machine cannot make a member suspect.
   const options = { transport: memoryNetwork(), tuning: { probe: { intervalMs: 600_000 } } }
   const gateway = await start({ ...options, name: 'gateway', ringStore: copy })
