@@ -79,9 +79,11 @@ export class Application {
     await this.leave()
   }
 
-  async leave(): Promise<void> {
+  async leave(timeoutMs?: number): Promise<void> {
     this.#stop('begins to leave')
-    await this.#history.call({ kind: 'leave', caller: this.member, text: 'leave' }, () => this.node.leave())
+    await this.#history.call({ kind: 'leave', caller: this.member, text: 'leave' }, () =>
+      this.node.leave(timeoutMs === undefined ? {} : { timeoutMs }),
+    )
     this.#trace('has left')
     this.process.crash()
   }

@@ -12,7 +12,12 @@ export type Fault =
       /** Whether a firewall actively rejects traffic. Otherwise traffic is dropped silently. */
       readonly isRejected: boolean
     }
-  | { readonly kind: 'partition'; readonly minority: readonly number[] }
+  | {
+      readonly kind: 'partition'
+      readonly minority: readonly number[]
+      /** Whether open connections are reset, which loses their buffered data. Not in generated cases. */
+      readonly isRejected?: boolean
+    }
   | { readonly kind: 'pause'; readonly replica: number }
 
 export type Change =
@@ -24,6 +29,8 @@ export type Change =
       readonly replica: number
       /** `restart` keeps the name and host. `replace` uses new ones, on the majority side. `later` replaces after the episode. */
       readonly successor: 'restart' | 'replace' | 'later'
+      /** The timeout of `leave()`. Generated cases have none. */
+      readonly timeoutMs?: number
     }
   /** `resubscribe`: new subscriptions. `burst`: over 1 MiB for re-entrant listeners. `hang`: a listener hangs on a quiet topic. */
   | { readonly kind: 'resubscribe' | 'burst' | 'hang'; readonly replica: number }

@@ -1,9 +1,28 @@
-/** Searches for a seed that catches a mutant of messaging in whole nodes. */
+/** Searches for a case that catches a mutant of delivery. The fixed case runs first, then the seeds from 1. */
 import { answerSearch } from '../mutants/search.ts'
-import { drawDeliveryCase, MAX_NODES } from './case.ts'
+import { type DeliveryCase, drawDeliveryCase, MAX_NODES } from './case.ts'
 import { deliveryTrial } from './trial.ts'
 
-answerSearch(async (seed, maxNodes) => {
-  const { violations } = await deliveryTrial(drawDeliveryCase(seed, Math.min(maxNodes, MAX_NODES)))
-  return violations
+/**
+ * A sender gives up on a member that is never declared dead, so only the sender can report the loss. In generated
+ * cases `leave()` waits until the member has returned, or has been declared dead and gets a gap for that reason.
+ */
+const timedOutLeave: DeliveryCase = {
+  seed: 1,
+  size: 4,
+  maxDelayMs: 2,
+  publishes: false,
+  episodes: [
+    {
+      fault: { kind: 'partition', minority: [0], isRejected: true },
+      durationMs: 2500,
+      change: { kind: 'leave', replica: 1, successor: 'later', timeoutMs: 500 },
+      changeAfterMs: 1800,
+    },
+  ],
+}
+
+answerSearch(async (number, maxNodes) => {
+  const each = number === 1 ? timedOutLeave : drawDeliveryCase(number - 1, Math.min(maxNodes, MAX_NODES))
+  return (await deliveryTrial(each)).violations
 })

@@ -131,7 +131,10 @@ class Trial {
         const hosts = fault.minority.map(hostOf)
         this.#minority = hosts.map(({ address }) => address)
         for (const host of this.#hosts) if (!hosts.includes(host)) this.#cutFromMinority(host)
+        const rejecting = fault.isRejected ? this.#hosts.filter((host) => !hosts.includes(host)) : []
+        for (const host of rejecting) for (const { address } of hosts) host.reject(address)
         const heal = (): void => {
+          for (const host of rejecting) for (const { address } of hosts) host.allow(address)
           this.#minority = []
           this.#network.heal()
         }
@@ -158,7 +161,7 @@ class Trial {
     // A paused process can be killed, but does anything else only when it resumes.
     if (change.kind !== 'crash') await application.sleep(0)
     note(application)
-    await application[change.kind]()
+    await (change.kind === 'leave' ? application.leave(change.timeoutMs) : application[change.kind]())
     note(application)
     if (!('successor' in change) || change.successor === 'later') return
     const isRestart = change.successor === 'restart'
