@@ -65,7 +65,7 @@ export const deliveryMutants: readonly (Mutant & { readonly invariant: DeliveryV
     name: 'broken link not reported',
     wrong: 'a broken link is missing from problems()',
     at: 'report-links',
-    change: code('...[]'),
+    change: code('[]'),
     invariant: 'reported',
   },
   {

@@ -25,14 +25,10 @@ interface Replacement {
   readonly text: string
 }
 
-/** A production source file with a mutation applied. */
-export interface MutatedFile {
+/** A file of production code, and the names in the comments that mark its lines. */
+export interface MarkedFile {
   readonly path: string
   readonly source: string
-}
-
-/** A file of production code, and the names in the comments that mark its lines. */
-export interface MarkedFile extends MutatedFile {
   readonly marks: readonly string[]
 }
 
@@ -47,8 +43,16 @@ export const markedFiles = (folder: string): readonly MarkedFile[] =>
     })
     .filter(({ marks }) => marks.length > 0)
 
-/** Applies a mutant and returns the changed file. Throws unless its marker occurs exactly once. */
-export function mutate(files: readonly MarkedFile[], { name, at, change }: Mutant): MutatedFile {
+/** A mutant's replacement for one whole expression or statement. */
+export interface Mutation extends Replacement {
+  readonly name: string
+  readonly file: MarkedFile
+  /** Whether the code is outside any function, so that it may run only once, when its module loads. */
+  readonly isStatic: boolean
+}
+
+/** Locates the code that a mutant changes. Throws unless its marker occurs exactly once. */
+export function locate(files: readonly MarkedFile[], { name, at, change }: Mutant): Mutation {
   const places = files.flatMap((file) => file.marks.filter((mark) => mark === at).map(() => file))
   const [file] = places
   if (!file || places.length > 1)
@@ -56,9 +60,32 @@ export function mutate(files: readonly MarkedFile[], { name, at, change }: Mutan
   const { path, source } = file
   const replacement = change(nodesAt(path, source, at))
   if (!replacement) throw new Error(`mutant "${name}": nothing to change in the line marked "${at}" in ${path}`)
-  const { node, text } = replacement
-  return { path, source: source.slice(0, node.getStart()) + text + source.slice(node.end) }
+  return { ...replacement, name, file, isStatic: !ts.findAncestor(replacement.node.parent, ts.isFunctionLike) }
 }
+
+/** Declares what {@link withSwitches} refers to. The first argument of the program names the initial mutant. */
+export const SWITCH_PRELUDE = 'globalThis.activeMutant = process.argv[2]; globalThis.switched = (value) => value;'
+
+/**
+ * Returns the source with all of its mutations, each of which takes effect only while `activeMutant` is its name.
+ * One process can then run many mutants: bundling and warming up the JIT cost several times as much as a seed.
+ */
+export function withSwitches(source: string, mutations: readonly Mutation[]): string {
+  const characters = source.split('')
+  // Inner nodes come first, so that the switch of an outer node encloses theirs.
+  for (const { name, node, text } of [...mutations].sort((a, b) => depth(b.node) - depth(a.node))) {
+    const isActive = `activeMutant === ${JSON.stringify(name)}`
+    // Without the call, a parenthesis at the start of a line would continue the preceding statement.
+    const [before, after] = ts.isStatement(node)
+      ? [`if (${isActive}) { ${text} } else { `, ' }']
+      : [`switched(${isActive} ? (${text}) : (`, '))']
+    characters[node.getStart()] = before + characters[node.getStart()]
+    characters[node.end - 1] += after
+  }
+  return characters.join('')
+}
+
+const depth = (node: ts.Node): number => (node.parent ? 1 + depth(node.parent) : 0)
 
 function nodesAt(path: string, source: string, at: string): ts.Node[] {
   const lines = source.split('\n')
@@ -99,8 +126,10 @@ export const condition =
 /** Replaces an operator with another. */
 export const operator =
   (from: string, to: string): Change =>
-  (nodes) =>
-    replace(nodes.find(isOperation(from))?.operatorToken, () => to)
+  (nodes) => {
+    const operation = nodes.find(isOperation(from))
+    return replace(operation, () => `${operation!.left.getText()} ${to} ${operation!.right.getText()}`)
+  }
 
 /** Removes an operator and its right operand. */
 export const leftOf =
@@ -119,7 +148,7 @@ export const argument =
   }
 
 /**
- * Changes the value that the line returns, assigns, iterates over, or passes as the last argument. On a continuation line, it changes
+ * Changes the value that the line returns, assigns, iterates over, spreads, or passes as the last argument. On a continuation line, it changes
  * that part of the expression. `alter` is inlined into the mutant: it cannot capture variables. Without a parameter it replaces
  * the expression, which is then not evaluated.
  */
@@ -141,7 +170,7 @@ export const code =
     )
 
 function valueAt(node: ts.Node): ts.Expression | undefined {
-  if (ts.isReturnStatement(node) || ts.isForOfStatement(node)) return node.expression
+  if (ts.isReturnStatement(node) || ts.isForOfStatement(node) || ts.isSpreadElement(node)) return node.expression
   if (ts.isVariableDeclaration(node) || ts.isPropertyAssignment(node)) return node.initializer
   if (ts.isExpressionStatement(node)) {
     const { expression } = node

@@ -1,38 +1,29 @@
-/** Searches for the first seed that catches a mutant. The search is a separate program, bundled with the mutated source. */
+/** The child's side of a search: a separate program, bundled with the mutants, that runs one seed per request. */
 import type { Violation } from '@hearsay/simulator'
 import { answer } from '../command-line/answer.ts'
 
-export interface SearchRequest {
-  readonly from: number
-  readonly seeds: number
+export interface TrialRequest {
+  readonly seed: number
   readonly maxNodes: number
+  /** The name of the mutant to activate, or `undefined` for the unmodified code. */
+  readonly mutant: string | undefined
   /** The invariant that must catch the mutant. Violations of other invariants are ignored. */
-  readonly invariant?: string | undefined
+  readonly invariant: string | undefined
 }
 
-/** The number of seeds needed to catch the mutant, and the invariant that caught it. */
-export interface SearchResult {
-  readonly seeds: number
-  readonly caught: { readonly seed: number; readonly checker: string; readonly what: string } | undefined
+export interface TrialResponse {
+  readonly violation: Pick<Violation, 'checker' | 'what'> | undefined
 }
 
-/** Serves a single search request from the parent process. `run` returns the violations of one seed. */
+/** Serves the requests of the parent process. `run` returns the violations of one seed. */
 export function answerSearch(
   run: (seed: number, maxNodes: number) => readonly Violation[] | Promise<readonly Violation[]>,
 ): void {
-  process.on('message', async (request: SearchRequest) => {
-    answer(await search(run, request), () => process.connected && process.disconnect())
-  })
-}
-
-async function search(
-  run: Parameters<typeof answerSearch>[0],
-  { from, seeds, maxNodes, invariant }: SearchRequest,
-): Promise<SearchResult> {
-  for (let tried = 0; tried < seeds; tried++) {
-    const seed = from + tried
+  process.on('message', async ({ seed, maxNodes, mutant, invariant }: TrialRequest) => {
+    Object.assign(globalThis, { activeMutant: mutant })
     const first = (await run(seed, maxNodes)).find(({ checker }) => invariant === undefined || checker === invariant)
-    if (first) return { seeds: tried + 1, caught: { seed, checker: first.checker, what: first.what } }
-  }
-  return { seeds, caught: undefined }
+    const response: TrialResponse = { violation: first && { checker: first.checker, what: first.what } }
+    // Unhandled rejections surface first, so that they cannot be attributed to the next mutant.
+    setImmediate(() => answer(response))
+  })
 }
