@@ -13,11 +13,12 @@ import { run as kv } from '../src/kv/command.ts'
 import { main } from '../src/main.ts'
 import { run as mutants } from '../src/mutants/command.ts'
 import { run as replay } from '../src/replay/command.ts'
+import { runAll, run as sample } from '../src/sample/command.ts'
 import { drawCase } from '../src/swarm/case.ts'
 import { caseForm } from '../src/swarm/case-form.ts'
 import { run as swarm } from '../src/swarm/command.ts'
 
-const commands = { e21, kv, mutants, replay, swarm }
+const commands = { e21, kv, mutants, replay, sample, swarm }
 const load = async (name: string) => ({ run: commands[name as keyof typeof commands] })
 
 afterEach(() => {
@@ -49,6 +50,10 @@ describe('an invalid command line', () => {
     ['mutants', '--of', 'x'],
     ['mutants', '--of', 'toString'],
     ['mutants', '--only', 'nobody is called so'],
+    ['mutants', '--replay', '--record'],
+    ['mutants', '--replay', '--seeds', '5'],
+    ['mutants', '--record', '--nodes', '5'],
+    ['sample', '--only', 'no such simulation'],
     ['e21', '--share', '0'],
     ['e21', '--share', 'Infinity'],
     ['e21', '--workers', ''],
@@ -67,6 +72,24 @@ describe('an invalid command line', () => {
       )
     })
     expect([status, told]).toEqual([2, 'simulate swarm: --seeds must be a whole number from 1 on, not "abc"\n'])
+  })
+})
+
+describe('the sample of simulations', () => {
+  it('continues after a run that fails or throws, and prints the output of only those', async () => {
+    const log = vi.spyOn(console, 'log').mockImplementation(() => {})
+    const exit = async ([status]: readonly string[]) => {
+      console.error(`output ${status}`)
+      return Number(status)
+    }
+    const runs = [{ line: 'exit 1' }, { line: 'crash' }, { line: 'exit 0' }]
+    expect(await runAll(runs, { exit, crash: () => Promise.reject(new Error('broken')) })).toBe(1)
+    expect(log.mock.calls.flat()).toEqual([
+      'FAIL npm run simulate -- exit 1\n  output 1',
+      expect.stringContaining('FAIL npm run simulate -- crash\n  Error: broken'),
+      expect.stringMatching(/^ok {3}exit 0 .*$/),
+      '\n1 passed, 2 failed',
+    ])
   })
 })
 

@@ -5,7 +5,7 @@ import { grouped } from '../swarm/report.ts'
 import { type DayReport, monthTrial } from './trial.ts'
 
 const usage = `npm run simulate -- month [options]
-  --days N          simulated days (30)
+  --days N          simulated days; growth is checked from 4 on (30)
   --seed S          odd: fixed names and a dataDir; even: new names, and one replica that is never restarted (1)
   --hit-seconds N   time between two new keys of the rate limiter (9: more keys in 30 days than a store holds)
   --exact           all timers fire on time, which takes several times as long`
@@ -40,7 +40,7 @@ export async function run(args: readonly string[]): Promise<number> {
   const reports: DayReport[] = []
   const trial = monthTrial({
     seed,
-    days: wholeNumber('days', values.days, BASELINE_DAY + 1),
+    days: wholeNumber('days', values.days, 1),
     kind: seed % 2 === 1 ? 'stateful' : 'stateless',
     hitIntervalMs: 1000 * wholeNumber('hit-seconds', values['hit-seconds'], 1),
     timerSlackMs: values.exact ? 0 : TIMER_SLACK_MS,
@@ -66,6 +66,10 @@ export async function run(args: readonly string[]): Promise<number> {
   } catch (error) {
     console.error(`seed ${seed} failed ${(error as Error).message}`)
     return 1
+  }
+  if (reports.length <= BASELINE_DAY) {
+    console.log('\nNo entry was lost or returned, and every ring key had one owner. Too few days to check growth.')
+    return 0
   }
   const [baseline, last] = [reports[BASELINE_DAY - 1]!, reports.at(-1)!]
   const figures = Object.keys(MAX_GROWTH) as (keyof typeof MAX_GROWTH)[]

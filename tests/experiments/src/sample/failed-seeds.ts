@@ -1,0 +1,98 @@
+/**
+ * Every seed that is known to have failed a simulation. The gate runs them all: add a row when you fix the next one.
+ *
+ * A seed generates the same case (settings, faults and workload) until its generator changes, which `caseChange` notes.
+ * Message timing also depends on the protocol, so a row does not replace a regression test for the bug.
+ */
+
+export interface FailedSeeds {
+  /** The arguments of `npm run simulate` that repeat one run, with `SEED` in place of the seed. */
+  readonly command: string
+  readonly seeds: readonly number[]
+  /** What went wrong. It starts with "invariant" or "harness" if the product was not at fault. */
+  readonly reason: string
+  /** How today's case differs from the one that failed, if it does. */
+  readonly caseChange?: string
+}
+
+const swarm = 'replay --seed SEED --profile improved --nodes 20'
+const kv = 'kv --seed SEED --nodes 8'
+const nodes = 'nodes --seed SEED'
+const delivery = 'delivery --seed SEED'
+const clocks = 'clocks --seed SEED'
+
+export const failedSeeds: readonly FailedSeeds[] = [
+  {
+    command: swarm,
+    seeds: [
+      500, 1717, 3923, 4397, 4709, 4805, 5827, 6959, 7827, 8486, 10496, 11790, 13409, 13823, 14152, 15019, 18273, 19040,
+      20951, 22290, 22980, 23171, 23332, 24545, 24745, 26628, 27572,
+    ],
+    reason: 'gossip missed a suspect, or the members that needed its refutation',
+  },
+  { command: swarm, seeds: [11396, 14577], reason: 'a member that missed a leave message never learned of the leave' },
+  { command: swarm, seeds: [25976], reason: 'a member that had left did not refute a forged alive message' },
+  { command: swarm, seeds: [22491], reason: 'a member that had left kept advertising another such member as alive' },
+  {
+    command: swarm,
+    seeds: [3660, 4535, 8803, 9249, 12071, 12145, 12782, 12978, 13427, 18619, 19542],
+    reason: 'a slow probe made other members lose their turn',
+  },
+  { command: swarm, seeds: [5082, 5988, 6081], reason: 'a member that had left still announced its former address' },
+  {
+    command: swarm,
+    seeds: [1665, 3073, 3450, 8776, 17821],
+    reason: 'invariant: graceful-leave confused two addresses or two leaves of one member',
+  },
+  { command: swarm, seeds: [3326, 5470, 8935], reason: 'invariant: suspicion-deadline ignored address conflicts' },
+  { command: swarm, seeds: [18098], reason: 'invariant: probe-fairness counted extra probes as regular ones' },
+  {
+    command: swarm,
+    seeds: [544, 4034, 4640, 7425, 18090, 23756, 25907],
+    reason: 'invariant: unknown-answers forgot the pings of a paused process',
+  },
+  { command: swarm, seeds: [8055], reason: 'harness: a timer on a slow clock fired forever at one instant' },
+  {
+    command: kv,
+    seeds: [858],
+    reason: 'invariant: bounded-queues was off by half a millisecond',
+    caseChange: 'the faults and edits differ',
+  },
+  { command: kv, seeds: [9, 55], reason: 'harness: the peer list lagged behind a death or a join' },
+  { command: kv, seeds: [66], reason: 'invariant: an early expiry by a fast clock counted as a resurrection' },
+  { command: nodes, seeds: [1], reason: 'a clock jump emptied the ring' },
+  { command: nodes, seeds: [3], reason: 'a new member routed keys to a dead instance; expired keys were never purged' },
+  { command: nodes, seeds: [6], reason: 'a clock jump expired the published state of live members' },
+  {
+    command: nodes,
+    seeds: [7],
+    reason: 'a clock jump expired the published state of live members',
+    caseChange: 'the case now also chooses whether to use a seed provider',
+  },
+  { command: nodes, seeds: [8], reason: 'a reused address revived a dead instance; a silent connection lasted 30 s' },
+  { command: nodes, seeds: [9], reason: 'an old snapshot resurrected deleted keys' },
+  { command: delivery, seeds: [395, 409, 437, 489], reason: 'needless gaps, and a slow dial delayed every publish' },
+  { command: clocks, seeds: [1], reason: 'a value from another key was lost in a key that had been deleted' },
+  { command: clocks, seeds: [3, 25], reason: 'a deleted counter could not be written back' },
+  { command: clocks, seeds: [5, 146], reason: 'a replaced value returned when its replacement expired' },
+  { command: clocks, seeds: [7], reason: 'a value that was written back after its tombstone was purged was lost' },
+  { command: clocks, seeds: [143], reason: 'a peer with a slow clock made a member purge its tombstones' },
+  { command: clocks, seeds: [165], reason: 'a reader with a fast clock expired an entry for the others' },
+  { command: clocks, seeds: [223], reason: 'a deletion by a fast clock prolonged the next write' },
+  { command: clocks, seeds: [231], reason: 'a write by a slow clock lost to what its writer had read' },
+  { command: clocks, seeds: [245], reason: 'a deletion by a fast clock removed a later write' },
+  { command: clocks, seeds: [301], reason: 'a count that was read before it got a TTL could not be written back' },
+  { command: clocks, seeds: [481], reason: 'a removal by a fast clock was lost after a correction and a restart' },
+  { command: clocks, seeds: [549], reason: 'a count that a fast clock had expired stayed hidden after the correction' },
+  {
+    command: clocks,
+    seeds: [694],
+    reason: 'an element that was added again vanished on a member that missed the addition',
+  },
+  { command: clocks, seeds: [893], reason: 'an add that was concurrent with a clear was lost' },
+  {
+    command: clocks,
+    seeds: [914],
+    reason: 'a deletion record that was not yet in effect on arrival was never applied',
+  },
+]
