@@ -84,7 +84,9 @@ function valuesOf(file) {
     typeRoots: [join(root, 'node_modules', '@types')],
     types: ['node'],
   })
-  const problems = ts.getPreEmitDiagnostics(program)
+  // The declarations of Node.js and of the language are the same for every package, and take the longest to check.
+  const installed = program.getSourceFiles().filter(({ fileName }) => !fileName.startsWith(join(root, 'node_modules')))
+  const problems = installed.flatMap((source) => ts.getPreEmitDiagnostics(program, source))
   if (problems.length > 0)
     throw new Error(
       ts.formatDiagnostics(problems.slice(0, 20), {

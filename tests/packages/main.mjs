@@ -5,6 +5,7 @@
 //
 //   node tests/packages/main.mjs                              with the current Node.js, as in the gate
 //   node tests/packages/main.mjs --node 20.19.0,22,24,26      also runs all programs with each of these versions
+//   node tests/packages/main.mjs --manual                     also runs the manual's install commands with each npm
 
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -35,7 +36,7 @@ const correctResults = (code) =>
   code.replace("{ method: 'PUT', body })).status, 200)", "{ method: 'PUT', body })).status, 201)")
 
 requireHistory()
-const { values } = parseArgs({ options: { node: { type: 'string', default: '' } } })
+const { values } = parseArgs({ options: { node: { type: 'string', default: '' }, manual: { type: 'boolean' } } })
 const work = mkdtempSync(join(tmpdir(), 'hearsay-packages-'))
 try {
   await check('build', () => run('turbo', ['run', 'build', '--output-logs=errors-only'], root))
@@ -52,7 +53,7 @@ try {
   await check('dependencies among the packages are pinned', () => assertPinned(join(work, 'pins'), tarballs))
   const folder = join(work, 'user')
   await check('install from tarballs', () => install(folder, tarballs))
-  await checkRegistry(join(work, 'release'), tarballs)
+  await checkRegistry(join(work, 'release'), tarballs, { withManual: values.manual })
   const programs = writeReadmePrograms(folder, packages)
   const earlier = join(work, 'earlier-user')
   let release

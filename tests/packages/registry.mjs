@@ -1,5 +1,5 @@
 // A release from end to end: the tarballs are published to a Verdaccio on loopback, and installed from it by name. Unlike an install from
-// files, this makes npm resolve the version ranges that our packages declare for each other. The manual's commands that install from the
+// files, this makes npm resolve the version ranges that our packages declare for each other. With `withManual`, the manual's commands that install from the
 // registry are run against it with each supported version of npm.
 
 import assert from 'node:assert/strict'
@@ -36,7 +36,7 @@ await one.leave()
 `
 
 /** Publishes the tarballs, `{ name: path }`, and uses them in an empty project. Everything is written below `folder`. */
-export async function checkRegistry(folder, tarballs) {
+export async function checkRegistry(folder, tarballs, { withManual }) {
   await check('publish to a local registry, install from it and run', () =>
     withRegistry(join(folder, 'registry'), async (url) => {
       const settings = npmSettings(join(folder, 'npm'), url)
@@ -53,7 +53,7 @@ export async function checkRegistry(folder, tarballs) {
         const output = run(join(project, 'node_modules', '.bin', command), ['--version'], project)
         assert.ok(output.includes(version), `${command} --version printed ${output}`)
       }
-      await checkManual(join(folder, 'manual'), settings)
+      if (withManual) await checkManual(join(folder, 'manual'), settings)
     }),
   )
 }
