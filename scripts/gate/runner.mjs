@@ -13,8 +13,8 @@ import { hasOnlyFailedDownloads, isRetryable } from './retry-policy.mjs'
 const LINES_SHOWN = 12
 /** Lines of a suite that are printed when it has failed. */
 const LINES_OF_FAILURE = 400
-/** Suites in this lane start real programs or download packages. The others have no reason to fail by chance. */
-const RETRIED_LANE = 'waiting'
+/** Suites in these lanes start real programs or download packages. The others have no reason to fail by chance. */
+const RETRIED_LANES = ['setup', 'waiting']
 /** Rows in the table of the slowest suites. */
 const SLOWEST_SHOWN = 15
 
@@ -44,7 +44,7 @@ export class SuiteRunner {
   async retry() {
     for (const result of this.#results) {
       const { suite, failed, titles, files, mayRetry } = result
-      if (failed === 0 || !mayRetry || suite.lane !== RETRIED_LANE) continue
+      if (failed === 0 || !mayRetry || !RETRIED_LANES.includes(suite.lane)) continue
       const isPartial = files.length > 0 && suite.run.includes('npm ')
       const command = isPartial ? withFiles(suite.run, files) : suite.run
       const second = await this.#attempt(suite, `${suite.name}, retried`, command)

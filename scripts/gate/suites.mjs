@@ -6,7 +6,7 @@ import { NEWEST_NODE, SUPPORTED_NODES } from '../node-binary.mjs'
  * @typedef {object} Suite
  * @property {string} name
  * @property {string} run A shell command.
- * @property {'first' | 'waiting' | 'computing' | 'alone'} lane When it runs: see schedule.mjs.
+ * @property {'first' | 'setup' | 'waiting' | 'computing' | 'alone'} lane When it runs: see schedule.mjs.
  * @property {string} [node] The version of Node.js.
  * @property {number} [shown] The number of output lines that are printed if it passes.
  */
@@ -18,6 +18,10 @@ export const DEFAULT_NODE = '24'
 const inLane = (lane, suites) => suites.map((suite) => ({ ...suite, lane }))
 const simulate = (name, args) => ({ name, run: `npm run -s simulate -- ${args}`, shown: 60 })
 const bench = (name, args = '') => ({ name, run: `npm run bench -- ${args}`, shown: 40 })
+const buildPeers = (suite) => ({
+  name: `Go programs of tests/${suite}`,
+  run: `node --import ./scripts/vitest/register-hooks.mjs -e "(await import('./tests/${suite}/src/build-peers.ts')).setup()"`,
+})
 
 /** Suites that need no Go peers, servers or browsers. */
 const check = [
@@ -42,6 +46,7 @@ const check = [
 
 /** Suites with real programs. The longest come first, so that the lanes finish together. */
 const interop = [
+  ...inLane('setup', ['interop', 'leases'].map(buildPeers)),
   ...inLane('waiting', [
     { name: 'interop', run: 'npm run interop', shown: 40 },
     { name: 'leases on real servers', run: 'npm run leases', shown: 40 },
@@ -71,6 +76,7 @@ const otherNodes = SUPPORTED_NODES.filter((version) => version !== DEFAULT_NODE)
 
 /** Suites that are too long for the gate, and the full versions of those that it samples. */
 const nightly = [
+  ...inLane('setup', ['interop', 'leases'].map(buildPeers)),
   ...inLane('waiting', [
     {
       name: 'a thousand nights of the job runner',
@@ -80,7 +86,7 @@ const nightly = [
     // One suite, because both build in the checkout.
     {
       name: 'packages on every Node.js, and ways to install',
-      run: `node tests/packages/main.mjs --node ${otherNodes} && node tests/packages/installs.mjs`,
+      run: `node tests/packages/main.mjs --manual --node ${otherNodes} && node tests/packages/installs.mjs`,
       shown: 40,
     },
   ]),
