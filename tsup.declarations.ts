@@ -1,5 +1,6 @@
-// Writes a package's declarations with the native TypeScript compiler. tsup's own `dts` option starts the JavaScript compiler and checks
-// the package's types again, which takes several times as long as the rest of the build. `npm run typecheck` checks them.
+// Writes a package's declarations with the native TypeScript compiler. tsup's own `dts` option starts the JavaScript
+// compiler and checks the package's types again, which takes several times as long as the rest of the build.
+// `npm run typecheck` checks them.
 
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -12,13 +13,17 @@ const root = fileURLToPath(new URL('.', import.meta.url))
 /** A relative module specifier after `from` or `import`, with the path captured without its extension. */
 const RELATIVE_IMPORT = /(\b(?:from|import)\s*\(?\s*["'])(\.\.?\/[^"']+)\.ts(?=["'])/g
 
-/** Writes the declarations of the entry points, and of the modules that those import, to `dist`. Paths are relative to the working directory. */
+/**
+ * Writes the declarations of the entry points, and of the modules that those import, to `dist`. Paths are relative to
+ * the working directory.
+ */
 export function writeDeclarations(entries: string[]): void {
   const emitted = mkdtempSync(join(tmpdir(), 'hearsay-declarations-'))
   try {
     emit(entries, emitted)
     const files = new Set(entries.map((entry) => relative('src', entry).replace(/\.ts$/, '.d.ts')))
-    // Iteration also visits the files that are added on the way. The others describe private modules, and are not published.
+    // Iteration also visits the files that are added on the way. The others describe private modules, and are not
+    // published.
     for (const file of files) {
       const code = readFileSync(join(emitted, file), 'utf8').replace(RELATIVE_IMPORT, (_, before, path) => {
         files.add(join(dirname(file), `${path}.d.ts`))

@@ -2,8 +2,9 @@ import type { Options } from 'tsup'
 import { writeDeclarations } from './tsup.declarations.ts'
 
 /**
- * esbuild emits a class that refers to itself as `var Name = class _Name`, so an uncaught error would print `_NodeError`. This restores the
- * name, padded so that source maps stay valid. The option `keepNames` would instead add a call to the creation of every closure.
+ * esbuild emits a class that refers to itself as `var Name = class _Name`, so an uncaught error would print
+ * `_NodeError`. This restores the name, padded so that source maps stay valid. The option `keepNames` would instead add
+ * a call to the creation of every closure.
  */
 function restoreClassNames(code: string): string {
   const names = Array.from(code.matchAll(/^var (\w+) = class _\1\b/gm), ([, name]) => name)
@@ -25,7 +26,10 @@ export const library = (entry: string[] = ['src/index.ts']): Options => ({
 export const REQUIRE_BANNER =
   "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);"
 
-/** Options for a program that runs from a checkout. It is bundled from the sources, so it starts without a build of the libraries. */
+/**
+ * Options for a program that runs from a checkout. It is bundled from the sources, so it starts without a build of the
+ * libraries.
+ */
 export const program = (entry: Record<string, string>): Options => ({
   entry,
   outDir: 'bundle',

@@ -29,7 +29,9 @@ const load = [
 /** Unit tests that force garbage collections, which are slow in the large heap of a shared worker. */
 const heap = ['**/test/{allocations,ended-streams,ring-cost}.test.ts']
 
-/** Reads `HEARSAY_TEST_SEED`: an integer, or `random` as in the nightly run. By default every run tests the same values. */
+/**
+ * Reads `HEARSAY_TEST_SEED`: an integer, or `random` as in the nightly run. By default every run tests the same values.
+ */
 function propertySeed(setting = process.env.HEARSAY_TEST_SEED || '1'): string {
   if (setting === 'random') return String(randomInt(2 ** 31))
   if (!/^-?\d+$/.test(setting)) throw new Error(`HEARSAY_TEST_SEED must be an integer or "random", not "${setting}"`)
@@ -67,8 +69,8 @@ function project(
 export default defineConfig({
   test: {
     projects: [
-      // One project for all packages, because each project loads the sources again. The pattern also matches when Vitest starts in
-      // the folder of a package.
+      // One project for all packages, because each project loads the sources again. The pattern also matches when
+      // Vitest starts in the folder of a package.
       project('unit', {
         include: ['**/test/**/*.test.ts'],
         exclude: [
@@ -88,7 +90,8 @@ export default defineConfig({
       project('docs', { include: ['docs/test/*.test.ts'] }),
       'examples/*',
     ],
-    // One more than two cores, because many tests wait for a timer. Each further worker loads and optimizes the sources again.
+    // One more than two cores, because many tests wait for a timer. Each further worker loads and optimizes the sources
+    // again.
     maxWorkers: Math.max(3, availableParallelism() - 1),
   },
 })

@@ -43,6 +43,7 @@ export const usual = {
   testTimeout: 300_000,
   // Below the push/pull interval of 30 s, so that repair cannot hide a lost change.
   expect: { poll: { timeout: 20_000 } },
-  // Reloading the sources for each file would take longer than its tests. Tests must restore any global state that they change.
+  // Reloading the sources for each file would take longer than its tests. Tests must restore any global state that they
+  // change.
   isolate: false,
 }

@@ -1,6 +1,6 @@
-// The memberlist that the dskit peers are built with: the revision of Grafana's fork that dskit used until May 2026. The revision that
-// dskit pins now, 1798cf41aca7, is not available as a Go module. It adds snappy compression, whose option dskit refers to, so this copy
-// declares that option and ignores it. The peers always compress with LZW.
+// The memberlist that the dskit peers are built with: the revision of Grafana's fork that dskit used until May 2026.
+// The revision that dskit pins now, 1798cf41aca7, is not available as a Go module. It adds snappy compression, whose
+// option dskit refers to, so this copy declares that option and ignores it. The peers always compress with LZW.
 
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -3,12 +3,18 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 
-/** The range to pick from. It lies below the ephemeral ports, which the system assigns to outgoing connections and to port 0. */
+/**
+ * The range to pick from. It lies below the ephemeral ports, which the system assigns to outgoing connections and to
+ * port 0.
+ */
 const [LOWEST, HIGHEST] = [10_000, 32_000]
 /** Ports already returned. A port stays free until its program starts, so it could otherwise be returned twice. */
 const handedOut = new Set()
 
-/** Returns a port that is free on all `hosts`. It is not an ephemeral port, so the system does not assign it to another program. */
+/**
+ * Returns a port that is free on all `hosts`. It is not an ephemeral port, so the system does not assign it to another
+ * program.
+ */
 export async function freePort(hosts = ['127.0.0.1']) {
   for (;;) {
     const port = LOWEST + Math.floor(Math.random() * (HIGHEST - LOWEST))

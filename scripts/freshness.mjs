@@ -1,4 +1,5 @@
-// Detects stale builds from the paths, sizes and modification times of their sources. The few hundred `stat` calls take milliseconds.
+// Detects stale builds from the paths, sizes and modification times of their sources. The few hundred `stat` calls take
+// milliseconds.
 
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'

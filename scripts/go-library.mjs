@@ -1,5 +1,5 @@
-// Makes a temporary copy of a pinned Go library, to which our test files are added because the code under comparison is not exported. None
-// of the library's source is kept.
+// Makes a temporary copy of a pinned Go library, to which our test files are added because the code under comparison is
+// not exported. None of the library's source is kept.
 
 import { spawnSync } from 'node:child_process'
 import { cpSync } from 'node:fs'

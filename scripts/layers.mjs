@@ -1,11 +1,15 @@
-// Checks the layering rules of docs/architecture.md: imports point only where they may and form no cycle at run time, only system
-// and socket files use clocks, randomness or the network, every index.ts is a list of re-exports, and the apps only compose.
+// Checks the layering rules of docs/architecture.md: imports point only where they may and form no cycle at run time,
+// only system and socket files use clocks, randomness or the network, every index.ts is a list of re-exports, and the
+// apps only compose.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { root } from './lock.mjs'
 
-/** The workspace packages that each package may import. Those under `type` are for type imports only. Every package may import runtime. */
+/**
+ * The workspace packages that each package may import. Those under `type` are for type imports only. Every package may
+ * import runtime.
+ */
 const layers = {
   'packages/runtime': {},
   'packages/encoding': {},
@@ -61,16 +65,16 @@ const layers = {
 }
 
 /**
- * The folders of a package, lowest first. A file may import, types included, from its own folder, from lower ones, and from the files
- * directly in `src`. Of those, only the entry points may import from a folder.
+ * The folders of a package, lowest first. A file may import, types included, from its own folder, from lower ones, and
+ * from the files directly in `src`. Of those, only the entry points may import from a folder.
  */
 const folders = {
   'packages/messaging': ['wire', 'telemetry', 'sessions', 'calls', 'clocks', 'topics', 'presence', 'node'],
 }
 const isEntryPoint = (file) => /\/src\/(index|internal)\.ts$/.test(file)
 
-/** Files that touch the process: sockets, the driver with Node's clock, the system.ts of a package, the listener of node:http, and the
- * requests to Kubernetes, whose client offers no watch without an import. */
+/** Files that touch the process: sockets, the driver with Node's clock, the system.ts of a package, the listener of
+ * node:http, and the requests to Kubernetes, whose client offers no watch without an import. */
 const touchesProcess = (file) =>
   file === 'packages/admin/src/node.ts' ||
   file === 'packages/admin/src/http-server.ts' ||

@@ -11,7 +11,9 @@ export const NEWEST_NODE = '26'
 export const SUPPORTED_NODES = [OLDEST_NODE, '22', '24', NEWEST_NODE]
 
 const isWindows = process.platform === 'win32'
-/** The package that the npm package `node` installs for this platform. Installing it directly needs no install script. */
+/**
+ * The package that the npm package `node` installs for this platform. Installing it directly needs no install script.
+ */
 const binaryPackage = `node-${isWindows ? 'win' : process.platform}-${process.arch}`
 
 /**
@@ -27,7 +29,10 @@ export function nodeBinary(version) {
   return join(folder, 'node_modules', binaryPackage, 'bin', isWindows ? 'node.exe' : 'node')
 }
 
-/** Installs into a staging folder first, so that neither an interrupted nor a concurrent download leaves a partial binary. */
+/**
+ * Installs into a staging folder first, so that neither an interrupted nor a concurrent download leaves a partial
+ * binary.
+ */
 function download(version, folder) {
   say(`installing Node.js ${version} …`)
   mkdirSync(dirname(folder), { recursive: true })

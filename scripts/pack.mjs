@@ -1,8 +1,10 @@
-// Packs the packages of this checkout. Each bundles its workspace dependencies, so that it can be installed without a release.
+// Packs the packages of this checkout. Each bundles its workspace dependencies, so that it can be installed without a
+// release.
 //
 //   npm run pack                         all packages, as tarballs in the folder `packed`
-//   npm run pack -- --branch packed      branches that are installed from a git URL: `packed` is @hearsay/node with both commands,
-//                                        and `packed-lease` and so on are the others; with --repository DIR in another repository
+//   npm run pack -- --branch packed      branches that are installed from a git URL: `packed` is @hearsay/node with
+//                                        both commands, and `packed-lease` and so on are the others; with --repository
+//                                        DIR in another repository
 //   node scripts/pack.mjs --here         replaces this checkout with the package, for scripts/prepare.mjs
 //
 // `npm pack` in the folder of a package runs this script with --before and with --after.

@@ -1,6 +1,6 @@
-// When the repository is installed from its git URL, package managers run this script in their clone and pack the result: `@hearsay/node`
-// with both commands. They also run it after an install in a checkout, where there is nothing to prepare. pnpm runs the `publish` script
-// only in its clone.
+// When the repository is installed from its git URL, package managers run this script in their clone and pack the
+// result: `@hearsay/node` with both commands. They also run it after an install in a checkout, where there is nothing
+// to prepare. pnpm runs the `publish` script only in its clone.
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

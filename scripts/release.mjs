@@ -1,5 +1,5 @@
-// Publishes every package whose version is not in the registry yet. Run by .github/workflows/release.yml. From a clean checkout,
-// `--dry-run` does everything except publishing, and lists the contents of each package.
+// Publishes every package whose version is not in the registry yet. Run by .github/workflows/release.yml. From a clean
+// checkout, `--dry-run` does everything except publishing, and lists the contents of each package.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
-// Runs the commands of a checkout. This is plain JavaScript without dependencies, because it runs before anything is installed. It
-// installs and builds whatever is missing or stale, reports that on stderr, and then runs the command, passing through stdin, stdout,
-// signals and the exit code.
+// Runs the commands of a checkout. This is plain JavaScript without dependencies, because it runs before anything is
+// installed. It installs and builds whatever is missing or stale, reports that on stderr, and then runs the command,
+// passing through stdin, stdout, signals and the exit code.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
@@ -87,7 +87,8 @@ async function install() {
     // Development tools are needed to build, whatever the caller's environment says.
     delete env.NODE_ENV
     const options = ['--frozen-lockfile', '--prod=false', '--reporter=append-only', '--loglevel=error']
-    // In the checkout, npx would use the pnpm in node_modules, which deletes itself when it purges an install by another pnpm version.
+    // In the checkout, npx would use the pnpm in node_modules, which deletes itself when it purges an install by
+    // another pnpm version.
     const cwd = existsSync(join(root, stamp)) ? tmpdir() : root
     // At a more verbose log level, pnpm warns about executables that are only built later.
     run('npx', ['--yes', packageManager, '--dir', root, 'install', ...options], env, cwd)
@@ -139,7 +140,8 @@ function run(file, argv, env, cwd = root) {
 function become(entry, argv, cwd, flags = []) {
   const child = spawn(process.execPath, ['--enable-source-maps', ...flags, entry, ...argv], { cwd, stdio: 'inherit' })
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
-  // A shell between npm and this process may die of a signal without forwarding it. A changed parent is therefore treated as a signal.
+  // A shell between npm and this process may die of a signal without forwarding it. A changed parent is therefore
+  // treated as a signal.
   const parent = process.ppid
   setInterval(() => {
     if (process.ppid !== parent) child.kill('SIGTERM')

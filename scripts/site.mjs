@@ -1,5 +1,6 @@
-// Builds the website into docs/website/dist from docs/, the package READMEs and an API reference generated from doc comments. A broken
-// link fails the build. Also validates the manifests of the examples, offline. `--serve` starts a live preview.
+// Builds the website into docs/website/dist from docs/, the package READMEs and an API reference generated from doc
+// comments. A broken link fails the build. Also validates the manifests of the examples, offline. `--serve` starts a
+// live preview.
 
 import { spawnSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'

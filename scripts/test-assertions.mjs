@@ -1,5 +1,6 @@
-// Checks that every test can fail: it has an assertion, each `expect` has a matcher and is awaited where needed, and no test asks
-// Vitest to retry it. A lint check and not Vitest's `requireAssertions`, which knows neither node:assert, fast-check nor our waits.
+// Checks that every test can fail: it has an assertion, each `expect` has a matcher and is awaited where needed, and no
+// test asks Vitest to retry it. A lint check and not Vitest's `requireAssertions`, which knows neither node:assert,
+// fast-check nor our waits.
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -16,7 +16,9 @@ export default defineConfig({
   },
 })
 
-/** Bundles both commands with their dependencies, because loading hundreds of modules takes half of their start-up time. */
+/**
+ * Bundles both commands with their dependencies, because loading hundreds of modules takes half of their start-up time.
+ */
 async function bundleCommands(): Promise<void> {
   const { metafile } = await build({
     absWorkingDir: process.cwd(),

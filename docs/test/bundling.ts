@@ -1,4 +1,7 @@
-/** esbuild options that bundle a documented program from the sources, so that Node.js can run it without building the packages. */
+/**
+ * esbuild options that bundle a documented program from the sources, so that Node.js can run it without building the
+ * packages.
+ */
 import type { BuildOptions } from 'esbuild'
 
 export const bundling = {

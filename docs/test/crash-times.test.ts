@@ -1,4 +1,5 @@
-// Goal: a crash is noticed within the times that docs/members.md gives. Method: simulated clusters in which a member crashes.
+// Goal: a crash is noticed within the times that docs/members.md gives. Method: simulated clusters in which a member
+// crashes.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { lan, local, wan } from '@hearsay/membership'

@@ -1,5 +1,6 @@
-// Goal: the program in docs/deployment.md starts in a pod, finds the service of the manifest, and leaves on SIGTERM. Method: it runs with
-// the environment variables of a pod on an in-memory network, and its seeds are compared with the manifest.
+// Goal: the program in docs/deployment.md starts in a pod, finds the service of the manifest, and leaves on SIGTERM.
+// Method: it runs with the environment variables of a pod on an in-memory network, and its seeds are compared with the
+// manifest.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

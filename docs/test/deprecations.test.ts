@@ -1,4 +1,5 @@
-// Goal: an editor shows each deprecation. It reads the built declarations, from which the build drops the comments of re-exports.
+// Goal: an editor shows each deprecation. It reads the built declarations, from which the build drops the comments of
+// re-exports.
 import { execFile } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'

@@ -1,4 +1,5 @@
-// Goal: docs/reference/differences.md lists each difference and each switch once, and the defaults, limits and tests that it cites exist.
+// Goal: docs/reference/differences.md lists each difference and each switch once, and the defaults, limits and tests
+// that it cites exist.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { faithful, improved, lan } from '@hearsay/membership'

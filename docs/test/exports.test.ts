@@ -1,5 +1,6 @@
-// Goal: every class and function that an entry point exports can be imported at run time. A type-only export compiles, but is missing at
-// run time. Method: each type-only export is looked up among the values of the module that declares it.
+// Goal: every class and function that an entry point exports can be imported at run time. A type-only export compiles,
+// but is missing at run time. Method: each type-only export is looked up among the values of the module that declares
+// it.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'

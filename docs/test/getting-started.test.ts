@@ -1,5 +1,5 @@
-// Goal: docs/getting-started.md works as written. Method: its commands run as processes, in page order. Its files are bundled from the
-// sources; `tests/packages/main.mjs` repeats the test with the installed packages.
+// Goal: docs/getting-started.md works as written. Method: its commands run as processes, in page order. Its files are
+// bundled from the sources; `tests/packages/main.mjs` repeats the test with the installed packages.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

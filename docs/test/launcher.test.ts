@@ -1,5 +1,5 @@
-// Goal: file arguments are resolved against the directory in which the command was typed, inside or outside a checkout. Method: real npm
-// runs a temporary package whose script prints the directory that the launcher would use.
+// Goal: file arguments are resolved against the directory in which the command was typed, inside or outside a checkout.
+// Method: real npm runs a temporary package whose script prints the directory that the launcher would use.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,5 @@
-// Goal: no page has a broken link, including package READMEs as the registry shows them. Method: a Markdown parser extracts links and
-// headings, and anchors are derived as on GitHub.
+// Goal: no page has a broken link, including package READMEs as the registry shows them. Method: a Markdown parser
+// extracts links and headings, and anchors are derived as on GitHub.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'

@@ -1,4 +1,5 @@
-// Goal: every messaging error code is documented. Method: the codes in the sources are compared with the table of failed calls.
+// Goal: every messaging error code is documented. Method: the codes in the sources are compared with the table of
+// failed calls.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'

@@ -1,5 +1,5 @@
-// Goal: the dashboard and the alerts query only metrics that exist. Method: each metric and label that they use is looked up in the
-// metrics output of a real member.
+// Goal: the dashboard and the alerts query only metrics that exist. Method: each metric and label that they use is
+// looked up in the metrics output of a real member.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createAdmin } from '@hearsay/admin'

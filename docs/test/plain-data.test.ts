@@ -1,4 +1,5 @@
-// Goal: the table of conversions is true. Method: each expression in it is written and read back, as a value and as a body.
+// Goal: the table of conversions is true. Method: each expression in it is written and read back, as a value and as a
+// body.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runInThisContext } from 'node:vm'

@@ -1,5 +1,6 @@
-// Every ```ts block of a README or a page must run unmodified: it is bundled from the sources, run by Node.js, and must exit by itself
-// with status 0. Figures quoted in the README and in docs/performance.md must appear on the pages that they cite.
+// Every ```ts block of a README or a page must run unmodified: it is bundled from the sources, run by Node.js, and must
+// exit by itself with status 0. Figures quoted in the README and in docs/performance.md must appear on the pages that
+// they cite.
 
 import { execFile } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'

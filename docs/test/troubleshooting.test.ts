@@ -1,4 +1,5 @@
-// Goal: users can look up a log message or an error code. Method: the text that the pages quote must occur in the sources.
+// Goal: users can look up a log message or an error code. Method: the text that the pages quote must occur in the
+// sources.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'

@@ -12,7 +12,8 @@ import { join } from 'node:path'
  *
  * @typedef {object} Report
  * @property {Failure[]} failures
- * @property {boolean} hasRunTests False when Vitest stopped before the first test file, as after a failed global set-up.
+ * @property {boolean} hasRunTests False when Vitest stopped before the first test file, as after a failed global
+ * set-up.
  */
 
 /** Writes one {@link Report} for each Vitest process into the folder `HEARSAY_GATE_REPORTS`. */

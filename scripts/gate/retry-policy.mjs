@@ -1,9 +1,13 @@
 // Which failures the gate may retry. These are allow-lists: a failure that is not recognized is never retried.
 //
-// A failed assertion may be the only trace of a rare bug, such as two holders of a lease. A wait for convergence that runs out
-// (waitFor, vi.waitFor, expect.poll) is such an assertion. So is any other error from a hook: some hooks run whole scenarios.
+// A failed assertion may be the only trace of a rare bug, such as two holders of a lease. A wait for convergence that
+// runs out (waitFor, vi.waitFor, expect.poll) is such an assertion. So is any other error from a hook: some hooks run
+// whole scenarios.
 
-/** Messages of plain errors that do not indicate a product bug. The patterns are anchored, because other errors quote logs. */
+/**
+ * Messages of plain errors that do not indicate a product bug. The patterns are anchored, because other errors quote
+ * logs.
+ */
 const RETRYABLE_ERRORS = [
   /^(Test|Hook) timed out in \d+ms\./,
   /^(listen|bind) EADDRINUSE\b/,
@@ -23,8 +27,8 @@ const FAILED_DOWNLOADS = [
 ]
 
 /**
- * Whether a failure of a Vitest test, hook or file may be retried. All of its errors have to be retryable: a test can fail an
- * assertion and then time out in its clean-up.
+ * Whether a failure of a Vitest test, hook or file may be retried. All of its errors have to be retryable: a test can
+ * fail an assertion and then time out in its clean-up.
  *
  * @param {import('./reporter.mjs').Failure} failure
  */
@@ -37,8 +41,8 @@ export function isRetryable({ file, errors }) {
 }
 
 /**
- * Whether a script that does not use Vitest failed only because of downloads. Scripts print `FAIL name` and the reason for each
- * failed check; output without such a line is one failure.
+ * Whether a script that does not use Vitest failed only because of downloads. Scripts print `FAIL name` and the reason
+ * for each failed check; output without such a line is one failure.
  *
  * @param {string} output
  * @param {number} failedCount The number of failed checks that the script reported.

@@ -38,8 +38,8 @@ export class SuiteRunner {
   }
 
   /**
-   * Runs each suite that had only retryable failures once more, with nothing beside it. A suite with any other failure is not
-   * run again, so that no second run can turn that failure into a pass.
+   * Runs each suite that had only retryable failures once more, with nothing beside it. A suite with any other failure
+   * is not run again, so that no second run can turn that failure into a pass.
    */
   async retry() {
     for (const result of this.#results) {
@@ -114,7 +114,9 @@ function failuresOfScript(output, failedCount) {
 const withFiles = (command, files) =>
   [command, ...(command.includes(' -- ') ? [] : ['--']), ...files.map((file) => JSON.stringify(file))].join(' ')
 
-/** Runs a shell command. Resolves with its status, its output, and the report of each Vitest process that it started. */
+/**
+ * Runs a shell command. Resolves with its status, its output, and the report of each Vitest process that it started.
+ */
 export async function execute(command, { cwd = root, node = process.versions.node } = {}) {
   const PATH = `${dirname(nodeBinary(node))}${delimiter}${process.env.PATH}`
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-gate-'))

@@ -1,5 +1,5 @@
-// Generates docs/reference/configuration.md from the daemon's flag table: each setting with its three names, its defaults and its meaning.
-// `npm run generate` writes the page; with `--check` it fails if the page is out of date.
+// Generates docs/reference/configuration.md from the daemon's flag table: each setting with its three names, its
+// defaults and its meaning. `npm run generate` writes the page; with `--check` it fails if the page is out of date.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

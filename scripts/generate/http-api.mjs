@@ -1,5 +1,5 @@
-// Generates docs/reference/http-api.md from the OpenAPI description of the admin API. `npm run generate` writes the page; with `--check`
-// it fails if the page is out of date.
+// Generates docs/reference/http-api.md from the OpenAPI description of the admin API. `npm run generate` writes the
+// page; with `--check` it fails if the page is out of date.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

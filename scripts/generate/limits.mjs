@@ -1,5 +1,5 @@
-// Generates docs/reference/limits.md from the constants in the source: every named limit, its meaning and its location. `npm run generate`
-// writes the page; with `--check` it fails if the page is out of date.
+// Generates docs/reference/limits.md from the constants in the source: every named limit, its meaning and its location.
+// `npm run generate` writes the page; with `--check` it fails if the page is out of date.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'

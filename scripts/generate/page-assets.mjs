@@ -1,5 +1,5 @@
-// Embeds the live page's script and style sheet from packages/admin/page as strings, so that the handler works both from source and from
-// the build. With `--check` it fails if the strings are out of date.
+// Embeds the live page's script and style sheet from packages/admin/page as strings, so that the handler works both
+// from source and from the build. With `--check` it fails if the strings are out of date.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

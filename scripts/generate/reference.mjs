@@ -1,5 +1,5 @@
-// Generates the options page and the errors page of docs/reference from the source. `npm run generate` writes them; with `--check` it
-// fails if they are out of date.
+// Generates the options page and the errors page of docs/reference from the source. `npm run generate` writes them;
+// with `--check` it fails if they are out of date.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

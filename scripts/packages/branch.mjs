@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { run } from './run.mjs'
 
 /**
- * Commits all files of a folder to a branch, if they have changed. Earlier commits stay, since lockfiles name them. The author is that of the
- * last commit of the checkout `source`, from which the files were made.
+ * Commits all files of a folder to a branch, if they have changed. Earlier commits stay, since lockfiles name them. The
+ * author is that of the last commit of the checkout `source`, from which the files were made.
  */
 export function commitFolder(folder, repository, branch, source) {
   const [made, name, email] = run('git', ['log', '-1', '--format=%H%n%an%n%ae'], source).split('\n')

@@ -1,13 +1,16 @@
-// Builds packages in a package manager's temporary clone, where the user is waiting and nothing is cached. npm and Yarn have installed
-// only the root package there, which has every third-party package that the build of `@hearsay/daemon` needs. Installing the workspace
-// would add the dependencies of all tests.
+// Builds packages in a package manager's temporary clone, where the user is waiting and nothing is cached. npm and Yarn
+// have installed only the root package there, which has every third-party package that the build of `@hearsay/daemon`
+// needs. Installing the workspace would add the dependencies of all tests.
 
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { root } from '../lock.mjs'
 import { published, withDependencies } from './published.mjs'
 
-/** Builds the named packages and their workspace dependencies in one process. Starting pnpm and tsup for each would double the time. */
+/**
+ * Builds the named packages and their workspace dependencies in one process. Starting pnpm and tsup for each would
+ * double the time.
+ */
 export async function buildInClone(names) {
   const packages = new Map(published(root).map((each) => [each.name, each]))
   link(packages)

@@ -7,7 +7,10 @@ import { posix } from 'node:path'
 const { GITHUB_REPOSITORY: repository, GITHUB_SHA: commit } = process.env
 const files = repository && `https://github.com/${repository}/blob/${commit ?? 'HEAD'}`
 
-/** Links to files of the repository become links to `base`, such as https://github.com/OWNER/hearsay/blob/main. Code stays as it is. */
+/**
+ * Links to files of the repository become links to `base`, such as https://github.com/OWNER/hearsay/blob/main. Code
+ * stays as it is.
+ */
 export function withAbsoluteLinks(markdown, directory, base) {
   return markdown
     .split(/(^```[\s\S]*?^```$)/m)
@@ -19,7 +22,9 @@ export function withAbsoluteLinks(markdown, directory, base) {
     .join('')
 }
 
-/** Makes the links of a README absolute if the repository is known. `directory` is the package's path in the repository. */
+/**
+ * Makes the links of a README absolute if the repository is known. `directory` is the package's path in the repository.
+ */
 export function linkToRepository(readme, directory) {
   if (files) writeFileSync(readme, withAbsoluteLinks(readFileSync(readme, 'utf8'), directory, files))
 }

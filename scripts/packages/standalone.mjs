@@ -1,4 +1,5 @@
-// Creates standalone packages. Each bundles the code of its workspace dependencies, so that they need not be in a registry.
+// Creates standalone packages. Each bundles the code of its workspace dependencies, so that they need not be in a
+// registry.
 
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix, relative, sep } from 'node:path'
@@ -16,8 +17,8 @@ const shortName = (name) => name.slice('@hearsay/'.length)
 const insideDist = (path) => posix.relative('dist', path)
 
 /**
- * Packs built packages and their dependencies, and unpacks them below `work`. This makes pnpm replace `workspace:` and `catalog:` in their
- * manifests with versions. Returns `{ name: { folder, manifest } }`.
+ * Packs built packages and their dependencies, and unpacks them below `work`. This makes pnpm replace `workspace:` and
+ * `catalog:` in their manifests with versions. Returns `{ name: { folder, manifest } }`.
  */
 export function unpackedPackages(names, work) {
   const sources = new Map(published(root).map((each) => [each.name, each]))

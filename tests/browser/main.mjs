@@ -1,6 +1,6 @@
-// Tests a node's live page and the chat example in a real browser. The tests are in folders named `browser`, and save screenshots in
-// `pictures`. Arguments are passed to Vitest. Installs Debian's Chromium if none is found and apt-get may be used; HEARSAY_CHROMIUM
-// selects another executable.
+// Tests a node's live page and the chat example in a real browser. The tests are in folders named `browser`, and save
+// screenshots in `pictures`. Arguments are passed to Vitest. Installs Debian's Chromium if none is found and apt-get
+// may be used; HEARSAY_CHROMIUM selects another executable.
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
-// Checks each package in isolation, as installed by a strict package manager that exposes only its declared dependencies.
+// Checks each package in isolation, as installed by a strict package manager that exposes only its declared
+// dependencies.
 
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -10,8 +11,8 @@ import { check } from './check.mjs'
 const manifest = (folder) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
 
 /**
- * Copies each package installed in `user` to its own folder in `store`, where it can resolve only its declared dependencies. Returns a
- * function that gives the path of a package.
+ * Copies each package installed in `user` to its own folder in `store`, where it can resolve only its declared
+ * dependencies. Returns a function that gives the path of a package.
  */
 function separate(store, user) {
   const place = (name) => join(store, name.replace('/', '+'), 'node_modules', name)
@@ -43,8 +44,8 @@ const entriesOf = ({ name, publishConfig }) =>
   Object.entries(publishConfig.exports).flatMap(([path, entry]) => (entry.types ? [name + path.slice(1)] : []))
 
 /**
- * Checks that each package passes a strict type check on its own, and exports every value that its declarations name. Returns a function
- * that installs a package in a folder.
+ * Checks that each package passes a strict type check on its own, and exports every value that its declarations name.
+ * Returns a function that installs a package in a folder.
  */
 export async function checkAlone(folder, user, packages) {
   const place = separate(join(folder, 'store'), user)
@@ -70,7 +71,10 @@ for (const [index, entry] of ${JSON.stringify(entries)}.entries()) {
   return installInto
 }
 
-/** Returns the names of the values in each module that a program imports. Throws on type errors, including those in declarations. */
+/**
+ * Returns the names of the values in each module that a program imports. Throws on type errors, including those in
+ * declarations.
+ */
 function valuesOf(file) {
   const program = ts.createProgram([file], {
     module: ts.ModuleKind.NodeNext,

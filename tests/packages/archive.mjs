@@ -1,6 +1,8 @@
-// Runs the README's two commands as a newcomer does: from a source archive, with an empty home directory, without git, Go or root.
+// Runs the README's two commands as a newcomer does: from a source archive, with an empty home directory, without git,
+// Go or root.
 //
-//   node tests/packages/archive.mjs 20.19.0 22 24 26      on each of these versions of Node.js; by default on the current one
+//   node tests/packages/archive.mjs 20.19.0 22 24 26      on each of these versions of Node.js; by default on the
+//                                                         current one
 
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'

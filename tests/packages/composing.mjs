@@ -1,5 +1,5 @@
-// Runs the program of docs/composing.md as three processes, in one ring with a createNode member and a dskit member. One of the three is
-// killed and restarted, and another leaves. Needs Go.
+// Runs the program of docs/composing.md as three processes, in one ring with a createNode member and a dskit member.
+// One of the three is killed and restarted, and another leaves. Needs Go.
 
 import assert from 'node:assert/strict'
 import { fork } from 'node:child_process'
@@ -15,7 +15,10 @@ import { typecheckProgram } from './stranger.mjs'
 const PAGE = join(root, 'docs', 'composing.md')
 /** Maximum time from a death being declared to the ring's change event. Heartbeats alone would take 45 s or more. */
 const MAX_MOVE_MS = 1000
-/** Below the 45 s after which a heartbeat can time out, and below the 30 s between push/pulls that would repair lost gossip. */
+/**
+ * Below the 45 s after which a heartbeat can time out, and below the 30 s between push/pulls that would repair lost
+ * gossip.
+ */
 const TIMEOUT_MS = 25_000
 /** Keys that are evenly spaced on the ring. */
 const KEYS = Array.from({ length: 256 }, (_, index) => index * 2 ** 24)
@@ -92,7 +95,10 @@ async function runCluster(home, nodeHome, DskitPeer) {
     const b = await start('b', home, dskit.address)
     let c = await start('c', home, a.view.address)
 
-    /** dskit lists a crashed instance until its heartbeat times out, so its owner is the first replica that has not crashed. */
+    /**
+     * dskit lists a crashed instance until its heartbeat times out, so its owner is the first replica that has not
+     * crashed.
+     */
     const assertAgreement = async (living) => {
       const replicas = await dskit.pick(KEYS, 'write')
       const crashed = living.includes(c) ? undefined : c.view.address

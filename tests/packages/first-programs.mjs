@@ -1,4 +1,5 @@
-// Each README starts with a program that uses its package's main export. Those in `ts` blocks run with all other samples.
+// Each README starts with a program that uses its package's main export. Those in `ts` blocks run with all other
+// samples.
 
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -10,7 +11,10 @@ import { check } from './check.mjs'
 import { installAsReadmeSays } from './readme-alone.mjs'
 import { typecheckProgram } from './stranger.mjs'
 
-/** What each first program must call. The daemon's README starts with commands, which apps/daemon/test/manual.test.ts runs. */
+/**
+ * What each first program must call. The daemon's README starts with commands, which apps/daemon/test/manual.test.ts
+ * runs.
+ */
 const mainCalls = {
   admin: 'createAdmin',
   cli: 'runCli',
@@ -36,7 +40,9 @@ const mainCalls = {
 }
 /** Programs that need etcd, and what they print. */
 const withEtcd = { etcd: 'hello\n', 'ring-stores': 'worker-1\n' }
-/** Programs with third-party dependencies, run by tests/leases/test/schedulers.test.ts and the adapter's readme.test.ts. */
+/**
+ * Programs with third-party dependencies, run by tests/leases/test/schedulers.test.ts and the adapter's readme.test.ts.
+ */
 const runElsewhere = ['lease', 'socket.io-adapter']
 
 /** `installInto` installs a package in a folder. */

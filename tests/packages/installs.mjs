@@ -1,6 +1,7 @@
-// Tests the installation methods of docs/install.md: each package manager, from a temporary git repository and from tarballs, and each
-// runtime and test runner that the page names. These tools are downloaded from the registry. The npm commands are read from the manual and
-// run with each supported npm version; registry.mjs runs those that need a registry. Ends with "N passed, N failed".
+// Tests the installation methods of docs/install.md: each package manager, from a temporary git repository and from
+// tarballs, and each runtime and test runner that the page names. These tools are downloaded from the registry. The npm
+// commands are read from the manual and run with each supported npm version; registry.mjs runs those that need a
+// registry. Ends with "N passed, N failed".
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -19,7 +20,9 @@ import { assertInstalled, fetchNpms, manualInstalls, runInstall } from './manual
 import { checkNext } from './next.mjs'
 import { checkTracing } from './tracing.mjs'
 
-/** CPU time allowed for an install from the sources. Other load on the machine changes it much less than the wall time. */
+/**
+ * CPU time allowed for an install from the sources. Other load on the machine changes it much less than the wall time.
+ */
 const BUILD_BUDGET_S = 60
 /** CPU time allowed for `npm run pack` when nothing is built yet. */
 const PACK_BUDGET_S = 90
@@ -215,7 +218,8 @@ async function checkManual(sources, packedUser) {
         if (isMeasured) {
           console.log(`     the install from the sources took ${seconds.toFixed(0)} s of CPU, of ${BUILD_BUDGET_S} s`)
           assert.ok(seconds <= BUILD_BUDGET_S, 'the install from the sources exceeded its CPU budget')
-          // The clone is built with fewer dependencies than a checkout, and a missing one would silently turn types into `any`.
+          // The clone is built with fewer dependencies than a checkout, and a missing one would silently turn types
+          // into `any`.
           const [built, expected] = [folder, packedUser].map(declarationsOfNode)
           for (const [file, code] of expected) assert.equal(built.get(file), code, `${file} differs from the tarball's`)
         }

@@ -1,7 +1,8 @@
-// Tests the published packages as users receive them. Each is built, packed and linted. All are installed from their tarballs into an
-// empty folder and used through import, require, TypeScript and their README samples. Each is also checked with only its declared
-// dependencies, and all are published to a local registry and installed from it. Ends with "N passed, N failed".
-// The runtime-dependent code runs on every supported line of Node.js, on Deno and on Bun. The suite needs Go and etcd.
+// Tests the published packages as users receive them. Each is built, packed and linted. All are installed from their
+// tarballs into an empty folder and used through import, require, TypeScript and their README samples. Each is also
+// checked with only its declared dependencies, and all are published to a local registry and installed from it. Ends
+// with "N passed, N failed". The runtime-dependent code runs on every supported line of Node.js, on Deno and on Bun.
+// The suite needs Go and etcd.
 //
 //   node tests/packages/main.mjs                              with the current Node.js, as in the gate
 //   node tests/packages/main.mjs --node 20.19.0,22,24,26      also runs all programs with each of these versions

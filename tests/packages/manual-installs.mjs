@@ -1,4 +1,5 @@
-// The `npm install` commands that the manual prints, and the versions of npm with which they must work. npm 12 needs Node.js 22.22 or newer.
+// The `npm install` commands that the manual prints, and the versions of npm with which they must work. npm 12 needs
+// Node.js 22.22 or newer.
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
@@ -12,8 +13,8 @@ const INSTALL = /^npm (install|i|add)\b/
 const SETUP = /\.npmrc|^npm (config|pkg) /
 
 /**
- * Returns the distinct install commands of all pages as `{ command, script, source }`. `script` is the command after the setup lines that
- * precede it, and `source` is 'git', 'tarball' or 'registry'.
+ * Returns the distinct install commands of all pages as `{ command, script, source }`. `script` is the command after
+ * the setup lines that precede it, and `source` is 'git', 'tarball' or 'registry'.
  */
 export function manualInstalls() {
   const installs = new Map()
@@ -33,7 +34,10 @@ export function manualInstalls() {
   return [...installs.values()]
 }
 
-/** Installs each supported major version of npm below `folder`. Returns `{ major, PATH }`, where that version comes first. */
+/**
+ * Installs each supported major version of npm below `folder`. Returns `{ major, PATH }`, where that version comes
+ * first.
+ */
 export function fetchNpms(folder) {
   return NPM_MAJORS.map((major) => {
     const home = join(folder, `npm-${major}`)
@@ -45,8 +49,8 @@ export function fetchNpms(folder) {
 }
 
 /**
- * Runs a script of the manual in the project `folder`, with global packages in its subdirectory `global`. Throws if it fails or if npm warns
- * about install scripts. Returns the seconds of CPU time that it took.
+ * Runs a script of the manual in the project `folder`, with global packages in its subdirectory `global`. Throws if it
+ * fails or if npm warns about install scripts. Returns the seconds of CPU time that it took.
  */
 export function runInstall(script, { PATH }, folder, env = {}) {
   const settings = { npm_config_prefix: join(folder, 'global'), npm_config_audit: 'false', npm_config_loglevel: 'warn' }
@@ -57,7 +61,10 @@ export function runInstall(script, { PATH }, folder, env = {}) {
   return user + system
 }
 
-/** Throws unless the packages of ours that a command names can be imported, or, after a global install, both executables run. */
+/**
+ * Throws unless the packages of ours that a command names can be imported, or, after a global install, both executables
+ * run.
+ */
 export function assertInstalled(command, folder) {
   if (command.includes('--global')) {
     for (const name of ['hearsay', 'hearsayd']) run(join(folder, 'global', 'bin', name), ['--version'], folder)

@@ -1,5 +1,6 @@
-// A Next.js production build, with the node created in instrumentation.js and used in a route. The two are bundled separately, and the route
-// takes its value type from the tarball of @hearsay/kv, so the server holds several copies of our classes.
+// A Next.js production build, with the node created in instrumentation.js and used in a route. The two are bundled
+// separately, and the route takes its value type from the tarball of @hearsay/kv, so the server holds several copies of
+// our classes.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -36,7 +37,10 @@ export async function GET() {
 
 const START_TIMEOUT_MS = 60_000
 
-/** Builds, starts and queries the application in the empty project `folder`. `tarballs` are those of the node and kv packages. */
+/**
+ * Builds, starts and queries the application in the empty project `folder`. `tarballs` are those of the node and kv
+ * packages.
+ */
 export async function checkNext(folder, tarballs) {
   const env = { NEXT_TELEMETRY_DISABLED: '1' }
   const packages = ['next@16.5.3', 'react@19', 'react-dom@19', ...tarballs]

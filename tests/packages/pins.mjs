@@ -1,6 +1,7 @@
-// Packed packages depend on exact versions of each other. An `/internal` entry point may change in any release, so its importers need the
-// version that they were built with. The other dependencies are pinned too: with a range, npm could install a second, newer copy of a
-// package, and its objects would reach code that relies on the internals of the first.
+// Packed packages depend on exact versions of each other. An `/internal` entry point may change in any release, so its
+// importers need the version that they were built with. The other dependencies are pinned too: with a range, npm could
+// install a second, newer copy of a package, and its objects would reach code that relies on the internals of the
+// first.
 
 import assert from 'node:assert/strict'
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
@@ -27,7 +28,10 @@ export function assertPinned(folder, tarballs) {
   if (problems.length > 0) throw new Error(`${problems.join('\n')}\nUse "workspace:*" in dependencies.`)
 }
 
-/** Returns the manifest, and as `internals` the packages whose `/internal` entry point the code or the declarations import. */
+/**
+ * Returns the manifest, and as `internals` the packages whose `/internal` entry point the code or the declarations
+ * import.
+ */
 function unpack(tarball, folder) {
   mkdirSync(folder, { recursive: true })
   run('tar', ['-xzf', tarball, '--strip-components=1'], folder)

@@ -1,6 +1,7 @@
-// A release from end to end: the tarballs are published to a Verdaccio on loopback, and installed from it by name. Unlike an install from
-// files, this makes npm resolve the version ranges that our packages declare for each other. With `withManual`, the manual's commands that install from the
-// registry are run against it with each supported version of npm.
+// A release from end to end: the tarballs are published to a Verdaccio on loopback, and installed from it by name.
+// Unlike an install from files, this makes npm resolve the version ranges that our packages declare for each other.
+// With `withManual`, the manual's commands that install from the registry are run against it with each supported
+// version of npm.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -18,7 +19,10 @@ const VERDACCIO = 'verdaccio@6.8.0'
 const START_TIMEOUT_MS = 120_000
 const INSTALL = ['install', '--no-audit', '--no-fund', '--loglevel=error']
 
-/** Replicates a value between two members. Its type comes from @hearsay/kv, and has to work with the store of @hearsay/node. */
+/**
+ * Replicates a value between two members. Its type comes from @hearsay/kv, and has to work with the store
+ * of @hearsay/node.
+ */
 const program = `import { orSet } from '@hearsay/kv'
 import { createNode } from '@hearsay/node'
 
@@ -35,7 +39,9 @@ await two.leave()
 await one.leave()
 `
 
-/** Publishes the tarballs, `{ name: path }`, and uses them in an empty project. Everything is written below `folder`. */
+/**
+ * Publishes the tarballs, `{ name: path }`, and uses them in an empty project. Everything is written below `folder`.
+ */
 export async function checkRegistry(folder, tarballs, { withManual }) {
   await check('publish to a local registry, install from it and run', () =>
     withRegistry(join(folder, 'registry'), async (url) => {

@@ -1,4 +1,5 @@
-// examples/rooms on the packed packages: real processes under load, through a rolling deploy, a scale-down, a full restart and a crash.
+// examples/rooms on the packed packages: real processes under load, through a rolling deploy, a scale-down, a full
+// restart and a crash.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'

@@ -1,4 +1,5 @@
-// The permission model of Node.js: what the documented flags allow works, and what they do not allow names the missing flag.
+// The permission model of Node.js: what the documented flags allow works, and what they do not allow names the missing
+// flag.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs'

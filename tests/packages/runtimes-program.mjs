@@ -1,5 +1,5 @@
-// Runs on the runtime under test, in a folder with the installed packages: `runtimes-program.mjs SCENARIO FILE`. The file holds the
-// scenario's input as JSON. Each result is printed as one line of JSON.
+// Runs on the runtime under test, in a folder with the installed packages: `runtimes-program.mjs SCENARIO FILE`. The
+// file holds the scenario's input as JSON. Each result is printed as one line of JSON.
 
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -13,7 +13,10 @@ const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
 const ignore = () => {}
 
 const scenarios = {
-  /** Accepts TLS connections until it is killed, and echoes streams. `lenient` is another server of the process that admits anyone. */
+  /**
+   * Accepts TLS connections until it is killed, and echoes streams. `lenient` is another server of the process that
+   * admits anyone.
+   */
   async accept({ tls }) {
     const { bound } = await tcpTransport({ ...loopback, tls }).listen({
       onPacket: ignore,
@@ -66,7 +69,9 @@ const scenarios = {
     }
   },
 
-  /** Runs slow turns of the event loop until it is killed, and reports how the transport copes with its accept queue. */
+  /**
+   * Runs slow turns of the event loop until it is killed, and reports how the transport copes with its accept queue.
+   */
   async backlog() {
     const transport = tcpTransport(loopback)
     const logger = { debug: ignore, info: ignore, error: ignore, warn: (...args) => print(args) }

@@ -1,5 +1,5 @@
-// TLS on a runtime under test. Each runtime has another TLS library, with its own error codes and its own handling of sessions. The
-// peers run on the Node.js of this script.
+// TLS on a runtime under test. Each runtime has another TLS library, with its own error codes and its own handling of
+// sessions. The peers run on the Node.js of this script.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -108,7 +108,10 @@ export async function checkServerCertificates(processes, command, certificates, 
   }
 }
 
-/** Checks that a member on `hostCommand` admits one on `guestCommand`, and that a rejected member's error mentions certificates. */
+/**
+ * Checks that a member on `hostCommand` admits one on `guestCommand`, and that a rejected member's error mentions
+ * certificates.
+ */
 export async function checkMutualTlsCluster(processes, hostCommand, guestCommand, { ca, valid, invalid }) {
   const optionsOf = (name, certificate) => ({
     name,

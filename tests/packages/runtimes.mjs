@@ -15,7 +15,10 @@ import {
   createCertificates,
 } from './runtimes-tls.mjs'
 
-/** Checks each executable in `nodes`, Deno and Bun. `folder` has the packages installed, and its parent takes temporary files. */
+/**
+ * Checks each executable in `nodes`, Deno and Bun. `folder` has the packages installed, and its parent takes temporary
+ * files.
+ */
 export async function checkRuntimes(folder, nodes) {
   copyFileSync(new URL(PROGRAM, import.meta.url), join(folder, PROGRAM))
   const certificates = await createCertificates(folder)

@@ -1,4 +1,5 @@
-// Uses installed packages as a new user does: imports and requires them, runs their README samples, and type-checks those.
+// Uses installed packages as a new user does: imports and requires them, runs their README samples, and type-checks
+// those.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +7,10 @@ import { root } from '../../scripts/lock.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check } from './check.mjs'
 
-/** Writes every ```ts block of each package's README as a separate program, after applying `correct`. Returns their names. */
+/**
+ * Writes every ```ts block of each package's README as a separate program, after applying `correct`. Returns their
+ * names.
+ */
 export function writeReadmePrograms(folder, packages, prefix = 'readme', correct = (code) => code) {
   return packages.flatMap(({ name, folder: source }) => {
     const blocks = readFileSync(join(source, 'README.md'), 'utf8').matchAll(/^```ts\n([\s\S]*?)^```$/gm)
@@ -51,7 +55,9 @@ export function typecheckProgram(folder, file) {
   run(process.execPath, [compiler, ...options, ...libraries, ...declarations, file], folder)
 }
 
-/** An application that exports values obtained from a node. Its declarations must be able to name their inferred types. */
+/**
+ * An application that exports values obtained from a node. Its declarations must be able to name their inferred types.
+ */
 const exported = `import { counter, createNode, lastWriterMap, memoryNetwork, observe, orSet, ringDesc } from '@hearsay/node'
 
 export const network = memoryNetwork()
@@ -73,7 +79,10 @@ export const joined = await node.join([])
 export const seen = await observe([node.address])
 `
 
-/** Checks that an application's declarations do not import transitive dependencies. `installInto` installs a package in a folder. */
+/**
+ * Checks that an application's declarations do not import transitive dependencies. `installInto` installs a package in
+ * a folder.
+ */
 export async function checkNames(folder, installInto) {
   installInto(folder, '@hearsay/node')
   writeFileSync(join(folder, 'exported.mts'), exported)

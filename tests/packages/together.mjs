@@ -1,5 +1,5 @@
-// Runs the last release and the current packages in one cluster. Each version is installed in its own folder, and runs as
-// processes on loopback.
+// Runs the last release and the current packages in one cluster. Each version is installed in its own folder, and runs
+// as processes on loopback.
 
 import { spawn } from 'node:child_process'
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
@@ -16,8 +16,8 @@ import { install, pack } from './tarballs.mjs'
 const FIRST = '607bccd5b768d54b121f6f24224adbcb5568111c'
 
 /**
- * Installs the last release in `folder`, or builds and packs the commit that counts as one. Returns the name of the release. `look` is
- * called with the packages and their sources.
+ * Installs the last release in `folder`, or builds and packs the commit that counts as one. Returns the name of the
+ * release. `look` is called with the packages and their sources.
  */
 export function installEarlier(folder, work, look) {
   const tag = run('git', ['tag', '--list', '@hearsay/node@*', '--sort=-v:refname'], root).split('\n')[0]
@@ -55,8 +55,8 @@ export async function installBundled(folder, release) {
 }
 
 /**
- * The program of one member. It writes values under its name, reports when it sees all members and their values, and leaves on command. It
- * uses only the API of the first release.
+ * The program of one member. It writes values under its name, reports when it sees all members and their values, and
+ * leaves on command. It uses only the API of the first release.
  */
 const member = `
 import { once } from 'node:events'
@@ -123,7 +123,9 @@ export async function checkTogether(folders, what) {
   })
 }
 
-/** A program that stores a value of each type in a data directory, or opens an existing one, and prints the contents. */
+/**
+ * A program that stores a value of each type in a data directory, or opens an existing one, and prints the contents.
+ */
 const keeper = `
 import { counter, createNode, lastWriterMap, orSet, register } from '@hearsay/node'
 const [dataDir, step] = process.argv.slice(2)

@@ -24,7 +24,10 @@ async function main() {
 main()
 `
 
-/** `@hearsay/node` is installed in `folder` or above it. The SDK is linked into `folder`, where hearsay itself cannot resolve it. */
+/**
+ * `@hearsay/node` is installed in `folder` or above it. The SDK is linked into `folder`, where hearsay itself cannot
+ * resolve it.
+ */
 export async function checkTracing(folder, layout) {
   const scope = join(folder, 'node_modules/@opentelemetry')
   mkdirSync(scope, { recursive: true })

@@ -1,4 +1,5 @@
-// Goal: released members take part in comparing clocks, or are unaffected. Method: their real code, on an in-memory network.
+// Goal: released members take part in comparing clocks, or are unaffected. Method: their real code, on an in-memory
+// network.
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, type HearsayNode, memoryNetwork, register } from '../../apps/node/src/index.ts'
 import { nodeSystem } from '../../packages/membership/src/index.ts'

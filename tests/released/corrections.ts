@@ -1,4 +1,7 @@
-/** Corrections to the files of a release, each with its reason. Any other failure of an old program is a compatibility bug. */
+/**
+ * Corrections to the files of a release, each with its reason. Any other failure of an old program is a compatibility
+ * bug.
+ */
 import type { Release } from './sources.ts'
 
 export interface Correction {

@@ -1,4 +1,5 @@
-// Goal: a `dataDir` survives an upgrade from each release and a rollback to it. Method: their real nodes, on one real directory.
+// Goal: a `dataDir` survives an upgrade from each release and a rollback to it. Method: their real nodes, on one real
+// directory.
 
 import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -17,7 +18,10 @@ async function directory(): Promise<string> {
   return path
 }
 
-/** Starts a node, writes one key and deletes another, and returns the values and the logged deletions that it started with. */
+/**
+ * Starts a node, writes one key and deletes another, and returns the values and the logged deletions that it started
+ * with.
+ */
 async function run({ createNode, register }: Version, dataDir: string, name: string) {
   const warnings: string[] = []
   const warn = (message: string): void => void warnings.push(message)

@@ -1,4 +1,6 @@
-/** Copies the documents and examples of a release to a folder in which `@hearsay/...` resolves to the current sources. */
+/**
+ * Copies the documents and examples of a release to a folder in which `@hearsay/...` resolves to the current sources.
+ */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -7,7 +9,10 @@ import { checkoutRoot, git, RELEASED_COMMITS, type Release } from './sources.ts'
 
 export const folderOf = (release: Release): string => join(import.meta.dirname, '.build', release)
 
-/** No package sources, so that an old program cannot resolve to old code. Old tests import helpers from `scripts` and `tests/packages`. */
+/**
+ * No package sources, so that an old program cannot resolve to old code. Old tests import helpers from `scripts` and
+ * `tests/packages`.
+ */
 const EXTRACTED = /^(docs|examples|scripts)\/|^tests\/packages\/getting-started\.mjs$|(^|\/)README\.md$/
 
 /** Third-party packages that old programs import, by the workspace folder that installs them. */

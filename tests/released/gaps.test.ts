@@ -1,4 +1,5 @@
-// Goal: notices of departures and the wait for presence work beside released members. Method: their real code, on a network in memory.
+// Goal: notices of departures and the wait for presence work beside released members. Method: their real code, on a
+// network in memory.
 
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, type HearsayNode, memoryNetwork } from '../../apps/node/src/index.ts'

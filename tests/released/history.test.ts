@@ -1,4 +1,5 @@
-// Goal: a suite that needs history explains its absence in one line. Method: real archives and clones of this repository.
+// Goal: a suite that needs history explains its absence in one line. Method: real archives and clones of this
+// repository.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

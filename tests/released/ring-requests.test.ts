@@ -1,5 +1,5 @@
-// Goal: `ring.request` works in both directions between today's members and released ones. Method: their real code, on a
-// network in memory. Release 607bccd has no requests.
+// Goal: `ring.request` works in both directions between today's members and released ones. Method: their real code, on
+// a network in memory. Release 607bccd has no requests.
 
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createNode, memoryNetwork, type RingOptions } from '../../apps/node/src/index.ts'

@@ -1,5 +1,6 @@
-// The samples and examples of each release must type-check against the current packages, and each ```ts sample must run and exit
-// with status 0. A ```js sample is a fragment, needs a server or runs until it is stopped, so this file only type-checks it.
+// The samples and examples of each release must type-check against the current packages, and each ```ts sample must run
+// and exit with status 0. A ```js sample is a fragment, needs a server or runs until it is stopped, so this file only
+// type-checks it.
 import { execFile } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -41,7 +42,10 @@ declare const app: any, doTheJob: any, myState: any, myTransport: any, myType: a
 /** Errors that say only that JavaScript has no type annotations. */
 const IMPLICIT_ANY = /: error TS70(05|06|08|19|31|34|53):/
 
-/** Lines of JavaScript that fail a strict check because of the types of Node.js or of a client library, with any version of ours. */
+/**
+ * Lines of JavaScript that fail a strict check because of the types of Node.js or of a client library, with any version
+ * of ours.
+ */
 const UNRELATED_ERRORS: Readonly<Record<Release, readonly string[]>> = {
   '607bccd': ['flag-service.js(39,', 'flag-service.js(58,', 'flag-service.js(60,'],
   '46ded5b': [
@@ -138,7 +142,8 @@ async function typeErrors(folder: string, name: string, include: readonly string
   }
 }
 
-// One sample sends a packet to the default gossip port, where a real member may be listening. It goes to this socket instead.
+// One sample sends a packet to the default gossip port, where a real member may be listening. It goes to this socket
+// instead.
 const sink = createSocket('udp4')
 beforeAll(async () => {
   await once(sink.bind(0, '127.0.0.1'), 'listening')

@@ -1,5 +1,5 @@
-// Goal: an upgrade from ac46a89, and a rollback to it, move sharded state without losing, repeating or reordering a call.
-// Method: its real code on virtual time. Nothing is saved, so the state survives only if it is handed over.
+// Goal: an upgrade from ac46a89, and a rollback to it, move sharded state without losing, repeating or reordering a
+// call. Method: its real code on virtual time. Nothing is saved, so the state survives only if it is handed over.
 import { expect, it } from 'vitest'
 import * as today from '../../packages/sharding/src/index.ts'
 import { MixedCluster, type Version } from './mixed-cluster.ts'

@@ -45,7 +45,9 @@ export function bundleReleased(release: Release, name: string): string {
   return file
 }
 
-/** Creates a file or folder atomically. Concurrent runs each build a temporary copy, and any of them may win the rename. */
+/**
+ * Creates a file or folder atomically. Concurrent runs each build a temporary copy, and any of them may win the rename.
+ */
 export function intoPlace(path: string, make: (fresh: string) => void): void {
   mkdirSync(dirname(path), { recursive: true })
   const fresh = `${path}.${randomUUID()}`

@@ -1,4 +1,5 @@
-// Goal: members of the released commits share a cluster with members that use topics. Method: their real code, on a network in memory.
+// Goal: members of the released commits share a cluster with members that use topics. Method: their real code, on a
+// network in memory.
 
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, memoryNetwork } from '../../apps/node/src/index.ts'

@@ -1,4 +1,5 @@
-// Goal: stores of the released commits and of today agree on counters, sets and maps. Method: each release's own store, built from git history.
+// Goal: stores of the released commits and of today agree on counters, sets and maps. Method: each release's own store,
+// built from git history.
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import * as today from '../../packages/kv/src/index.ts'
 import { importReleased, RELEASES } from './sources.ts'

@@ -1,5 +1,6 @@
-// Runs the programs of each released commit against the current packages: the samples of its documents (samples.test.ts), and its
-// own tests of its examples and guides. The other files here put its stores and nodes beside today's.
+// Runs the programs of each released commit against the current packages: the samples of its documents
+// (samples.test.ts), and its own tests of its examples and guides. The other files here put its stores and nodes beside
+// today's.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
@@ -23,7 +24,10 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
   'docs/test/troubleshooting.test.ts': 'compares a page with the old sources',
 }
 
-/** Removes the last block of the monitoring test, which compares a page with the old sources. The gate fails on skipped tests. */
+/**
+ * Removes the last block of the monitoring test, which compares a page with the old sources. The gate fails on skipped
+ * tests.
+ */
 function removeTableOfReasons(release: Release): void {
   const path = join(folderOf(release), 'docs/test/monitoring.test.ts')
   writeFileSync(path, readFileSync(path, 'utf8').replace(/^describe\('the table of reasons'.*?^}\)$/ms, ''))

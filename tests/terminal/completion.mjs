@@ -1,5 +1,5 @@
-// Tests tab completion of commands, names known to a daemon, flags and files in real bash, zsh and fish. Installs missing shells if
-// apt-get may be used. Ends with "N passed, N failed".
+// Tests tab completion of commands, names known to a daemon, flags and files in real bash, zsh and fish. Installs
+// missing shells if apt-get may be used. Ends with "N passed, N failed".
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'

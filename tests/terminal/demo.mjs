@@ -1,5 +1,6 @@
-// Drives the demo in a terminal: sets a value, kills a member, partitions and heals the network, and checks that Ctrl-C leaves no process
-// behind. Then checks the tour's output. Needs util-linux's `script` for the pseudo-terminal. Ends with "N passed, N failed".
+// Drives the demo in a terminal: sets a value, kills a member, partitions and heals the network, and checks that Ctrl-C
+// leaves no process behind. Then checks the tour's output. Needs util-linux's `script` for the pseudo-terminal. Ends
+// with "N passed, N failed".
 
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { join } from 'node:path'

@@ -1,4 +1,7 @@
-/** Entry point of `hearsay`: connects the commands of `@hearsay/cli` to this package's signal handling, version and member. */
+/**
+ * Entry point of `hearsay`: connects the commands of `@hearsay/cli` to this package's signal handling, version and
+ * member.
+ */
 import { runCli } from '@hearsay/cli'
 import type { MainIo } from './main.ts'
 import { onSignals, versionLine } from './process.ts'

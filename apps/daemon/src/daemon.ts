@@ -60,8 +60,9 @@ export interface Daemon {
 }
 
 /**
- * Starts the HTTP server and the node, and prints the ready line once the node is listening and has tried each seed once. `/live` responds
- * immediately; the other routes respond once the node has started. On failure, closes everything and rejects with a `StartError`.
+ * Starts the HTTP server and the node, and prints the ready line once the node is listening and has tried each seed
+ * once. `/live` responds immediately; the other routes respond once the node has started. On failure, closes everything
+ * and rejects with a `StartError`.
  */
 export async function runDaemon(requested: Config, io: DaemonIo): Promise<Daemon> {
   let config = requested
@@ -136,7 +137,9 @@ export function loggerOf(config: Config, { stderr, colour = false }: DaemonIo): 
   return log
 }
 
-/** Logs one warning that lists all settings without effect. A file shared with Mimir, Loki or Tempo usually has some. */
+/**
+ * Logs one warning that lists all settings without effect. A file shared with Mimir, Loki or Tempo usually has some.
+ */
 export function warnIgnored({ ignored, values }: Config, log: Logger): void {
   const file = values['config.file'] === '' ? {} : { file: values['config.file'] }
   if (ignored.length > 0)
@@ -147,7 +150,10 @@ export function warnIgnored({ ignored, values }: Config, log: Logger): void {
     })
 }
 
-/** Returns an `onJoinFailed` callback for the node, and a promise that rejects when the callback reports a fatal failure. */
+/**
+ * Returns an `onJoinFailed` callback for the node, and a promise that rejects when the callback reports a fatal
+ * failure.
+ */
 export function joinFailure(isFatal: boolean): {
   readonly failed: Promise<never>
   readonly onJoinFailed: (error: NodeError) => void
@@ -180,7 +186,10 @@ interface RingInstance {
   readonly failed: Promise<never>
 }
 
-/** Joins the ring named by `-ring.key` as an ingester does, or returns `undefined` if it is unset. `node.leave()` leaves the ring. */
+/**
+ * Joins the ring named by `-ring.key` as an ingester does, or returns `undefined` if it is unset. `node.leave()` leaves
+ * the ring.
+ */
 function joinRing(node: HearsayNode, stores: RingStores, config: Config, log: Logger): RingInstance | undefined {
   const { values } = config
   const key = values['ring.key']
@@ -222,7 +231,8 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config): Rin
   const port = values['ring.instance-port'] || node.address.slice(cut + 1)
   const forgetAfter = values['ring.auto-forget-unhealthy-periods'] * values['ring.heartbeat-timeout']
   return node.ring(key, {
-    // Avoid `node.name` as the default: with a random suffix, a restarted daemon would not find its previous ring entry.
+    // Avoid `node.name` as the default: with a random suffix, a restarted daemon would not find its previous ring
+    // entry.
     instanceId: values['ring.instance-id'] || values['memberlist.nodename'] || hostName(),
     hasDefaultId: values['ring.instance-id'] === '',
     address: `${isIPv6(host) ? `[${host}]` : host}:${port}`,
@@ -233,7 +243,8 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config): Rin
     heartbeatPeriodMs: values['ring.heartbeat-period'],
     // Leave the timeout unset by default, because the API extends it for slow heartbeats only if none is configured.
     heartbeatTimeoutMs: given.has('ring.heartbeat-timeout') ? values['ring.heartbeat-timeout'] : undefined,
-    // Override auto-forget only if the flag is set. The node's default has the same period, but spares instances of other programs.
+    // Override auto-forget only if the flag is set. The node's default has the same period, but spares instances of
+    // other programs.
     ...(given.has('ring.auto-forget-unhealthy-periods') && {
       autoForgetAfterMs: forgetAfter || Number.POSITIVE_INFINITY,
     }),

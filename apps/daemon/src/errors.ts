@@ -7,7 +7,9 @@ export type StartErrorCode =
   | 'HTTP_ADDRESS_IN_USE'
   /** The HTTP API's listen address does not belong to this host. Fix: change `-server.http-listen-address`. */
   | 'HTTP_ADDRESS_NOT_AVAILABLE'
-  /** The process lacks permission to bind the HTTP API's port. Fix: set `-server.http-listen-port` to 1024 or higher. */
+  /**
+   * The process lacks permission to bind the HTTP API's port. Fix: set `-server.http-listen-port` to 1024 or higher.
+   */
   | 'HTTP_PERMISSION_DENIED'
   /** The HTTP server failed to start for another reason. Fix: see the message. */
   | 'HTTP_FAILED'

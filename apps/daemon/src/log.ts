@@ -23,8 +23,8 @@ type Fields = Readonly<Record<string, unknown>>
 const levels: readonly LogLevel[] = ['debug', 'info', 'warn', 'error']
 
 /**
- * Creates a logger for the node and the daemon. It writes exactly one line per event and never throws, whatever the message and fields
- * contain.
+ * Creates a logger for the node and the daemon. It writes exactly one line per event and never throws, whatever the
+ * message and fields contain.
  */
 export function createLogger(options: LogOptions): Logger {
   const now = options.timestamp ?? timestamp
@@ -71,7 +71,9 @@ const pairs = (entries: readonly (readonly [string, unknown])[]): string =>
     .map(([key, value]) => `${key.replace(/[\s="]/g, '_')}=${logfmtValue(value)}`)
     .join(' ')
 
-/** Formats a logfmt value, quoting it as a JSON string if it contains spaces, quotes, line breaks or control characters. */
+/**
+ * Formats a logfmt value, quoting it as a JSON string if it contains spaces, quotes, line breaks or control characters.
+ */
 function logfmtValue(value: unknown): string {
   const text = plain(value)
   return text !== '' && /^[^\s"=\\\p{C}]+$/u.test(text) ? text : quoteControls(JSON.stringify(text))

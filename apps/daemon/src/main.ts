@@ -51,8 +51,8 @@ export function check(config: Config, io: MainIo): number {
 }
 
 /**
- * Starts a member, waits for a signal or a failure, and stops the member. A second signal at least one second later exits with status 130.
- * `reload` handles SIGHUP; without it, SIGHUP terminates the process.
+ * Starts a member, waits for a signal or a failure, and stops the member. A second signal at least one second later
+ * exits with status 130. `reload` handles SIGHUP; without it, SIGHUP terminates the process.
  */
 export async function untilSignalled(
   io: MainIo,

@@ -17,7 +17,9 @@ export const timestamp = (): string => new Date(nodeClock.wallNow()).toISOString
 
 /** Options of {@link processIo}. */
 export interface ProcessIoOptions {
-  /** Whether the program exits when its stdout pipe is closed, as in `hearsay kv watch KEY | head -1`. Default false. */
+  /**
+   * Whether the program exits when its stdout pipe is closed, as in `hearsay kv watch KEY | head -1`. Default false.
+   */
   readonly exitsOnStdoutError?: boolean | undefined
 }
 
@@ -38,7 +40,10 @@ export function processIo({ exitsOnStdoutError = false }: ProcessIoOptions = {})
   }
 }
 
-/** Shuts down as on SIGTERM after a stdout error. EPIPE is not a failure; any other error, such as a full disk, sets exit status 1. */
+/**
+ * Shuts down as on SIGTERM after a stdout error. EPIPE is not a failure; any other error, such as a full disk, sets
+ * exit status 1.
+ */
 function end({ code }: NodeJS.ErrnoException): void {
   if (code !== 'EPIPE') {
     process.exitCode = 1
@@ -52,7 +57,10 @@ function end({ code }: NodeJS.ErrnoException): void {
 const hasColours = (stream: { readonly isTTY?: boolean | undefined }): boolean =>
   stream.isTTY === true && !process.env.NO_COLOR && process.env.TERM !== 'dumb'
 
-/** Exits with the status that `work` resolves with. If it rejects, prints the first line of the error and exits with status 1. */
+/**
+ * Exits with the status that `work` resolves with. If it rejects, prints the first line of the error and exits with
+ * status 1.
+ */
 export async function exitWith(program: string, work: Promise<number>): Promise<void> {
   const status = await work.catch((error: unknown) => {
     const { message, stack } = error instanceof Error ? error : new Error(String(error))
@@ -113,8 +121,8 @@ export function onSignals(source: SignalSource, actions: SignalActions): () => v
 export type Notify = (...states: readonly string[]) => void
 
 /**
- * Returns a notifier for the service manager at `NOTIFY_SOCKET`, or `undefined` if the variable is unset. It spawns systemd-notify,
- * because Node.js has no Unix datagram sockets. `complain` is called for the first failure only.
+ * Returns a notifier for the service manager at `NOTIFY_SOCKET`, or `undefined` if the variable is unset. It spawns
+ * systemd-notify, because Node.js has no Unix datagram sockets. `complain` is called for the first failure only.
  */
 export function serviceManager(socket: string | undefined, complain: (sentence: string) => void): Notify | undefined {
   if (!socket) return undefined

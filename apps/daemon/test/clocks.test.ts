@@ -1,4 +1,5 @@
-// Tests that an acknowledged write survives an old deletion and a member with a fast clock, using daemon and CLI processes.
+// Tests that an acknowledged write survives an old deletion and a member with a fast clock, using daemon and CLI
+// processes.
 import { execFile } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import {

@@ -1,4 +1,5 @@
-// Tests that real Mimir, Loki and Tempo files start a member, that YAML is parsed as in Go, and that errors include line numbers.
+// Tests that real Mimir, Loki and Tempo files start a member, that YAML is parsed as in Go, and that errors include
+// line numbers.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of files are written so
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

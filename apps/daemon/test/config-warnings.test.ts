@@ -1,4 +1,5 @@
-// Tests that a configuration file never starts an isolated member silently: it is either read as intended or causes a warning.
+// Tests that a configuration file never starts an isolated member silently: it is either read as intended or causes a
+// warning.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of files are written so
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

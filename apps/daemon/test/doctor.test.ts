@@ -1,5 +1,5 @@
-// Tests `hearsay doctor` and `hearsay forget` on loopback clusters, including the escaping of instance IDs for terminals and shells. The
-// interop tests cover Go members.
+// Tests `hearsay doctor` and `hearsay forget` on loopback clusters, including the escaping of instance IDs for
+// terminals and shells. The interop tests cover Go members.
 import { execFileSync } from 'node:child_process'
 import { createAdmin } from '@hearsay/admin'
 import { serveHttp } from '@hearsay/admin/internal'

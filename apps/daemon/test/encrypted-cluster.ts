@@ -56,7 +56,10 @@ export async function lets(member: DaemonProcess, name: string, ...flags: string
   return isIn
 }
 
-/** Runs `hearsay` against a daemon and returns its output. It is asynchronous, so that this process notices closed connections. */
+/**
+ * Runs `hearsay` against a daemon and returns its output. It is asynchronous, so that this process notices closed
+ * connections.
+ */
 export const hearsay = async (member: DaemonProcess, ...argv: string[]) =>
   (await promisify(execFile)(process.execPath, [program('hearsay.js'), ...argv, '--http', member.ready.http])).stdout
 

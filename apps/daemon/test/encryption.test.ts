@@ -1,4 +1,5 @@
-// Tests that encryption keys and allowed networks are validated, with errors by flag and line, and that no output reveals a key.
+// Tests that encryption keys and allowed networks are validated, with errors by flag and line, and that no output
+// reveals a key.
 import { createHash } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

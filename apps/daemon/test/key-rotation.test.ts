@@ -1,4 +1,5 @@
-// Tests that key rotation in a cluster of processes loses no members or messages. Members with a single key check which key is in use.
+// Tests that key rotation in a cluster of processes loses no members or messages. Members with a single key check which
+// key is in use.
 import { expect, it } from 'vitest'
 import { start, useBundle } from './daemon-process.ts'
 import {

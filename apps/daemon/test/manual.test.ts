@@ -1,5 +1,5 @@
-// Tests that the commands in the manual work as written. `hearsay` commands run against a local daemon. `hearsayd` commands only have
-// their flags and files validated, since they would otherwise use this machine's ports and network.
+// Tests that the commands in the manual work as written. `hearsay` commands run against a local daemon. `hearsayd`
+// commands only have their flags and files validated, since they would otherwise use this machine's ports and network.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'

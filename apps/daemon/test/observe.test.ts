@@ -1,4 +1,5 @@
-// Tests the output, options and exit status of `hearsay observe` with a hearsay seed. The interop tests cover Go members.
+// Tests the output, options and exit status of `hearsay observe` with a hearsay seed. The interop tests cover Go
+// members.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

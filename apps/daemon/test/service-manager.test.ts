@@ -1,4 +1,5 @@
-// Tests the ready and stopping notifications to systemd, using a fake systemd-notify on PATH that records its arguments.
+// Tests the ready and stopping notifications to systemd, using a fake systemd-notify on PATH that records its
+// arguments.
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'

@@ -1,4 +1,7 @@
-/** The cluster of the interactive demo: its member processes, their membership views, and the faults that the user can inject. */
+/**
+ * The cluster of the interactive demo: its member processes, their membership views, and the faults that the user can
+ * inject.
+ */
 import type { MemberStatus } from '@hearsay/node'
 import { MemberProcess } from './member-process.ts'
 import { type MemberOptions, type Notice, now } from './messages.ts'

@@ -18,7 +18,8 @@ export function cuttable(inner: Transport): CuttableTransport {
         onPacket: (from, bytes) => {
           if (!unreachable.has(from)) handler.onPacket(from, bytes)
         },
-        // Incoming streams are not filtered, because their source port identifies no member. The peer's transport blocks the dial.
+        // Incoming streams are not filtered, because their source port identifies no member. The peer's transport
+        // blocks the dial.
         onStream: (stream) => handler.onStream(stream),
         onDrop: (reason, peer, detail) => handler.onDrop(reason, peer, detail),
       }),

@@ -1,6 +1,6 @@
 /**
- * `npm run demo`. In a terminal, it runs an interactive cluster. With `--tour`, `--once` or `--json`, or without a terminal, it runs a
- * scripted tour. The tour's cluster then keeps running until Ctrl-C, unless `--once` is given.
+ * `npm run demo`. In a terminal, it runs an interactive cluster. With `--tour`, `--once` or `--json`, or without a
+ * terminal, it runs a scripted tour. The tour's cluster then keeps running until Ctrl-C, unless `--once` is given.
  */
 import { parseArgs } from 'node:util'
 import { jsonPrinter, textPrinter } from './output.ts'

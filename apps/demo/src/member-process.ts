@@ -37,7 +37,10 @@ export class MemberProcess {
     return this.next('answer', (notice) => notice.id === id)
   }
 
-  /** Resolves with the next notice of this type that satisfies `isWanted`. Rejects on a member error, on exit or on timeout. */
+  /**
+   * Resolves with the next notice of this type that satisfies `isWanted`. Rejects on a member error, on exit or on
+   * timeout.
+   */
   next<Type extends Notice['type']>(
     type: Type,
     isWanted: (notice: NoticeOf<Type>) => boolean = () => true,

@@ -16,7 +16,8 @@ const send = (notice: Notice): void => {
 const sendError = (error: unknown): void =>
   send({ type: 'error', message: error instanceof Error ? error.message : String(error) })
 
-// Exit with the parent. SIGINT is ignored, because Ctrl-C reaches the whole process group and the parent controls shutdown.
+// Exit with the parent. SIGINT is ignored, because Ctrl-C reaches the whole process group and the parent controls
+// shutdown.
 process.on('disconnect', () => process.exit())
 process.on('SIGTERM', () => process.exit())
 process.on('SIGINT', () => {})

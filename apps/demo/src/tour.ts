@@ -135,7 +135,10 @@ async function oneChange(cluster: TourCluster): Promise<void> {
   })
 }
 
-/** Demonstrates replication over persistent connections only. It needs a second cluster, as gossip cannot be disabled at run time. */
+/**
+ * Demonstrates replication over persistent connections only. It needs a second cluster, as gossip cannot be disabled at
+ * run time.
+ */
 async function connectionsAlone(printer: Printer): Promise<void> {
   printer.chapter(
     '4. Replication without gossip',

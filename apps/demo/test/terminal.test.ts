@@ -1,4 +1,5 @@
-// Tests that the frame fits any terminal and shows the correct state, and that the partitionable transport behaves like any other.
+// Tests that the frame fits any terminal and shows the correct state, and that the partitionable transport behaves like
+// any other.
 import { stripVTControlCharacters } from 'node:util'
 import { memoryNetwork } from '@hearsay/transport'
 import { transportContract } from '@hearsay/transport/contract'

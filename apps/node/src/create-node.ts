@@ -76,12 +76,13 @@ import { createTransport } from './transport.ts'
 /**
  * Starts a cluster member.
  *
- * Resolves once the node is listening and has either joined a seed or tried each seed once. If no seed was joined, it keeps retrying in the background. A
- * node without seeds starts a new cluster.
+ * Resolves once the node is listening and has either joined a seed or tried each seed once. If no seed was joined, it
+ * keeps retrying in the background. A node without seeds starts a new cluster.
  *
- * Rejects with a `NodeError`: `CONFIG_INVALID` lists every invalid option, and `ABORTED` means that `signal` aborted first. With `requireJoin`, `JOIN_FAILED`
- * reports the result for each seed, and `NAME_IN_USE` means that another live member has this name. Rejects with a `TransportError` if the port is in use or
- * the bind address is not available on this host. All resources are released on failure.
+ * Rejects with a `NodeError`: `CONFIG_INVALID` lists every invalid option, and `ABORTED` means that `signal` aborted
+ * first. With `requireJoin`, `JOIN_FAILED` reports the result for each seed, and `NAME_IN_USE` means that another live
+ * member has this name. Rejects with a `TransportError` if the port is in use or the bind address is not available on
+ * this host. All resources are released on failure.
  */
 export function createNode(options: NodeOptions = {}): Promise<HearsayNode> {
   return explainMissingAwait(cancellable(undefined, () => startNode(options)))
@@ -112,7 +113,10 @@ const aborted = (signal: AbortSignal): NodeError =>
 
 const joinError = ({ code, message, seeds }: JoinFailure): NodeError => new NodeError(code, message, { seeds })
 
-/** Makes node methods called on the promise throw `NOT_AWAITED`, instead of "node.members is not a function" in plain JavaScript. */
+/**
+ * Makes node methods called on the promise throw `NOT_AWAITED`, instead of "node.members is not a function" in plain
+ * JavaScript.
+ */
 function explainMissingAwait(node: Promise<HearsayNode>): Promise<HearsayNode> {
   const get = (): never => {
     throw new NodeError('NOT_AWAITED', 'createNode() returns a promise, not a node. Write `await createNode(…)`.')
@@ -237,9 +241,11 @@ class ClusterNode implements HearsayNode {
     const failure = await this.#seeds.joinFirst()
     if (failure) throw joinError(failure)
     if (this.#routing) this.#routing.hasJoined = true
-    // If clocks are skewed, measure the offset first. Otherwise peers would reject the first write, or it would lose to older writes.
+    // If clocks are skewed, measure the offset first. Otherwise peers would reject the first write, or it would lose to
+    // older writes.
     if (this.#settings.kvTraffic && this.#memberlist.hasMetFarClock) await this.#messages.clocks.measured()
-    // The seeds' state is merged incrementally. Wait for the merge, so that the application sees the full state after a join.
+    // The seeds' state is merged incrementally. Wait for the merge, so that the application sees the full state after a
+    // join.
     await this.kv.idle()
     // A node without peers uses the values of an old snapshot, because no other member can have newer ones.
     if (this.members().length === 1) this.kv.useHints()
@@ -247,7 +253,8 @@ class ClusterNode implements HearsayNode {
     this.#delays?.start()
     this.#seeds.start()
     diagnostics['hearsay:start'].publish({ node: this })
-    // Hold incoming messages until the next event loop turn, so that the application can add its listeners and handlers first.
+    // Hold incoming messages until the next event loop turn, so that the application can add its listeners and handlers
+    // first.
     this.#system.afterIo(() => this.#messages.messaging.release())
   }
 
@@ -496,7 +503,8 @@ class ClusterNode implements HearsayNode {
     const advice = isForbidden
       ? 'grant the user of this process read and write access to all of its contents'
       : 'use a directory that this process can write to'
-    // The suggested path needs a wildcard, because the Node.js permission model treats a missing directory as a single file.
+    // The suggested path needs a wildcard, because the Node.js permission model treats a missing directory as a single
+    // file.
     const reason = isAccessDenied(cause)
       ? permissionRemedy(`--allow-fs-read=${dataDir}/* --allow-fs-write=${dataDir}/*`)
       : `${messageOf(cause)}; ${advice}`

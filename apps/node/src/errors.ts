@@ -9,30 +9,41 @@ export type NodeErrorCode =
   /** One or more options are invalid; `problems` lists all of them. Fix: correct each option named in the message. */
   | 'CONFIG_INVALID'
   /**
-   * Too few members were joined, either with `requireJoin` or after `joinRetry.maxRetries` rounds. Fix: check `seeds` for the reason each seed failed;
-   * docs/troubleshooting.md explains the reasons.
+   * Too few members were joined, either with `requireJoin` or after `joinRetry.maxRetries` rounds. Fix: check `seeds`
+   * for the reason each seed failed; docs/troubleshooting.md explains the reasons.
    */
   | 'JOIN_FAILED'
   /**
-   * Another live member has this node's name (only with `requireJoin`). The message includes both addresses. Fix: give each node a unique `name`, or omit the
-   * option.
+   * Another live member has this node's name (only with `requireJoin`). The message includes both addresses. Fix: give
+   * each node a unique `name`, or omit the option.
    */
   | 'NAME_IN_USE'
   /** No seed returned its cluster state. Fix: check `seeds` for the reason each seed failed. */
   | 'NOT_OBSERVED'
-  /** The profile replicates only the value types that dskit knows. Fix: set `allowForeignCodecs` if the cluster's Go members tolerate unknown codecs. */
+  /**
+   * The profile replicates only the value types that dskit knows. Fix: set `allowForeignCodecs` if the cluster's Go
+   * members tolerate unknown codecs.
+   */
   | 'CODEC_NOT_SENT'
-  /** `dataDir` cannot be read or written; `cause` is the file system error. Fix: correct the path or its permissions. */
+  /**
+   * `dataDir` cannot be read or written; `cause` is the file system error. Fix: correct the path or its permissions.
+   */
   | 'DATA_DIR_UNUSABLE'
-  /** Another node is using `dataDir`; the message names that node and its process. Fix: give each node its own directory. */
+  /**
+   * Another node is using `dataDir`; the message names that node and its process. Fix: give each node its own
+   * directory.
+   */
   | 'DATA_DIR_IN_USE'
   /** The call was aborted; `cause` is the signal's reason. Fix: no action is needed. */
   | 'ABORTED'
-  /** The payload is also a valid store update, so receivers would merge it into the store. Fix: prefix it with an extra byte. */
+  /**
+   * The payload is also a valid store update, so receivers would merge it into the store. Fix: prefix it with an extra
+   * byte.
+   */
   | 'PAYLOAD_AMBIGUOUS'
   /**
-   * Application messages cannot be sent, because Serf and Alertmanager would parse them as their own protocol. Fix: under the `serf` profile, use
-   * `node.serf`.
+   * Application messages cannot be sent, because Serf and Alertmanager would parse them as their own protocol. Fix:
+   * under the `serf` profile, use `node.serf`.
    */
   | 'PAYLOAD_FOREIGN'
   /** The event name is unknown. Fix: use `message`, `member`, `gap` or `rejoin`. */

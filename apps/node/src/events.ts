@@ -20,7 +20,10 @@ export interface NodeEvents {
   rejoin: RejoinEvent
 }
 
-/** The messages that nodes publish on `node:diagnostics_channel`, by channel name. Channels without subscribers have no overhead. */
+/**
+ * The messages that nodes publish on `node:diagnostics_channel`, by channel name. Channels without subscribers have no
+ * overhead.
+ */
 export interface Diagnostics {
   /** A node is listening and has tried its seeds. */
   'hearsay:start': { readonly node: HearsayNode }

@@ -1,4 +1,7 @@
-/** Graceful shutdown: leaves the rings, flushes pending work, then leaves the cluster. Each step has a timeout, as does the whole. */
+/**
+ * Graceful shutdown: leaves the rings, flushes pending work, then leaves the cluster. Each step has a timeout, as does
+ * the whole.
+ */
 import { whileOthersListen } from '@hearsay/discovery/internal'
 import type { KvStore } from '@hearsay/kv'
 import { flushBeforeLeaving, type PublishedState } from '@hearsay/kv/internal'
@@ -45,8 +48,8 @@ export interface LeavingParts {
 }
 
 /**
- * Leaves the cluster. Once `limit` expires, the current step is abandoned and the leave is announced without waiting for it to propagate. A failure to leave
- * a ring does not stop the other steps; its error is returned.
+ * Leaves the cluster. Once `limit` expires, the current step is abandoned and the leave is announced without waiting
+ * for it to propagate. A failure to leave a ring does not stop the other steps; its error is returned.
  */
 export async function leaveCluster(
   parts: LeavingParts,
@@ -72,7 +75,8 @@ export async function leaveCluster(
   const timeoutMs = limit.atMost(goodbyeTimeoutMs)
   const left = memberlist.leave({ timeoutMs })
   await (timeoutMs === 0 ? left : limit.allows(left))
-  // Retry an unacknowledged handover: if a partition has just healed, peers would take the leave as proof that no broadcast was lost.
+  // Retry an unacknowledged handover: if a partition has just healed, peers would take the leave as proof that no
+  // broadcast was lost.
   if (witness.isHandoverUnconfirmed) await handOver()
   await within(flushLimit, (signal) => messaging.drain.finishLateArrivals(signal))
   return failure

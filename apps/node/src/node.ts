@@ -53,7 +53,10 @@ export interface LeaveOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** A running cluster member, with access to membership, messaging, the key-value store and hash rings. Created by `createNode`. */
+/**
+ * A running cluster member, with access to membership, messaging, the key-value store and hash rings. Created by
+ * `createNode`.
+ */
 export interface HearsayNode extends MessagingMethods {
   /** This member's name, which is unique in the cluster. */
   readonly name: string
@@ -63,9 +66,15 @@ export interface HearsayNode extends MessagingMethods {
   readonly bootId: string
   /** Whether the node has joined a seed. True from the start if no seeds are configured. */
   readonly joined: boolean
-  /** Returns all known members with their status and incarnation, including this node and recently dead or departed members. */
+  /**
+   * Returns all known members with their status and incarnation, including this node and recently dead or departed
+   * members.
+   */
   members(): readonly TaggedMember[]
-  /** Returns a member by name, or `undefined` if it is unknown. Like `members()`, it includes recently dead and departed ones: check `status`. */
+  /**
+   * Returns a member by name, or `undefined` if it is unknown. Like `members()`, it includes recently dead and departed
+   * ones: check `status`.
+   */
   member(name: string): TaggedMember | undefined
   /** Serf's tags, user events and queries. `undefined` unless the profile is `serf`. */
   readonly serf: SerfNode | undefined
@@ -74,19 +83,26 @@ export interface HearsayNode extends MessagingMethods {
   /** The replicated key-value store. Reads are local and eventually consistent. */
   readonly kv: KvStore
   /**
-   * Returns whether values with this codec are replicated to other members. By default, the `mimir` profile replicates only dskit's codecs. The `serf` and
-   * `alertmanager` profiles replicate none.
+   * Returns whether values with this codec are replicated to other members. By default, the `mimir` profile replicates
+   * only dskit's codecs. The `serf` and `alertmanager` profiles replicate none.
    */
   sends(codecId: string): boolean
-  /** The encryption keys. To rotate a key without losing messages, add the new key on every member, then use it on every member, then remove the old key. */
+  /**
+   * The encryption keys. To rotate a key without losing messages, add the new key on every member, then use it on every
+   * member, then remove the old key.
+   */
   readonly keyring: Keyring
-  /** Whether incoming messages must be encrypted and whether outgoing messages are encrypted. Both apply only once the keyring has a key. */
+  /**
+   * Whether incoming messages must be encrypted and whether outgoing messages are encrypted. Both apply only once the
+   * keyring has a key.
+   */
   readonly encryption: { readonly verifyIncoming: boolean; readonly verifyOutgoing: boolean }
   /**
-   * Returns the hash ring stored under `key`. Lookups need no registration; call `ring.join()` to register this node as an instance.
+   * Returns the hash ring stored under `key`. Lookups need no registration; call `ring.join()` to register this node as
+   * an instance.
    *
-   * The same key and options return the same object. Without options, it returns the ring with this key that the node has joined, or else the most recently
-   * created one.
+   * The same key and options return the same object. Without options, it returns the ring with this key that the node
+   * has joined, or else the most recently created one.
    */
   ring(key: string, options?: RingOptions): Ring
   /** Returns the keys of the hash rings in the store. */
@@ -94,49 +110,66 @@ export interface HearsayNode extends MessagingMethods {
   /** Returns the Mimir or Tempo partition ring stored under `key`, for reading and editing. */
   partitionRing(key: string): PartitionRing
   /**
-   * Publishes this member's state under `key`. The value must be plain data (see `encodeValue`) and can be of any size. For publish/subscribe messaging, use
-   * `topic` instead.
+   * Publishes this member's state under `key`. The value must be plain data (see `encodeValue`) and can be of any size.
+   * For publish/subscribe messaging, use `topic` instead.
    *
-   * Other members can read the value until this member leaves or is declared dead. It reappears if the member turns out to be alive. Under the `mimir`
-   * profile, the call rejects with `CODEC_NOT_SENT` unless `allowForeignCodecs` is set.
+   * Other members can read the value until this member leaves or is declared dead. It reappears if the member turns out
+   * to be alive. Under the `mimir` profile, the call rejects with `CODEC_NOT_SENT` unless `allowForeignCodecs` is set.
    */
   publish<Value = PlainValue>(key: string, value: PlainValue | PlainArgument<Value>): Promise<void>
   /** Removes the value that this member published under `key`. */
   unpublish(key: string): Promise<void>
   /** Returns the values that members have published under `key`, by member name. */
   published<T = PlainValue>(key: string): ReadonlyMap<string, T>
-  /** Yields the current result of `published(key)`, and again after each change, until the node closes or `signal` aborts. */
+  /**
+   * Yields the current result of `published(key)`, and again after each change, until the node closes or `signal`
+   * aborts.
+   */
   watchPublished<T = PlainValue>(key: string, options?: Abortable): AsyncIterableIterator<ReadonlyMap<string, T>>
-  /** Adds a listener for one of the {@link NodeEvents}: `message`, `member`, `gap` or `rejoin`. Errors thrown by the listener are logged. */
+  /**
+   * Adds a listener for one of the {@link NodeEvents}: `message`, `member`, `gap` or `rejoin`. Errors thrown by the
+   * listener are logged.
+   */
   on<Type extends keyof NodeEvents>(type: Type, listener: (event: NodeEvents[Type]) => void): this
   /** Like `on`, but removes the listener after the first event. */
   once<Type extends keyof NodeEvents>(type: Type, listener: (event: NodeEvents[Type]) => void): this
   /** Removes a listener that was added with `on` or `once`. */
   off<Type extends keyof NodeEvents>(type: Type, listener: (event: NodeEvents[Type]) => void): this
-  /** Yields subsequent messages, like `on('message')`, until the node closes or `signal` aborts. A slow reader applies backpressure to senders. */
+  /**
+   * Yields subsequent messages, like `on('message')`, until the node closes or `signal` aborts. A slow reader applies
+   * backpressure to senders.
+   */
   messages(options?: Abortable): AsyncIterableIterator<NodeMessage>
   /** Joins the cluster through the given seeds immediately. */
   join(seeds: readonly string[], options?: Abortable): Promise<JoinResult>
   /** Returns the result of the latest join attempt for each configured seed. */
   seeds(): readonly SeedStatus[]
-  /** Returns the known problems that prevent other members from reaching this node, or this node from accepting their messages, and clocks that disagree. Empty if there are none. */
+  /**
+   * Returns the known problems that prevent other members from reaching this node, or this node from accepting their
+   * messages, and clocks that disagree. Empty if there are none.
+   */
   problems(): readonly MemberProblem[]
   /**
-   * Replaces this member's metadata. The result reports whether the change was gossiped within 10 s; it keeps propagating either way. Rejects with
-   * `CONFIG_INVALID` if the node has `tags`, because the call would erase them.
+   * Replaces this member's metadata. The result reports whether the change was gossiped within 10 s; it keeps
+   * propagating either way. Rejects with `CONFIG_INVALID` if the node has `tags`, because the call would erase them.
    */
   updateMeta(meta: Uint8Array, options?: Abortable): Promise<SpreadResult>
   /** Returns a snapshot of the node's counters and gauges. */
   metrics(): NodeMetrics
   /**
-   * Shuts down gracefully: leaves the rings, finishes running handlers and flushes pending store changes and messages (for up to `flushTimeoutMs`),
-   * announces the leave to the cluster (for up to `goodbyeTimeoutMs`), and closes the node.
+   * Shuts down gracefully: leaves the rings, finishes running handlers and flushes pending store changes and messages
+   * (for up to `flushTimeoutMs`), announces the leave to the cluster (for up to `goodbyeTimeoutMs`), and closes the
+   * node.
    *
-   * Once `timeoutMs` elapses or `signal` aborts, the remaining steps run without waiting. There is no overall timeout by default. If leaving a ring fails,
-   * the other steps still run and the call then rejects with the `RingError`. Invalid options reject with `CONFIG_INVALID` and have no effect.
+   * Once `timeoutMs` elapses or `signal` aborts, the remaining steps run without waiting. There is no overall timeout
+   * by default. If leaving a ring fails, the other steps still run and the call then rejects with the `RingError`.
+   * Invalid options reject with `CONFIG_INVALID` and have no effect.
    */
   leave(options?: LeaveOptions): Promise<void>
-  /** Stops the node without announcing a leave, so other members will declare it dead. Idempotent. Use `leave` for a graceful shutdown. */
+  /**
+   * Stops the node without announcing a leave, so other members will declare it dead. Idempotent. Use `leave` for a
+   * graceful shutdown.
+   */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }

@@ -15,7 +15,10 @@ import type { NodeOptions, TransportSource } from './options.ts'
 
 /** Options of {@link observe}. The label, encryption keys and TLS settings must match the cluster's. */
 export interface ObserveOptions extends Pick<NodeOptions, 'label' | 'encryptionKeys'> {
-  /** As in `createNode`: `udp` for memberlist, `tcp` for Mimir, Loki and Tempo, or a memory network. Default: detected with a ping. */
+  /**
+   * As in `createNode`: `udp` for memberlist, `tcp` for Mimir, Loki and Tempo, or a memory network. Default: detected
+   * with a ping.
+   */
   readonly transport?: Framing | TransportSource | undefined
   /** TLS settings matching those of the members. Implies the `tcp` transport. Default none. */
   readonly tls?: TlsOptions | undefined
@@ -36,12 +39,14 @@ const checks: Checks<ObserveOptions> = {
 }
 
 /**
- * Fetches a snapshot of the members, the store and the rings from the first seed that responds. Seeds use the syntax of the `join` option.
+ * Fetches a snapshot of the members, the store and the rings from the first seed that responds. Seeds use the syntax of
+ * the `join` option.
  *
- * This does not join the cluster, and no member keeps a record of the caller. The seed may count the connection and log it at debug level. It logs an error
- * if the label, key or `transport` is wrong.
+ * This does not join the cluster, and no member keeps a record of the caller. The seed may count the connection and log
+ * it at debug level. It logs an error if the label, key or `transport` is wrong.
  *
- * Rejects with a `NodeError`: `CONFIG_INVALID`, `ABORTED`, or `NOT_OBSERVED` if no seed responds, with the reasons in `seeds`.
+ * Rejects with a `NodeError`: `CONFIG_INVALID`, `ABORTED`, or `NOT_OBSERVED` if no seed responds, with the reasons in
+ * `seeds`.
  */
 export function observe(seeds: readonly string[], options: ObserveOptions = {}): Promise<Observation> {
   return cancellable(options?.signal, async () => {
@@ -126,7 +131,10 @@ export class Observation {
     return this.kv.entries().flatMap(({ key, codecId }) => (codecId === ringDesc.codecId ? [key] : []))
   }
 
-  /** Returns the ring stored under `key`, or `undefined` if there is none. Heartbeat ages are computed with the local clock. */
+  /**
+   * Returns the ring stored under `key`, or `undefined` if there is none. Heartbeat ages are computed with the local
+   * clock.
+   */
   ring(key: string): RingView | undefined {
     const ring = this.kv.entry(key)?.codecId === ringDesc.codecId ? this.kv.get(key, ringDesc) : undefined
     return ring && new RingView(ring, asUnixMs(nodeClock.wallNow()))

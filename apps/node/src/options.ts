@@ -71,8 +71,8 @@ export interface TransportSource {
 /** The options of `createNode` that control joining. */
 export interface JoinOptions extends SeedOptions {
   /**
-   * Called once with a `JOIN_FAILED` `NodeError` if no seed was joined after `joinRetry.maxRetries` rounds. The node keeps running and retries every
-   * `rejoinIntervalMs`. Default: the failure is only logged.
+   * Called once with a `JOIN_FAILED` `NodeError` if no seed was joined after `joinRetry.maxRetries` rounds. The node
+   * keeps running and retries every `rejoinIntervalMs`. Default: the failure is only logged.
    */
   readonly onJoinFailed?: ((error: NodeError) => void) | undefined
 }
@@ -98,25 +98,28 @@ export interface NodeOptions
       | 'messageHistoryBytes'
     > {
   /**
-   * The member name, 1 to 255 bytes. Must be unique in the cluster. Default: the host name plus eight random hex digits, prefixed with `~hearsay-` under
-   * `alertmanager`.
+   * The member name, 1 to 255 bytes. Must be unique in the cluster. Default: the host name plus eight random hex
+   * digits, prefixed with `~hearsay-` under `alertmanager`.
    */
   readonly name?: string | undefined
   /** Aborts startup while `createNode` is pending. It has no effect afterwards. */
   readonly signal?: AbortSignal | undefined
   /**
-   * A preset for the transport and timing. Choose `lan`, `wan` or `local` to match the network, or `mimir`, `serf` or `alertmanager` to join a cluster of
-   * that program. Default `lan`.
+   * A preset for the transport and timing. Choose `lan`, `wan` or `local` to match the network, or `mimir`, `serf` or
+   * `alertmanager` to join a cluster of that program. Default `lan`.
    */
   readonly profile?: Profile | undefined
   /**
-   * `udp` sends packets over UDP and streams over TCP, like memberlist. `tcp` sends everything over TCP, like dskit. A custom transport or a memory network
-   * is also accepted. Default: set by the profile.
+   * `udp` sends packets over UDP and streams over TCP, like memberlist. `tcp` sends everything over TCP, like dskit. A
+   * custom transport or a memory network is also accepted. Default: set by the profile.
    */
   readonly transport?: 'udp' | 'tcp' | Transport | TransportSource | undefined
   /** TLS between members. Requires the `tcp` transport, and must be enabled on all members or none. Default: none. */
   readonly tls?: TlsOptions | undefined
-  /** Timeouts and concurrency limits of the `tcp` transport. Default: dskit's values, or those of Mimir 2.17 and later under `mimir`. */
+  /**
+   * Timeouts and concurrency limits of the `tcp` transport. Default: dskit's values, or those of Mimir 2.17 and later
+   * under `mimir`.
+   */
   readonly tcp?:
     | Pick<
         TcpOptions,
@@ -128,70 +131,91 @@ export interface NodeOptions
       >
     | undefined
   /**
-   * The cluster's encryption keys, each 16, 24 or 32 bytes. The first key encrypts, and all keys can decrypt. Use `node.keyring` to change them at runtime.
-   * Default: none, so traffic is not encrypted.
+   * The cluster's encryption keys, each 16, 24 or 32 bytes. The first key encrypts, and all keys can decrypt. Use
+   * `node.keyring` to change them at runtime. Default: none, so traffic is not encrypted.
    */
   readonly encryptionKeys?: readonly Uint8Array[] | undefined
-  /** Rejects incoming messages that are not encrypted with one of the keys. Disable it only while migrating a running cluster to encryption. Default true. */
+  /**
+   * Rejects incoming messages that are not encrypted with one of the keys. Disable it only while migrating a running
+   * cluster to encryption. Default true.
+   */
   readonly gossipVerifyIncoming?: boolean | undefined
-  /** Encrypts outgoing messages if there is a key. Disable it only while migrating a running cluster to encryption. Default true. */
+  /**
+   * Encrypts outgoing messages if there is a key. Disable it only while migrating a running cluster to encryption.
+   * Default true.
+   */
   readonly gossipVerifyOutgoing?: boolean | undefined
   /** Opaque metadata that is visible to other members, at most 512 bytes. Default empty. */
   readonly meta?: Uint8Array | undefined
   /**
-   * Plain data that other members read as `member.tags`, such as a role or an HTTP port. Tags are sent in place of `meta` and are limited to 512 bytes when
-   * encoded. Under the `serf` profile they are the tags shown by `serf members`, and must be strings. Default: none.
+   * Plain data that other members read as `member.tags`, such as a role or an HTTP port. Tags are sent in place of
+   * `meta` and are limited to 512 bytes when encoded. Under the `serf` profile they are the tags shown by
+   * `serf members`, and must be strings. Default: none.
    */
-  // biome-ignore lint/suspicious/noExplicitAny: only `any` admits objects typed by an interface; the values are checked at start
+  // biome-ignore lint/suspicious/noExplicitAny: only `any` admits interface types; values are checked at start
   readonly tags?: Readonly<Record<string, any>> | undefined
   /**
-   * Enables dskit's zone-aware gossip: members gossip within their zone, and a few members with the `bridge` role gossip across zones. The zone (at most 16
-   * bytes) and the role are prepended to `meta`. Default: none.
+   * Enables dskit's zone-aware gossip: members gossip within their zone, and a few members with the `bridge` role
+   * gossip across zones. The zone (at most 16 bytes) and the role are prepended to `meta`. Default: none.
    */
   readonly zoneAwareRouting?: { readonly zone: string; readonly role?: 'member' | 'bridge' | undefined } | undefined
   /**
-   * Measures how long store changes take to reach this member, using dskit's beacons. Members that do not enable it log an error for each beacon. Default:
-   * off.
+   * Measures how long store changes take to reach this member, using dskit's beacons. Members that do not enable it log
+   * an error for each beacon. Default: off.
    */
   readonly propagationDelayTracker?: DelayTrackerOptions | undefined
   /**
-   * The minimum, maximum and current version of the application protocol, which every member checks for compatibility. Default 2, 5, 5 under `serf`,
-   * otherwise 0, 0, 0.
+   * The minimum, maximum and current version of the application protocol, which every member checks for compatibility.
+   * Default 2, 5, 5 under `serf`, otherwise 0, 0, 0.
    */
   readonly delegateProtocol?: { readonly min: number; readonly max: number; readonly current: number } | undefined
   /** Overrides individual protocol settings of the profile. */
   readonly tuning?: TuningOverrides | undefined
-  /** The initial incarnation number, or its lower bound if `dataDir` is set. Default: seconds since 2020, so that it increases across restarts. */
+  /**
+   * The initial incarnation number, or its lower bound if `dataDir` is set. Default: seconds since 2020, so that it
+   * increases across restarts.
+   */
   readonly initialIncarnation?: number | undefined
   /**
-   * A directory for state that survives restarts: the incarnation (which then never decreases, even if the clock does), the store (see `KvStore.restore`),
-   * and ring tokens by instance ID. It is created if missing. Startup fails with `DATA_DIR_IN_USE` if another node is using it. Default: nothing is
-   * persisted.
+   * A directory for state that survives restarts: the incarnation (which then never decreases, even if the clock does),
+   * the store (see `KvStore.restore`), and ring tokens by instance ID. It is created if missing. Startup fails with
+   * `DATA_DIR_IN_USE` if another node is using it. Default: nothing is persisted.
    */
   readonly dataDir?: string | undefined
-  /** Interval between snapshots of the store in `dataDir`. A snapshot is written only if the store has changed. Default 5000. */
+  /**
+   * Interval between snapshots of the store in `dataDir`. A snapshot is written only if the store has changed. Default
+   * 5000.
+   */
   readonly snapshotIntervalMs?: number | undefined
   /** Whether the store is replicated to other members. Default true; always false under `serf` and `alertmanager`. */
   readonly kvTraffic?: boolean | undefined
-  /** Custom value types to register with the store. The ring types and the types of `@hearsay/kv` are always registered. */
+  /**
+   * Custom value types to register with the store. The ring types and the types of `@hearsay/kv` are always registered.
+   */
   readonly values?: readonly AnyValueType[] | undefined
   /**
-   * Keeps rings in another store, such as one from `@hearsay/ring-stores`. If it is a function, it is called with `node.kv`. The node does not close this
-   * store.
+   * Keeps rings in another store, such as one from `@hearsay/ring-stores`. If it is a function, it is called with
+   * `node.kv`. The node does not close this store.
    */
   readonly ringStore?: RingStore | ((gossip: RingStore) => RingStore) | undefined
   /** Whether to replicate values with codecs that dskit does not know. Default: false under `mimir`, otherwise true. */
   readonly allowForeignCodecs?: boolean | undefined
   /**
-   * How long the tombstones of deleted keys, map and set entries, and per-writer counts are retained. Keep it well above the push/pull
-   * interval. Default 30 000 under `mimir`, as in dskit, otherwise 300 000.
+   * How long the tombstones of deleted keys, map and set entries, and per-writer counts are retained. Keep it well
+   * above the push/pull interval. Default 30 000 under `mimir`, as in dskit, otherwise 300 000.
    */
   readonly obsoleteEntriesTimeoutMs?: number | undefined
-  /** How long `leave` waits for pending store changes, messages, requests and handlers to finish, in milliseconds; 0 means no limit. Default 10 000. */
+  /**
+   * How long `leave` waits for pending store changes, messages, requests and handlers to finish, in milliseconds; 0
+   * means no limit. Default 10 000.
+   */
   readonly flushTimeoutMs?: number | undefined
   /** How long `leave` waits for the leave announcement to propagate, in milliseconds. Default 20 000. */
   readonly goodbyeTimeoutMs?: number | undefined
-  /** Replaces the clock, timers, random source, name resolution and disk, for example with those of `@hearsay/simulator`. Default: those of Node.js. */
+  /**
+   * Replaces the clock, timers, random source, name resolution and disk, for example with those of
+   * `@hearsay/simulator`. Default: those of Node.js.
+   */
   readonly system?: HostSystem | undefined
 }
 
@@ -232,15 +256,17 @@ export const profiles: Readonly<Record<Profile, ProfileSettings>> = {
     ...memberlist,
     tuning: mimir,
     transport: 'tcp',
-    // The TCP defaults of Mimir 2.17 and later. Loki and Tempo use dskit's, with which a dead member blocks outgoing packets for longer.
+    // The TCP defaults of Mimir 2.17 and later. Loki and Tempo use dskit's, with which a dead member blocks outgoing
+    // packets for longer.
     tcp: { packetDialTimeoutMs: 500, packetWriteTimeoutMs: 500, maxConcurrentWrites: 5, acquireWriterTimeoutMs: 1000 },
     waitingPackets: 1024,
     allowForeignCodecs: false,
     obsoleteEntriesTimeoutMs: 30_000,
     maxDecompressedBytes: 21 * MIB,
   },
-  // Serf agents reject members without Serf's protocol version, and Alertmanagers reject members with it. Alertmanagers send notifications
-  // in name order, so a member that sends none must sort last: `~` sorts after all letters and digits.
+  // Serf agents reject members without Serf's protocol version, and Alertmanagers reject members with it. Alertmanagers
+  // send notifications in name order, so a member that sends none must sort last: `~` sorts after all letters and
+  // digits.
   serf: { ...memberlist, tuning: lan, delegateProtocol: { min: 2, max: 5, current: 5 } },
   alertmanager: { ...memberlist, tuning: lan, namePrefix: '~hearsay-' },
 }
@@ -428,7 +454,10 @@ export function memberlistProblems(settings: Settings): readonly OptionProblem[]
   }
 }
 
-/** Whether dskit would advertise an IPv4 address in its 16-byte form. It always does, unless it advertises an explicit bind address. */
+/**
+ * Whether dskit would advertise an IPv4 address in its 16-byte form. It always does, unless it advertises an explicit
+ * bind address.
+ */
 function mapsAddress({ transport, bindAddress = '', advertiseAddress }: Settings): boolean {
   const [first = ''] = [bindAddress].flat()
   return transport === 'tcp' && (advertiseAddress !== undefined || ['', '0.0.0.0', '::'].includes(first))
@@ -442,7 +471,10 @@ export const withZone = ({ zoneAwareRouting }: NodeOptions, meta: Uint8Array | u
 export const zoneRouting = ({ zoneAwareRouting }: NodeOptions): ZoneRouting | undefined =>
   zoneAwareRouting && new ZoneRouting(zonePlace(zoneAwareRouting))
 
-/** Returns the third-party program whose cluster the node joins, if any. Its members parse all messages and state as their own. */
+/**
+ * Returns the third-party program whose cluster the node joins, if any. Its members parse all messages and state as
+ * their own.
+ */
 export const otherProgram = ({ profile }: NodeOptions): 'serf' | 'alertmanager' | undefined =>
   profile === 'serf' || profile === 'alertmanager' ? profile : undefined
 

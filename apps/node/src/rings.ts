@@ -32,7 +32,9 @@ export class Rings {
   readonly #settings: Settings
   readonly #deaths: MemberDeathWatch
   readonly #dataDir: DataDir | undefined
-  /** Whether Go programs can register in these rings, which requires etcd, Consul, or gossip over dskit's TCP transport. */
+  /**
+   * Whether Go programs can register in these rings, which requires etcd, Consul, or gossip over dskit's TCP transport.
+   */
   readonly #isShared: boolean
   readonly #rings = new RingCache()
   readonly #partitionRings = new Map<string, PartitionRing>()
@@ -56,7 +58,8 @@ export class Rings {
       isPartOfNode: true,
       memberlist,
       store: node.kv,
-      // Entries in an external store do not record their member: readers in other clusters would not know it, and treat it as dead.
+      // Entries in an external store do not record their member: readers in other clusters would not know it, and treat
+      // it as dead.
       writesMarks: settings.allowForeignCodecs && this.store === node.kv,
       logger: settings.logger,
       system: settings.system,
@@ -103,7 +106,8 @@ export class Rings {
       const key = this.#ownedKeys.requestKey(ring(), token!, instance)
       if (this.#node.member(member)?.status !== 'suspect')
         return this.#messages.request(member, name, body, time, undefined, key)
-      // Fail fast: a connection to a crashed host stays open, and a request sent on it could not be retried on the next owner.
+      // Fail fast: a connection to a crashed host stays open, and a request sent on it could not be retried on the next
+      // owner.
       const message = `${member} is suspected of having failed, so the request was not sent`
       return Promise.reject(new MessagingError('UNREACHABLE', message))
     }

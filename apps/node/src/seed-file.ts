@@ -11,11 +11,11 @@ export interface SeedFileOptions {
 }
 
 /**
- * Returns a seed provider that reads a UTF-8 or UTF-16 file. The file contains a JSON or YAML list, or seeds separated by newlines, spaces, commas or
- * semicolons. `#` starts a comment.
+ * Returns a seed provider that reads a UTF-8 or UTF-16 file. The file contains a JSON or YAML list, or seeds separated
+ * by newlines, spaces, commas or semicolons. `#` starts a comment.
  *
- * The file can be replaced at any time, including by swapping a symbolic link, as Kubernetes does for mounted files. New seeds are tried immediately. Throws
- * `CONFIG_INVALID` for invalid arguments.
+ * The file can be replaced at any time, including by swapping a symbolic link, as Kubernetes does for mounted files.
+ * New seeds are tried immediately. Throws `CONFIG_INVALID` for invalid arguments.
  */
 export function seedFile(path: string, options: SeedFileOptions = {}): SeedProvider {
   const problems = new OptionProblems()

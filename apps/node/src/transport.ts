@@ -13,7 +13,10 @@ import {
 import { CidrList } from '@hearsay/wire'
 import type { NodeOptions, Settings } from './options.ts'
 
-/** Creates the transport selected by the options or the profile, without opening sockets. `seedIps` resolves the seeds' addresses. */
+/**
+ * Creates the transport selected by the options or the profile, without opening sockets. `seedIps` resolves the seeds'
+ * addresses.
+ */
 export function createTransport(settings: Settings, seedIps: () => Promise<readonly string[]>): Transport {
   const { transport, tcp, allowedCidrs = [], packetSizeBytes = 0 } = settings
   if (typeof transport === 'object') return 'transport' in transport ? transport.transport() : transport
@@ -33,7 +36,8 @@ export function tlsOptionProblems(tls: unknown, transport: NodeOptions['transpor
   if (typeof tls !== 'object' || tls === null) return [{ path: 'tls', message: 'must be an object of TLS options' }]
   const problems = tlsProblems(tls).map(({ path, message }) => ({ path: `tls.${path}`, message }))
   const { cert, certPath, key, keyPath }: TlsOptions = tls
-  // dskit also refuses to start without a certificate. If only a key is set, the missing certificate is already reported.
+  // dskit also refuses to start without a certificate. If only a key is set, the missing certificate is already
+  // reported.
   if (!(cert || certPath || key || keyPath))
     problems.push({
       path: 'tls.certPath',

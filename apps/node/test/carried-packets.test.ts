@@ -1,5 +1,6 @@
-// Goal: with the TCP transport, packets reuse the open connection, and no member is suspected if that connection is silently dropped.
-// Method: two nodes on loopback, without indirect probes or TCP fallback pings, which could mask a lost probe.
+// Goal: with the TCP transport, packets reuse the open connection, and no member is suspected if that connection is
+// silently dropped. Method: two nodes on loopback, without indirect probes or TCP fallback pings, which could mask a
+// lost probe.
 import { type Transport, type TransportStream, tcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import type { HearsayNode } from '../src/node.ts'

@@ -1,5 +1,5 @@
-// Goal: a member that is composed from Memberlist, KvStore and Ring handles failures like a node. Method: both kinds share a ring on a memory
-// network. Heartbeats time out after a minute, so only membership can move keys within a test.
+// Goal: a member that is composed from Memberlist, KvStore and Ring handles failures like a node. Method: both kinds
+// share a ring on a memory network. Heartbeats time out after a minute, so only membership can move keys within a test.
 import { KvStore, register } from '@hearsay/kv'
 import { Memberlist } from '@hearsay/membership'
 import { Messaging } from '@hearsay/messaging'
@@ -21,7 +21,10 @@ async function startMember(name: string, network: MemoryNetwork, seeds: readonly
   return { memberlist, store }
 }
 
-/** Joins the ring with an id and address unrelated to the member's name. `watchDeaths` is called after the memberlist has joined. */
+/**
+ * Joins the ring with an id and address unrelated to the member's name. `watchDeaths` is called after the memberlist
+ * has joined.
+ */
 async function joinRing({ memberlist, store }: Awaited<ReturnType<typeof startMember>>, id: string) {
   const deaths = watchDeaths({ memberlist, store })
   const ring = new Ring({ key: 'workers', store, deaths, instance: { id, address: `${id}.internal:80` } })

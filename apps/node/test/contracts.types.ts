@@ -1,5 +1,6 @@
 // Goal: definitions turn mistakes into compile errors, and calls with string names keep their types.
-// Method: `npm run typecheck` compiles this file, and fails for each `@ts-expect-error` whose line compiles. Nothing here is executed.
+// Method: `npm run typecheck` compiles this file, and fails for each `@ts-expect-error` whose line compiles. Nothing
+// here is executed.
 import { type } from 'arktype'
 import * as v from 'valibot'
 import { expectTypeOf } from 'vitest'
@@ -196,7 +197,10 @@ export async function stringNames<Value extends PlainValue>(value: Value): Promi
   const _literal: UpdateResult = { changed: false, version: 0, attempts: 1, change: undefined }
 }
 
-/** Wrappers and test doubles that compiled against earlier releases. Overloads, or a new field of `RequestContext`, would break them. */
+/**
+ * Wrappers and test doubles that compiled against earlier releases. Overloads, or a new field of `RequestContext`,
+ * would break them.
+ */
 export async function wrappers(call: 'request' | 'notify', ring: Ring, handler: RequestHandler<string>): Promise<void> {
   await node[call]('a', 'name', 1)
   const _unannotated: Pick<HearsayNode, 'handle' | 'request' | 'notify' | 'publish'> = {

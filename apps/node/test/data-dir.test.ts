@@ -1,5 +1,5 @@
-// Goal: with `dataDir` the incarnation of a node never goes backwards, and a directory that cannot be used is an error at once.
-// Method: real directories. The saved incarnation is higher than the one derived from the current clock.
+// Goal: with `dataDir` the incarnation of a node never goes backwards, and a directory that cannot be used is an error
+// at once. Method: real directories. The saved incarnation is higher than the one derived from the current clock.
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

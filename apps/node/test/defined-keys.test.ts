@@ -1,5 +1,6 @@
 // Goal: a defined key is read, written and watched directly, and a value that fails its schema reaches no reader.
-// Method: nodes on a memory network, with schemas of Zod, Valibot and ArkType. Invalid values are written under the plain name.
+// Method: nodes on a memory network, with schemas of Zod, Valibot and ArkType. Invalid values are written under the
+// plain name.
 import { deepStrictEqual } from 'node:assert'
 import { type } from 'arktype'
 import * as v from 'valibot'

@@ -1,5 +1,6 @@
-// Goal: a defined request is validated once, on receipt, with a coded error for the caller and without reordering calls.
-// Method: nodes on a memory network, with schemas of Zod, Valibot and ArkType. Invalid values are sent under the plain name.
+// Goal: a defined request is validated once, on receipt, with a coded error for the caller and without reordering
+// calls. Method: nodes on a memory network, with schemas of Zod, Valibot and ArkType. Invalid values are sent under the
+// plain name.
 import { type } from 'arktype'
 import * as v from 'valibot'
 import { describe, expect, it, vi } from 'vitest'
@@ -147,7 +148,9 @@ describe('a Zod schema with user-defined callbacks', () => {
 })
 
 describe('an asynchronous schema', () => {
-  /** Creates an asynchronous schema whose validations stay pending until the test calls their resolvers in `verdicts`. */
+  /**
+   * Creates an asynchronous schema whose validations stay pending until the test calls their resolvers in `verdicts`.
+   */
   function gated(): { schema: StandardSchema<number>; verdicts: ((isValid: boolean) => void)[] } {
     const verdicts: ((isValid: boolean) => void)[] = []
     const check = (): Promise<boolean> => new Promise((resolve) => verdicts.push(resolve))

@@ -35,7 +35,8 @@ const isListening = (signal: AbortSignal): boolean => getEventListeners(signal, 
 
 describe.each(streams)('%s', (name, make) => {
   it('removes its listeners when it ends', async () => {
-    // Node.js retains memory in a signal for each `AbortSignal.any` derived from it, and this signal lives as long as the node.
+    // Node.js retains memory in a signal for each `AbortSignal.any` derived from it, and this signal lives as long as
+    // the node.
     const any = vi.spyOn(AbortSignal, 'any')
     const { signal } = new AbortController()
     const watcherCount = node.kv.metrics().watchers

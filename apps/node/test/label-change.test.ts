@@ -1,5 +1,6 @@
-// Goal: the label of a running cluster can be changed by a rolling restart without losing members, with and without encryption.
-// Method: three nodes follow the manual's three rounds. After each restart, membership is complete and requests and changes arrive.
+// Goal: the label of a running cluster can be changed by a rolling restart without losing members, with and without
+// encryption. Method: three nodes follow the manual's three rounds. After each restart, membership is complete and
+// requests and changes arrive.
 import { register } from '@hearsay/kv'
 import { memoryNetwork } from '@hearsay/transport'
 import { expect, it } from 'vitest'

@@ -1,4 +1,5 @@
-// Goal: leaving flushes the last changes, removes the instance from its rings, is bounded in time, and always closes the node.
+// Goal: leaving flushes the last changes, removes the instance from its rings, is bounded in time, and always closes
+// the node.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { lastWriterMap, register } from '@hearsay/kv'
 import { RingError } from '@hearsay/ring'
@@ -14,7 +15,9 @@ const mute = { probe: { intervalMs: 0 }, gossip: { intervalMs: 0 }, pushPull: { 
 const outcomeOf = (leaving: Promise<void>, limitMs = 5000) =>
   Promise.race([leaving.then(() => 'left'), sleep(limitMs, 'still waiting', { ref: false })])
 
-/** Starts two members. `a.leave()` never completes, because it waits without a timeout for a handler that never returns. */
+/**
+ * Starts two members. `a.leave()` never completes, because it waits without a timeout for a handler that never returns.
+ */
 async function withStuckHandler() {
   const network = memoryNetwork()
   const a = await start({ name: 'a', transport: network, tuning: mute, flushTimeoutMs: 0 })

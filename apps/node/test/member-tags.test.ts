@@ -1,5 +1,6 @@
-// Goal: a member's tags are available from its first membership event, and do not interfere with other uses of metadata.
-// Method: nodes on a memory network. The expected metadata is written by hand from dskit's zone layout and the MessagePack specification.
+// Goal: a member's tags are available from its first membership event, and do not interfere with other uses of
+// metadata. Method: nodes on a memory network. The expected metadata is written by hand from dskit's zone layout and
+// the MessagePack specification.
 import { decodeZoneMeta } from '@hearsay/membership'
 import { expect, it } from 'vitest'
 import { memoryNetwork, type NodeOptions, type TaggedMemberEvent } from '../src/index.ts'

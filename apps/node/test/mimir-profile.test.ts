@@ -1,5 +1,5 @@
-// Goal: under the profile mimir, a member begins a stream byte for byte as dskit's transport does, and announces the same address.
-// Method: a node joins a bare server, which answers as a member would.
+// Goal: under the profile mimir, a member begins a stream byte for byte as dskit's transport does, and announces the
+// same address. Method: a node joins a bare server, which answers as a member would.
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { encodeStreamMessage, type NodeState, parseAddress, StreamReader } from '@hearsay/wire'

@@ -1,4 +1,5 @@
-// Goal: common mistakes produce a message that says how to fix them, even without a logger. Method: make each one and match the text.
+// Goal: common mistakes produce a message that says how to fix them, even without a logger. Method: make each one and
+// match the text.
 import { lastWriterMap, orSet, register } from '@hearsay/kv'
 import { memoryNetwork } from '@hearsay/transport'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'

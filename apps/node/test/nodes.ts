@@ -12,7 +12,10 @@ export const tuning = {
   pushPull: { intervalMs: 200 },
 } as const
 const nodes: HearsayNode[] = []
-/** Closes all nodes. Registered per test, because test files share modules and a module-level hook would apply only to the first. */
+/**
+ * Closes all nodes. Registered per test, because test files share modules and a module-level hook would apply only to
+ * the first.
+ */
 const closeAll = async (): Promise<void> => {
   await Promise.all(nodes.splice(0).map((node) => node.close()))
 }
@@ -32,7 +35,10 @@ export async function cluster(...names: string[]): Promise<HearsayNode[]> {
   return made
 }
 
-/** Polls until `check` passes. The timeout is below the default push/pull interval of 30 s, so anti-entropy cannot mask a lost change. */
+/**
+ * Polls until `check` passes. The timeout is below the default push/pull interval of 30 s, so anti-entropy cannot mask
+ * a lost change.
+ */
 export const soon = (check: () => void | Promise<void>): Promise<void> =>
   vi.waitFor(check, { timeout: 20_000, interval: 10 })
 

@@ -16,7 +16,9 @@ const resources = (): Resources => {
 }
 const loopback = { bindAddress: '127.0.0.1', bindPort: 0, tuning } as const
 
-/** Handles are released a few event loop turns after their promises settle. A leaked timer would outlast those turns. */
+/**
+ * Handles are released a few event loop turns after their promises settle. A leaked timer would outlast those turns.
+ */
 async function expectNoMoreThan(before: Resources): Promise<void> {
   const surplus = () => Object.entries(resources()).filter(([kind, count]) => count > before[kind]!)
   for (let turn = 0; turn < 20 && surplus().length > 0; turn++) await new Promise((resolve) => setImmediate(resolve))

@@ -1,4 +1,5 @@
-// Goal: `packetSizeBytes` reaches the datagrams of a node. Method: two nodes on loopback, and the counters of the sender's transport.
+// Goal: `packetSizeBytes` reaches the datagrams of a node. Method: two nodes on loopback, and the counters of the
+// sender's transport.
 import { randomBytes } from 'node:crypto'
 import { expect, it } from 'vitest'
 import type { NodeOptions } from '../src/options.ts'

@@ -1,5 +1,6 @@
 // Goal: the state that a member publishes can be read while that member is in the cluster, and not after.
-// Method: nodes on a memory network; one leaves, one crashes, one is cut off and returns, one restarts under the same name.
+// Method: nodes on a memory network; one leaves, one crashes, one is cut off and returns, one restarts under the same
+// name.
 import { getEventListeners } from 'node:events'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'

@@ -1,5 +1,5 @@
-// Goal: `ring.request` starts a handler only on a member that owns the key in its own view. Method: nodes whose rings are in separate stores, so
-// that the test decides when each member sees a ring change.
+// Goal: `ring.request` starts a handler only on a member that owns the key in its own view. Method: nodes whose rings
+// are in separate stores, so that the test decides when each member sees a ring change.
 import { KvStore } from '@hearsay/kv'
 import { defineRequest } from '@hearsay/messaging'
 import { Ring, ringDesc } from '@hearsay/ring'

@@ -1,5 +1,5 @@
-// Goal: a ring instance keeps its keys across restarts, loses them when it stops responding, and can finish its work when leaving.
-// Method: nodes on a memory network.
+// Goal: a ring instance keeps its keys across restarts, loses them when it stops responding, and can finish its work
+// when leaving. Method: nodes on a memory network.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,5 +1,5 @@
-// Goal: seed providers are called before every round, and their failures do not stop a node. DNS lookups are counted as in dskit.
-// Method: nodes on a memory network, and a real file.
+// Goal: seed providers are called before every round, and their failures do not stop a node. DNS lookups are counted as
+// in dskit. Method: nodes on a memory network, and a real file.
 import { mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -130,7 +130,8 @@ it.each([[[3]], [[{}]], [[{ name: 'x' }]], ['host:1'], [['']]])('%j is rejected 
   expect(error.problems.map(({ path }) => path)).toEqual(['join'])
 })
 
-// As in dskit's dns/provider.go and dns/resolver.go (July 2026), each seed with a "+" is one lookup, and "not found" is not a failure.
+// As in dskit's dns/provider.go and dns/resolver.go (July 2026), each seed with a "+" is one lookup, and "not found" is
+// not a failure.
 it('DNS lookups are counted as in dskit, with the last result of each seed', async () => {
   const answers = [
     ['10.0.0.1', '10.0.0.2'],

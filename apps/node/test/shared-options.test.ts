@@ -1,6 +1,6 @@
 // Goal: an option has the same shape in createNode or node.ring as in the layer below.
-// Method: `npm run typecheck` compares the types of all options that share a name. The tests pass one value of each to both layers, and the type
-// of each table of values requires an entry for every shared name.
+// Method: `npm run typecheck` compares the types of all options that share a name. The tests pass one value of each to
+// both layers, and the type of each table of values requires an entry for every shared name.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -27,7 +27,9 @@ type Mismatch<Upper, Lower> = {
 /** A value for each option that `Upper` and `Lower` have in common. */
 type Shared<Upper, Lower> = { [Name in Extract<keyof Upper, keyof Lower>]: NonNullable<Upper[Name] & Lower[Name]> }
 
-/** `'udp'` and `'tcp'` stand for a transport together with options such as `bindPort`, which a Memberlist does not have. */
+/**
+ * `'udp'` and `'tcp'` stand for a transport together with options such as `bindPort`, which a Memberlist does not have.
+ */
 type WithoutNamedTransports = Omit<NodeOptions, 'transport'> & { transport: Exclude<NodeOptions['transport'], string> }
 
 expectTypeOf<Mismatch<NodeOptions, Init<typeof Memberlist>>>().toEqualTypeOf<'transport'>()

@@ -1,5 +1,6 @@
-// Goal: in a ring that other programs share, a node takes over and forgets only hearsay's entries. Method: nodes on a memory network, and
-// a separate store in the role of etcd. A bare `Ring` writes entries as dskit and earlier releases do.
+// Goal: in a ring that other programs share, a node takes over and forgets only hearsay's entries. Method: nodes on a
+// memory network, and a separate store in the role of etcd. A bare `Ring` writes entries as dskit and earlier releases
+// do.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -40,8 +40,8 @@ async function crowd(address: string, beginning: Uint8Array, drop: Uint8Array): 
   const workerData = { count: CONNECTIONS, host, port: Number(port), beginning, drop }
   const worker = new Worker(crowdSource, { eval: true, workerData })
   await once(worker, 'message')
-  // Node.js accepts one connection per event loop turn, in order, which is slow on a busy machine. When the member closes this last
-  // connection, it has accepted all the others.
+  // Node.js accepts one connection per event loop turn, in order, which is slow on a busy machine. When the member
+  // closes this last connection, it has accepted all the others.
   const last = connect(Number(port), host).on('error', () => {})
   await new Promise((resolve) => last.end().resume().once('close', resolve))
   return worker

@@ -1,5 +1,5 @@
-// Goal: a malformed value of a peer is counted and logged once, and the rest of the message is merged. A faulty listener of the application does
-// not stop the store.
+// Goal: a malformed value of a peer is counted and logged once, and the rest of the message is merged. A faulty
+// listener of the application does not stop the store.
 import { KvStore, lastWriterMap, register, type ValueType } from '@hearsay/kv'
 import { decodePair, encodeFullState, encodePair, isStorePair } from '@hearsay/kv/internal'
 import { memoryNetwork } from '@hearsay/transport'

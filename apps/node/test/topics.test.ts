@@ -1,4 +1,5 @@
-// Goal: topics deliver messages, enforce limits and report errors. Delivery under faults is tested on virtual time, in tests/whole-nodes.
+// Goal: topics deliver messages, enforce limits and report errors. Delivery under faults is tested on virtual time, in
+// tests/whole-nodes.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setImmediate } from 'node:timers/promises'
 import { assert, describe, expect, it, onTestFinished } from 'vitest'

@@ -1,5 +1,6 @@
 // Goal: a topic definition turns a wrong body into a compile error.
-// Method: `npm run typecheck` compiles this file, and fails for each `@ts-expect-error` whose line compiles. Nothing here is executed.
+// Method: `npm run typecheck` compiles this file, and fails for each `@ts-expect-error` whose line compiles. Nothing
+// here is executed.
 import { expectTypeOf } from 'vitest'
 import { z } from 'zod'
 import { defineRequest, defineTopic, type HearsayNode, type Topic } from '../src/index.ts'

@@ -1,5 +1,6 @@
 // Goal: a trace continues across calls between members, and no context reaches a handler that it was not sent to.
-// Method: the OpenTelemetry SDK with an exporter in memory, and members on loopback, whose sockets inherit the context of their creator.
+// Method: the OpenTelemetry SDK with an exporter in memory, and members on loopback, whose sockets inherit the context
+// of their creator.
 import { context, createContextKey, propagation, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api'
 import {
   InMemorySpanExporter,

@@ -1,4 +1,7 @@
-/** A process may load two copies of the packages, because a bundler duplicates them or two dependencies each install their own. */
+/**
+ * A process may load two copies of the packages, because a bundler duplicates them or two dependencies each install
+ * their own.
+ */
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
@@ -33,7 +36,9 @@ let later: Copy
 /** A simulated earlier release, whose classes carry no version brand. */
 let unmarked: Copy
 
-/** Bundles all packages into one file and loads it. `edit` patches the module that brands classes with their version. */
+/**
+ * Bundles all packages into one file and loads it. `edit` patches the module that brands classes with their version.
+ */
 async function load(name: string, edit: (source: string) => string = (source) => source): Promise<Copy> {
   const packages = await readdir(join(root, 'packages'))
   const lines = packages.map((each) => `export * as ${each.replace(/\W/g, '')} from './packages/${each}/src/index.ts'`)

@@ -1,5 +1,5 @@
-// Goal: unknown options are rejected with a suggested name, because a misspelt option would otherwise be silently ignored.
-// Method: one misspelt option for every API that accepts options.
+// Goal: unknown options are rejected with a suggested name, because a misspelt option would otherwise be silently
+// ignored. Method: one misspelt option for every API that accepts options.
 import { SeedJoiner } from '@hearsay/discovery'
 import { counter, KvStore, lastWriterMap, orSet, register } from '@hearsay/kv'
 import { lan, Memberlist } from '@hearsay/membership'

@@ -1,4 +1,5 @@
-// Goal: a Zod function that throws or rejects causes no unhandled rejection, wherever it is nested. Method: every pair of containers.
+// Goal: a Zod function that throws or rejects causes no unhandled rejection, wherever it is nested. Method: every pair
+// of containers.
 import { validate } from '@hearsay/runtime/internal'
 import { expect, it } from 'vitest'
 import { type ZodType, z } from 'zod'

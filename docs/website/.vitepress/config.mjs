@@ -4,7 +4,10 @@ import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..')
-/** URL of the repository, such as https://github.com/OWNER/hearsay. Without it, links to source files show only the path. */
+/**
+ * URL of the repository, such as https://github.com/OWNER/hearsay. Without it, links to source files show only the
+ * path.
+ */
 const repository = process.env.HEARSAY_REPOSITORY?.replace(/\/$/, '')
 
 const page = (text, link) => ({ text, link: `/${link}` })
@@ -82,7 +85,10 @@ function route(file) {
   return name && `/${name.replace(/(^|\/)README$/, '$1index')}`
 }
 
-/** Rewrites repository-relative links: pages to site routes, other files to the repository. A missing target fails the build. */
+/**
+ * Rewrites repository-relative links: pages to site routes, other files to the repository. A missing target fails the
+ * build.
+ */
 function repositoryLinks(md) {
   const plain =
     md.renderer.rules.link_open ?? ((tokens, index, options, _env, self) => self.renderToken(tokens, index, options))
@@ -112,7 +118,10 @@ const vueFromHere = {
   },
 }
 
-/** Long names and types wrap, so that a table's last column, which has the explanation, stays in view. Phones scroll instead. */
+/**
+ * Long names and types wrap, so that a table's last column, which has the explanation, stays in view. Phones scroll
+ * instead.
+ */
 const tableStyle = `
 @media (min-width: 768px) {
   .vp-doc table:has(th:nth-child(4)) :is(th, td) { padding: 6px 8px; font-size: 13px; }

@@ -1,6 +1,6 @@
 /**
- * A service with one leader: the live member with the lowest name issues tickets, and the others request them from it. Every member learns
- * a number before it is issued, so that the next leader continues from there.
+ * A service with one leader: the live member with the lowest name issues tickets, and the others request them from it.
+ * Every member learns a number before it is issued, so that the next leader continues from there.
  */
 import { Memberlist } from '@hearsay/membership'
 import { Format, Messaging } from '@hearsay/messaging'

@@ -21,8 +21,8 @@ export class Flags {
   }
 
   /**
-   * Sets a flag locally at once; gossip spreads it to the other members. If `share` is a fraction of the members to wait for, reports
-   * which of them received the change within `timeoutMs`.
+   * Sets a flag locally at once; gossip spreads it to the other members. If `share` is a fraction of the members to
+   * wait for, reports which of them received the change within `timeoutMs`.
    */
   async set(name, value, { share = 0, timeoutMs = 5000 } = {}) {
     const { change } = await this.#node.kv.update(KEY, lastWriterMap, (flags) => flags.set(name, value))

@@ -40,7 +40,9 @@ async function start(name, ...options) {
   return { name, gossip, ask, flags: () => ask('/flags'), kill: (signal) => child.kill(signal), ended, log: () => log }
 }
 
-/** Waits for the next save, because a killed process keeps only saved state. The service saves several times a second. */
+/**
+ * Waits for the next save, because a killed process keeps only saved state. The service saves several times a second.
+ */
 const saved = () => new Promise((resolve) => setTimeout(resolve, 500))
 
 it('three processes share flags, including after one is killed and after one leaves', async () => {

@@ -1,14 +1,17 @@
 /**
  * Checks whether a job ran twice at the same time: `node check-log.js LOG…` merges the logs of all processes.
  *
- * A ring is not a lock: while processes know different rings, two may run the same job. The check is therefore limited to the time from two
- * seconds after all living processes reported the same ring until one of them reports another.
+ * A ring is not a lock: while processes know different rings, two may run the same job. The check is therefore limited
+ * to the time from two seconds after all living processes reported the same ring until one of them reports another.
  */
 import { readFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 
 const SETTLED_AFTER_MS = 2000
-/** Silence after which a process counts as dead. A killed process logs no exit, and a live one logs several jobs a second. */
+/**
+ * Silence after which a process counts as dead. A killed process logs no exit, and a live one logs several jobs a
+ * second.
+ */
 const GONE_AFTER_MS = 3000
 
 /** Returns the `[from, to]` intervals in which all live processes had agreed on the ring for long enough. */

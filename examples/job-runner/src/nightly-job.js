@@ -1,4 +1,7 @@
-/** A job that runs once a night, in one of many processes. If that process crashes in the middle of it, another one starts it again. */
+/**
+ * A job that runs once a night, in one of many processes. If that process crashes in the middle of it, another one
+ * starts it again.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createLeases, postgresLeases } from '@hearsay/lease'
 
@@ -11,8 +14,8 @@ export class NightlyJob {
   #ended
 
   /**
-   * `run({ tick, attempt, fence, signal })` returns the report of a night, and `onDone(tick, report)` is called once the night is recorded as
-   * completed. The member that owns the job in `ring` tries first.
+   * `run({ tick, attempt, fence, signal })` returns the report of a night, and `onDone(tick, report)` is called once
+   * the night is recorded as completed. The member that owns the job in `ring` tries first.
    */
   constructor(pool, { run, onDone, ring, nightMs = 86_400_000, leaseMs = 10_000 }) {
     this.#leases = createLeases({ store: postgresLeases(pool), ring, durationMs: leaseMs })
@@ -31,7 +34,10 @@ export class NightlyJob {
     await this.#ended
   }
 
-  /** Runs the job on each tick. The first tick is immediate, and catches up on the latest night if no process was running then. */
+  /**
+   * Runs the job on each tick. The first tick is immediate, and catches up on the latest night if no process was
+   * running then.
+   */
   async #work() {
     const { signal } = this.#closing
     const options = { everyMs: this.#nightMs, onCrash: 'retry', onOverlap: 'wait' }

@@ -71,8 +71,8 @@ if (values.database) {
     leaseMs: Number(values.lease),
     run: async ({ tick, attempt, fence }) => {
       log('night', { tick, attempt, fence })
-      // A delay stands in for real work. It ignores its signal and continues after the lease has ended, but cannot complete the night
-      // then.
+      // A delay stands in for real work. It ignores its signal and continues after the lease has ended, but cannot
+      // complete the night then.
       await sleep(20 + Math.random() * 180)
       return `attempt ${attempt} on ${node.name}`
     },

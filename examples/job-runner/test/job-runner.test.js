@@ -52,7 +52,10 @@ const runsSince = (at) => runsOf(log()).filter(({ from }) => from >= at)
 const ownersSince = (at) => new Set(runsSince(at).map(({ by }) => by))
 const jobsSince = (at) => new Set(runsSince(at).map(({ job }) => job))
 const quietMs = () => quietTimes(log()).reduce((sum, [from, to]) => sum + to - from, 0)
-/** The longest gap between log entries, which measures scheduling delays on a busy machine. Deadlines are extended by it. */
+/**
+ * The longest gap between log entries, which measures scheduling delays on a busy machine. Deadlines are extended by
+ * it.
+ */
 const longestGap = (entries) => Math.max(...entries.slice(1).map(({ at }, index) => at - entries[index].at), 0)
 
 it('runs each job on its owner and never concurrently, including after a kill and a leave', async () => {

@@ -1,4 +1,6 @@
-/** A stand-in for a database that all processes share: the file `ROOM/VERSION.json` for each saved version of a room. */
+/**
+ * A stand-in for a database that all processes share: the file `ROOM/VERSION.json` for each saved version of a room.
+ */
 import { randomUUID } from 'node:crypto'
 import { link, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

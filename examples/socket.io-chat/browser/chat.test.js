@@ -1,5 +1,5 @@
-// Goal: two browser windows on two servers share one chat, and a window fails over when its server is killed. Method: real Chromium loads
-// the pages. Screenshots are saved in the folder `pictures`.
+// Goal: two browser windows on two servers share one chat, and a window fails over when its server is killed. Method:
+// real Chromium loads the pages. Screenshots are saved in the folder `pictures`.
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { openBrowser, views } from '../../../packages/admin/browser/looking.ts'

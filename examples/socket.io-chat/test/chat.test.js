@@ -1,4 +1,5 @@
-// Goal: users on two servers share one chat, which survives a killed server. Method: real clients, and the chat as a user starts it.
+// Goal: users on two servers share one chat, which survives a killed server. Method: real clients, and the chat as a
+// user starts it.
 import { io } from 'socket.io-client'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { startChat } from './start-chat.js'

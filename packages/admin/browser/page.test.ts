@@ -1,4 +1,5 @@
-// Tests the live page in Chromium, with real members on an in-memory network during a crash and a partition, and with 500 fake members.
+// Tests the live page in Chromium, with real members on an in-memory network during a crash and a partition, and with
+// 500 fake members.
 import { nodeSystem } from '@hearsay/membership'
 import { createNode, ringDesc } from '@hearsay/node'
 import axe from 'axe-core'

@@ -71,7 +71,9 @@ function traffic(rows: readonly TrafficJson[]): void {
   )
 }
 
-/** Draws a sparkline of the last 60 seconds, with the newest value on the right. Each point is a three-second average. */
+/**
+ * Draws a sparkline of the last 60 seconds, with the newest value on the right. Each point is a three-second average.
+ */
 function curve(id: string, values: readonly number[]): void {
   const means = values.flatMap((value, index) =>
     index < 2 ? [] : [(value + values[index - 1]! + values[index - 2]!) / 3],

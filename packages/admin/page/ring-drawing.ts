@@ -1,4 +1,7 @@
-/** The ring diagram. The outer band shows who owns each key range, and one inner band per zone shows each instance's total share. */
+/**
+ * The ring diagram. The outer band shows who owns each key range, and one inner band per zone shows each instance's
+ * total share.
+ */
 import type { MemberJson } from '../src/api/members.ts'
 import type { RingPictureJson } from '../src/overview/ring-picture.ts'
 import { shape } from './dom.ts'
@@ -25,14 +28,20 @@ export interface Segment {
   readonly ownership: number
   /** The share of keys that the instance's tokens cover. */
   readonly covered: number
-  /** CSS classes for the colour. The hue identifies the zone, or the instance if there are no zones. Neighbours differ in tone. */
+  /**
+   * CSS classes for the colour. The hue identifies the zone, or the instance if there are no zones. Neighbours differ
+   * in tone.
+   */
   readonly colour: string
   /** The displayed state: `dead`, `unhealthy`, or otherwise the instance's ring state. */
   readonly condition: string
   readonly tone: 'alive' | 'suspect' | 'dead'
 }
 
-/** Returns display data for a ring's instances. An instance whose member is dead is shown as dead even if its heartbeat is recent. */
+/**
+ * Returns display data for a ring's instances. An instance whose member is dead is shown as dead even if its heartbeat
+ * is recent.
+ */
 export function segments({ instances }: RingPictureJson, members: ReadonlyMap<string, MemberJson>): readonly Segment[] {
   const zones = [...new Set(instances.map(({ zone }) => zone))]
   const places = new Map<string, number>()
@@ -53,7 +62,10 @@ export function segments({ instances }: RingPictureJson, members: ReadonlyMap<st
   })
 }
 
-/** Yields the SVG arcs, each tagged with its instance ID. Each zone gets its own band, because every zone has an owner for each key. */
+/**
+ * Yields the SVG arcs, each tagged with its instance ID. Each zone gets its own band, because every zone has an owner
+ * for each key.
+ */
 export function* ringDrawing(all: readonly Segment[], arcs: RingPictureJson['arcs']): Generator<SVGElement> {
   const zones = [...new Set(all.map(({ zone }) => zone))]
   const { inner, outer } = zones.length > 1 ? shareBands.several : shareBands.one

@@ -45,7 +45,10 @@ export function timeline(events: readonly TimelineJson[]): readonly Entry[] {
   return groups.flatMap((group) => (group.length >= CROWD ? [crowd(group)] : group.map(entry))).reverse()
 }
 
-/** Returns the evidence for a member's latest event of this type, as a sentence with a trailing space, or `''` if there is none. */
+/**
+ * Returns the evidence for a member's latest event of this type, as a sentence with a trailing space, or `''` if there
+ * is none.
+ */
 export function reasonFor(events: readonly TimelineJson[], type: TimelineJson['type'], name: string): string {
   const event = events.findLast((each) => each.type === type && each.member.name === name)
   const why = event ? reasons(event).join(', ') : ''

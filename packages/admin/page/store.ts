@@ -95,7 +95,10 @@ function byEntry(fields: readonly FieldJson[]): readonly (readonly [string, read
   return [...entries]
 }
 
-/** Renders an entry's name, its writer, and the old and new values of its fields. Write metadata is not listed as fields. */
+/**
+ * Renders an entry's name, its writer, and the old and new values of its fields. Write metadata is not listed as
+ * fields.
+ */
 function entryItem(entry: string, fields: readonly FieldJson[]): HTMLElement {
   const writer = fields.find(({ path }) => /(^|\.)writer$/.test(path))?.after.split('/')[0]
   const shown = fields.filter(({ path }) => !/(^|\.)(writer|timestampMs)$/.test(path))

@@ -30,7 +30,8 @@ export function verdict(
   if (!node.joined) return notJoined(node, alive.length)
   const skews = node.problems?.filter(({ code }) => code === 'HEARSAY_CLOCK_SKEW') ?? []
   const links = node.problems?.filter(({ code }) => code === 'HEARSAY_LINK_BROKEN') ?? []
-  // Clock skew and broken links are only warnings, so that they cannot hide a failure: the skew may be remote, and links are relayed.
+  // Clock skew and broken links are only warnings, so that they cannot hide a failure: the skew may be remote, and
+  // links are relayed.
   const problem = node.problems?.find((each) => !skews.includes(each) && !links.includes(each))
   const warnings = [...links.slice(0, 3), ...skews.slice(0, 3)].map(({ message }) => sentence(message))
   if (problem) return { tone: 'bad', headline: 'This node needs attention', detail: sentence(problem.message) }
@@ -86,7 +87,10 @@ export function verdict(
   }
 }
 
-/** Returns the members that died and were reaped, or none if at least as many new members joined, since restarts often change names. */
+/**
+ * Returns the members that died and were reaped, or none if at least as many new members joined, since restarts often
+ * change names.
+ */
 function missed(members: readonly MemberJson[], events: readonly TimelineJson[], nowMs: number): readonly string[] {
   const known = new Set(members.map(({ name }) => name))
   const dead = new Set<string>()

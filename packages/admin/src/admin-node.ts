@@ -77,9 +77,14 @@ export interface MessagingCounters {
   readonly sentByName?: ReadonlyMap<string, RequestCounts>
   /** Calls of this member's handlers, by name. Absent on nodes of earlier releases. */
   readonly handledByName?: ReadonlyMap<string, RequestCounts>
-  /** Clock offset in milliseconds of each member whose clock is skewed; positive means ahead. Absent on nodes of earlier releases. */
+  /**
+   * Clock offset in milliseconds of each member whose clock is skewed; positive means ahead. Absent on nodes of earlier
+   * releases.
+   */
   readonly clockSkewsMs?: ReadonlyMap<string, number>
-  /** Members that cannot be connected to directly. This and the relay counters are absent on nodes of earlier releases. */
+  /**
+   * Members that cannot be connected to directly. This and the relay counters are absent on nodes of earlier releases.
+   */
   readonly brokenLinks?: readonly { readonly member: string }[]
   readonly relayedConnections?: number
   readonly bytesRelayed?: number
@@ -128,7 +133,9 @@ export interface AdminNode {
   /** Membership events from now on, until `signal` aborts. */
   events(options: { readonly signal: AbortSignal }): AsyncIterable<MemberEvent>
   seeds(): readonly SeedStatus[]
-  /** Problems that an operator must fix, such as an unreachable address or a wrong clock. Default: no known problems. */
+  /**
+   * Problems that an operator must fix, such as an unreachable address or a wrong clock. Default: no known problems.
+   */
   problems?(): readonly MemberProblem[]
   readonly kv: AdminKv
   /** Whether values with this codec are replicated to other members. Default: all are. */

@@ -33,15 +33,24 @@ export interface AdminOptions {
   readonly readyRequiresJoin?: boolean | undefined
   /** Extra readiness check. Return a reason to make `/ready` return 503, or `undefined` when ready. Default none. */
   readonly whyNotReady?: (() => string | undefined) | undefined
-  /** Returns the body of `GET /api/v1/config`: the effective configuration as plain data, without secrets. Default: the route returns 404. */
+  /**
+   * Returns the body of `GET /api/v1/config`: the effective configuration as plain data, without secrets. Default: the
+   * route returns 404.
+   */
   readonly config?: (() => object) | undefined
   /** Settings from a Mimir, Loki or Tempo configuration file that make lookups match its distributors. Default none. */
   readonly distributors?: DistributorSettings | undefined
-  /** Also exports metrics under this program's metric names, so that its dashboards and alerts include the node. Default none. */
+  /**
+   * Also exports metrics under this program's metric names, so that its dashboards and alerts include the node. Default
+   * none.
+   */
   readonly metricsOf?: MetricsProgram | undefined
   /** Maximum size of a request body. Default 1 MiB. */
   readonly maxBodyBytes?: number | undefined
-  /** Logs internal errors and encryption key changes; `false` disables logging. Default: errors are emitted as process warnings. */
+  /**
+   * Logs internal errors and encryption key changes; `false` disables logging. Default: errors are emitted as process
+   * warnings.
+   */
   readonly logger?:
     | false
     | {
@@ -67,8 +76,8 @@ const openPaths: ReadonlySet<string> = new Set(['/live', '/ready', '/metrics'])
 /**
  * Creates the handler for a node's HTTP API, metrics and pages.
  *
- * `node` may be a function that returns `undefined` while the node is starting. Until the node exists, `/live` succeeds and other requests
- * get 503. Throws `AdminOptionsError` for invalid options.
+ * `node` may be a function that returns `undefined` while the node is starting. Until the node exists, `/live` succeeds
+ * and other requests get 503. Throws `AdminOptionsError` for invalid options.
  */
 export function createAdmin(node: AdminNode | (() => AdminNode | undefined), options: AdminOptions = {}): Admin {
   assertOptions(options, checks, (message) => new AdminOptionsError(message))

@@ -7,7 +7,9 @@ import { assertNetworkAllowed } from '@hearsay/runtime/internal'
 import type { Admin } from './admin.ts'
 import { type NodeListener, requestListener } from './node.ts'
 
-/** Maximum number of open HTTP connections. A new connection beyond this replaces the one that has been idle longest. */
+/**
+ * Maximum number of open HTTP connections. A new connection beyond this replaces the one that has been idle longest.
+ */
 const MAX_CONNECTIONS = 512
 /** Maximum number of pipelined requests on one connection. A client that sends more is disconnected. */
 const MAX_PIPELINED_REQUESTS = 16
@@ -51,7 +53,10 @@ export async function serveHttp(host: string, port: number, admin: Pick<Admin, '
   }
 }
 
-/** Handles a connection's pipelined requests sequentially, so that responses do not accumulate for a client that does not read. */
+/**
+ * Handles a connection's pipelined requests sequentially, so that responses do not accumulate for a client that does
+ * not read.
+ */
 function serializeRequests(listener: NodeListener): RequestListener {
   /** The queued requests of each connection that has a request in progress. */
   const waiting = new WeakMap<Socket, (() => void)[]>()
@@ -75,7 +80,10 @@ function serializeRequests(listener: NodeListener): RequestListener {
   }
 }
 
-/** Enforces {@link MAX_CONNECTIONS}. Evicts connections that are waiting on their client, so that idle clients cannot lock others out. */
+/**
+ * Enforces {@link MAX_CONNECTIONS}. Evicts connections that are waiting on their client, so that idle clients cannot
+ * lock others out.
+ */
 function limitConnections(server: Server): void {
   /** Open connections, each with its request in progress, if any. The least recently active come first. */
   const open = new Map<Socket, IncomingMessage | undefined>()

@@ -9,14 +9,20 @@ import { ProblemError, problemResponse } from './http/requests.ts'
 export const IDLE_MS = (MAX_MISSED_HEARTBEATS + 1) * HEARTBEAT_MS
 
 export interface ListenerOptions {
-  /** The mount path, such as `/gossip`, if the framework leaves it in the request URL. Fastify does; Express strips it. Default none. */
+  /**
+   * The mount path, such as `/gossip`, if the framework leaves it in the request URL. Fastify does; Express strips it.
+   * Default none.
+   */
   readonly prefix?: string | undefined
 }
 
 /** A request listener for `node:http`. */
 export type NodeListener = (request: IncomingMessage, response: ServerResponse) => Promise<void>
 
-/** Adapts the handler to `node:http` and passes it the peer's address. Mount it before body parsers, because it reads the body itself. */
+/**
+ * Adapts the handler to `node:http` and passes it the peer's address. Mount it before body parsers, because it reads
+ * the body itself.
+ */
 export function requestListener(admin: Pick<Admin, 'fetch'>, { prefix = '' }: ListenerOptions = {}): NodeListener {
   const listener = getRequestListener(
     (request, env) => {

@@ -75,7 +75,8 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     '/ready': {
       GET: () => {
         const state = readiness(parts.node(), options.readyRequiresJoin ?? false)
-        // Always call the hook, even if the node is not ready, because it may measure how long everything has been healthy.
+        // Always call the hook, even if the node is not ready, because it may measure how long everything has been
+        // healthy.
         const reason = options.whyNotReady?.()
         const ready = state.ready && !parts.isClosed() && reason === undefined
         return Response.json(

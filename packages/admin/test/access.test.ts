@@ -1,4 +1,5 @@
-// Tests access control against cross-origin writes, DNS rebinding and remote clients, varying one property of the request at a time.
+// Tests access control against cross-origin writes, DNS rebinding and remote clients, varying one property of the
+// request at a time.
 import { describe, expect, it } from 'vitest'
 import { type Call, halves, problemType, setUp } from './fake-node.ts'
 

@@ -20,7 +20,10 @@ const templates = Object.entries(openapi.paths).map(([path, item]) => ({
 /** The method, path and status of every response validated so far. */
 export const seen = new Set<string>()
 
-/** Throws unless the OpenAPI document describes this response. For pages and dskit routes, only problem responses are validated. */
+/**
+ * Throws unless the OpenAPI document describes this response. For pages and dskit routes, only problem responses are
+ * validated.
+ */
 export async function expectDescribed(method: string, url: string, response: Response): Promise<void> {
   const type = (response.headers.get('content-type') ?? '').split(';')[0]!
   const pathname = new URL(url, 'http://127.0.0.1').pathname

@@ -1,4 +1,5 @@
-// Tests that clients that pipeline requests without reading use bounded resources. The responses are large enough to fill all buffers.
+// Tests that clients that pipeline requests without reading use bounded resources. The responses are large enough to
+// fill all buffers.
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'

@@ -27,7 +27,8 @@ describe('PUT /api/v1/kv/{key}', () => {
     expect(Object.keys(value.ingesters)).toEqual(['i-1', 'i-2'])
   })
 
-  // RFC 9110, 9.3.4: send an ETag only if the stored value equals the request body, and 201 only if the key was created.
+  // RFC 9110, 9.3.4: send an ETag only if the stored value equals the request body, and 201 only if the key was
+  // created.
   it('returns an ETag only if the stored value equals the body, so that it cannot be used to remove entries of other writers', async () => {
     const { call } = setUp()
     const { 'i-1': first, 'i-2': second } = halves().ingesters

@@ -1,4 +1,5 @@
-// Tests the handler under a path prefix in common server frameworks: reads, loopback-only writes, streams and relative links.
+// Tests the handler under a path prefix in common server frameworks: reads, loopback-only writes, streams and relative
+// links.
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'

@@ -1,4 +1,5 @@
-// Tests that the OpenAPI document is valid and matches the router, and that described.ts detects responses that violate it.
+// Tests that the OpenAPI document is valid and matches the router, and that described.ts detects responses that violate
+// it.
 import { Validator } from '@seriousme/openapi-schema-validator'
 import { describe, expect, it } from 'vitest'
 import { openapi } from '../src/openapi/document.ts'

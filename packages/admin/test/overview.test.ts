@@ -1,4 +1,5 @@
-// Tests that applying the streamed updates reproduces a fresh snapshot, and that the overview stops when it has no clients.
+// Tests that applying the streamed updates reproduces a fresh snapshot, and that the overview stops when it has no
+// clients.
 import { register } from '@hearsay/kv'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

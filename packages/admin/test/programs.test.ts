@@ -1,6 +1,6 @@
-// Tests that `metricsOf` exports the ring and membership metrics that each product's mixin queries. The names come from Mimir at 00568ed
-// (operations/mimir-mixin), Loki 3.7.6 and Tempo 3.0.3 (operations/tempo-mixin). Loki's mixin queries no ring metrics, so the test uses
-// those that Loki itself exports.
+// Tests that `metricsOf` exports the ring and membership metrics that each product's mixin queries. The names come from
+// Mimir at 00568ed (operations/mimir-mixin), Loki 3.7.6 and Tempo 3.0.3 (operations/tempo-mixin). Loki's mixin queries
+// no ring metrics, so the test uses those that Loki itself exports.
 import { expect, it } from 'vitest'
 import type { MetricsProgram } from '../src/metrics/programs.ts'
 import { halves, setUp } from './fake-node.ts'

@@ -1,4 +1,7 @@
-/** Commands that use a daemon's HTTP API: `members`, `events`, `kv`, `ring`, `lookup` and `keys`. Each returns its output. */
+/**
+ * Commands that use a daemon's HTTP API: `members`, `events`, `kv`, `ring`, `lookup` and `keys`. Each returns its
+ * output.
+ */
 
 import {
   type InstanceJson,
@@ -211,7 +214,8 @@ const replicaColumns: readonly Column<ReplicaJson>[] = [
 
 /** Formats the instances of a ring as a table. */
 export function ringTable(ring: RingJson, colour: boolean): string {
-  // Show per-zone shares, because the tokens of different zones may be adjacent, which gives one zone nearly the whole ring.
+  // Show per-zone shares, because the tokens of different zones may be adjacent, which gives one zone nearly the whole
+  // ring.
   const hasZones = ring.instances.some(({ zone }) => zone !== '')
   const [title, share] = hasZones ? (['OF ITS ZONE', 'zoneOwnership'] as const) : (['OWNERSHIP', 'ownership'] as const)
   const columns: readonly Column<InstanceJson>[] = [
@@ -281,8 +285,8 @@ export async function lookup(
 export const keyActions = ['list', 'add', 'use', 'remove'] as const
 
 /**
- * Lists a daemon's encryption keys, or changes them and lists the result. `given` is a base64 key, a fingerprint to use or remove, or `-`
- * to read a key from standard input. The output never contains a key, even if an argument is invalid.
+ * Lists a daemon's encryption keys, or changes them and lists the result. `given` is a base64 key, a fingerprint to use
+ * or remove, or `-` to read a key from standard input. The output never contains a key, even if an argument is invalid.
  */
 export async function keys(
   client: Client,

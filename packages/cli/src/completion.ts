@@ -14,8 +14,9 @@ interface Candidate {
 }
 
 /**
- * Returns the completions for a command line, one per line, each followed by a tab and its help. If there are none, the shell completes
- * file names. Keys, members and rings are fetched from the daemon that the line names, if it responds. Never rejects.
+ * Returns the completions for a command line, one per line, each followed by a tab and its help. If there are none, the
+ * shell completes file names. Keys, members and rings are fetched from the daemon that the line names, if it responds.
+ * Never rejects.
  */
 export async function complete(
   program: Command,

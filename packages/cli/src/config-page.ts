@@ -9,7 +9,9 @@ const MAX_CONFIG_PAGE_BYTES = 4 * 1024 * 1024
 
 export const isUrl = (text: string): boolean => /^https?:\/\//i.test(text)
 
-/** Downloads a server's configuration page. `timeoutMs` covers the whole download. Rejects with a {@link CommandError}. */
+/**
+ * Downloads a server's configuration page. `timeoutMs` covers the whole download. Rejects with a {@link CommandError}.
+ */
 export async function fetchConfigPage(address: string, timeoutMs: number): Promise<string> {
   const url = URL.canParse(address) ? new URL(address) : undefined
   // Messages and suggested commands repeat the URL, so it must not hold a secret.
@@ -50,8 +52,8 @@ export async function fetchConfigPage(address: string, timeoutMs: number): Promi
 const pageSettings = ['memberlist.gossip-nodes', 'memberlist.leave-timeout', 'memberlist.message-history-buffer-bytes']
 
 /**
- * Drops the unconfigured `kvstore` blocks of a `/config` page if the ingesters gossip. The page lists those blocks with dskit's default
- * store, Consul on localhost, which does not exist in such a cluster.
+ * Drops the unconfigured `kvstore` blocks of a `/config` page if the ingesters gossip. The page lists those blocks with
+ * dskit's default store, Consul on localhost, which does not exist in such a cluster.
  */
 export function withoutUnusedStores(config: Config): Config {
   const { kvstores = [], given } = config

@@ -18,7 +18,9 @@ export interface ConnectionFlags extends RingFlags {
   readonly timeout: string
 }
 
-/** Maps each option to the equivalent hearsayd flag, so that a member's configuration is enough to observe its cluster. */
+/**
+ * Maps each option to the equivalent hearsayd flag, so that a member's configuration is enough to observe its cluster.
+ */
 const sameAs = {
   label: 'memberlist.cluster-label',
   key: 'memberlist.encryption-key',
@@ -64,12 +66,14 @@ export async function connectionOf(
 }
 
 function configured(flags: ConnectionFlags, environment: Environment, page: string | undefined): Config {
-  // Variables in a file are always expanded. A `/config` page is already expanded, and must not read this machine's variables.
+  // Variables in a file are always expanded. A `/config` page is already expanded, and must not read this machine's
+  // variables.
   const expand = flags.config === undefined ? [] : [`-config.expand-env=${page === undefined}`]
   const given = Object.entries(sameAs).flatMap(([name, flag]) =>
     [flags[name as keyof typeof sameAs] ?? []].flat().map((value) => `-${flag}=${value}`),
   )
-  // Default to the mimir profile, because a file with TLS usually belongs to Mimir, Loki or Tempo. Only its transport matters here.
+  // Default to the mimir profile, because a file with TLS usually belongs to Mimir, Loki or Tempo. Only its transport
+  // matters here.
   const request = parseConfig([...given, ...expand], environment, 'mimir', page)
   if (request.kind === 'run') return withoutUnusedStores(request.config)
   const problems = request.kind === 'invalid' ? request.problems : []

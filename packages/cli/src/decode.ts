@@ -25,8 +25,8 @@ export interface DecodeFlags {
 }
 
 /**
- * Prints the dump on stdout and problems on stderr. Returns the exit status: 0 if a member would accept the whole input, 1 if it would
- * not, and 2 for invalid arguments, which are all reported at once.
+ * Prints the dump on stdout and problems on stderr. Returns the exit status: 0 if a member would accept the whole
+ * input, 1 if it would not, and 2 for invalid arguments, which are all reported at once.
  */
 export function decode(given: readonly string[], options: DecodeFlags, io: CliIo): number {
   const [hex, flags] = withFile(given, options)
@@ -84,7 +84,10 @@ function input(hex: readonly string[], flags: DecodeFlags, io: CliIo, wrong: str
   return undefined
 }
 
-/** Returns the keys from `--key`, followed by those from `--key-file`. Appends errors, which never contain a key, to `wrong`. */
+/**
+ * Returns the keys from `--key`, followed by those from `--key-file`. Appends errors, which never contain a key, to
+ * `wrong`.
+ */
 function allKeys({ key: given = [], keyFile }: DecodeFlags, wrong: string[]): readonly Uint8Array[] {
   const ofOptions = keyProblems(given)
   const file = keyFile === undefined ? { keys: [], problems: [] } : readKeyFile(keyFile)
@@ -134,7 +137,9 @@ function readInput(source: string | 0): Input {
   }
 }
 
-/** Parses printable input as hex and treats anything else as raw bytes. No packet or stream begins with printable text. */
+/**
+ * Parses printable input as hex and treats anything else as raw bytes. No packet or stream begins with printable text.
+ */
 function detectHex(bytes: Uint8Array): Input {
   const isText = bytes.every((byte) => (byte >= 0x20 && byte < 0x7f) || byte === 0x09 || byte === 0x0a || byte === 0x0d)
   return isText ? parseHex(new TextDecoder().decode(bytes)) : { ok: true, bytes }

@@ -129,7 +129,9 @@ const partitionRings = ({ seen, stored }: Observed, colour: boolean): readonly s
     return [`partition ring ${printable(key)}\n${table}`]
   })
 
-/** Queries the seeds in order until one responds, and reads the configured stores. Rejects with a {@link CommandError}. */
+/**
+ * Queries the seeds in order until one responds, and reads the configured stores. Rejects with a {@link CommandError}.
+ */
 export async function observeCommand({ seeds, config, options }: Connection, view: View): Promise<string> {
   const fail = (error: NodeError): never => {
     throw new CommandError(

@@ -267,7 +267,8 @@ function addClusterCommands(
     .action(async (ring: string, instance: string, seeds: string[], _: object, self: Command) => {
       const options = self.optsWithGlobals<ConnectionFlags & GlobalOptions & { readonly force?: boolean }>()
       const request = { ring, instance, force: options.force ?? false }
-      // Any connection option selects direct mode, so that omitting the seed by mistake cannot send the removal to a local daemon.
+      // Any connection option selects direct mode, so that omitting the seed by mistake cannot send the removal to a
+      // local daemon.
       const isDirect =
         seeds.length > 0 ||
         Object.keys(self.opts()).some((name) => name !== 'force' && self.getOptionValueSource(name) === 'cli')
@@ -325,7 +326,10 @@ function addCompletion(program: Command, io: CliIo): void {
     })
 }
 
-/** Defines the action argument of `keys`. Its choices serve only completion, because commander's error would print a misplaced key. */
+/**
+ * Defines the action argument of `keys`. Its choices serve only completion, because commander's error would print a
+ * misplaced key.
+ */
 function keyAction(): Argument {
   const argument = new Argument('[action]', `one of ${keyActions.join(', ')}`).default('list')
   argument.argChoices = [...keyActions]

@@ -1,4 +1,6 @@
-/** Resolves a ring's settings from the options of `doctor`, the configuration, or the product's defaults, in that order. */
+/**
+ * Resolves a ring's settings from the options of `doctor`, the configuration, or the product's defaults, in that order.
+ */
 import { needsQuorum } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import { type Product, parseDuration, productDefaults } from '@hearsay/config/internal'
@@ -76,7 +78,10 @@ export const overriddenRings = (overrides: RingOverrides = {}): readonly string[
     [...(values?.keys() ?? [])].filter((key) => key !== ''),
   )
 
-/** Resolves a ring's settings. Configured values come from the block of the ring's component, or from hearsayd's own `ring` block. */
+/**
+ * Resolves a ring's settings. Configured values come from the block of the ring's component, or from hearsayd's own
+ * `ring` block.
+ */
 export function ringSettings({ rings, values }: Config, key: string, overrides: RingOverrides = {}): RingSettings {
   const { key: _, ...configured } =
     key === values['ring.key']
@@ -84,7 +89,8 @@ export function ringSettings({ rings, values }: Config, key: string, overrides: 
       : (rings.find((ring) => ring.key === key) ?? { key })
   const settings: Partial<RingSettings> = configured
   const defaults = productDefaults(overrides.product, key)
-  // Replication options without a ring name apply only to rings that need a quorum, which excludes compactors, for example.
+  // Replication options without a ring name apply only to rings that need a quorum, which excludes compactors, for
+  // example.
   const option = <Value>(values: ByRing<Value> | undefined, takesUnnamed = needsQuorum(key)): Value | undefined =>
     values?.get(key) ?? (takesUnnamed ? values?.get('') : undefined)
   const timeoutMs = option(overrides.heartbeatTimeoutMs, true) ?? settings.heartbeatTimeoutMs ?? 0

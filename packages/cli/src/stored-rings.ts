@@ -17,7 +17,10 @@ export interface Stored {
   readonly failures: ReadonlyMap<string, string>
   /** Set if the runtime configuration cannot be read, so that the servers may use another store of `multi`. */
   readonly assumedPrimary: Survey['assumedPrimary']
-  /** Returns a key's `kvstore` block, with `multi` resolved to its primary store, or `undefined` if the key is in memberlist. */
+  /**
+   * Returns a key's `kvstore` block, with `multi` resolved to its primary store, or `undefined` if the key is in
+   * memberlist.
+   */
   blockOf(key: string): Block | undefined
 }
 
@@ -33,7 +36,10 @@ export function readStored(config: Config): Promise<Stored> {
   )
 }
 
-/** Like {@link readStored}, but reads the secondary store of `multi`. Resolves with `undefined` if the primary store is known. */
+/**
+ * Like {@link readStored}, but reads the secondary store of `multi`. Resolves with `undefined` if the primary store is
+ * known.
+ */
 export async function readSwitched(config: Config): Promise<Stored | undefined> {
   const { assumedPrimary } = readPrimary(config)
   if (!assumedPrimary) return undefined

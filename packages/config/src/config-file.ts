@@ -1,4 +1,7 @@
-/** Reads the YAML configuration file. It has the same structure as the files of Mimir and Loki, and is often shared with them. */
+/**
+ * Reads the YAML configuration file. It has the same structure as the files of Mimir and Loki, and is often shared with
+ * them.
+ */
 import { nearest, type WarningCode } from '@hearsay/runtime'
 import { decodeTextFile, readFailure } from '@hearsay/runtime/internal'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
@@ -52,8 +55,9 @@ export const noConfigFile: ConfigFile = {
 
 /**
  * Reads a configuration file. Never throws: problems are returned with their line numbers.
- * `environment` supplies the values of `${NAME}` and `$NAME`; without it, a variable in the file is reported as a problem. `repairs`
- * enables normalizing unusual line endings and spaces. `fileText` is the content, if it has already been read.
+ * `environment` supplies the values of `${NAME}` and `$NAME`; without it, a variable in the file is reported as a
+ * problem. `repairs` enables normalizing unusual line endings and spaces. `fileText` is the content, if it has already
+ * been read.
  */
 export function readConfigFile(
   file: string,
@@ -123,7 +127,10 @@ function readText(file: string): { readonly text: string } | { readonly problem:
   }
 }
 
-/** How far to search backwards from a variable for the start of a comment. Bounds the work on very long lines with many variables. */
+/**
+ * How far to search backwards from a variable for the start of a comment. Bounds the work on very long lines with many
+ * variables.
+ */
 const MAX_COMMENT_LENGTH = 256
 
 /** A variable that has neither a value nor a default, and was expanded to the empty string. */
@@ -138,8 +145,9 @@ interface MissingVariable {
 }
 
 /**
- * Expands `${NAME}` and `$NAME` before the text is parsed, as Mimir does. An unset or empty variable expands to its default, if any. Mimir
- * writes defaults as `${NAME:default}`, and Loki as `${NAME:-default}` or `${NAME:=default}`. A `$` without a name is kept.
+ * Expands `${NAME}` and `$NAME` before the text is parsed, as Mimir does. An unset or empty variable expands to its
+ * default, if any. Mimir writes defaults as `${NAME:default}`, and Loki as `${NAME:-default}` or `${NAME:=default}`. A
+ * `$` without a name is kept.
  */
 function expandVariables(
   text: string,
@@ -174,7 +182,8 @@ interface Entry {
 }
 
 /**
- * A YAML value. A `scalar` holds its source text, without quotes. Lists and blocks are read lazily, because aliases can make them cyclic.
+ * A YAML value. A `scalar` holds its source text, without quotes. Lists and blocks are read lazily, because aliases can
+ * make them cyclic.
  */
 export type Value =
   | { readonly kind: 'nothing' }
@@ -218,8 +227,8 @@ function parseYaml(text: string): Yaml {
   const [document] = documents
   const hasMore = documents.length > 1
   if (document === undefined) return { root: nothing, hasMore, problems: [], lineOf }
-  // Report only the first syntax error, since the rest follow from it. Go allows a comment without a preceding space, and the parser
-  // recovers from that error correctly.
+  // Report only the first syntax error, since the rest follow from it. Go allows a comment without a preceding space,
+  // and the parser recovers from that error correctly.
   const broken = document.errors.find(({ message }) => !message.startsWith('Comments must be separated'))
   if (broken) {
     const line = lineOf(broken.pos[0])
@@ -242,7 +251,10 @@ function parseYaml(text: string): Yaml {
       isString: typeof target.value === 'string',
     }
   }
-  /** Returns a mapping's entries. Its own keys override merged ones (`<<`). `merged` holds the visited mappings, to stop cycles. */
+  /**
+   * Returns a mapping's entries. Its own keys override merged ones (`<<`). `merged` holds the visited mappings, to stop
+   * cycles.
+   */
   function entriesOf(block: { readonly items: readonly Pair[] }, merged: Set<unknown>): readonly Entry[] {
     merged.add(block)
     const entries = new Map<string, Entry>()
@@ -309,7 +321,10 @@ function syntaxProblem({ code, message }: { readonly code: string; readonly mess
   return `${NOT_YAML}: ${message.replace(/\s*\n[\s\S]*/, '')}`
 }
 
-/** Maximum depth at which other blocks are searched for misplaced memberlist settings. A Kubernetes ConfigMap has them under `data`. */
+/**
+ * Maximum depth at which other blocks are searched for misplaced memberlist settings. A Kubernetes ConfigMap has them
+ * under `data`.
+ */
 const MAX_SEARCHED_DEPTH = 3
 
 /** Searches another block for misplaced memberlist settings. */
@@ -343,7 +358,10 @@ interface Block {
   readonly keys: Map<string, Block | { readonly name: string; readonly flag: AnyFlag }>
 }
 
-/** Extracts the settings from a file. `missingOn` returns an entry's unset variables, and is absent if variables are not expanded. */
+/**
+ * Extracts the settings from a file. `missingOn` returns an entry's unset variables, and is absent if variables are not
+ * expanded.
+ */
 function readSettings(
   root: Value,
   table: FlagTable,
@@ -372,8 +390,8 @@ function readSettings(
   }
 
   /**
-   * Reports a top-level entry that is or contains a `memberlist` setting, and returns whether it did. If the entry were ignored, the node
-   * would start alone.
+   * Reports a top-level entry that is or contains a `memberlist` setting, and returns whether it did. If the entry were
+   * ignored, the node would start alone.
    */
   function reportMisplaced(root: Block, entry: Entry): boolean {
     const memberlist = root.keys.get('memberlist')

@@ -57,7 +57,10 @@ export interface Config {
   readonly rings: readonly ComponentRing[]
   /** How the distributors route writes, if the file belongs to Mimir, Loki or Tempo. */
   readonly servers?: ServerSettings | undefined
-  /** The `kvstore` blocks that select a store. A ring uses the first block that matches its key, or the gossip store if none does. */
+  /**
+   * The `kvstore` blocks that select a store. A ring uses the first block that matches its key, or the gossip store if
+   * none does.
+   */
   readonly kvstores?: readonly KvstoreSettings[] | undefined
   /** The first of `kvstores` that selects etcd, Consul or `multi`. */
   readonly kvstore?: KvstoreSettings | undefined
@@ -94,8 +97,9 @@ Durations are written as 200ms, 30s or 1m30s. Exit status: 0 after leaving, 1 if
 2 for an invalid configuration, 130 if a second signal interrupts the shutdown.`
 
 /**
- * Parses `hearsayd`'s arguments, the environment variables and the configuration file, in decreasing order of precedence. `-help` and
- * `-version` override everything else. Never throws: problems are returned as an `invalid` request.
+ * Parses `hearsayd`'s arguments, the environment variables and the configuration file, in decreasing order of
+ * precedence. `-help` and `-version` override everything else. Never throws: problems are returned as an `invalid`
+ * request.
  *
  * @param environment Environment variables to read. Default: none.
  * @param usualProfile The profile to use when none is selected.
@@ -109,7 +113,8 @@ export function parseConfig(
 ): Request {
   const { request, isRepaired } = readRequest(argv, environment, usualProfile, true, fileText)
   if (request.kind !== 'invalid' || !isRepaired) return request
-  // Unusual whitespace can hide errors. For compatibility, a file that is valid without the whitespace repair still starts a member.
+  // Unusual whitespace can hide errors. For compatibility, a file that is valid without the whitespace repair still
+  // starts a member.
   const { request: literal } = readRequest(argv, environment, usualProfile, false, fileText)
   if (literal.kind !== 'run') return request
   const { flag, message } = request.problems.find((problem) => problem.message !== profileHint)!
@@ -120,7 +125,10 @@ export function parseConfig(
   return { ...literal, config: { ...literal.config, warnings: [warning] } }
 }
 
-/** Parses all sources once. `repairs` enables normalizing the file's whitespace, and `isRepaired` reports whether that changed it. */
+/**
+ * Parses all sources once. `repairs` enables normalizing the file's whitespace, and `isRepaired` reports whether that
+ * changed it.
+ */
 function readRequest(
   argv: readonly string[],
   environment: Environment,
@@ -221,8 +229,8 @@ function configFile(
 }
 
 /**
- * Resolves the values of all flags. `sources` are in increasing order of precedence: a later source replaces all earlier values of a flag.
- * Invalid values are reported for every source, and are not used.
+ * Resolves the values of all flags. `sources` are in increasing order of precedence: a later source replaces all
+ * earlier values of a flag. Invalid values are reported for every source, and are not used.
  */
 export function resolveFlags<Table extends FlagTable>(
   table: Table,
@@ -257,9 +265,10 @@ export function resolveFlags<Table extends FlagTable>(
 }
 
 /**
- * Reads a command line as Go's flag package does: one or two dashes; a value after `=` or as the next argument; a boolean without a value is true,
- * and takes a value only after `=`. Unlike Go's, this parser continues after a mistake, so that all of them are reported at once.
- * `ofOthers` returns the error for an unknown flag that may belong to another program. Such flags are returned in `elsewhere`.
+ * Reads a command line as Go's flag package does: one or two dashes; a value after `=` or as the next argument; a
+ * boolean without a value is true, and takes a value only after `=`. Unlike Go's, this parser continues after a
+ * mistake, so that all of them are reported at once. `ofOthers` returns the error for an unknown flag that may belong
+ * to another program. Such flags are returned in `elsewhere`.
  */
 export function readArguments(
   table: FlagTable,
@@ -315,7 +324,10 @@ function suggestedFlag(table: FlagTable, name: string): string | undefined {
   )
 }
 
-/** Returns the error for a Mimir, Loki or Tempo flag used under another profile, or `undefined` if the flag is not theirs. */
+/**
+ * Returns the error for a Mimir, Loki or Tempo flag used under another profile, or `undefined` if the flag is not
+ * theirs.
+ */
 function problemOutsideMimir(name: string, isTypingError: boolean): string | undefined {
   if (isFlagOfMimir(name)) return 'no such flag; it belongs to Mimir, Loki or Tempo, and -profile=mimir ignores it'
   if (!name.startsWith('memberlist.') || isTypingError) return undefined
@@ -323,8 +335,9 @@ function problemOutsideMimir(name: string, isTypingError: boolean): string | und
 }
 
 /**
- * Reads the environment variables of all flags. An empty variable counts as unset, except for security flags (`isGuard`). Kubernetes
- * creates service variables that may share our prefix, so an unknown variable is rejected only if it looks like a typo.
+ * Reads the environment variables of all flags. An empty variable counts as unset, except for security flags
+ * (`isGuard`). Kubernetes creates service variables that may share our prefix, so an unknown variable is rejected only
+ * if it looks like a typo.
  */
 export function readEnvironment(table: FlagTable, environment: Environment): Source {
   const assignments: Assignment[] = []
@@ -394,7 +407,10 @@ function combinationProblems(config: Config): readonly FlagProblem[] {
 /** Converts a configuration to options for `createNode`. */
 export const nodeOptions = (config: Config, logger: Logger): NodeOptions => ({ ...optionsOf(config), logger })
 
-/** Copies each flag's value to its `option` path, and then derives the options that depend on several flags or need conversion. */
+/**
+ * Copies each flag's value to its `option` path, and then derives the options that depend on several flags or need
+ * conversion.
+ */
 function optionsOf(config: Config): NodeOptions {
   const { values, profile, given, keys } = config
   const options: Record<string, unknown> = {}
@@ -455,13 +471,18 @@ function unsupportedSettings(values: Values, given: Given): readonly string[] {
   ]
 }
 
-/** Filters out the cipher suites that Node.js lacks. If it lacks all of them, the list is unchanged, so that validation fails. */
+/**
+ * Filters out the cipher suites that Node.js lacks. If it lacks all of them, the list is unchanged, so that validation
+ * fails.
+ */
 function usableSuites(cipherSuites: readonly string[]): readonly string[] {
   const missing = new Set(unsupportedTls({ cipherSuites }).cipherSuites)
   return missing.size === cipherSuites.length ? cipherSuites : cipherSuites.filter((name) => !missing.has(name))
 }
 
-/** Sets a nested property. A group's enabling flag comes before its members, so its boolean is replaced by an object. */
+/**
+ * Sets a nested property. A group's enabling flag comes before its members, so its boolean is replaced by an object.
+ */
 function setAt(options: Record<string, unknown>, [name = '', ...rest]: readonly string[], value: unknown): void {
   if (rest.length === 0) options[name] = value
   else {
@@ -471,8 +492,8 @@ function setAt(options: Record<string, unknown>, [name = '', ...rest]: readonly 
 }
 
 /**
- * Whether `-memberlist.advertise-port` takes effect. Its default, Mimir's 7946, is never used, because another port may be bound. In a
- * file, it applies only together with an advertise address, as in dskit.
+ * Whether `-memberlist.advertise-port` takes effect. Its default, Mimir's 7946, is never used, because another port may
+ * be bound. In a file, it applies only together with an advertise address, as in dskit.
  */
 function hasOwnPort({ values, given }: Config): boolean {
   const place = given.get('memberlist.advertise-port')
@@ -495,7 +516,10 @@ export const problemLines = (problems: readonly FlagProblem[]): string =>
 
 export const profileHint = 'this is a Mimir, Loki or Tempo configuration file: add -profile=mimir to join that cluster'
 
-/** Formats the notes on a valid configuration, one per line: its stores, a missing profile, probable mistakes and ignored settings. */
+/**
+ * Formats the notes on a valid configuration, one per line: its stores, a missing profile, probable mistakes and
+ * ignored settings.
+ */
 export const configNotes = ({ ignored, lacksProfile, warnings = [], kvstores = [] }: Config): string =>
   kvstores.map(kvstoreNote).join('') +
   (lacksProfile ? `${profileHint}\n` : '') +
@@ -505,14 +529,19 @@ export const configNotes = ({ ignored, lacksProfile, warnings = [], kvstores = [
 /** A JSON value. */
 export type Plain = string | number | boolean | null | readonly string[] | { readonly [key: string]: Plain }
 
-/** Returns every setting in the structure of the YAML file, with secrets masked. `null` marks a value that is derived at startup. */
+/**
+ * Returns every setting in the structure of the YAML file, with secrets masked. `null` marks a value that is derived at
+ * startup.
+ */
 export function effectiveConfig(config: Config): Readonly<Record<string, Plain>> {
   const root: Record<string, Plain> = {}
   for (const { path, plain } of settingsOf(config)) setAt(root, path, plain)
   return root
 }
 
-/** Formats the explicitly set values as YAML, with secrets masked. A comment on each line shows where the value was set. */
+/**
+ * Formats the explicitly set values as YAML, with secrets masked. A comment on each line shows where the value was set.
+ */
 export function configYaml(config: Config): string {
   const document = new Document({})
   const file = config.values['config.file']
@@ -527,7 +556,10 @@ export function configYaml(config: Config): string {
   return document.toString({ lineWidth: 0, flowCollectionPadding: false })
 }
 
-/** Lists each setting with its YAML path, its value and `place`, which is where it was set, or `undefined` for a default. */
+/**
+ * Lists each setting with its YAML path, its value and `place`, which is where it was set, or `undefined` for a
+ * default.
+ */
 function settingsOf({ values, given }: Config) {
   return Object.entries<Flag<unknown>>(flags).flatMap(([name, flag]) => {
     const path = yamlPath(name, flag)?.split('.')
@@ -538,7 +570,9 @@ function settingsOf({ values, given }: Config) {
   })
 }
 
-/** Converts a flag's value to JSON. Numbers, booleans and lists keep their type, and other values use the flag's syntax. */
+/**
+ * Converts a flag's value to JSON. Numbers, booleans and lists keep their type, and other values use the flag's syntax.
+ */
 function plainOf({ kind }: Flag<unknown>, value: Values[keyof Values]): Plain {
   if (kind.isSecret) return (value as readonly unknown[]).map(() => '********')
   if (typeof value === 'boolean' || Array.isArray(value)) return value as boolean | readonly string[]

@@ -1,4 +1,7 @@
-/** Parses the values of one `kvstore` block into settings. Error messages never quote a value, which may be a misplaced secret. */
+/**
+ * Parses the values of one `kvstore` block into settings. Error messages never quote a value, which may be a misplaced
+ * secret.
+ */
 import type { KvstoreSettings, Secret, StoreName } from '@hearsay/ring-stores'
 import type { Environment } from './flags/flag.ts'
 import { bool, duration, integer, type Kind, list, text } from './flags/kinds.ts'
@@ -9,7 +12,10 @@ const MAX_PEM_FILE_BYTES = 4 * 1024 * 1024
 /** The longest timeout that the stores accept. */
 const LONGEST_TIMEOUT_MS = 3_600_000
 
-/** Environment variables of Consul's own tools that are ignored. They have no effect in dskit either, which overrides them. */
+/**
+ * Environment variables of Consul's own tools that are ignored. They have no effect in dskit either, which overrides
+ * them.
+ */
 const unusedConsulVariables = [
   'CONSUL_HTTP_AUTH',
   'CONSUL_HTTP_SSL',
@@ -97,7 +103,10 @@ export const yamlBool: Kind<boolean> = {
 
 const secret = (value: string | undefined): Secret | undefined => (value ? () => value : undefined)
 
-/** Parses a `kvstore` block. Returns `undefined` if it selects no store, or `inmemory`, which other processes cannot read. */
+/**
+ * Parses a `kvstore` block. Returns `undefined` if it selects no store, or `inmemory`, which other processes cannot
+ * read.
+ */
 export function readBlock(
   texts: BlockTexts,
   scope: Pick<KvstoreSettings, 'prefix' | 'keys' | 'coversPrefix'>,
@@ -120,7 +129,8 @@ export function readBlock(
     used.add(setting)
     if (given?.isMalformed) problems.push(`${given.place} is not a valid ${kind.placeholder}`)
     if (!given?.text || given.isMalformed) return undefined
-    // A password or token may contain `${`, so treat it as an unexpanded variable only if the whole value has that form.
+    // A password or token may contain `${`, so treat it as an unexpanded variable only if the whole value has that
+    // form.
     const hasVariable = /token|password/.test(setting) ? /^\$\{.*\}$/.test(given.text) : given.text.includes('${')
     const reading = kind.read(given.text)
     if (hasVariable) problems.push(`${given.place} contains a variable; set -config.expand-env=true to expand it`)
@@ -157,7 +167,10 @@ export function readBlock(
     problems.push(`multi.primary and multi.secondary must be two of ${storeNames.join(', ')}`)
     return undefined
   }
-  /** Reads the ACL token with the precedence of Consul's client library: the setting, then the token file, then the variable. */
+  /**
+   * Reads the ACL token with the precedence of Consul's client library: the setting, then the token file, then the
+   * variable.
+   */
   const readToken = (): string | undefined => {
     const { CONSUL_HTTP_TOKEN: variable, CONSUL_HTTP_TOKEN_FILE: file } = environment
     const given = read('consul.acl-token', text)

@@ -40,7 +40,10 @@ export interface Kvstores {
   readonly ignored: readonly string[]
 }
 
-/** Collects the `kvstore` blocks that name a store explicitly. dskit's default, Consul on localhost, is never contacted implicitly. */
+/**
+ * Collects the `kvstore` blocks that name a store explicitly. dskit's default, Consul on localhost, is never contacted
+ * implicitly.
+ */
 export function readKvstores(sources: KvstoreSources): Kvstores {
   const { root, values, environment } = sources
   const { store, prefix, ...connection } = ownFlags(sources)
@@ -75,7 +78,8 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
         if (text && setting.includes('.')) ignored.push(place)
   }
 
-  // Loki's rings inherit the store of its common block. If that has none and memberlist is unused, they use the ingesters' store.
+  // Loki's rings inherit the store of its common block. If that has none and memberlist is unused, they use the
+  // ingesters' store.
   const common = textsAt('common.ring')
   const lokiIngester = fileTexts(root, LOKI_INGESTER)
   const shared = common.store || values['memberlist.join'].length > 0 ? common : lokiIngester
@@ -164,7 +168,10 @@ function unknownKeys(root: Value, path: string): readonly string[] {
   return unknownAt(block)
 }
 
-/** Reads a component's `kvstore` flags, such as `-ingester.ring.consul.hostname`, which are not in hearsayd's flag table. */
+/**
+ * Reads a component's `kvstore` flags, such as `-ingester.ring.consul.hostname`, which are not in hearsayd's flag
+ * table.
+ */
 function flagTexts(argv: readonly string[], prefix: string): BlockTexts {
   const texts: BlockTexts = {}
   for (const [index, argument] of argv.entries()) {
@@ -190,7 +197,9 @@ function ownFlags({ values, given }: KvstoreSources): BlockTexts {
   return texts
 }
 
-/** Returns a line that describes a block's rings and store, or why the block is unusable. Returns `''` for memberlist. */
+/**
+ * Returns a line that describes a block's rings and store, or why the block is unusable. Returns `''` for memberlist.
+ */
 export function kvstoreNote({
   place,
   problems,

@@ -8,9 +8,10 @@ import { hostName } from './system.ts'
 const SEED_TIMEOUT_MS = 3000
 
 /**
- * Returns the configuration with a different member name if its file sets a name that a Go member already uses. The seeds are queried
- * without joining, because the servers log a conflict as soon as the name is announced. A server that is down will need its name again, so
- * the name is also replaced if a dead member has it, or if the file is a server's and no seed responds.
+ * Returns the configuration with a different member name if its file sets a name that a Go member already uses. The
+ * seeds are queried without joining, because the servers log a conflict as soon as the name is announced. A server that
+ * is down will need its name again, so the name is also replaced if a dead member has it, or if the file is a server's
+ * and no seed responds.
  */
 export async function withFreeName(config: Config, log: Logger): Promise<Config> {
   const { values, given, profile, isServerFile } = config

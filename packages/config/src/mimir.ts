@@ -6,7 +6,9 @@ import { productDefaults, productOfFile, type ServerSettings } from './products.
 
 const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/))
 
-/** Mimir, Loki and Tempo keys inside blocks that hearsayd also reads. A key that names a block covers everything in it. */
+/**
+ * Mimir, Loki and Tempo keys inside blocks that hearsayd also reads. A key that names a block covers everything in it.
+ */
 export const keysOfMimir: Readonly<Record<string, ReadonlySet<string>>> = {
   // All three products embed dskit's server configuration.
   server: words(`
@@ -28,7 +30,10 @@ export const keysOfMimir: Readonly<Record<string, ReadonlySet<string>>> = {
   'ring.kvstore': words('prefix consul etcd multi'),
 }
 
-/** Flags of Mimir, Loki (2.9 to 3.7) and Tempo. Each entry is a full flag name, or a first segment that covers a component's flags. */
+/**
+ * Flags of Mimir, Loki (2.9 to 3.7) and Tempo. Each entry is a full flag name, or a first segment that covers a
+ * component's flags.
+ */
 const flagsOfMimir = words(`
   activity-tracker alertmanager alertmanager-storage api auth azure backend-scheduler backend-worker backendscheduler
   ballast-bytes bigtable block-builder block-builder-scheduler block-profile-rate block-profile-threshold
@@ -103,8 +108,8 @@ export interface ComponentRing {
 const RULERS_OF_MIMIR = 'rulers/ring'
 
 /**
- * The ring blocks of Mimir, Loki and Tempo: the YAML path, the default ring key, and the replication factor if the component fixes it.
- * Taken from the sources of Mimir, Loki 3.7.6, and Tempo as of August 2026.
+ * The ring blocks of Mimir, Loki and Tempo: the YAML path, the default ring key, and the replication factor if the
+ * component fixes it. Taken from the sources of Mimir, Loki 3.7.6, and Tempo as of August 2026.
  */
 export const ringBlocks: readonly (readonly [path: string, key: string, replicas?: number])[] = [
   ['ingester.ring', 'collectors/ring'],
@@ -136,9 +141,9 @@ export const ringBlocks: readonly (readonly [path: string, key: string, replicas
 const hasCommonReplicas: ReadonlySet<string> = new Set(['collectors/ring', 'collectors/index-gateway'])
 
 /**
- * Returns the ring options of the components in a file. hearsayd needs their heartbeat timeouts and replication factors to display the
- * rings. With `isOfMimir`, rings that the file does not mention are included. Invalid values are ignored, because the component reports
- * them.
+ * Returns the ring options of the components in a file. hearsayd needs their heartbeat timeouts and replication factors
+ * to display the rings. With `isOfMimir`, rings that the file does not mention are included. Invalid values are
+ * ignored, because the component reports them.
  */
 export function componentRings(root: Value, isOfMimir: boolean): readonly ComponentRing[] {
   const { replicationFactor } = ringOptions(valueAt(root, 'common'))

@@ -42,7 +42,10 @@ function primaryOf(setting: Setting | undefined): string | undefined {
   throw new Error(`${setting.place} must be the name of a store`)
 }
 
-/** Parses `mirror_enabled`. Go's decoder accepts YAML 1.1 booleans such as `yes` even in quotes, but `true` and `false` only unquoted. */
+/**
+ * Parses `mirror_enabled`. Go's decoder accepts YAML 1.1 booleans such as `yes` even in quotes, but `true` and `false`
+ * only unquoted.
+ */
 function mirrorOf(setting: Setting | undefined): boolean | undefined {
   if (!setting || setting.value.kind === 'nothing') return undefined
   const { value, place } = setting
@@ -108,7 +111,10 @@ function readText(file: string): string {
   }
 }
 
-/** Applies `multi_kv_config` now and whenever a file changes. Problems are logged. Returns a function that stops watching. */
+/**
+ * Applies `multi_kv_config` now and whenever a file changes. Problems are logged. Returns a function that stops
+ * watching.
+ */
 export function watchMultiSwitch(
   files: readonly string[],
   apply: (change: MultiSwitch) => void,

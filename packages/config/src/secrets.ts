@@ -1,4 +1,7 @@
-/** Reads secrets from flags and files: the API's bearer token, and the encryption keys, which may change while the daemon runs. */
+/**
+ * Reads secrets from flags and files: the API's bearer token, and the encryption keys, which may change while the
+ * daemon runs.
+ */
 
 import { type HearsayNode, KEY_LENGTHS_BYTES, type Keyring, keyFingerprint, type Logger, MAX_KEYS } from '@hearsay/node'
 import { nodeClock } from '@hearsay/runtime'
@@ -122,7 +125,10 @@ export function configuredKeys(
   }
 }
 
-/** Logs the fingerprints of the initial keys and starts watching the key file. Returns `undefined` if there is no key file. */
+/**
+ * Logs the fingerprints of the initial keys and starts watching the key file. Returns `undefined` if there is no key
+ * file.
+ */
 export function watchKeys(
   { file, ofFlags, ofFile }: ConfiguredKeys,
   { keyring, encryption }: Pick<HearsayNode, 'keyring' | 'encryption'>,
@@ -144,8 +150,9 @@ export interface KeyFileOptions {
 }
 
 /**
- * Keeps a keyring in sync with a key file. When the file's keys change, or on {@link KeyFile.reload}, they replace all keys, including
- * those added through the API. If the file is unreadable or has an invalid line, the keys are kept and an error is logged.
+ * Keeps a keyring in sync with a key file. When the file's keys change, or on {@link KeyFile.reload}, they replace all
+ * keys, including those added through the API. If the file is unreadable or has an invalid line, the keys are kept and
+ * an error is logged.
  */
 export class KeyFile {
   readonly #options: KeyFileOptions
@@ -163,7 +170,8 @@ export class KeyFile {
     this.#applied = fingerprints(fileKeys)
     const { file, pollMs = POLL_MS } = options
     this.#stopPolling = pollFile(file, pollMs, this.#check)
-    // Check now and once more later: the file may have changed since startup, or may change before the watcher's first `stat`.
+    // Check now and once more later: the file may have changed since startup, or may change before the watcher's first
+    // `stat`.
     this.#check()
     this.#cancelSecondCheck = nodeClock.arm(pollMs, this.#check, false)
   }
@@ -211,7 +219,9 @@ export class KeyFile {
 
 const fingerprints = (keys: readonly Uint8Array[]): string => keys.map(keyFingerprint).join()
 
-/** Reads and trims the bearer token in `file`, which is `''` if there is none. Error messages never contain the token. */
+/**
+ * Reads and trims the bearer token in `file`, which is `''` if there is none. Error messages never contain the token.
+ */
 export function readToken(file: string): {
   readonly value: string | undefined
   readonly problems: readonly FlagProblem[]

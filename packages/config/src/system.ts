@@ -11,8 +11,8 @@ export const hostName = (): string => hostname()
 export const randomSuffix = (): string => randomBytes(4).toString('hex')
 
 /**
- * Reads a file, or standard input if `source` is 0. Throws a `RangeError` if the content exceeds `maxBytes`. The size from `stat` is not
- * used, because devices report none.
+ * Reads a file, or standard input if `source` is 0. Throws a `RangeError` if the content exceeds `maxBytes`. The size
+ * from `stat` is not used, because devices report none.
  */
 export function readAtMost(source: string | 0, maxBytes: number): Buffer {
   const descriptor = source === 0 ? 0 : openSync(source, 'r')
@@ -38,7 +38,10 @@ export const gunzipAtMost = (bytes: Uint8Array, maxBytes: number): Buffer =>
 /** Whether a path is a regular file. Throws if the path does not exist. */
 export const isRegularFile = (path: string): boolean => statSync(path).isFile()
 
-/** Calls `onChange` when a file's `stat` result changes, without keeping the process alive. Returns a function that stops polling. */
+/**
+ * Calls `onChange` when a file's `stat` result changes, without keeping the process alive. Returns a function that
+ * stops polling.
+ */
 export function pollFile(file: string, intervalMs: number, onChange: () => void): () => void {
   try {
     watchFile(file, { interval: intervalMs, persistent: false }, onChange)

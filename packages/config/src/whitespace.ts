@@ -1,4 +1,7 @@
-/** Repairs whitespace that editors, web pages and chat programs put into YAML, and that makes a parser miss keys without an error. */
+/**
+ * Repairs whitespace that editors, web pages and chat programs put into YAML, and that makes a parser miss keys without
+ * an error.
+ */
 
 import type { WarningCode } from '@hearsay/runtime'
 
@@ -9,7 +12,9 @@ export const WHITESPACE_CODE: WarningCode = 'HEARSAY_CONFIG_WHITESPACE'
 const WIDE = '\u00a0\u2000-\u200a\u202f\u205f\u3000'
 const INVISIBLE = '\u200b\u2060\ufeff'
 const BLANK = `[ ${WIDE}${INVISIBLE}]`
-/** Matches the part of a line before its value: indentation, dashes and a key. Spaces within a value are left unchanged. */
+/**
+ * Matches the part of a line before its value: indentation, dashes and a key. Spaces within a value are left unchanged.
+ */
 const BEFORE_VALUE = new RegExp(`^(?:-?${BLANK})*(?:[\\w.-]+${BLANK}*:${BLANK}*)?`)
 const IS_BLANK = new RegExp(BLANK)
 

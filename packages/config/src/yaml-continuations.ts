@@ -1,4 +1,7 @@
-/** Go's YAML decoders accept any indentation inside brackets and quotes, whereas the YAML standard requires more than that of the key. */
+/**
+ * Go's YAML decoders accept any indentation inside brackets and quotes, whereas the YAML standard requires more than
+ * that of the key.
+ */
 import { CST, Lexer } from 'yaml'
 
 /** Maximum number of spaces added to a YAML line that continues a list, a block or a string in brackets or quotes. */
@@ -28,7 +31,10 @@ const opens = ({ type }: Token): boolean => type === 'flow-seq-start' || type ==
 const closes = ({ type }: Token): boolean => type === 'flow-seq-end' || type === 'flow-map-end'
 const isQuoted = ({ type }: Token): boolean => type === 'single-quoted-scalar' || type === 'double-quoted-scalar'
 
-/** Returns the end offset of the bracketed or quoted value at `offset`. It is lexed as its own document, which needs no indentation. */
+/**
+ * Returns the end offset of the bracketed or quoted value at `offset`. It is lexed as its own document, which needs no
+ * indentation.
+ */
 function endOfValue(text: string, offset: number): number | undefined {
   let depth = 0
   for (const token of tokensFrom(text, offset)) {

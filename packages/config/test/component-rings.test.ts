@@ -1,4 +1,5 @@
-// Tests that the rings of Mimir, Loki and Tempo get the settings that their components use. Expected values come from their sources.
+// Tests that the rings of Mimir, Loki and Tempo get the settings that their components use. Expected values come from
+// their sources.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
-// Tests profile defaults, flag overrides and error reporting. Expected values come from dskit's flags and memberlist's presets.
+// Tests profile defaults, flag overrides and error reporting. Expected values come from dskit's flags and memberlist's
+// presets.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -83,8 +83,8 @@ export const fetchStateAt = (address: string, options: FetchOptions, signal: Abo
 type Answer =
   | { readonly ok: true; readonly transport: FetchedState['transport']; readonly state: PushPull }
   /**
-   * `reason` is a sentence without its subject. `isSilent` means that the member closed the connection without replying, as members do
-   * when they cannot decode a request.
+   * `reason` is a sentence without its subject. `isSilent` means that the member closed the connection without
+   * replying, as members do when they cannot decode a request.
    */
   | {
       readonly ok: false
@@ -155,7 +155,9 @@ async function fetchOver(
 /** Dial timeout of one day, which disables it in effect: the abort signal ends the dial first. */
 const DIAL_TIMEOUT_MS = 86_400_000
 
-/** Sends a push/pull with an empty member list, so that the peer replies with its state without recording a new member. */
+/**
+ * Sends a push/pull with an empty member list, so that the peer replies with its state without recording a new member.
+ */
 async function requestState(transport: Transport, stateRequest: StateRequest): Promise<StreamResult> {
   const { address, label, encryption, userState, signal } = stateRequest
   const stream = await transport.dial(address, { timeoutMs: DIAL_TIMEOUT_MS, signal })
@@ -208,8 +210,8 @@ const refusals: Partial<Readonly<Record<Drop['reason'], string>>> = {
 const PING_TIMEOUT_MS = 1000
 
 /**
- * Detects the transport with a UDP ping: a reply means UDP, and a closed port means TCP. On a timeout (a firewall may drop UDP, or the
- * label may differ), returns both, the more likely one first.
+ * Detects the transport with a UDP ping: a reply means UDP, and a closed port means TCP. On a timeout (a firewall may
+ * drop UDP, or the label may differ), returns both, the more likely one first.
  */
 async function detectFramings({ address, label, encryption, signal }: StateRequest): Promise<Framing[]> {
   // Any member acknowledges a ping without a target name, and replies to the sender if the ping has no source address.

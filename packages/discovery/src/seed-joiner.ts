@@ -293,8 +293,8 @@ export class SeedJoiner {
 }
 
 /**
- * Matches a loopback seed without a port. Such a seed defaults to the local member's port, so it cannot reach another member on this
- * machine, which has a different port or a different loopback address (127.0.0.2 and up).
+ * Matches a loopback seed without a port. Such a seed defaults to the local member's port, so it cannot reach another
+ * member on this machine, which has a different port or a different loopback address (127.0.0.2 and up).
  */
 const thisMachine = /^(localhost|127\.0\.0\.1|\[?::1\]?)$/i
 

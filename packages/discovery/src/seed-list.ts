@@ -78,8 +78,8 @@ export class SeedList {
   }
 
   /**
-   * Returns the current seeds without duplicates. Never rejects: if a provider fails or is still pending when `signal` aborts, its
-   * previous seeds are used.
+   * Returns the current seeds without duplicates. Never rejects: if a provider fails or is still pending when `signal`
+   * aborts, its previous seeds are used.
    */
   async ask(signal: AbortSignal): Promise<readonly string[]> {
     await Promise.all(this.#sources.map((source) => this.#queryProvider(source, signal)))

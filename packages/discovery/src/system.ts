@@ -15,7 +15,9 @@ export async function readStart(file: string, maxBytes: number, signal: AbortSig
   }
 }
 
-/** Calls back when a file changes, until `signal` aborts. Polling works on every file system and through symbolic links. */
+/**
+ * Calls back when a file changes, until `signal` aborts. Polling works on every file system and through symbolic links.
+ */
 export function pollFile(file: string, intervalMs: number, changed: () => void, signal: AbortSignal): void {
   if (signal.aborted) return
   const listener = (): void => changed()
@@ -28,7 +30,10 @@ export function pollFile(file: string, intervalMs: number, changed: () => void, 
   whenAborted(signal, () => unwatchFile(file, listener))
 }
 
-/** Sends a UDP packet. Resolves with true on any reply, and with false if the port is closed. Rejects when `signal` aborts. */
+/**
+ * Sends a UDP packet. Resolves with true on any reply, and with false if the port is closed. Rejects when `signal`
+ * aborts.
+ */
 export function answersUdp(address: string, packet: Uint8Array, signal: AbortSignal): Promise<boolean> {
   const colon = address.lastIndexOf(':')
   const host = address.slice(0, colon).replace(/^\[|\]$/g, '')

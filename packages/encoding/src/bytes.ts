@@ -1,6 +1,6 @@
 /**
- * Byte utilities: a bounds-checked reader, a growable writer, varints for protobuf and snappy, and helpers for comparison,
- * concatenation, copying and hex.
+ * Byte utilities: a bounds-checked reader, a growable writer, varints for protobuf and snappy, and helpers for
+ * comparison, concatenation, copying and hex.
  */
 import { DecodeError, type DecodeReason, EncodingError } from './errors.ts'
 import { decodeText } from './text.ts'
@@ -183,8 +183,8 @@ export class ByteWriter {
   }
 
   /**
-   * Ensures capacity for `length` bytes after {@link size} and returns the buffer for direct writes. Call {@link seek} afterwards to
-   * set the new size. Any later write may replace the buffer.
+   * Ensures capacity for `length` bytes after {@link size} and returns the buffer for direct writes. Call {@link seek}
+   * afterwards to set the new size. Any later write may replace the buffer.
    */
   claim(length: number): Uint8Array {
     this.#grow(length)

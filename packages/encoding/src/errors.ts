@@ -1,6 +1,6 @@
 /**
- * Makes `instanceof` recognize the errors of a class from every copy of this package in the process. Subclasses keep the default
- * behaviour. This duplicates the helper in `@hearsay/runtime`, because this package has no dependencies.
+ * Makes `instanceof` recognize the errors of a class from every copy of this package in the process. Subclasses keep
+ * the default behaviour. This duplicates the helper in `@hearsay/runtime`, because this package has no dependencies.
  */
 function brandError(target: { readonly prototype: object }, name: string): void {
   const key = Symbol.for(`hearsay.error.${name}`)

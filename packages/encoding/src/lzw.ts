@@ -1,14 +1,14 @@
 /**
- * LZW that is byte-identical to Go's `compress/lzw` with least-significant-bit order and eight-bit literals. This is the GIF variant,
- * without TIFF's early code width change.
+ * LZW that is byte-identical to Go's `compress/lzw` with least-significant-bit order and eight-bit literals. This is
+ * the GIF variant, without TIFF's early code width change.
  *
- * The encoder splits its input into phrases, each the longest match in the dictionary. Each phrase adds an entry that consists of the
- * phrase and the next byte. The encoder first finds all phrases of one dictionary and then packs their codes, since two short loops are
- * faster than one combined loop.
+ * The encoder splits its input into phrases, each the longest match in the dictionary. Each phrase adds an entry that
+ * consists of the phrase and the next byte. The encoder first finds all phrases of one dictionary and then packs their
+ * codes, since two short loops are faster than one combined loop.
  *
- * Format constants are repeated in each function, and tables are held in closures. Bundlers turn module-level constants into variables,
- * which makes the loops twice as slow: the engine can no longer assume that the values are small integers, or that the tables never
- * change.
+ * Format constants are repeated in each function, and tables are held in closures. Bundlers turn module-level constants
+ * into variables, which makes the loops twice as slow: the engine can no longer assume that the values are small
+ * integers, or that the tables never change.
  */
 import { concatBytes } from './bytes.ts'
 import { DecodeError } from './errors.ts'
@@ -29,8 +29,8 @@ export interface Phrases {
   readonly codes: Uint16Array
   count: number
   /**
-   * Finds the phrases of a new dictionary in `input`, from `start`. Returns the offset at which the dictionary filled or the input
-   * ended.
+   * Finds the phrases of a new dictionary in `input`, from `start`. Returns the offset at which the dictionary filled
+   * or the input ended.
    */
   find(input: Uint8Array, start: number): number
 }
@@ -40,14 +40,18 @@ export function makePhrases(): Phrases {
   // A hash table from (prefix, next byte) to code, with 0 for a free slot, and the (prefix, next byte) of each code.
   const slots = new Uint16Array(DICTIONARY_SLOTS)
   const keys = new Int32Array(DICTIONARY_CODES).fill(-1)
-  // Caches the last path followed from each code. `words` holds its four bytes, and `ends` has a bit set after the known bytes (0 if
-  // all are known). `paths` holds the codes along it, in eight slots per code, starting with the code itself.
+  // Caches the last path followed from each code. `words` holds its four bytes, and `ends` has a bit set after the
+  // known bytes (0 if all are known). `paths` holds the codes along it, in eight slots per code, starting with the code
+  // itself.
   const words = new Int32Array(DICTIONARY_CODES)
   const ends = new Int32Array(DICTIONARY_CODES)
   const paths = new Uint16Array(DICTIONARY_CODES * 8)
   for (let code = 0; code < DICTIONARY_CODES; code++) paths[code * 8] = code
 
-  /** Finds phrases byte by byte until their count reaches `until`. `begun` is the code of the partial phrase before `start`. */
+  /**
+   * Finds phrases byte by byte until their count reaches `until`. `begun` is the code of the partial phrase before
+   * `start`.
+   */
   function findByBytes(input: Uint8Array, start: number, begun: number, mask: number, until: number): number {
     const LAST_FIXED_CODE = 257
     const { length } = input
@@ -89,8 +93,9 @@ export function makePhrases(): Phrases {
   }
 
   /**
-   * Like `findByBytes`, but matches up to four bytes at a time. Cluster messages repeat phrases of 20 to 30 bytes, so the path from a
-   * code usually equals the cached one. This is 40% faster for such input, but slower when phrases are short.
+   * Like `findByBytes`, but matches up to four bytes at a time. Cluster messages repeat phrases of 20 to 30 bytes, so
+   * the path from a code usually equals the cached one. This is 40% faster for such input, but slower when phrases are
+   * short.
    */
   function findByPaths(input: Uint8Array, start: number, begun: number, mask: number, until: number): number {
     const LAST_FIXED_CODE = 257
@@ -177,7 +182,9 @@ function slotOf(prefix: number, byte: number, mask: number): number {
   return ((prefix << 3) + (byte << 7) + byte) & mask
 }
 
-/** Returns the hash table size for an input. Short inputs use a small table, since it is cleared for each dictionary. */
+/**
+ * Returns the hash table size for an input. Short inputs use a small table, since it is cleared for each dictionary.
+ */
 function slotsFor(inputBytes: number): number {
   let count = 512
   while (count < inputBytes * 8 && count < DICTIONARY_SLOTS) count *= 2
@@ -281,8 +288,8 @@ const MAX_GROWTH = 16
 export const uncompressLzw = /* @__PURE__ */ makeDecoder()
 
 function makeDecoder(): (input: Uint8Array, maxOutputBytes: number) => Uint8Array {
-  // Each dictionary entry is the previous expansion plus the next byte. These are adjacent in the output, so an offset and a length
-  // suffice. The tables need no clearing, since only codes defined by the current stream are read.
+  // Each dictionary entry is the previous expansion plus the next byte. These are adjacent in the output, so an offset
+  // and a length suffice. The tables need no clearing, since only codes defined by the current stream are read.
   const places = new Int32Array(DICTIONARY_CODES)
   const lengths = new Int32Array(DICTIONARY_CODES)
 

@@ -1,6 +1,6 @@
 /**
- * MessagePack as memberlist and Serf use it. Strings and bytes are written as raw strings, and integers in the smallest form of
- * their Go type. Every form that old and new peers write can be read.
+ * MessagePack as memberlist and Serf use it. Strings and bytes are written as raw strings, and integers in the smallest
+ * form of their Go type. Every form that old and new peers write can be read.
  */
 import type { ByteReader } from './bytes.ts'
 import { DecodeError } from './errors.ts'
@@ -53,7 +53,9 @@ export function readKey(reader: ByteReader): Uint8Array {
   return key
 }
 
-/** Reads a byte field encoded as raw, str8, bin, nil or an array of bytes. Returns a view, except for the array form. */
+/**
+ * Reads a byte field encoded as raw, str8, bin, nil or an array of bytes. Returns a view, except for the array form.
+ */
 export function readBytes(reader: ByteReader): Uint8Array | null {
   const start = reader.offset
   const raw = readRaw(reader)
@@ -81,8 +83,8 @@ export function readInteger(reader: ByteReader, min: number, max: number): numbe
 }
 
 /**
- * Reads a Go `int`. Unsigned values from 2^63 wrap around, as in Go. Above 53 bits the result is inexact, but still suitable for bounds
- * checks.
+ * Reads a Go `int`. Unsigned values from 2^63 wrap around, as in Go. Above 53 bits the result is inexact, but still
+ * suitable for bounds checks.
  */
 export function readInt(reader: ByteReader): number {
   const start = reader.offset
@@ -101,8 +103,9 @@ export function readBool(reader: ByteReader): boolean {
 }
 
 /**
- * Skips a value of any type without recursion. `open` holds the number of values that remain in each open container. If the input is
- * truncated, the reader is left at the incomplete item, and a later call with the same `open` resumes there.
+ * Skips a value of any type without recursion. `open` holds the number of values that remain in each open container. If
+ * the input is truncated, the reader is left at the incomplete item, and a later call with the same `open` resumes
+ * there.
  */
 export function skipValue(reader: ByteReader, open: number[] = [1], maxDepth = MAX_MSGPACK_DEPTH): void {
   let start = reader.offset
@@ -150,7 +153,8 @@ function skipHead(reader: ByteReader): number {
   return skipBytes(reader, length)
 }
 
-// Indexed by tag - 0xc0: the size of each type's length field, and the content size of the types that have no length field.
+// Indexed by tag - 0xc0: the size of each type's length field, and the content size of the types that have no length
+// field.
 const LENGTH_BYTES = [0, 0, 0, 0, 1, 2, 4, 1, 2, 4, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 4, 2, 4, 2, 4]
 const CONTENT_BYTES = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 4, 8, 1, 2, 4, 8, 1, 2, 4, 8, 1, 2, 4, 8, 16]
 
@@ -159,7 +163,9 @@ function skipBytes(reader: ByteReader, length: number): 0 {
   return 0
 }
 
-/** Reads a raw string, str8 or bin. Returns `null` for nil, and `undefined` for any other value, which is not consumed. */
+/**
+ * Reads a raw string, str8 or bin. Returns `null` for nil, and `undefined` for any other value, which is not consumed.
+ */
 function readRaw(reader: ByteReader): Uint8Array | null | undefined {
   const length = readRawHeader(reader)
   if (length >= 0) return reader.take(length)
@@ -170,8 +176,8 @@ const IS_NIL = -1
 const IS_OTHER = -2
 
 /**
- * Reads the header of a raw string, str8 or bin, and returns the length. Returns {@link IS_NIL} for nil, and {@link IS_OTHER} for any
- * other value, which is not consumed.
+ * Reads the header of a raw string, str8 or bin, and returns the length. Returns {@link IS_NIL} for nil, and
+ * {@link IS_OTHER} for any other value, which is not consumed.
  */
 function readRawHeader(reader: ByteReader): number {
   const tag = reader.peek()
@@ -246,7 +252,8 @@ function readAnyInteger(reader: ByteReader, start: number): number {
   }
 }
 
-// Each `put` function writes at the given offset and returns the offset after the value. The caller must ensure enough capacity.
+// Each `put` function writes at the given offset and returns the offset after the value. The caller must ensure enough
+// capacity.
 
 /** Maximum encoded size of a header, number or boolean. */
 export const SCALAR_ROOM_BYTES = 9

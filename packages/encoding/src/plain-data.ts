@@ -1,6 +1,6 @@
 /**
- * The MessagePack codec for plain data. Each function tries a single fast pass first. Invalid, unusual and very large values go to the
- * reference codec, so a getter in a value may be read more than once.
+ * The MessagePack codec for plain data. Each function tries a single fast pass first. Invalid, unusual and very large
+ * values go to the reference codec, so a getter in a value may be read more than once.
  */
 import { fastDecode } from './plain-data/fast-decoder.ts'
 import { BUFFER_FULL, fastEncode } from './plain-data/fast-encoder.ts'
@@ -25,9 +25,15 @@ export {
  */
 const MAX_FAST_BYTES = MAX_VALUE_OBJECTS
 
-/** The buffer for {@link encodeData}, allocated on first use. The operating system commits only the pages that are written. */
+/**
+ * The buffer for {@link encodeData}, allocated on first use. The operating system commits only the pages that are
+ * written.
+ */
 let scratch: Uint8Array | undefined
-/** Whether a shared buffer is in use. This guards against reentrancy, since a getter in the value may encode another value. */
+/**
+ * Whether a shared buffer is in use. This guards against reentrancy, since a getter in the value may encode another
+ * value.
+ */
 let isEncoding = false
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Schemaless reading and writing of protobuf fields. Message codecs are written by hand on top of this module, so that they can
- * preserve unknown fields verbatim and read long packed fields into typed arrays.
+ * Schemaless reading and writing of protobuf fields. Message codecs are written by hand on top of this module, so that
+ * they can preserve unknown fields verbatim and read long packed fields into typed arrays.
  */
 import {
   ByteReader,
@@ -332,7 +332,10 @@ function tagOf(field: number, wireType: number): number {
 
 const EMPTY = new Uint32Array(0)
 
-/** Number of values in a shared page. Short lists share pages, since allocating a buffer takes as long as decoding the list. */
+/**
+ * Number of values in a shared page. Short lists share pages, since allocating a buffer takes as long as decoding the
+ * list.
+ */
 const PAGE_VALUES = 4096
 let page = EMPTY
 /** The index of the first unused value in the page. */
@@ -384,8 +387,8 @@ const CONTINUES = 0x80808080 | 0
 const FOUR_BYTES = 0x00808080
 
 /**
- * Decodes varints into `values` from `start`, and returns their count. It reads four bytes at a time, because ring tokens are uniform
- * over 32 bits, so fifteen in sixteen take five bytes.
+ * Decodes varints into `values` from `start`, and returns their count. It reads four bytes at a time, because ring
+ * tokens are uniform over 32 bits, so fifteen in sixteen take five bytes.
  */
 function readVarints(reader: ByteReader, values: Uint32Array, start: number): number {
   const { bytes, end } = reader

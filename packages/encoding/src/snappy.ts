@@ -1,14 +1,14 @@
 /**
  * Snappy's block format: the uncompressed size as a varint, then literals and copies. Not the framed stream format.
  *
- * The encoder follows the reference algorithm: 64 KiB blocks, a hash table of four-byte sequences, and faster skipping where nothing
- * matches. Its output is identical to that of the C++ and Go implementations.
+ * The encoder follows the reference algorithm: 64 KiB blocks, a hash table of four-byte sequences, and faster skipping
+ * where nothing matches. Its output is identical to that of the C++ and Go implementations.
  */
 import { ByteReader, concatBytes, MAX_VARINT_BYTES, readUvarint32, uvarintSize } from './bytes.ts'
 import { DecodeError } from './errors.ts'
 
-// Snappy mostly performs short copies, which are done word by word through a `DataView`. A byte loop is four times slower, and one call
-// to `set` or `copyWithin` costs as much as copying fifty bytes individually.
+// Snappy mostly performs short copies, which are done word by word through a `DataView`. A byte loop is four times
+// slower, and one call to `set` or `copyWithin` costs as much as copying fifty bytes individually.
 
 /** Size of the chunk (four 32-bit words) that is copied in one step. */
 const CHUNK_BYTES = 16
@@ -20,7 +20,9 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
-/** Copies between two arrays, in whole chunks if both are long enough. Excess bytes in the target are overwritten later. */
+/**
+ * Copies between two arrays, in whole chunks if both are long enough. Excess bytes in the target are overwritten later.
+ */
 export function copyLiteral(
   source: Uint8Array,
   from: DataView,
@@ -63,12 +65,15 @@ const INPUT_MARGIN_BYTES = 15
 const MAX_TABLE_BITS = 14
 const MIN_TABLE_BITS = 8
 
-/** Up to this size the output is written to a shared buffer and copied, which is faster than allocating the worst case. */
+/**
+ * Up to this size the output is written to a shared buffer and copied, which is faster than allocating the worst case.
+ */
 const SHORT_BYTES = 2 * BLOCK_BYTES
 /** Maximum size of the varint length header. */
 const HEADER_BYTES = 5
 
-// Buffers shared by all calls: the hash table from four-byte sequences to block offsets, and the output buffer for short inputs.
+// Buffers shared by all calls: the hash table from four-byte sequences to block offsets, and the output buffer for
+// short inputs.
 const offsets = new Uint16Array(1 << MAX_TABLE_BITS)
 const short = new Uint8Array(HEADER_BYTES + maxElementsSize(SHORT_BYTES))
 
@@ -275,7 +280,8 @@ function emitLiteral(
 function emitCopy(output: Uint8Array, outputAt: number, offset: number, copyLength: number): number {
   let out = outputAt
   let length = copyLength
-  // Split long matches into 64-byte copies, leaving at least 4 bytes for the last one, which is the minimum for a two-byte copy.
+  // Split long matches into 64-byte copies, leaving at least 4 bytes for the last one, which is the minimum for a
+  // two-byte copy.
   while (length >= 68) {
     out = emitWideCopy(output, out, offset, 64)
     length -= 64
@@ -319,7 +325,10 @@ function tableBits(blockBytes: number): number {
   return bits
 }
 
-/** Returns the worst-case compressed size. A copy is never longer than the bytes it replaces, but a literal adds a header. */
+/**
+ * Returns the worst-case compressed size. A copy is never longer than the bytes it replaces, but a literal adds a
+ * header.
+ */
 function maxElementsSize(inputBytes: number): number {
   return 32 + inputBytes + Math.ceil(inputBytes / 6)
 }
@@ -349,7 +358,10 @@ export class SnappyPieces {
   }
 }
 
-/** Encodes a literal's header. `size - 1` is stored in the tag if it is below 60, and otherwise in little-endian bytes after it. */
+/**
+ * Encodes a literal's header. `size - 1` is stored in the tag if it is below 60, and otherwise in little-endian bytes
+ * after it.
+ */
 function literalTag(size: number): Uint8Array {
   const last = size - 1
   if (last < 60) return Uint8Array.of(last << 2)

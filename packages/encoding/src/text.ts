@@ -1,6 +1,7 @@
 /**
- * Lossless conversion between strings and UTF-8. A Go string may hold arbitrary bytes, and member names must be forwarded unchanged.
- * Invalid UTF-8 bytes are decoded as the lone surrogates U+DC80 … U+DCFF, which encode back to the same bytes.
+ * Lossless conversion between strings and UTF-8. A Go string may hold arbitrary bytes, and member names must be
+ * forwarded unchanged. Invalid UTF-8 bytes are decoded as the lone surrogates U+DC80 … U+DCFF, which encode back to the
+ * same bytes.
  */
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -161,7 +162,10 @@ export function decodeInvalid(bytes: Uint8Array): string {
   return text
 }
 
-/** Returns the length of the UTF-8 sequence at `at`, or 0 if it is invalid according to table 3-7 of the Unicode standard. */
+/**
+ * Returns the length of the UTF-8 sequence at `at`, or 0 if it is invalid according to table 3-7 of the Unicode
+ * standard.
+ */
 function sequenceLength(bytes: Uint8Array, at: number, first: number): number {
   if (first < 0x80) return 1
   if (first < 0xc2 || first > 0xf4) return 0

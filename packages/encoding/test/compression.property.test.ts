@@ -1,5 +1,5 @@
-// Property tests of both decompressors: valid input round-trips, corrupt input yields output or a DecodeError, and memory stays
-// bounded.
+// Property tests of both decompressors: valid input round-trips, corrupt input yields output or a DecodeError, and
+// memory stays bounded.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -38,7 +38,8 @@ describe.each(algorithms)('%s', (name, compress, uncompress) => {
             reasonOf(() => uncompress(whole.subarray(0, length), input.length)),
             `cut at ${length}`,
           ).toMatch(
-            // A truncated snappy block may declare a size that its remaining bytes cannot produce, which is reported as malformed.
+            // A truncated snappy block may declare a size that its remaining bytes cannot produce, which is reported as
+            // malformed.
             name === 'LZW' ? /^truncated$/ : /^(truncated|malformed)$/,
           )
       }),

@@ -1,4 +1,5 @@
-// Property tests of varints, protobuf fields, strings and hex: values round-trip, and corrupt input throws only a DecodeError.
+// Property tests of varints, protobuf fields, strings and hex: values round-trip, and corrupt input throws only a
+// DecodeError.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

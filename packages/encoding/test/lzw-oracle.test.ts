@@ -40,7 +40,10 @@ function plainLzw(input: Uint8Array): Uint8Array {
   return lzwStream(codes)
 }
 
-/** Returns bytes in which no adjacent pair repeats, so that each byte gets its own code. Each odd stride visits all 256 values. */
+/**
+ * Returns bytes in which no adjacent pair repeats, so that each byte gets its own code. Each odd stride visits all 256
+ * values.
+ */
 function withoutRepetition(length: number): Uint8Array {
   let byte = 0
   return Uint8Array.from({ length }, (_, index) => {
@@ -49,7 +52,9 @@ function withoutRepetition(length: number): Uint8Array {
   })
 }
 
-/** Returns similar records, like those of cluster members, which produce long phrases that diverge at arbitrary bytes. */
+/**
+ * Returns similar records, like those of cluster members, which produce long phrases that diverge at arbitrary bytes.
+ */
 function alike(length: number, seed: number): Uint8Array {
   const noise = lcg(length, 0xff)
   const record = (index: number): string =>

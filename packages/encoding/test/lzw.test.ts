@@ -116,7 +116,8 @@ describe('LZW', () => {
   })
 
   it('reads a stream that never clears its full dictionary', () => {
-    // Each code is a literal, which defines entries 258 … 4095. The dictionary then stays fixed, with the last pair in entry 4095.
+    // Each code is a literal, which defines entries 258 … 4095. The dictionary then stays fixed, with the last pair in
+    // entry 4095.
     function* codes(): Generator<readonly [number, number]> {
       yield [CLEAR, 9]
       for (let k = 1; k <= 4200; k++) yield [k % 2, k <= 255 ? 9 : k <= 767 ? 10 : k <= 1791 ? 11 : 12]

@@ -2,7 +2,9 @@
 import fc from 'fast-check'
 import { utf8 } from './samples.ts'
 
-/** Payloads of up to a few thousand bytes with varying compressibility: single bytes, words, runs and random sections. */
+/**
+ * Payloads of up to a few thousand bytes with varying compressibility: single bytes, words, runs and random sections.
+ */
 export const payloads: fc.Arbitrary<Uint8Array> = fc
   .array(
     fc.oneof(

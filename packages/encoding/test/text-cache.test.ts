@@ -10,7 +10,8 @@ const decode = (cache: TextCache, bytes: Uint8Array): string => cache.decode(byt
 describe('TextCache', () => {
   it('returns the same string as decodeText on hits and misses', () => {
     const cache = new TextCache()
-    // Use a small alphabet, so that strings repeat, differ only slightly, and contain invalid bytes, zeros and partial UTF-8.
+    // Use a small alphabet, so that strings repeat, differ only slightly, and contain invalid bytes, zeros and partial
+    // UTF-8.
     const letters = fc.constantFrom(0x00, 0x61, 0x62, 0x80, 0xc3, 0xff)
     const texts = fc.array(letters, { maxLength: MAX_CACHED_TEXT_BYTES + 3 }).map((all) => Uint8Array.from(all))
     fc.assert(

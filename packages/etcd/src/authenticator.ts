@@ -10,9 +10,15 @@ import { loginRequest } from './requests.ts'
 import { loginResponse } from './responses.ts'
 import { clock } from './system.ts'
 
-/** Time limit of a login. It is independent of the calls that wait for it, because hashing the password may take longer than they allow. */
+/**
+ * Time limit of a login. It is independent of the calls that wait for it, because hashing the password may take longer
+ * than they allow.
+ */
 const LOGIN_MS = 10_000
-/** Backoff range before another login when etcd also rejects a new token. Every change to a user or role invalidates all JWTs. */
+/**
+ * Backoff range before another login when etcd also rejects a new token. Every change to a user or role invalidates all
+ * JWTs.
+ */
 const RELOGIN_MS = [20, 1000] as const
 
 export class Authenticator {
@@ -33,7 +39,10 @@ export class Authenticator {
     this.#login = undefined
   }
 
-  /** Runs `send` with a token, and again with a new one while etcd rejects the token. etcd does not process such a request. */
+  /**
+   * Runs `send` with a token, and again with a new one while etcd rejects the token. etcd does not process such a
+   * request.
+   */
   async withToken<Result>(deadline: AbortSignal, send: (token: string) => Promise<Result>): Promise<Result> {
     const nextPauseMs = backoff(...RELOGIN_MS, clock.random)
     let rejection: string | undefined

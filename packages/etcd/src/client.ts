@@ -151,13 +151,17 @@ export class EtcdClient {
     })
   }
 
-  /** Yields a snapshot of the keys and then their changes, until `signal` aborts or the client is closed. Keeps the process alive meanwhile. */
+  /**
+   * Yields a snapshot of the keys and then their changes, until `signal` aborts or the client is closed. Keeps the
+   * process alive meanwhile.
+   */
   async *watch(keys: Keys, options: WatchOptions = {}): AsyncGenerator<WatchUpdate, void> {
     assertOptions(options, { signal: abortSignal }, invalidArguments)
     if (this.#closing.signal.aborted) throw closed()
     const { signal, end } = this.#scope(options.signal)
     if (signal.aborted) return end()
-    // Monitoring stops on abort rather than in `finally`, which does not run while the generator is suspended at a `yield`.
+    // Monitoring stops on abort rather than in `finally`, which does not run while the generator is suspended at a
+    // `yield`.
     whenAborted(signal, this.#members.monitor())
     const context = {
       members: this.#members,
@@ -199,7 +203,10 @@ export class EtcdClient {
     }
   }
 
-  /** Returns a signal that aborts with `given`, `close()` or `end()`. `AbortSignal.any` would leak references in long-lived signals. */
+  /**
+   * Returns a signal that aborts with `given`, `close()` or `end()`. `AbortSignal.any` would leak references in
+   * long-lived signals.
+   */
   #scope(given: AbortSignal | undefined): { readonly signal: AbortSignal; readonly end: () => void } {
     const scope = new AbortController()
     const parents = given ? [given, this.#closing.signal] : [this.#closing.signal]

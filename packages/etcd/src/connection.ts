@@ -56,8 +56,8 @@ export class Connection {
   }
 
   /**
-   * Time to wait for a response before suspecting the member. It adapts to latency, so a distant or busy member is not always
-   * suspected.
+   * Time to wait for a response before suspecting the member. It adapts to latency, so a distant or busy member is not
+   * always suspected.
    */
   get responseTimeoutMs(): number {
     return Math.min(Math.max(3 * this.#latencyMs, MIN_RESPONSE_TIMEOUT_MS), MAX_RESPONSE_TIMEOUT_MS)
@@ -77,7 +77,8 @@ export class Connection {
   /**
    * Requests an acknowledgement from the peer. Returns false if the previous one is still outstanding.
    *
-   * An empty SETTINGS frame is used because etcd, by default, closes connections that send a PING more often than every five seconds.
+   * An empty SETTINGS frame is used because etcd, by default, closes connections that send a PING more often than every
+   * five seconds.
    */
   heartbeat(): boolean {
     if (this.#isAwaitingAck || this.#session.destroyed) return false
@@ -163,7 +164,8 @@ export class Connection {
     }
     this.#openStreams++
     this.#cancelIdleTimer()
-    // The stream's reader receives its errors. This listener only prevents an uncaught exception while there is no reader.
+    // The stream's reader receives its errors. This listener only prevents an uncaught exception while there is no
+    // reader.
     stream.on('error', () => {})
     stream.once('close', () => {
       if (--this.#openStreams > 0) return
@@ -178,7 +180,8 @@ export class Connection {
     const { code = '', message, reason } = (this.#error ?? streamError) as NodeJS.ErrnoException & { reason?: string }
     // A TLS error on an established connection does not prove that a request in flight went unprocessed.
     const isHandshake = TLS_ERROR.test(code) && !this.#hasPeerSettings
-    // Prefer OpenSSL's `reason`, since its message is mostly source locations. An `AggregateError` has no message, so its code is used.
+    // Prefer OpenSSL's `reason`, since its message is mostly source locations. An `AggregateError` has no message, so
+    // its code is used.
     return new AttemptFailure(isHandshake ? 'tls' : kind, (code.startsWith('ERR_SSL_') && reason) || message || code)
   }
 }

@@ -5,11 +5,14 @@ export type EtcdErrorCode =
   /** An option or an argument is invalid. Fix: see the message. */
   | 'CONFIG_INVALID'
   /**
-   * No member served the call within `timeoutMs`. A write was not applied, unless it was `repeatable`. Fix: check the endpoints and that the
-   * cluster has a quorum; the message has the last failure of each endpoint.
+   * No member served the call within `timeoutMs`. A write was not applied, unless it was `repeatable`. Fix: check the
+   * endpoints and that the cluster has a quorum; the message has the last failure of each endpoint.
    */
   | 'UNAVAILABLE'
-  /** A write was sent but got no result, so it may or may not be applied. Fix: read the key, or pass `repeatable` if a duplicate is harmless. */
+  /**
+   * A write was sent but got no result, so it may or may not be applied. Fix: read the key, or pass `repeatable` if a
+   * duplicate is harmless.
+   */
   | 'OUTCOME_UNKNOWN'
   /**
    * The TLS handshake failed with every endpoint. Fix: check `ca`, `serverName`, `cert` and `key` in the `tls` option.
@@ -21,7 +24,10 @@ export type EtcdErrorCode =
   | 'PERMISSION_DENIED'
   /** The lease given for a key has expired or was revoked. Fix: grant a new lease. */
   | 'LEASE_NOT_FOUND'
-  /** The database has reached its quota, and etcd refuses writes. Fix: compact and defragment it, then run `etcdctl alarm disarm`. */
+  /**
+   * The database has reached its quota, and etcd refuses writes. Fix: compact and defragment it, then run
+   * `etcdctl alarm disarm`.
+   */
   | 'NO_SPACE'
   /**
    * A request exceeds the server's size limit, or a response exceeds the client's. Fix: write smaller values, or read

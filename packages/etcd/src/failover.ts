@@ -10,8 +10,8 @@ import type { Decoder } from './responses.ts'
 import { clock } from './system.ts'
 
 /**
- * Initial delay before an idempotent request is resent to a healthy member, which may have forwarded it to a dead leader. The delay
- * doubles with each resend.
+ * Initial delay before an idempotent request is resent to a healthy member, which may have forwarded it to a dead
+ * leader. The delay doubles with each resend.
  */
 const RESEND_AFTER_MS = 1000
 /** Backoff range after a failed attempt. */
@@ -28,7 +28,8 @@ export interface Call<Result> {
 }
 
 /**
- * Resolves with the first response. Rejects with an `EtcdError`, or with an `AttemptFailure` that concerns authentication.
+ * Resolves with the first response. Rejects with an `EtcdError`, or with an `AttemptFailure` that concerns
+ * authentication.
  *
  * @param deadline Aborts when the caller stops waiting. The rejection is then `UNAVAILABLE` or `OUTCOME_UNKNOWN`.
  */
@@ -90,7 +91,8 @@ export async function sendWithFailover<Result>(
   } catch (error) {
     if (!deadline.aborted || error !== deadline.reason) throw error
     const failure = members.problem ?? lastFailure
-    // Start a failover now, because a short deadline may expire before the connection's response timeout would start one.
+    // Start a failover now, because a short deadline may expire before the connection's response timeout would start
+    // one.
     if (inFlight.size > 0) members.suspect()
     throw inFlight.size > 0 && !isRepeatable ? outcomeUnknown(lastFailure) : unavailable(failure)
   } finally {

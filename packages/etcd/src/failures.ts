@@ -32,7 +32,10 @@ export const hasCode = (error: unknown, ...codes: readonly EtcdError['code'][]):
 /** Maximum number of characters of the server's message quoted in an error. */
 const MAX_SHOWN_LENGTH = 500
 
-/** gRPC's CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, ABORTED, INTERNAL and UNAVAILABLE, which leave open whether a write was applied. */
+/**
+ * gRPC's CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, ABORTED, INTERNAL and UNAVAILABLE, which leave open whether a write was
+ * applied.
+ */
 const INDETERMINATE_STATUSES: readonly number[] = [1, 2, 4, 10, 13, 14]
 
 /** Classifies a gRPC status other than OK. etcd uses one status for unrelated errors, so its messages decide first. */

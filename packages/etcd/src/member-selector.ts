@@ -8,18 +8,24 @@ import { healthRequest } from './requests.ts'
 import { revisionResponse } from './responses.ts'
 import { clock, type Endpoint } from './system.ts'
 
-/** Delay after the first health check times out before a failover reconnects to the same member, in case only the connection broke. */
+/**
+ * Delay after the first health check times out before a failover reconnects to the same member, in case only the
+ * connection broke.
+ */
 const RECONNECT_AFTER_MS = 750
 /** Timeout of one failover attempt. The next attempt starts over with new connections. */
 const SEARCH_MS = 5000
 /** Backoff range between health checks of a member that failed the first one. */
 const RECHECK_MS = [25, 400] as const
-/** Interval between heartbeats while a watch is open. They distinguish an unresponsive member from a key without changes. */
+/**
+ * Interval between heartbeats while a watch is open. They distinguish an unresponsive member from a key without
+ * changes.
+ */
 const HEARTBEAT_MS = 1000
 
 /**
- * Maintains one connection. If it seems unhealthy, a failover health-checks it and then the other members, and uses the first to pass.
- * A failover outlives the call that started it, so that callers with short deadlines fail over too.
+ * Maintains one connection. If it seems unhealthy, a failover health-checks it and then the other members, and uses the
+ * first to pass. A failover outlives the call that started it, so that callers with short deadlines fail over too.
  */
 export class MemberSelector {
   readonly #endpoints: readonly Endpoint[]
@@ -143,7 +149,10 @@ export class MemberSelector {
   }
 }
 
-/** Health-checks a member. An authorization error counts as healthy, because etcd confirms its quorum before it checks permissions. */
+/**
+ * Health-checks a member. An authorization error counts as healthy, because etcd confirms its quorum before it checks
+ * permissions.
+ */
 async function checkHealth(connection: Connection, signal: AbortSignal): Promise<void> {
   try {
     await connection.call(healthRequest(), revisionResponse, '', signal)

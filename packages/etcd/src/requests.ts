@@ -10,7 +10,10 @@ export interface Request {
   readonly body: Uint8Array
 }
 
-/** The fields that a comparison can test. The index is the `CompareTarget` value, and the index plus 4 is the field number. */
+/**
+ * The fields that a comparison can test. The index is the `CompareTarget` value, and the index plus 4 is the field
+ * number.
+ */
 const COMPARE_TARGETS = ['version', 'createRevision', 'modRevision', 'value'] as const
 
 export const rangeRequest = (keys: Keys): Request => request('KV/Range', (out) => writeKeys(out, keys))

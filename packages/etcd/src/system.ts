@@ -8,8 +8,9 @@ import { type Clock, untraced } from '@hearsay/runtime/internal'
 export const clock: Clock = { ...nodeClock, random: () => Math.random() }
 
 /**
- * Defers the reset of a stream or the end of a session. Promise continuations can run while `node:http2` is parsing input. In Node.js 20, a reset
- * at that point frees a stream that the parser still uses, which corrupts the heap and crashes the process.
+ * Defers the reset of a stream or the end of a session. Promise continuations can run while `node:http2` is parsing
+ * input. In Node.js 20, a reset at that point frees a stream that the parser still uses, which corrupts the heap and
+ * crashes the process.
  */
 export const outsideHttp2Callbacks: (run: () => void) => void = nodeClock.afterIo
 
@@ -22,7 +23,10 @@ export interface Endpoint {
   readonly tls: { readonly context: SecureContext; readonly serverName: string } | undefined
 }
 
-/** Flow control window of a stream and of a connection. With the default of 64 KiB, a large value takes many round trips. */
+/**
+ * Flow control window of a stream and of a connection. With the default of 64 KiB, a large value takes many round
+ * trips.
+ */
 const WINDOW_BYTES = 1024 * 1024
 
 /** Parses certificates and a key in PEM format. Throws if they are invalid or do not match. */
@@ -33,7 +37,10 @@ export function secureContextOf(
   return createSecureContext({ ca, cert, key })
 }
 
-/** Starts to connect. The socket does not keep the process alive. Destroying it ends the session without waiting for the peer. */
+/**
+ * Starts to connect. The socket does not keep the process alive. Destroying it ends the session without waiting for the
+ * peer.
+ */
 export const openSession = (endpoint: Endpoint): { socket: Socket; session: ClientHttp2Session } =>
   untraced(() => connect(endpoint))
 

@@ -27,7 +27,10 @@ export interface RangeResult {
   readonly entries: readonly Entry[]
 }
 
-/** A condition that holds if one property of a key has the given value. The version and the revisions of a missing key are 0. */
+/**
+ * A condition that holds if one property of a key has the given value. The version and the revisions of a missing key
+ * are 0.
+ */
 export type Comparison = { readonly key: Bytes } & (
   | { readonly version: number }
   | { readonly createRevision: number }
@@ -99,7 +102,10 @@ export interface KeyChange {
 
 /** What a watch yields. */
 export type WatchUpdate =
-  /** All watched keys, replacing everything yielded before. It comes first, and again whenever the missed changes cannot be replayed. */
+  /**
+   * All watched keys, replacing everything yielded before. It comes first, and again whenever the missed changes cannot
+   * be replayed.
+   */
   | ({ readonly type: 'snapshot' } & RangeResult)
   /** The changes since the previous update, in order. Empty if the watch has only recovered from `unavailable`. */
   | { readonly type: 'changes'; readonly revision: number; readonly changes: readonly KeyChange[] }

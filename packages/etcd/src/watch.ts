@@ -14,7 +14,10 @@ import type { Keys, RangeResult, WatchUpdate } from './types.ts'
 const RESUME_MS = [5, 1000] as const
 /** A stream that lasted this long resets the resume backoff. */
 const STABLE_MS = 2000
-/** The gRPC status UNKNOWN, used to classify a watch cancellation. A watch cancelled for an unrecognized reason is retried. */
+/**
+ * The gRPC status UNKNOWN, used to classify a watch cancellation. A watch cancelled for an unrecognized reason is
+ * retried.
+ */
 const UNKNOWN_STATUS = 2
 
 /** The parts of the client that a watch uses. */
@@ -55,10 +58,12 @@ export async function* watchKeys(
         isReportedUnavailable = false
         yield { type: 'snapshot', ...snapshot }
       }
-      // Resumes one revision early. If history is compacted at the start revision, etcd 3.4 omits a deletion at that revision without an error.
+      // Resumes one revision early. If history is compacted at the start revision, etcd 3.4 omits a deletion at that
+      // revision without an error.
       stream = await openStream(context, keys, isResuming ? revision : revision + 1, signal)
       hasRetriedDenial = false
-      // A lower revision means a restore from a backup. Take a new snapshot, as the watch would be silent until the revision caught up.
+      // A lower revision means a restore from a backup. Take a new snapshot, as the watch would be silent until the
+      // revision caught up.
       if (stream.revision < revision) revision = undefined
       else {
         if (isReportedUnavailable) yield { type: 'changes', revision, changes: [] }
@@ -71,7 +76,8 @@ export async function* watchKeys(
             break
           }
           if (changes.length === 0 || signal.aborted) continue
-          // Uses the highest revision, not the last: if changes are out of order, a resumed watch would otherwise repeat one.
+          // Uses the highest revision, not the last: if changes are out of order, a resumed watch would otherwise
+          // repeat one.
           revision = changes.reduce((highest, { entry }) => Math.max(highest, entry.modRevision), known)
           yield { type: 'changes', revision, changes }
         }

@@ -245,7 +245,10 @@ export class MultiClient implements KvClient {
     })
   }
 
-  /** Mirrors a write to one store. A failure is only logged and counted, because the write to the primary store succeeded. */
+  /**
+   * Mirrors a write to one store. A failure is only logged and counted, because the write to the primary store
+   * succeeded.
+   */
   async #mirrorInto(store: string, write: () => Promise<UpdateResult>): Promise<void> {
     this.#mirrorWrites++
     try {

@@ -1,4 +1,7 @@
-/** The interface of a value type. This file has only types, so that packages that define value types need no store at run time. */
+/**
+ * The interface of a value type. This file has only types, so that packages that define value types need no store at
+ * run time.
+ */
 import type { UnixMs } from './system.ts'
 
 export type { UnixMs } from './system.ts'
@@ -45,15 +48,20 @@ export interface Removal {
 /** Looks up the removal of a part in the deletion log. */
 export type FindRemoval = (part: string) => Omit<Removal, 'part'> | undefined
 
-/** Additional context that a store passes to a merge. A type can ignore it, and use `wallNow` for both timestamps and expiry. */
+/**
+ * Additional context that a store passes to a merge. A type can ignore it, and use `wallNow` for both timestamps and
+ * expiry.
+ */
 export interface MergeContext {
-  /** The local wall clock, for expiry deadlines. `wallNow` can be later, so that an edit is ordered after a deletion. */
+  /**
+   * The local wall clock, for expiry deadlines. `wallNow` can be later, so that an edit is ordered after a deletion.
+   */
   readonly expiryNow: UnixMs
   /** The earliest timestamp for a local edit. */
   readonly stampMs: UnixMs
   /**
-   * The key's known deletions, set only for a local edit. New writes, and deleted entries that the edit restores, must get later
-   * timestamps than these deletions.
+   * The key's known deletions, set only for a local edit. New writes, and deleted entries that the edit restores, must
+   * get later timestamps than these deletions.
    */
   readonly deletions?: KnownDeletions | undefined
 }
@@ -64,7 +72,10 @@ export interface KnownDeletions {
   readonly keyDeletedAt: UnixMs
   /** Looks up the logged removal of a part. */
   readonly find: FindRemoval
-  /** Upper bound of all timestamps in the deletion log. A write with a later timestamp cannot be deleted, so `find` can be skipped. */
+  /**
+   * Upper bound of all timestamps in the deletion log. A write with a later timestamp cannot be deleted, so `find` can
+   * be skipped.
+   */
   readonly latestMs: number
 }
 
@@ -155,8 +166,8 @@ export interface ValueType<State, Json = unknown> {
    */
   tombstonesFor?(state: State, find: FindRemoval, wallNow: UnixMs): State | undefined
   /**
-   * Set if an entry can change without getting a newer timestamp, as a counter's totals do. Deleting a key then also logs the {@link
-   * removals} of its entries, so that {@link tombstonesFor} can preserve concurrent increments.
+   * Set if an entry can change without getting a newer timestamp, as a counter's totals do. Deleting a key then also
+   * logs the {@link removals} of its entries, so that {@link tombstonesFor} can preserve concurrent increments.
    */
   readonly changesInPlace?: true
   /**

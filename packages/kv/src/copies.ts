@@ -1,4 +1,7 @@
-/** Checks values and types that may come from another copy of this package, and rejects those with an incompatible layout. */
+/**
+ * Checks values and types that may come from another copy of this package, and rejects those with an incompatible
+ * layout.
+ */
 import { areIncompatible, INCOMPATIBLE_COPY } from '@hearsay/runtime/internal'
 import type { AnyValueType } from './contract.ts'
 import { KvError } from './errors.ts'
@@ -14,7 +17,10 @@ export function assertCompatibleType(declared: AnyValueType | undefined, type: A
   if (declared !== undefined && declared.empty !== type.empty) assertCompatibleState(declared, emptyOf(type))
 }
 
-/** Returns the type's empty state, or `undefined` if the type throws. The error is reported later, when the store needs the state. */
+/**
+ * Returns the type's empty state, or `undefined` if the type throws. The error is reported later, when the store needs
+ * the state.
+ */
 function emptyOf(type: AnyValueType): unknown {
   try {
     return type.empty()

@@ -10,8 +10,8 @@ import type { OrSet } from './values/or-set.ts'
 import type { Register } from './values/register.ts'
 
 /**
- * The definition of a key that holds one last-writer-wins value. `Input` is the type that writers pass. It differs from `Value` only
- * if the schema transforms the value or fills in defaults.
+ * The definition of a key that holds one last-writer-wins value. `Input` is the type that writers pass. It differs from
+ * `Value` only if the schema transforms the value or fills in defaults.
  */
 export interface KeyDefinition<Value, Input = Value> {
   readonly name: string
@@ -36,8 +36,9 @@ type Content<State> = State extends LastWriterMap<infer T> | OrSet<infer T> | Re
 /**
  * Defines a key for `kv.key`. The key holds one last-writer-wins value of plain data.
  *
- * With `{ value: schema }`, a synchronous Standard Schema validates each write and each read. The value is stored as it was written, and
- * readers get the schema's output. With `{ type }`, the key holds a CRDT such as `counter` or `lastWriterMap<User>()`.
+ * With `{ value: schema }`, a synchronous Standard Schema validates each write and each read. The value is stored as it
+ * was written, and readers get the schema's output. With `{ type }`, the key holds a CRDT such as `counter` or
+ * `lastWriterMap<User>()`.
  */
 export function defineKey<Value extends PlainData<Value> = unknown>(name: string): KeyDefinition<Value>
 export function defineKey<Value, Input extends PlainData<Input>>(

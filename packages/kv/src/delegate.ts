@@ -1,4 +1,7 @@
-/** The interface between a store and membership. `@hearsay/membership` declares the same; neither package imports the other. */
+/**
+ * The interface between a store and membership. `@hearsay/membership` declares the same; neither package imports the
+ * other.
+ */
 import type { KvBroadcast } from './replication/inputs-effects.ts'
 
 /** Why a change left the gossip queue. */
@@ -30,7 +33,10 @@ export interface KvPeers {
 
 /** The services that the membership layer provides to a store. */
 export interface KvHost {
-  /** The name of the local member. Without it the store does not relay changes, and sends its own to at most 64 members directly. */
+  /**
+   * The name of the local member. Without it the store does not relay changes, and sends its own to at most 64 members
+   * directly.
+   */
   readonly name?: string | undefined
   /** Queues a change for gossip. */
   broadcast(item: QueuedBroadcast): void

@@ -1,4 +1,7 @@
-/** Local edits by compare-and-set: read the value, let the application change it, and write it unless another write intervened. */
+/**
+ * Local edits by compare-and-set: read the value, let the application change it, and write it unless another write
+ * intervened.
+ */
 
 import { asReceived } from '@hearsay/encoding/internal'
 import { shown, unlessAborted } from '@hearsay/runtime'
@@ -63,7 +66,10 @@ export interface UpdateResult {
 
 /** The result of an update, with the new value. */
 export interface UpdatedValue<Value> extends UpdateResult {
-  /** The value right after this update. The property is not enumerable, so logging or comparing the result leaves it out. */
+  /**
+   * The value right after this update. The property is not enumerable, so logging or comparing the result leaves it
+   * out.
+   */
   readonly value: Value
 }
 
@@ -71,7 +77,10 @@ export interface UpdatedValue<Value> extends UpdateResult {
 export const withValue = <Value>(result: UpdateResult, value: Value): UpdatedValue<Value> =>
   Object.defineProperty(result, 'value', { value }) as UpdatedValue<Value>
 
-/** Adds the value of a written entry to a result. Removing the tombstones of a large value takes time, so that is done on demand. */
+/**
+ * Adds the value of a written entry to a result. Removing the tombstones of a large value takes time, so that is done
+ * on demand.
+ */
 function withValueOf(result: UpdateResult, type: AnyValueType, entry: Entry | undefined): UpdateResult {
   if (entry === undefined || entry.isGone) return withValue(result, type.empty())
   if (entry.isPacked) return withValue(result, entry.visible)
@@ -179,8 +188,8 @@ export class Edits {
   }
 
   /**
-   * Calls an update function. Custom types get no unused-edit warning, because their states may hold edit results without reading
-   * them.
+   * Calls an update function. Custom types get no unused-edit warning, because their states may hold edit results
+   * without reading them.
    */
   #call<Input, Output>(
     key: string,
@@ -280,7 +289,9 @@ export class Edits {
     return withValueOf(result, type, written?.expiresAt ? written.at(this.#store.system.wallNow()) : written)
   }
 
-  /** Returns the entry of a key. Throws PRECONDITION_FAILED on a version mismatch, and STOPPED if the store is closed. */
+  /**
+   * Returns the entry of a key. Throws PRECONDITION_FAILED on a version mismatch, and STOPPED if the store is closed.
+   */
   #entry(key: string, expectVersion: number | undefined): Entry | undefined {
     this.#store.closing.throwIfAborted()
     const entry = this.#store.machine.entry(key)
@@ -326,7 +337,9 @@ export class Edits {
   }
 }
 
-/** Throws CAS_NO_CHANGE or CAS_EXHAUSTED if `attempt` exceeds the limit. `reason` is why the previous attempt failed. */
+/**
+ * Throws CAS_NO_CHANGE or CAS_EXHAUSTED if `attempt` exceeds the limit. `reason` is why the previous attempt failed.
+ */
 function assertAttemptLeft(
   { key, attempts }: Pick<CasEdit<unknown>, 'key' | 'attempts'>,
   attempt: number,
@@ -360,7 +373,10 @@ function resultOf({ key, outcome, version, cause, change }: Settled, codecId: st
   throw writeError(key, codecId, outcome, cause)
 }
 
-/** Throws CODEC_MISMATCH if an entry has a different type, and COPY_INCOMPATIBLE if its type is from an incompatible version. */
+/**
+ * Throws CODEC_MISMATCH if an entry has a different type, and COPY_INCOMPATIBLE if its type is from an incompatible
+ * version.
+ */
 export function assertType(key: string, entry: Entry | undefined, type: AnyValueType): void {
   if (entry === undefined || entry.type === type || entry.isGone) return
   if (entry.type.codecId !== type.codecId)
@@ -379,7 +395,10 @@ const stateClasses = new Map<unknown, abstract new () => object>([
   [register.empty, Register],
 ])
 
-/** Throws VALUE_INVALID for a state of the wrong class. A merge could mistake it for an empty state and remove the stored value. */
+/**
+ * Throws VALUE_INVALID for a state of the wrong class. A merge could mistake it for an empty state and remove the
+ * stored value.
+ */
 function assertStateClass(key: string, type: AnyValueType | undefined, state: unknown): void {
   const stateClass = stateClasses.get(type?.empty)
   if (type === undefined || stateClass === undefined || state instanceof stateClass) return
@@ -405,8 +424,9 @@ function assertValidKey(key: unknown): void {
 }
 
 /**
- * Normalizes a key to the form that other members decode: a lone surrogate becomes U+FFFD. U+DC80 to U+DCFF are kept, because they
- * represent the non-UTF-8 bytes of a Go peer's key. A non-string is returned unchanged, for the caller to reject.
+ * Normalizes a key to the form that other members decode: a lone surrogate becomes U+FFFD. U+DC80 to U+DCFF are kept,
+ * because they represent the non-UTF-8 bytes of a Go peer's key. A non-string is returned unchanged, for the caller to
+ * reject.
  */
 export const storedKey = (key: string): string => (typeof key === 'string' ? asReceived(key) : key)
 

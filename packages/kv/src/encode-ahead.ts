@@ -1,6 +1,6 @@
 /**
- * Encodes changed values in the background, in slices of a few milliseconds. Otherwise a push/pull would encode everything that
- * has changed since the last one in a single turn, and the member would not answer probes meanwhile.
+ * Encodes changed values in the background, in slices of a few milliseconds. Otherwise a push/pull would encode
+ * everything that has changed since the last one in a single turn, and the member would not answer probes meanwhile.
  */
 import type { Disarm, KvSystem } from './system.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Delivers a store's events to watchers, listeners and the logger. Events are emitted only after an input has been handled
- * completely, so a listener may read and write the store.
+ * Delivers a store's events to watchers, listeners and the logger. Events are emitted only after an input has been
+ * handled completely, so a listener may read and write the store.
  */
 
 import { EventEmitter } from 'node:events'
@@ -238,7 +238,10 @@ export class Subscribers {
     this.#emit('type-failed', failure)
   }
 
-  /** Builds a change event with the key's latest value. Returns `undefined` if the key was deleted and purged, or its type threw. */
+  /**
+   * Builds a change event with the key's latest value. Returns `undefined` if the key was deleted and purged, or its
+   * type threw.
+   */
   #read(note: ChangeNote): KvChange | undefined {
     const { key, type, change, origin } = note
     const entry = this.#entry(key)
@@ -287,7 +290,9 @@ export class PendingChanges {
     return this.#notes.size
   }
 
-  /** Adds a change, or coalesces it with the pending change to its key. Returns false if the key limit has been reached. */
+  /**
+   * Adds a change, or coalesces it with the pending change to its key. Returns false if the key limit has been reached.
+   */
   add(note: ChangeNote, wallNow: UnixMs): boolean {
     const older = this.#notes.get(note.key)
     if (older === undefined) {
@@ -307,7 +312,10 @@ export class PendingChanges {
   }
 }
 
-/** Coalesces two changes to one key. If they cannot be merged, returns the newer one, which still signals that the key changed. */
+/**
+ * Coalesces two changes to one key. If they cannot be merged, returns the newer one, which still signals that the key
+ * changed.
+ */
 export function joinChanges(older: ChangeNote, newer: ChangeNote, wallNow: UnixMs): ChangeNote {
   // A key that was purged and created again may have another type.
   if (older.type !== newer.type) return newer
@@ -433,8 +441,8 @@ export class PeerClocks {
   readonly #peers = new Map<string, { readonly timestampMs: number; readonly at: number }>()
 
   /**
-   * Records the timestamp of a write received at monotonic time `now`. Returns how far the local clock is ahead of the peer's
-   * (negative if behind), or `undefined` if the write may be an old one.
+   * Records the timestamp of a write received at monotonic time `now`. Returns how far the local clock is ahead of the
+   * peer's (negative if behind), or `undefined` if the write may be an old one.
    */
   aheadOf(writer: string, timestampMs: number, now: number, wallNow: UnixMs): number | undefined {
     const last = this.#peers.get(writer)
@@ -444,7 +452,8 @@ export class PeerClocks {
     this.#peers.set(writer, { timestampMs, at: now })
     if (this.#peers.size > MAX_COMPARED_PEERS) this.#peers.delete(this.#peers.keys().next().value!)
     const aheadMs = wallNow - timestampMs
-    // An old value may arrive late. A write counts as new if the peer's timestamps advance at the rate of the local clock.
+    // An old value may arrive late. A write counts as new if the peer's timestamps advance at the rate of the local
+    // clock.
     const isNew =
       aheadMs <= MAX_CLOCK_SKEW_MS ||
       (last !== undefined && Math.abs(timestampMs - last.timestampMs - passedMs) <= STEP_ERROR_MS + passedMs / 2)

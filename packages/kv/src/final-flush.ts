@@ -3,14 +3,15 @@ import { type Timers, withTimeout } from '@hearsay/runtime/internal'
 import type { KvStore } from './kv-store.ts'
 
 /**
- * How long a leaving member waits for gossip before it falls back to a full-state exchange. Gossip sends a few hundred changes per
- * second.
+ * How long a leaving member waits for gossip before it falls back to a full-state exchange. Gossip sends a few hundred
+ * changes per second.
  */
 const GOSSIP_ONLY_MS = 1000
 
 /**
- * Sends local changes that are still queued. If there are many, or one is too large for gossip, the full state is sent to a few
- * members, which forward it. The same happens after a large repair, because the repair's source may be leaving too.
+ * Sends local changes that are still queued. If there are many, or one is too large for gossip, the full state is sent
+ * to a few members, which forward it. The same happens after a large repair, because the repair's source may be leaving
+ * too.
  */
 export async function flushBeforeLeaving(
   store: KvStore,

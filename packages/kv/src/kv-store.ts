@@ -60,8 +60,8 @@ import { WriteTurns } from './write-turns.ts'
 const DECLARE_PUSH_PULL_PEERS = 2
 
 /**
- * Deletion log size above which a full state is sent uncompressed. LZW takes about 20 ms per MiB on each side, and the log consists
- * mostly of incompressible hashes.
+ * Deletion log size above which a full state is sent uncompressed. LZW takes about 20 ms per MiB on each side, and the
+ * log consists mostly of incompressible hashes.
  */
 const LARGE_LOG_BYTES = 512 * 1024
 
@@ -211,7 +211,10 @@ export class KvStore {
     return entry === undefined || entry.isGone ? undefined : this.#machine.read(entry)
   }
 
-  /** Returns `get`, `set`, `update`, `delete` and `watch` for a key from `defineKey`. A key that holds a CRDT has no `set`. */
+  /**
+   * Returns `get`, `set`, `update`, `delete` and `watch` for a key from `defineKey`. A key that holds a CRDT has no
+   * `set`.
+   */
   key<Value, Input>(definition: KeyDefinition<Value, Input>): TypedKey<Value, Input>
   key<State>(definition: CrdtKeyDefinition<State>): CrdtKey<State>
   key(definition: KeyDefinition<unknown> | CrdtKeyDefinition<unknown>): TypedKey<unknown> | CrdtKey<unknown> {
@@ -312,7 +315,10 @@ export class KvStore {
     )
   }
 
-  /** Merges `state` into the stored value. Entries missing from `state` are kept, and deleted ones in it are written again. */
+  /**
+   * Merges `state` into the stored value. Entries missing from `state` are kept, and deleted ones in it are written
+   * again.
+   */
   mergeIn<State>(key: string, type: ValueType<State>, state: State): Promise<UpdateResult> {
     return this.#edit('CAS', () => this.#edits.mergeIn(storedKey(key), type, state))
   }
@@ -553,7 +559,9 @@ export class KvStore {
     }
   }
 
-  /** Whether a membership layer has started with this store's {@link delegate}. Until then, the store is not replicated. */
+  /**
+   * Whether a membership layer has started with this store's {@link delegate}. Until then, the store is not replicated.
+   */
   get isAttached(): boolean {
     return this.#sent.host !== undefined
   }
@@ -595,7 +603,10 @@ export class KvStore {
     return !isWithheld && (join || this.#peers === undefined) ? this.#withLog(state) : state
   }
 
-  /** Prepends the deletion log, so that it takes effect before the values are merged. If it does not fit, anti-entropy delivers it. */
+  /**
+   * Prepends the deletion log, so that it takes effect before the values are merged. If it does not fit, anti-entropy
+   * delivers it.
+   */
   #withLog(state: Uint8Array): Uint8Array {
     const { maySend, maxStateBytes = MAX_SENT_STATE_BYTES } = this.#options
     const { log } = this.#machine.staleData
@@ -650,7 +661,8 @@ export class KvStore {
       isGossipSaturated: () => this.#sent.isSaturated,
     })
     this.#propagations.peers = this.#peers
-    // Watch for clock jumps, so that even an idle store refetches the values that it rejected while its clock was wrong.
+    // Watch for clock jumps, so that even an idle store refetches the values that it rejected while its clock was
+    // wrong.
     this.#stopWatchingClock = watchClockJumps(this.#system, () => this.#driver.input({ kind: 'deadline' }))
   }
 

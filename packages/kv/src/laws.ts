@@ -214,7 +214,10 @@ class Subject<State> {
     assert.deepEqual(this.#view(actual), this.#view(expected))
   }
 
-  /** Asserts that two states are equal, including data that the view hides: merging either into the other changes nothing. */
+  /**
+   * Asserts that two states are equal, including data that the view hides: merging either into the other changes
+   * nothing.
+   */
   equivalent(actual: State, expected: State): void {
     this.same(actual, expected)
     assert.equal(this.merge(actual, expected).change, undefined, 'part of the original state was lost')

@@ -66,7 +66,8 @@ export class MessageHistory {
   /** Records a received pair and the effects of merging it. */
   received({ pair, channel }: Pick<QueuedPair, 'pair' | 'channel'>, effects: readonly KvEffect[], at: UnixMs): void {
     const item = effects.find((effect) => effect.kind === 'broadcast')?.item
-    // Record the deletion flags from the forwarded change, if there is one, because they reflect the result of the merge.
+    // Record the deletion flags from the forwarded change, if there is one, because they reflect the result of the
+    // merge.
     const { deleted, updateTimeMs } = (item && decodePair(item.payload)) ?? pair
     const { version, names } = item ?? { version: 0, names: [] }
     this.#keep(this.#received, { ...pair, deleted, updateTimeMs }, { at, version, names, channel })

@@ -73,8 +73,8 @@ export interface KvStoreOptions extends KvMachineOptions {
    */
   readonly maxGossipedBytes?: number | undefined
   /**
-   * Receives warnings about data rejected from peers, and about errors thrown by listeners. `false` disables warnings. Default:
-   * process warnings, unless `system` is given.
+   * Receives warnings about data rejected from peers, and about errors thrown by listeners. `false` disables warnings.
+   * Default: process warnings, unless `system` is given.
    */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
   /** Clocks and timers. Default: Node's. */

@@ -40,8 +40,8 @@ export interface QueuedPair {
 }
 
 /**
- * A queue that is FIFO within a key and round-robin across keys, so that a busy key does not delay the others. A dequeued pair
- * must be released after its merge; until then, no other pair of its key is dequeued.
+ * A queue that is FIFO within a key and round-robin across keys, so that a busy key does not delay the others. A
+ * dequeued pair must be released after its merge; until then, no other pair of its key is dequeued.
  */
 export class PairQueue {
   readonly #maxPairsPerKey: number
@@ -71,8 +71,8 @@ export class PairQueue {
   }
 
   /**
-   * Adds a pair, or returns false if the queue is full. The per-key limit applies only to gossip: a full state contains each key
-   * once, and senders on connections are subject to backpressure.
+   * Adds a pair, or returns false if the queue is full. The per-key limit applies only to gossip: a full state contains
+   * each key once, and senders on connections are subject to backpressure.
    */
   push(item: QueuedPair): boolean {
     const bytes = sizeOf(item)

@@ -1,7 +1,7 @@
 /**
- * Waits until other members have a value. A member confirms a value by sending its own state, or by forwarding the change, which
- * it does only after merging it. This works with members of any implementation. State relayed by a third member confirms nothing,
- * and a member that restarts must confirm again.
+ * Waits until other members have a value. A member confirms a value by sending its own state, or by forwarding the
+ * change, which it does only after merging it. This works with members of any implementation. State relayed by a third
+ * member confirms nothing, and a member that restarts must confirm again.
  */
 
 import { whenAborted } from '@hearsay/runtime'
@@ -14,13 +14,19 @@ import { encodePair } from './replication/codec.ts'
 import { NEVER } from './replication/entry.ts'
 import type { Disarm, KvSystem, UnixMs } from './system.ts'
 
-/** Interval at which propagation waits are checked. In each round, a store requests at most one full state for all waits together. */
+/**
+ * Interval at which propagation waits are checked. In each round, a store requests at most one full state for all waits
+ * together.
+ */
 export const PROOF_ROUND_MS = 250
-/** Number of rounds before full states are requested. Until then, forwarded changes may confirm the value without extra traffic. */
+/**
+ * Number of rounds before full states are requested. Until then, forwarded changes may confirm the value without extra
+ * traffic.
+ */
 const ROUNDS_BEFORE_REQUESTING = 2
 /**
- * Maximum backoff, in rounds (8 s), before requesting a member again. The backoff doubles after each reply that does not
- * confirm the value.
+ * Maximum backoff, in rounds (8 s), before requesting a member again. The backoff doubles after each reply that does
+ * not confirm the value.
  */
 const MAX_PAUSE_ROUNDS = 32
 /** Maximum number of confirmation requests sent over direct connections per round, for each propagation wait. */
@@ -91,7 +97,10 @@ interface Wait {
   readonly proven: Set<string>
   /** For each process that has not confirmed yet, the merged state of all values received from it. */
   readonly received: Map<string, unknown>
-  /** For each process that was sent a confirmation request over a connection, the round in which the request may be repeated. */
+  /**
+   * For each process that was sent a confirmation request over a connection, the round in which the request may be
+   * repeated.
+   */
   readonly retryAtRound: Map<string, number>
   rounds: number
   readonly resolve: (reached: Propagation) => void
@@ -107,8 +116,8 @@ interface StateRequest {
 }
 
 /**
- * All propagation waits of a store. They share full-state exchanges, because one exchange confirms everything that the other
- * member has. The number of exchanges therefore does not grow with the number of writes.
+ * All propagation waits of a store. They share full-state exchanges, because one exchange confirms everything that the
+ * other member has. The number of exchanges therefore does not grow with the number of writes.
  */
 export class Propagations {
   readonly #system: KvSystem
@@ -133,8 +142,8 @@ export class Propagations {
   }
 
   /**
-   * Returns an id for the current process of a member. Call it when a message arrives, because the member may restart before the
-   * message is merged.
+   * Returns an id for the current process of a member. Call it when a message arrives, because the member may restart
+   * before the message is merged.
    */
   processOf(member: string): string {
     return `${this.host?.incarnationOf?.(member) ?? 0} ${member}`
@@ -210,9 +219,9 @@ export class Propagations {
   }
 
   /**
-   * Records that a member has sent its full state. Returns a callback for the keys in that state, because the absence of a key
-   * confirms its deletion, or `undefined` if no wait is for a deletion. Waits that start while the state is being read are not
-   * affected.
+   * Records that a member has sent its full state. Returns a callback for the keys in that state, because the absence
+   * of a key confirms its deletion, or `undefined` if no wait is for a deletion. Waits that start while the state is
+   * being read are not affected.
    */
   answered(member: string): ((keys: ReadonlySet<string>) => void) | undefined {
     const requested = this.#requested.get(member)
@@ -251,7 +260,8 @@ export class Propagations {
 
   /** Resolves a wait, and returns true, if the required fraction of the current members has confirmed. */
   #isEnough(wait: Wait): boolean {
-    // `proven` may include departed members, so its size is an upper bound. Checking it first usually avoids a scan of all members.
+    // `proven` may include departed members, so its size is an upper bound. Checking it first usually avoids a scan of
+    // all members.
     const memberCount = (this.host?.memberCount() ?? 1) - 1
     if (isTooFew(wait.proven.size, memberCount, wait)) return false
     const reached = this.#reached(wait)

@@ -1,8 +1,8 @@
 /**
- * Per-member state that others can read while its publisher is in the cluster. Each key is a map with one entry per member. Reads
- * filter out dead members, so a member that was wrongly declared dead has its state back as soon as it refutes. Entries have no
- * TTL, because a jump of any member's wall clock could expire them. Instead, live members remove the entries of departed ones, and
- * a member rewrites its own entry if it finds it removed.
+ * Per-member state that others can read while its publisher is in the cluster. Each key is a map with one entry per
+ * member. Reads filter out dead members, so a member that was wrongly declared dead has its state back as soon as it
+ * refutes. Entries have no TTL, because a jump of any member's wall clock could expire them. Instead, live members
+ * remove the entries of departed ones, and a member rewrites its own entry if it finds it removed.
  */
 import { droppable, EventStream } from '@hearsay/runtime'
 import { type Clock, pause, watchClockJumps } from '@hearsay/runtime/internal'
@@ -28,7 +28,10 @@ interface Publisher {
 const RETENTION_MS = 10 * 60_000
 /** Interval between sweeps for the state of departed members. */
 const SWEEP_INTERVAL_MS = 2 * 60_000
-/** Minimum interval between repairs of one entry. Two members with the same name would otherwise overwrite each other in a tight loop. */
+/**
+ * Minimum interval between repairs of one entry. Two members with the same name would otherwise overwrite each other in
+ * a tight loop.
+ */
 const REPAIR_INTERVAL_MS = 1000
 
 /** One member's state, with the boot id of the process that published it. */
@@ -71,7 +74,10 @@ export class PublishedState {
     this.#store = prefixed(node.kv, PUBLISHED_PREFIX)
   }
 
-  /** Publishes a value, which is readable locally at once and on other members after replication. Rejects with the store's error. */
+  /**
+   * Publishes a value, which is readable locally at once and on other members after replication. Rejects with the
+   * store's error.
+   */
   publish(key: string, value: PlainValue): Promise<void> {
     return this.#unlessClosed(this.#publish(storedKey(key), value))
   }
@@ -200,12 +206,18 @@ export class PublishedState {
     return map.set(name, { boot, value: own.value, revision: ++this.#revision })
   }
 
-  /** Rewrites this member's entry from its intended value. If the store rejects the write, a missing entry is repaired later. */
+  /**
+   * Rewrites this member's entry from its intended value. If the store rejects the write, a missing entry is repaired
+   * later.
+   */
   async #rewrite(key: string): Promise<void> {
     await this.#store.update(key, type, (map) => this.#withOwn(map, this.#own.get(key))).catch(() => {})
   }
 
-  /** Rewrites this member's entry if another member has removed it, or if it was published by an earlier process with the same name. */
+  /**
+   * Rewrites this member's entry if another member has removed it, or if it was published by an earlier process with
+   * the same name.
+   */
   async #repair(key: string): Promise<void> {
     const { signal } = this.#closing
     if (this.#repairing.has(key)) return
@@ -249,7 +261,10 @@ export class PublishedState {
     void this.#repair(key)
   }
 
-  /** Returns the stored map, or `undefined` if there is none or a peer has stored another type under the key, which must not throw. */
+  /**
+   * Returns the stored map, or `undefined` if there is none or a peer has stored another type under the key, which must
+   * not throw.
+   */
   #stored(key: string): Publications | undefined {
     try {
       return this.#store.get(key, type)

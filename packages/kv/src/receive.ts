@@ -1,6 +1,6 @@
 /**
- * Handles input from peers. Broadcasts and full states are split into pairs, which are queued and merged in slices of a few
- * milliseconds. Large states and large values are decoded in steps, interleaved with the merges of other keys.
+ * Handles input from peers. Broadcasts and full states are split into pairs, which are queued and merged in slices of a
+ * few milliseconds. Large states and large values are decoded in steps, interleaved with the merges of other keys.
  */
 import { BytePages } from '@hearsay/encoding'
 import { Fifo } from '@hearsay/runtime'
@@ -38,8 +38,8 @@ const MAX_RECENT_CHANGES = 4096
 const BACKLOG_PAIRS = 32
 
 /**
- * Delay before a peer's deletion log is applied to stored values, so that the peer's values arrive first. Otherwise a set element
- * that was removed and added again would briefly disappear.
+ * Delay before a peer's deletion log is applied to stored values, so that the peer's values arrive first. Otherwise a
+ * set element that was removed and added again would briefly disappear.
  */
 const APPLY_LOG_DELAY_MS = 2000
 
@@ -53,11 +53,14 @@ export interface ReceiverOptions {
   /** Whether duplicates of a change to this key may be skipped. */
   readonly mayRepeat?: ((key: string) => boolean) | undefined
   /**
-   * Merges a pair, and returns true if the store now contains all of it. `content` is set for a value that was decoded in steps,
-   * and `isPart` if the content is only one part of the value.
+   * Merges a pair, and returns true if the store now contains all of it. `content` is set for a value that was decoded
+   * in steps, and `isPart` if the content is only one part of the value.
    */
   readonly merge: (item: QueuedPair, content?: Content, isPart?: boolean) => boolean
-  /** Merges a deletion log in steps. The log is borrowed for the call. `onChanged` receives the keys to which it must be applied. */
+  /**
+   * Merges a deletion log in steps. The log is borrowed for the call. `onChanged` receives the keys to which it must be
+   * applied.
+   */
   readonly mergeLog?: ((log: Uint8Array, onChanged: (keys: readonly string[]) => void) => Iterator<void>) | undefined
   /** Called for input that cannot be decoded into pairs. */
   readonly reject: (rejection: KvRejection) => void
@@ -70,7 +73,9 @@ interface IncomingState {
   readonly onPair: (pair: KvPair) => void
   readonly onEnd: () => void
   readonly arrivals: Arrivals
-  /** The remaining steps of merging the state's deletion log. Its key-value pairs wait, so that the log applies to them. */
+  /**
+   * The remaining steps of merging the state's deletion log. Its key-value pairs wait, so that the log applies to them.
+   */
   logSteps?: Iterator<void> | undefined
 }
 
@@ -132,7 +137,9 @@ export class Receiver {
       })
   }
 
-  /** Queues a gossiped pair. During a backlog, duplicates are skipped, because they would fill the queue of their key. */
+  /**
+   * Queues a gossiped pair. During a backlog, duplicates are skipped, because they would fill the queue of their key.
+   */
   #queueBroadcast(item: QueuedPair): void {
     const digest = this.#pairs.size >= BACKLOG_PAIRS ? this.#digestIfRepeatable(item) : undefined
     if (digest !== undefined && (this.#recent.has(digest) || this.#queuedChanges.has(digest))) return this.#skip(item)
@@ -158,7 +165,8 @@ export class Receiver {
     const logged: (readonly string[])[] = []
     const mergeLog = (log: Uint8Array) => this.#options.mergeLog?.(log, (changed) => logged.push(changed))
     const arrivals = this.#arrivals
-    // A full state may start with a deletion log. Exclude it from the copy, because it is large and most of its records are known.
+    // A full state may start with a deletion log. Exclude it from the copy, because it is large and most of its records
+    // are known.
     const head = new FullStateReader(state, 1)
     const log = head.next()?.deletionLog
     const start = log ? fullStateBytes([head.message]) : 0
@@ -217,8 +225,8 @@ export class Receiver {
   }
 
   /**
-   * Handles changes or whole values received over a connection, in the full-state layout. The bytes are retained, not copied.
-   * `onMerged` is called with the positions of the rejected pairs.
+   * Handles changes or whole values received over a connection, in the full-state layout. The bytes are retained, not
+   * copied. `onMerged` is called with the positions of the rejected pairs.
    */
   pairs(
     state: Uint8Array,
@@ -263,7 +271,10 @@ export class Receiver {
     })
   }
 
-  /** Queues keys to which the deletion log has to be applied. They are handled in slices, and {@link idle} waits for them. */
+  /**
+   * Queues keys to which the deletion log has to be applied. They are handled in slices, and {@link idle} waits for
+   * them.
+   */
   applyLog(keys: readonly string[], arrivals: Arrivals = this.#arrivals): void {
     const value = new Uint8Array(0)
     for (const key of keys) {
@@ -405,7 +416,10 @@ export class Receiver {
     this.#counters.observe({ kind: 'received', key, codecId, channel, outcome: 'unchanged' })
   }
 
-  /** Records that one received pair or full state has been merged, and resolves the {@link idle} calls that were waiting for it. */
+  /**
+   * Records that one received pair or full state has been merged, and resolves the {@link idle} calls that were waiting
+   * for it.
+   */
   #done(arrivals: Arrivals | undefined): void {
     if (arrivals) arrivals.waitingCount--
     while (this.#awaited.first?.waitingCount === 0) this.#awaited.shift()!.whenMerged?.()

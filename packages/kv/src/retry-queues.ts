@@ -5,8 +5,8 @@ import type { KvSystem } from './system.ts'
 export const MAX_RETRY_HOLD_MS = 1000
 
 /**
- * Runs the retries of a key one at a time. If all of them ran at once, only one would succeed per round, so n concurrent updates would
- * take n²/2 attempts and exceed their limit.
+ * Runs the retries of a key one at a time. If all of them ran at once, only one would succeed per round, so n
+ * concurrent updates would take n²/2 attempts and exceed their limit.
  */
 export class RetryQueues {
   readonly #system: Pick<KvSystem, 'arm'>

@@ -3,8 +3,8 @@ import type { KvDelegate, KvPeers } from './delegate.ts'
 import { isStorePair } from './shared-channel.ts'
 
 /**
- * Wraps a store's delegate to add the direct connections in `peers`. If `isShared` is true, the application also sends user
- * messages, and the store ignores every message that is not a key-value pair.
+ * Wraps a store's delegate to add the direct connections in `peers`. If `isShared` is true, the application also sends
+ * user messages, and the store ignores every message that is not a key-value pair.
  */
 export function storeDelegate(delegate: Required<KvDelegate>, peers: KvPeers, isShared: boolean): Required<KvDelegate> {
   return {

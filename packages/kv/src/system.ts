@@ -34,11 +34,14 @@ export interface KvSystem {
   /** Returns a random number in [0, 1). Default: `Math.random`. */
   random?(): number
   /**
-   * Milliseconds to add to {@link wallNow} to get the cluster time: the lower median of the clocks of this member and its
-   * peers. Called for every change, so it must be fast. Default: 0.
+   * Milliseconds to add to {@link wallNow} to get the cluster time: the lower median of the clocks of this member and
+   * its peers. Called for every change, so it must be fast. Default: 0.
    */
   clusterOffsetMs?(): number
-  /** Whether the local clock is ahead of most members' clocks, and has not been the cluster time since it last jumped. Default: false. */
+  /**
+   * Whether the local clock is ahead of most members' clocks, and has not been the cluster time since it last jumped.
+   * Default: false.
+   */
   isClockOutvoted?(): boolean
 }
 

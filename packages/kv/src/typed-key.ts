@@ -19,17 +19,22 @@ export interface TypedKey<Value, Input = Value> {
   readonly name: string
   /** The local value, or `undefined` if there is none. Throws VALUE_INVALID if the stored value fails the schema. */
   get(): Value | undefined
-  /** Replaces the value, even one that fails the schema. Rejects with VALUE_INVALID, and writes nothing, if the new value fails it. */
+  /**
+   * Replaces the value, even one that fails the schema. Rejects with VALUE_INVALID, and writes nothing, if the new
+   * value fails it.
+   */
   set(value: Input, options?: WriteOptions): Promise<UpdatedValue<Value>>
-  /** Replaces the value with what `fn` returns. This is atomic on this member only: among members, the last write wins. */
+  /**
+   * Replaces the value with what `fn` returns. This is atomic on this member only: among members, the last write wins.
+   */
   update(
     fn: (current: Value | undefined) => Input | Promise<Input>,
     options?: WriteOptions & UpdateOptions,
   ): Promise<UpdatedValue<Value>>
   delete(): Promise<UpdateResult>
   /**
-   * Yields the current value, then the value after each change: `undefined` if there is none. A slow reader gets only the latest. A value
-   * that fails the schema is skipped with a warning. Ends when `signal` aborts or the store closes.
+   * Yields the current value, then the value after each change: `undefined` if there is none. A slow reader gets only
+   * the latest. A value that fails the schema is skipped with a warning. Ends when `signal` aborts or the store closes.
    */
   watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<Value | undefined>
 }
@@ -42,7 +47,10 @@ export interface CrdtKey<State> {
   /** Edits the state, as `kv.update` does. */
   update(fn: (state: State) => State | Promise<State>, options?: UpdateOptions): Promise<UpdatedValue<State>>
   delete(): Promise<UpdateResult>
-  /** Yields the current state, then the state after each change. A slow reader gets only the latest. Ends when `signal` aborts or the store closes. */
+  /**
+   * Yields the current state, then the state after each change. A slow reader gets only the latest. Ends when `signal`
+   * aborts or the store closes.
+   */
   watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<State>
 }
 
@@ -141,8 +149,8 @@ function parse(schema: StandardSchema, value: unknown, subject: string): unknown
 }
 
 /**
- * Watches one key. A generator would not work here: it would subscribe only on the first `next`, and `return` would wait for a
- * pending `next`.
+ * Watches one key. A generator would not work here: it would subscribe only on the first `next`, and `return` would
+ * wait for a pending `next`.
  */
 function watchKey<Value>(
   store: Store,

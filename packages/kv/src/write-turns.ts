@@ -8,8 +8,8 @@ import type { KvSystem } from './system.ts'
 export const WRITE_TURN_MS = 10
 
 /**
- * Writes resolve as microtasks, so without yielding, a loop of `await update()` would keep the process from answering probes, and the
- * other members would suspect it.
+ * Writes resolve as microtasks, so without yielding, a loop of `await update()` would keep the process from answering
+ * probes, and the other members would suspect it.
  */
 export class WriteTurns {
   readonly #system: Pick<KvSystem, 'now' | 'afterIo'>
@@ -24,8 +24,8 @@ export class WriteTurns {
   }
 
   /**
-   * Performs one write. If writes have used up this turn's time budget, the result is delayed until the next turn. An abort of `signal`
-   * causes no unhandled rejection.
+   * Performs one write. If writes have used up this turn's time budget, the result is delayed until the next turn. An
+   * abort of `signal` causes no unhandled rejection.
    */
   write<Result>(operation: KvRequest, work: () => Awaitable<Result>, signal?: AbortSignal): Promise<Result> {
     const startedAt = this.#system.now()

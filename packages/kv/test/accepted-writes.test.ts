@@ -1,4 +1,5 @@
-// Any value that a write accepts must be readable by peers and after a restart, even with arbitrary arguments from plain JavaScript.
+// Any value that a write accepts must be readable by peers and after a restart, even with arbitrary arguments from
+// plain JavaScript.
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -126,7 +126,8 @@ describe('anti-entropy', () => {
   })
 
   it('repairs a large, constantly changing value without resending it repeatedly', async () => {
-    // The value is sent after five postponed comparisons between two members, and peer selection is random, so use a fixed seed.
+    // The value is sent after five postponed comparisons between two members, and peer selection is random, so use a
+    // fixed seed.
     let state = 1
     const random = vi.spyOn(Math, 'random').mockImplementation(() => {
       state = (state * 48_271) % 2_147_483_647

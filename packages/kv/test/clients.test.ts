@@ -61,7 +61,8 @@ describe('an invalid key', () => {
           client.mergeIn(key as never, lastWriterMap, lastWriterMap.empty().set('x', 1)),
           client.delete(key as never),
         ]
-        // Attach all handlers at once: the store may delay one result, and the other rejections would be unhandled until then.
+        // Attach all handlers at once: the store may delay one result, and the other rejections would be unhandled
+        // until then.
         await Promise.all(
           writes.map((write) => expect(write).rejects.toMatchObject({ name: 'KvError', code: 'KEY_EMPTY' })),
         )

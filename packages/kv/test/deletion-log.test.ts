@@ -170,7 +170,8 @@ describe('a store with a deletion log', () => {
           await meetAll()
           expect(values()).toEqual([5, 5, 5, 5])
 
-          // A second clear must remove the preserved increment permanently, even if a copy from before the first clear arrives.
+          // A second clear must remove the preserved increment permanently, even if a copy from before the first clear
+          // arrives.
           await system.advance(awayMs)
           await witness.update('c', counter, (state) => state.clear())
           await meetAll()

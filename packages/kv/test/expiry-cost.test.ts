@@ -1,4 +1,5 @@
-// The cost of an expiry depends on the change, not on the store's size. The tests count iteration steps over arrays and maps.
+// The cost of an expiry depends on the change, not on the store's size. The tests count iteration steps over arrays and
+// maps.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

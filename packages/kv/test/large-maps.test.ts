@@ -1,5 +1,5 @@
-// The cost of changing a map or a set depends on the change, not on the size. The tests count accesses to 10,000 entries, and use the
-// naive algorithm, which visits every entry, as the oracle.
+// The cost of changing a map or a set depends on the change, not on the size. The tests count accesses to 10,000
+// entries, and use the naive algorithm, which visits every entry, as the oracle.
 import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

@@ -1,4 +1,5 @@
-// Decoding large values and states in steps gives the same result. The tests use a type with 50 steps and a manual event loop.
+// Decoding large values and states in steps gives the same result. The tests use a type with 50 steps and a manual
+// event loop.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Counters } from '../src/metrics.ts'

@@ -16,7 +16,10 @@ export const START = 1_700_000_000_000
 
 type Times = { readonly [name: string]: number | readonly [value: unknown, timestampMs: number] }
 
-/** Builds a state. `{ a: 5 }` is 'v' written at START + 5, `{ a: [x, 5] }` is the value x, and an x of `undefined` is a tombstone. */
+/**
+ * Builds a state. `{ a: 5 }` is 'v' written at START + 5, `{ a: [x, 5] }` is the value x, and an x of `undefined` is a
+ * tombstone.
+ */
 export function stateOf(times: Times) {
   const entries = Object.entries(times).map(([name, written]) => {
     const [value, at] = typeof written === 'number' ? ['v', written] : written

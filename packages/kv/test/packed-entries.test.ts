@@ -1,4 +1,5 @@
-// Packing values as encoded pairs, and updating sizes and digests incrementally, must be invisible to readers and peers.
+// Packing values as encoded pairs, and updating sizes and digests incrementally, must be invisible to readers and
+// peers.
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { AnyValueType, ValueType } from '../src/contract.ts'
 import { ENCODE_AFTER_MS } from '../src/encode-ahead.ts'
@@ -52,7 +53,8 @@ describe.each(edits.map(([type, edit]) => [type.codecId, type, edit] as const))(
     const written = type.toJson(writer.machine.entry('key')!.state as never)
     const forwarded = receiver.receive(payload).find((effect) => effect.kind === 'broadcast')!.item.payload
     expect(forwarded).toEqual(payload)
-    // Overwrite the received buffer and evict the decoded state from the cache, so that the entry must decode its own copy.
+    // Overwrite the received buffer and evict the decoded state from the cache, so that the entry must decode its own
+    // copy.
     payload.fill(0)
     writer.write('other', register, (state) => state.set(1))
     for (const { machine } of [writer, receiver]) {

@@ -11,8 +11,8 @@ export interface Passing {
 }
 
 /**
- * Stores connected in memory. Messages between two members stay in order. Cutting a link drops its unacknowledged messages, and
- * those sent on it afterwards.
+ * Stores connected in memory. Messages between two members stay in order. Cutting a link drops its unacknowledged
+ * messages, and those sent on it afterwards.
  */
 export class PeerNetwork {
   readonly system = new VirtualSystem()

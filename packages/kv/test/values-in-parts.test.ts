@@ -1,4 +1,5 @@
-// Merging a large map or set in parts gives the same result as merging it at once, and lets other keys be merged in between.
+// Merging a large map or set in parts gives the same result as merging it at once, and lets other keys be merged in
+// between.
 import { expect, it } from 'vitest'
 import type { AnyValueType } from '../src/contract.ts'
 import { encodeFullState, encodePair } from '../src/replication/codec.ts'

@@ -12,7 +12,10 @@ import { register } from '../src/values/register.ts'
 const NOW = asUnixMs(1_700_000_000_000)
 const pick = <T>(random: Random, items: readonly T[]): T => items[Math.floor(random() * items.length)]!
 
-/** Generates a write from few times, values and writers, so that ties are common. Some are in the far future, and some expire. */
+/**
+ * Generates a write from few times, values and writers, so that ties are common. Some are in the far future, and some
+ * expire.
+ */
 function arbitraryWritten(random: Random, wallNow: number) {
   const timestampMs = wallNow + (random() < 0.15 ? 2 * MAX_CLOCK_SKEW_MS : 0) - Math.floor(random() * 4) * 700
   const writer = pick(random, ['', 'a', 'b'])

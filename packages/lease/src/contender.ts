@@ -1,6 +1,6 @@
 /**
- * State machine for one attempt to acquire, renew and release a lease. It performs no I/O and reads no clock. Times are milliseconds on
- * this process's monotonic clock.
+ * State machine for one attempt to acquire, renew and release a lease. It performs no I/O and reads no clock. Times are
+ * milliseconds on this process's monotonic clock.
  */
 import type { DeadlineInput, StateMachine } from '@hearsay/runtime'
 import type { LeaseState } from './lease-store.ts'
@@ -47,8 +47,8 @@ export interface ContenderOptions {
 }
 
 /**
- * Fraction of the lease duration for which the holder relies on the lease, measured from when the renewal was sent. The margin tolerates a
- * 10% rate error in both the holder's clock and the store's.
+ * Fraction of the lease duration for which the holder relies on the lease, measured from when the renewal was sent. The
+ * margin tolerates a 10% rate error in both the holder's clock and the store's.
  */
 export const RELIABLE_PART = 0.8 // mutant: reliable-part
 /** Fraction of the lease duration after which the lease is renewed. */
@@ -59,7 +59,10 @@ const TIMEOUT_PART = 1 / 5
 const RETRY_PART = 1 / 20
 /** Upper bound of the retry backoff, as a fraction of the lease duration. */
 const LONGEST_RETRY_PART = 1 / 2
-/** Jitter window for attempts on a free lease. The first contender acquires it, and the others are notified before they try. */
+/**
+ * Jitter window for attempts on a free lease. The first contender acquires it, and the others are notified before they
+ * try.
+ */
 export const SPREAD_MS = 30 // mutant: spread
 /** Head start that the other contenders give to the preferred one. */
 export const HEAD_START_MS = 20 // mutant: head-start
@@ -72,7 +75,10 @@ type Phase =
   | { readonly name: 'idle' | 'ended' }
   | { readonly name: 'waiting'; readonly tryAt: number }
   | { readonly name: 'holding'; readonly fence: number; readonly until: number; readonly renewAt: number }
-  /** The lease is considered lost locally, but the store keeps it at least until `until`. At that time the contender releases it. */
+  /**
+   * The lease is considered lost locally, but the store keeps it at least until `until`. At that time the contender
+   * releases it.
+   */
   | { readonly name: 'lost'; readonly until: number }
   | { readonly name: 'releasing'; readonly attempts: number; readonly tryAt: number }
 
@@ -212,8 +218,8 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
       else if (state.fence === phase.fence) {
         this.#hold(state.fence, request.sentAt) // mutant: renewed
       } else {
-        // A delayed request of ours reacquired the lease with a new fencing token. No other holder intervened, so renew with the new
-        // token.
+        // A delayed request of ours reacquired the lease with a new fencing token. No other holder intervened, so renew
+        // with the new token.
         this.#phase = { ...phase, fence: state.fence, renewAt: now }
       }
     } else if (phase.name === 'waiting') {
@@ -260,7 +266,9 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     }
   }
 
-  /** Returns an exponential backoff with jitter, so that contenders do not all retry at once when the store recovers. */
+  /**
+   * Returns an exponential backoff with jitter, so that contenders do not all retry at once when the store recovers.
+   */
   #retryDelay(): number {
     const isHolding = this.#phase.name === 'holding'
     const factor = isHolding ? 1 : 2 ** Math.min(this.#failures - 1, 10)

@@ -13,20 +13,26 @@ import {
 export type LeaseErrorCode =
   /** An option or argument is invalid. Fix: see the message. */
   | 'CONFIG_INVALID'
-  /** The lease name is empty, too long, or not allowed by this store. Fix: use a name that meets the rule in the message. */
+  /**
+   * The lease name is empty, too long, or not allowed by this store. Fix: use a name that meets the rule in the
+   * message.
+   */
   | 'NAME_INVALID'
-  /** Another process held the lease for all of `waitMs`, so the work was not run. Fix: usually nothing, because the holder does the work. */
+  /**
+   * Another process held the lease for all of `waitMs`, so the work was not run. Fix: usually nothing, because the
+   * holder does the work.
+   */
   | 'HELD'
   /** The store did not respond within `waitMs` or `storeTimeoutMs`. Fix: check that it is running and reachable. */
   | 'STORE_UNREACHABLE'
   /**
-   * The store responds but cannot hold leases, for example because of a wrong table schema or a missing permission. Fix: apply the remedy
-   * in the message.
+   * The store responds but cannot hold leases, for example because of a wrong table schema or a missing permission.
+   * Fix: apply the remedy in the message.
    */
   | 'STORE_UNUSABLE'
   /**
-   * The lease was lost while the work was running, so another process may have done the same work. Fix: stop when `signal` aborts, and
-   * protect writes with the fencing token.
+   * The lease was lost while the work was running, so another process may have done the same work. Fix: stop when
+   * `signal` aborts, and protect writes with the fencing token.
    */
   | 'LOST'
   /** The operation was aborted through its signal. Fix: nothing to do. */
@@ -49,7 +55,10 @@ export class LeaseError extends Error {
   }
 }
 
-/** Records a problem unless `client` has the given methods. The message omits the value, which may be a URL with a password. */
+/**
+ * Records a problem unless `client` has the given methods. The message omits the value, which may be a URL with a
+ * password.
+ */
 export function requireClient(
   problems: OptionProblems,
   client: unknown,

@@ -11,13 +11,16 @@ import { watchLease } from './watch.ts'
 export interface HeldLease {
   readonly name: string
   /**
-   * The fencing token, greater than that of every previous holder. Send it with each write, so that the target can reject late writes from
-   * a former holder.
+   * The fencing token, greater than that of every previous holder. Send it with each write, so that the target can
+   * reject late writes from a former holder.
    */
   readonly fence: number
   /** Aborts before another process can acquire the lease. */
   readonly signal: AbortSignal
-  /** Whether the lease is still held, checked against the clock. After a process pause, this turns false before `signal` aborts. */
+  /**
+   * Whether the lease is still held, checked against the clock. After a process pause, this turns false before `signal`
+   * aborts.
+   */
   readonly isHeld: boolean
 }
 

@@ -21,7 +21,8 @@ export class HolderWatch {
   readonly #onHolder: (holder: LeaseHolder) => void
   #reported: LeaseHolder | undefined
   /**
-   * The last observed state. `isRenewed` means that this process saw an acquisition or renewal, so `expiresAt` depends on no other clock.
+   * The last observed state. `isRenewed` means that this process saw an acquisition or renewal, so `expiresAt` depends
+   * on no other clock.
    */
   #seen: (LeaseHolder & { readonly expiresAt: number; readonly isRenewed: boolean }) | undefined
   /** Cancels the timers and the read that belong to the last state. */
@@ -55,7 +56,8 @@ export class HolderWatch {
     // An overdue holder is dead, unless clocks are skewed. Report no holder until a renewal proves that it is alive.
     this.#report(isOverdue && !isRenewed ? undefined : holder, fence)
     if (holder === undefined) return
-    // Poll after half the remaining time. Holders renew after a third, so a renewal notification normally cancels this read.
+    // Poll after half the remaining time. Holders renew after a third, so a renewal notification normally cancels this
+    // read.
     this.#after(isFresh ? expiresInMs / 2 : Math.min(READ_INTERVAL_MS, expiresInMs / 2 + MIN_RENEWAL_MS), () =>
       this.#read(),
     )

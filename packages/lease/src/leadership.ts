@@ -10,9 +10,10 @@ export type LeadershipChange =
 /**
  * An async iterator of leadership changes. The first change is emitted when this process first becomes the leader.
  *
- * In `for await (… of leases.leader(name))` there is no reference on which to call `close()`, so leaving the loop releases the lease. If
- * the object is also used in any other way, it stays in the election until `close()`. If that other use happens only after the release, the
- * object rejoins the election, and a read logs `HEARSAY_LEASE_REJOINED`. Declare it with `await using` to make its lifetime explicit.
+ * In `for await (… of leases.leader(name))` there is no reference on which to call `close()`, so leaving the loop
+ * releases the lease. If the object is also used in any other way, it stays in the election until `close()`. If that
+ * other use happens only after the release, the object rejoins the election, and a read logs `HEARSAY_LEASE_REJOINED`.
+ * Declare it with `await using` to make its lifetime explicit.
  */
 export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposable {
   readonly name: string
@@ -29,23 +30,28 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
   #isKept = false
 
   /**
-   * `hold` waits for the lease, and resolves to `undefined` if aborted. `onRejoin` is called when reading `isLeader` rejoins the
-   * election.
+   * `hold` waits for the lease, and resolves to `undefined` if aborted. `onRejoin` is called when reading `isLeader`
+   * rejoins the election.
    */
   constructor(name: string, hold: (signal: AbortSignal) => Promise<Hold | undefined>, onRejoin?: () => void) {
     this.name = name
     this.#acquire = hold
     this.#onRejoin = onRejoin
     this.#ended = this.#lead(this.#campaign.signal)
-    // `for await (… of leases.leader())` starts iterating synchronously. If it has not by now, the caller has stored the object.
+    // `for await (… of leases.leader())` starts iterating synchronously. If it has not by now, the caller has stored
+    // the object.
     queueMicrotask(() => {
       if (!this.#hasLoop) this.#keep()
     })
   }
 
-  /** Whether this process is the leader now, checked against the clock. Reading it after a loop has released the lease rejoins the election. */
+  /**
+   * Whether this process is the leader now, checked against the clock. Reading it after a loop has released the lease
+   * rejoins the election.
+   */
   get isLeader(): boolean {
-    // Warn if a read rejoins the election, because no loop may be left to do the leader's work. A new loop or `await using` is deliberate.
+    // Warn if a read rejoins the election, because no loop may be left to do the leader's work. A new loop or
+    // `await using` is deliberate.
     if (this.#keep()) this.#onRejoin?.()
     return this.#hold?.isHeld ?? false
   }
@@ -81,7 +87,10 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
     await this.#ended
   }
 
-  /** The disposer is a getter, because `await using` reads it at the declaration. That marks the object as used outside a loop. */
+  /**
+   * The disposer is a getter, because `await using` reads it at the declaration. That marks the object as used outside
+   * a loop.
+   */
   get [Symbol.asyncDispose](): () => Promise<void> {
     this.#keep()
     return () => this.close()

@@ -9,11 +9,13 @@ export interface LeaseState {
   /** Time until others may acquire the lease unless it is renewed. 0 if the lease is free. */
   readonly expiresInMs: number
   /**
-   * The lease has already expired according to other machines' clocks, which may be wrong. The holder is probably dead, so even a caller
-   * that does not want to wait for a holder waits for `expiresInMs`.
+   * The lease has already expired according to other machines' clocks, which may be wrong. The holder is probably dead,
+   * so even a caller that does not want to wait for a holder waits for `expiresInMs`.
    */
   readonly isOverdue?: boolean
-  /** The store has just started and may have lost track of a holder, so it grants the lease to no one for `expiresInMs`. */
+  /**
+   * The store has just started and may have lost track of a holder, so it grants the lease to no one for `expiresInMs`.
+   */
   readonly isStarting?: boolean
 }
 
@@ -57,38 +59,44 @@ export interface SwapRecordRequest extends ReadRequest {
 /**
  * A storage backend for leases. It must tolerate requests that are delayed, duplicated or reordered.
  *
- * Reject with a `LeaseError` with code `STORE_UNUSABLE` when no retry can succeed, for example because of a wrong table schema. A request
- * that fails with any other error is retried.
+ * Reject with a `LeaseError` with code `STORE_UNUSABLE` when no retry can succeed, for example because of a wrong table
+ * schema. A request that fails with any other error is retried.
  */
 export interface LeaseStore {
   /** The name used in messages, such as `PostgreSQL`. */
   readonly name: string
   /**
-   * Atomically grants the lease to `holder` unless someone else holds it, and returns the resulting state. If `holder` already holds it,
-   * extends it to `durationMs` from now, with the same or a greater fencing token.
+   * Atomically grants the lease to `holder` unless someone else holds it, and returns the resulting state. If `holder`
+   * already holds it, extends it to `durationMs` from now, with the same or a greater fencing token.
    */
   acquire(request: AcquireRequest): Promise<LeaseState>
-  /** Extends the lease if `holder` still holds it, and returns the resulting state. The fencing token does not change. */
+  /**
+   * Extends the lease if `holder` still holds it, and returns the resulting state. The fencing token does not change.
+   */
   renew(request: RenewRequest): Promise<LeaseState>
   /** Releases the lease if `holder` holds it. */
   release(request: ReleaseRequest): Promise<void>
   /** Returns the current state of the lease. */
   read(request: ReadRequest): Promise<LeaseState>
   /**
-   * Calls `onChange` with the initial state and after every change, including renewals. Resolves when `signal` aborts, and rejects when
-   * changes can no longer be received. Omit this method if the store has no change notifications.
+   * Calls `onChange` with the initial state and after every change, including renewals. Resolves when `signal` aborts,
+   * and rejects when changes can no longer be received. Omit this method if the store has no change notifications.
    */
   watch?(lease: string, onChange: (state: LeaseState) => void, signal: AbortSignal): Promise<void>
   /**
-   * Reads the record of a lease: a small durable value that outlives every holder, in which scheduled jobs keep their last tick. The read is
-   * linearizable. A store without records leaves this method and {@link swapRecord} out.
+   * Reads the record of a lease: a small durable value that outlives every holder, in which scheduled jobs keep their
+   * last tick. The read is linearizable. A store without records leaves this method and {@link swapRecord} out.
    */
   readRecord?(request: ReadRequest): Promise<string | undefined>
-  /** Atomic compare-and-swap of the record. Returns the record afterwards, whether it was replaced or not. The write is durable when it resolves. */
+  /**
+   * Atomic compare-and-swap of the record. Returns the record afterwards, whether it was replaced or not. The write is
+   * durable when it resolves.
+   */
   swapRecord?(request: SwapRecordRequest): Promise<string | undefined>
   /**
-   * Removes names that have not been used for some time, except those with a record. Later fences of a removed name must still be greater. Called in
-   * the background after the first release. Returns the milliseconds until the next call, or `Infinity` for none.
+   * Removes names that have not been used for some time, except those with a record. Later fences of a removed name
+   * must still be greater. Called in the background after the first release. Returns the milliseconds until the next
+   * call, or `Infinity` for none.
    */
   removeUnused?(signal: AbortSignal): Promise<number>
   /** Returns why this store cannot use the lease name, or `undefined` if the name is valid. */

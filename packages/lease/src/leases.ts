@@ -50,9 +50,15 @@ export interface PreferenceRing {
 
 /** Options of {@link createLeases}. */
 export interface LeasesOptions {
-  /** The store for the leases: `postgresLeases(pool)`, `etcdLeases(client)`, `kubernetesLeases(kubeConfig)` or `redisLeases(client)`. */
+  /**
+   * The store for the leases: `postgresLeases(pool)`, `etcdLeases(client)`, `kubernetesLeases(kubeConfig)` or
+   * `redisLeases(client)`.
+   */
   readonly store: LeaseStore
-  /** Gives the ring owner of a lease's name a head start, which spreads leases across the members. Default: no process is preferred. */
+  /**
+   * Gives the ring owner of a lease's name a head start, which spreads leases across the members. Default: no process
+   * is preferred.
+   */
   readonly ring?: PreferenceRing | undefined
   /** The name of this process in the store. Default: its host name and process ID. */
   readonly holder?: string | undefined
@@ -67,8 +73,8 @@ export interface LeasesOptions {
 /** How to wait for a lease. */
 export interface WaitOptions {
   /**
-   * How long to wait while another process holds the lease; 0 does not wait. If the holder appears to be dead, the call may take up to
-   * `durationMs` longer to confirm that. Default: no limit.
+   * How long to wait while another process holds the lease; 0 does not wait. If the holder appears to be dead, the call
+   * may take up to `durationMs` longer to confirm that. Default: no limit.
    */
   readonly waitMs?: number | undefined
   /** Aborts the wait. In `run`, it also aborts the `signal` passed to the work. */
@@ -84,7 +90,10 @@ const DEFAULT_DURATION_MS = 10_000
 /** Default of `storeTimeoutMs`. */
 const DEFAULT_STORE_TIMEOUT_MS = 60_000
 const CANCELLATION_CODES: readonly string[] = ['ABORTED', 'CLOSED']
-/** Operational failures of `runOnce`, as opposed to programming errors. They cause no unhandled rejection in an unawaited call. */
+/**
+ * Operational failures of `runOnce`, as opposed to programming errors. They cause no unhandled rejection in an
+ * unawaited call.
+ */
 const OPERATIONAL_CODES: readonly string[] = ['STORE_UNREACHABLE', 'LOST', ...CANCELLATION_CODES]
 
 const checks: Checks<LeasesOptions> = {
@@ -120,7 +129,10 @@ export class Leases implements AsyncDisposable {
   readonly #holds = new Set<Hold>()
   /** The callbacks that are currently running under a lease. */
   readonly #running = new Set<Promise<unknown>>()
-  /** Holder names of `hold` and `leader` calls. These calls have no callback, so the code running under them cannot be tracked. */
+  /**
+   * Holder names of `hold` and `leader` calls. These calls have no callback, so the code running under them cannot be
+   * tracked.
+   */
   readonly #unscoped = new Set<string>()
   readonly #turns = new Turns()
   /** For each job with calls of `runOnce` in flight: their number, and the tick of the latest call. */
@@ -137,8 +149,9 @@ export class Leases implements AsyncDisposable {
   }
 
   /**
-   * Waits for the lease, runs `work`, releases the lease, and resolves with the result of `work`. Rejects with `LOST` if the lease was lost
-   * before `work` finished; in that case its `signal` has aborted and another process may have started.
+   * Waits for the lease, runs `work`, releases the lease, and resolves with the result of `work`. Rejects with `LOST`
+   * if the lease was lost before `work` finished; in that case its `signal` has aborted and another process may have
+   * started.
    */
   run<Result>(
     name: string,
@@ -152,9 +165,9 @@ export class Leases implements AsyncDisposable {
   }
 
   /**
-   * Runs a scheduled job once per tick across all replicas. Call it from the scheduler of every replica. Resolves with whether this call ran the
-   * job: losing to another replica is not an error. Rejects with the error of the job, with `LOST` if the lease ended before the run was recorded,
-   * and with `STORE_UNREACHABLE`.
+   * Runs a scheduled job once per tick across all replicas. Call it from the scheduler of every replica. Resolves with
+   * whether this call ran the job: losing to another replica is not an error. Rejects with the error of the job, with
+   * `LOST` if the lease ended before the run was recorded, and with `STORE_UNREACHABLE`.
    *
    * @example
    * cron.schedule('0 3 * * *', () => leases.runOnce('nightly-report', sendReport, { cron: '0 3 * * *' }))
@@ -234,7 +247,10 @@ export class Leases implements AsyncDisposable {
     return droppableIfCancelled(options?.signal, () => this.#acquireUnscoped(name, options))
   }
 
-  /** Joins a leader election. It lasts until `close()`, or until the end of a `for await` loop if that is the only use of the result. */
+  /**
+   * Joins a leader election. It lasts until `close()`, or until the end of a `for await` loop if that is the only use
+   * of the result.
+   */
   leader(name: string): Leadership {
     this.#check(name)
     const acquire = async (signal: AbortSignal): Promise<Hold | undefined> => {
@@ -263,7 +279,10 @@ export class Leases implements AsyncDisposable {
     })
   }
 
-  /** Yields the current holder of the lease, then each new holder. `holder` is `undefined` while no holder is known, for example after a crash. */
+  /**
+   * Yields the current holder of the lease, then each new holder. `holder` is `undefined` while no holder is known, for
+   * example after a crash.
+   */
   watch(
     name: string,
     { signal }: { readonly signal?: AbortSignal | undefined } = {},
@@ -279,8 +298,8 @@ export class Leases implements AsyncDisposable {
   }
 
   /**
-   * Releases all leases. Aborts the `signal` of each one and waits for work started by `run` to finish. Calls that are still waiting for a
-   * lease reject with `CLOSED`.
+   * Releases all leases. Aborts the `signal` of each one and waits for work started by `run` to finish. Calls that are
+   * still waiting for a lease reject with `CLOSED`.
    */
   async close(): Promise<void> {
     this.#closing.abort()
@@ -359,12 +378,13 @@ export class Leases implements AsyncDisposable {
   }
 
   /**
-   * Returns a function that takes the current holder and warns if the caller itself holds the lease. It only warns, because work may
-   * legitimately queue its own next run without awaiting it.
+   * Returns a function that takes the current holder and warns if the caller itself holds the lease. It only warns,
+   * because work may legitimately queue its own next run without awaiting it.
    */
   #deadlockCheck(name: string): (holder: string) => void {
     const enclosing = enclosingHolders()
-    // Code under `hold` or `leader` cannot be tracked, so a wait for such a lease is reported only after half the lease duration.
+    // Code under `hold` or `leader` cannot be tracked, so a wait for such a lease is reported only after half the lease
+    // duration.
     const suspectAt = this.#system.now() + this.#durationMs / 2
     return (holder) => {
       if (enclosing.includes(holder) || (this.#system.now() >= suspectAt && this.#unscoped.has(holder)))
@@ -408,14 +428,20 @@ function assertWork(work: unknown): void {
     throw new LeaseError('CONFIG_INVALID', `the work under a lease must be a function, not ${shown(work)}`)
 }
 
-/** Whether an error, or the cause of an `AbortError`, is the abort reason of `signal` or a `LeaseError` with one of `codes`. */
+/**
+ * Whether an error, or the cause of an `AbortError`, is the abort reason of `signal` or a `LeaseError` with one of
+ * `codes`.
+ */
 const isCausedBy = (error: unknown, codes: readonly string[], signal: AbortSignal | undefined): boolean =>
   [error, textProperty(error, 'name') === 'AbortError' && (error as Error).cause].some(
     (each) =>
       (signal?.aborted && each === signal.reason) || (isInstance(each, LeaseError) && codes.includes(each.code)),
   )
 
-/** Suppresses the unhandled rejection of a call that was aborted or closed. Unlike `droppableIf`, it preserves the error's stack. */
+/**
+ * Suppresses the unhandled rejection of a call that was aborted or closed. Unlike `droppableIf`, it preserves the
+ * error's stack.
+ */
 function droppableIfCancelled<T>(signal: AbortSignal | undefined, run: () => Promise<T>): Promise<T> {
   const result: Promise<T> = run().catch((error: unknown) => {
     if (isCausedBy(error, CANCELLATION_CODES, signal)) droppable(result)

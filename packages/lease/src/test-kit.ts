@@ -19,10 +19,15 @@ export interface LeaseStoreTestOptions {
 
 /** Prefix of the names of all leases that the tests use. */
 const PREFIX = 'test-kit-'
-/** Maximum number of attempts at a step that must finish before a short lease expires, which can fail on a busy machine. */
+/**
+ * Maximum number of attempts at a step that must finish before a short lease expires, which can fail on a busy machine.
+ */
 const ATTEMPTS = 10
 
-/** Retries a failed attempt only if it outlasted the lease, which may then have expired legitimately. Other failures are rethrown. */
+/**
+ * Retries a failed attempt only if it outlasted the lease, which may then have expired legitimately. Other failures are
+ * rethrown.
+ */
 async function inTime<T>(leaseMs: number, attempt: () => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
     const startedAt = nodeSystem.now()

@@ -1,6 +1,7 @@
 /**
- * Prevents a process that repeatedly acquires one lease from starving the others. It would always win, because its next request arrives
- * before they are notified of the release. No store tracks waiters, so the process pauses after every turn.
+ * Prevents a process that repeatedly acquires one lease from starving the others. It would always win, because its next
+ * request arrives before they are notified of the release. No store tracks waiters, so the process pauses after every
+ * turn.
  */
 import { HEAD_START_MS, SPREAD_MS } from './contender.ts'
 
@@ -21,7 +22,9 @@ export class Turns {
   /** Recently released leases, oldest first. */
   readonly #recent = new Map<string, Turn>()
 
-  /** Returns the delay before the next request for a lease, and when the current run of consecutive acquisitions began. */
+  /**
+   * Returns the delay before the next request for a lease, and when the current run of consecutive acquisitions began.
+   */
   next(name: string, now: number): { readonly pauseMs: number; readonly startedAt: number | undefined } {
     const turn = this.#recent.get(name)
     if (turn === undefined || now >= turn.pauseEndsAt) return { pauseMs: 0, startedAt: undefined }
@@ -29,7 +32,10 @@ export class Turns {
     return { pauseMs: turn.pauseEndsAt - now, startedAt: undefined }
   }
 
-  /** Records a release that took `roundTripMs`. A waiting process needs about twice that to be notified and acquire the lease. */
+  /**
+   * Records a release that took `roundTripMs`. A waiting process needs about twice that to be notified and acquire the
+   * lease.
+   */
   released(name: string, startedAt: number, roundTripMs: number, now: number): void {
     this.#recent.delete(name)
     for (const [other, { pauseEndsAt }] of this.#recent) {

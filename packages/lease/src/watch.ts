@@ -17,7 +17,9 @@ export interface LeaseListener {
 /** Interval between attempts to watch, and between reads if the store sends no notifications. */
 const RETRY_INTERVAL_MS = 1000
 
-/** Watches a lease until `signal` aborts. With `reads`, it polls every second while the store sends no notifications. */
+/**
+ * Watches a lease until `signal` aborts. With `reads`, it polls every second while the store sends no notifications.
+ */
 export async function watchLease(
   store: LeaseStore,
   lease: string,

@@ -110,7 +110,8 @@ describe('run', () => {
 it('never runs the work without the lease, regardless of when the caller aborts', async () => {
   const store = memoryLeases()
   const read = () => store.read({ lease: 'nightly', signal: new AbortController().signal })
-  // Vary the number of turns between the store's response and the abort, to cover before, during and after the acquisition.
+  // Vary the number of turns between the store's response and the abort, to cover before, during and after the
+  // acquisition.
   for (let turns = 0; turns < 8; turns++) {
     const caller = new AbortController()
     const abortLater = async () => {

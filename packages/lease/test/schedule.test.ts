@@ -1,4 +1,5 @@
-// Every call that a scheduler makes for one scheduled time maps to the same tick, despite early or late timers and time zone changes.
+// Every call that a scheduler makes for one scheduled time maps to the same tick, despite early or late timers and time
+// zone changes.
 import { describe, expect, it } from 'vitest'
 import { createLeases, memoryLeases, type RunOnceOptions } from '../src/index.ts'
 import { nodeSystem } from '../src/system.ts'

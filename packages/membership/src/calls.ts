@@ -121,7 +121,8 @@ export function memberName(value: unknown): string {
 
 export function assertDelegate<T>(value: T): T {
   if (typeof value !== 'object' || value === null) throw invalid('a delegate must be an object', value)
-  // Detect a KV store passed instead of its delegate. Every hook is optional, so it would otherwise be accepted and do nothing.
+  // Detect a KV store passed instead of its delegate. Every hook is optional, so it would otherwise be accepted and do
+  // nothing.
   if ('delegate' in value && typeof value.delegate === 'function' && 'snapshot' in value && !('onMessage' in value))
     throw new MemberlistError('INVALID_ARGUMENT', 'a store is not a delegate. Pass store.delegate() instead.')
   return value

@@ -1,6 +1,6 @@
 /**
- * Delegates are the hooks through which an application, mainly the KV store, sends and receives data over membership. The store
- * implements them structurally, so neither package imports the other.
+ * Delegates are the hooks through which an application, mainly the KV store, sends and receives data over membership.
+ * The store implements them structurally, so neither package imports the other.
  */
 import { shown } from '@hearsay/runtime'
 import { detached, isThenable } from '@hearsay/runtime/internal'
@@ -46,7 +46,10 @@ export interface DelegateHost {
    * `payload` afterwards.
    */
   sendPacket?(name: string, payload: Uint8Array): void
-  /** Returns whether a large application state is arriving for a join, so that fetching it by other means would duplicate it. */
+  /**
+   * Returns whether a large application state is arriving for a join, so that fetching it by other means would
+   * duplicate it.
+   */
   isReceivingState?(): boolean
 }
 

@@ -1,4 +1,6 @@
-/** Delivers events to the application's delegates, listeners and event streams, and catches the errors that they throw. */
+/**
+ * Delivers events to the application's delegates, listeners and event streams, and catches the errors that they throw.
+ */
 
 import { EventStream, Fifo, ListenerList, MAX_WAITING_EVENTS, shown, ThrottledLogger } from '@hearsay/runtime'
 import { clustersMerged, stackOf } from '@hearsay/runtime/internal'
@@ -112,7 +114,10 @@ export class EventListeners {
       this.#notifications.push(() => this.delegates.conflict(member, claimedBy))
   }
 
-  /** Warns of a name conflict. It has no other symptom: both members look healthy, and each sees a cluster without the other. */
+  /**
+   * Warns of a name conflict. It has no other symptom: both members look healthy, and each sees a cluster without the
+   * other.
+   */
   nameInUse({ name, address, claimedBy }: Pick<Member, 'name' | 'address'> & { readonly claimedBy: string }): void {
     this.#warnings.warn(
       name,
@@ -138,7 +143,10 @@ export class EventListeners {
     )
   }
 
-  /** Logs a cluster merge and how to prevent it. Members that start together often form groups first, so that case is not a warning. */
+  /**
+   * Logs a cluster merge and how to prevent it. Members that start together often form groups first, so that case is
+   * not a warning.
+   */
   clustersMerged({ memberCount, members, isStarting }: OtherCluster): void {
     const message =
       `this cluster has merged with another cluster of ${memberCount} members; if that is unintended, stop the members of one cluster and ` +
@@ -148,7 +156,9 @@ export class EventListeners {
     else this.#warnings.warn('merged', message, { ...fields, ...clustersMerged })
   }
 
-  /** Delivers a user message. `payload` is borrowed: delegates must copy it to keep it, and listeners receive a copy. */
+  /**
+   * Delivers a user message. `payload` is borrowed: delegates must copy it to keep it, and listeners receive a copy.
+   */
   message(payload: Uint8Array, source: MessageSource): void {
     this.delegates.message(payload, source)
     if (this.#listeners.message.all.length > 0)
@@ -239,7 +249,10 @@ export function demandListener(listener: unknown, event: unknown, events: readon
 
 /** Notifications delivered before yielding to the event loop. */
 const NOTIFICATIONS_PER_TURN = 1024
-/** Cost of one batched message, in notifications. Chosen so that a flood delays a probe's ack by only a fraction of a millisecond. */
+/**
+ * Cost of one batched message, in notifications. Chosen so that a flood delays a probe's ack by only a fraction of a
+ * millisecond.
+ */
 const MESSAGE_WEIGHT = 8
 
 interface Notification {
@@ -250,8 +263,8 @@ interface Notification {
 }
 
 /**
- * A single ordered queue of notifications for listeners and hooks, each delivered after the change that it reports. Nothing is dropped:
- * when the queue is full, the oldest notification is delivered early and counted.
+ * A single ordered queue of notifications for listeners and hooks, each delivered after the change that it reports.
+ * Nothing is dropped: when the queue is full, the oldest notification is delivered early and counted.
  */
 export class Notifications {
   readonly #system: Pick<System, 'afterIo'>
@@ -275,7 +288,10 @@ export class Notifications {
     return this.#waitingBytes
   }
 
-  /** Queues `count` consecutive calls to `deliver`, which must not throw. `sizeBytes` is the total memory that they retain. */
+  /**
+   * Queues `count` consecutive calls to `deliver`, which must not throw. `sizeBytes` is the total memory that they
+   * retain.
+   */
   push(deliver: () => void, sizeBytes = 0, count = 1): void {
     this.#waiting.push({ deliver, sizeBytes, count })
     this.#waitingBytes += sizeBytes
@@ -302,7 +318,8 @@ export class Notifications {
   #schedule(): void {
     if (this.#scheduled || this.#delivering || this.#waiting.length === 0) return
     this.#scheduled = true
-    // A microtask runs before promises settled later in this turn, so listeners see the members of a join before its caller does.
+    // A microtask runs before promises settled later in this turn, so listeners see the members of a join before its
+    // caller does.
     queueMicrotask(() => this.#deliverSome())
   }
 

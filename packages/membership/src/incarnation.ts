@@ -18,14 +18,18 @@ export interface IncarnationStore {
 
 /** How often a changed incarnation is saved. */
 export const SAVE_INTERVAL_MS = 5000
-/** How far ahead of the current incarnation the saved value is. The margin avoids a write per change and survives a crash. */
+/**
+ * How far ahead of the current incarnation the saved value is. The margin avoids a write per change and survives a
+ * crash.
+ */
 export const INCARNATIONS_AHEAD = 256
 /** Timeout for the final save of the incarnation on close. */
 const CLOSING_SAVE_MS = 5000
 
 /**
- * Persists the incarnation. The incarnation starts above the previously saved value and stays below the currently saved one, unless it
- * changes more than {@link INCARNATIONS_AHEAD} times within {@link SAVE_INTERVAL_MS}. `close` saves the exact value.
+ * Persists the incarnation. The incarnation starts above the previously saved value and stays below the currently saved
+ * one, unless it changes more than {@link INCARNATIONS_AHEAD} times within {@link SAVE_INTERVAL_MS}. `close` saves the
+ * exact value.
  */
 export class IncarnationKeeper {
   readonly #store: IncarnationStore

@@ -1,4 +1,7 @@
-/** The state machine and its components, for the other packages of hearsay, simulators and tests. They may change with every release. */
+/**
+ * The state machine and its components, for the other packages of hearsay, simulators and tests. They may change with
+ * every release.
+ */
 
 export { alertmanagerRelay } from './alertmanager-relay.ts'
 export { Delegates, delegateHost, type MachineHooks, MergeDecisions, type MergeDecisionsOptions } from './delegates.ts'

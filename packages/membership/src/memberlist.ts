@@ -1,4 +1,6 @@
-/** `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application. */
+/**
+ * `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application.
+ */
 import { droppable } from '@hearsay/runtime'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
@@ -60,7 +62,10 @@ export class Memberlist {
   #isOwnEndpoint: (endpoint: string) => boolean = () => false
   #advertised: AdvertisedAddress | undefined
   readonly #nameConflict: NameConflictTracker
-  /** Whether this member listens on the transport. A transport passed to two members is closed only by the one that listens. */
+  /**
+   * Whether this member listens on the transport. A transport passed to two members is closed only by the one that
+   * listens.
+   */
   #ownsTransport = false
   #onDeclaredDead: ((by: string, incarnation: number) => void) | undefined
   #starting: Promise<void> | undefined
@@ -367,7 +372,10 @@ export class Memberlist {
     this.#connections.accept(handler)
   }
 
-  /** Reports probe and dial results to `monitor`, and its list of broken links to observers. Failure detection is not affected. */
+  /**
+   * Reports probe and dial results to `monitor`, and its list of broken links to observers. Failure detection is not
+   * affected.
+   */
   monitorLinks(monitor: LinkMonitor): void {
     this.#network.links = new LinkHints(monitor)
   }
@@ -439,7 +447,8 @@ export class Memberlist {
     const floor = initialIncarnation ?? clockIncarnation(system.wallNow())
     const incarnation = this.#incarnations ? await this.#calls.during(this.#incarnations.first(floor)) : floor
     if (this.#closing) throw closed()
-    // Packets that arrive before the state machine exists are dropped, which the protocol treats as ordinary packet loss.
+    // Packets that arrive before the state machine exists are dropped, which the protocol treats as ordinary packet
+    // loss.
     this.#ownsTransport = true
     const listening = await transport.listen(network).catch((error: unknown) => {
       this.#ownsTransport = false
@@ -513,7 +522,10 @@ export class Memberlist {
     })
   }
 
-  /** Runs a call against the running state machine. The caller may ignore the promise without causing an unhandled rejection. */
+  /**
+   * Runs a call against the running state machine. The caller may ignore the promise without causing an unhandled
+   * rejection.
+   */
   #call<T>(ask: (machine: Machine) => Promise<T>): Promise<T> {
     return droppable((async () => ask(this.#running()))())
   }

@@ -14,7 +14,10 @@ export interface MemberlistMetrics {
   readonly messagesOut: Readonly<Record<string, number>>
   /** Rejected packets and streams, by reason. */
   readonly drops: Readonly<Record<string, number>>
-  /** Rejected packets and streams, and messages ignored as `incarnation-ceiling`, by host and reason, for the most recent hosts. */
+  /**
+   * Rejected packets and streams, and messages ignored as `incarnation-ceiling`, by host and reason, for the most
+   * recent hosts.
+   */
   readonly dropsByPeer: Readonly<Record<string, Readonly<Record<string, number>>>>
   /** Messages that were decoded but ignored, by cause. */
   readonly ignoredMessages?: Readonly<Record<string, number>>
@@ -58,7 +61,10 @@ export interface MemberlistMetrics {
   readonly queued: Readonly<Record<string, { readonly items: number; readonly bytes: number }>>
 }
 
-/** Maps each cause for ignoring a message to its code in the deprecated `ignored` metric. Unlisted causes keep their name. */
+/**
+ * Maps each cause for ignoring a message to its code in the deprecated `ignored` metric. Unlisted causes keep their
+ * name.
+ */
 const formerCodes: Readonly<Record<string, string>> = {
   'alive-after-leave': 'A1',
   'invalid-versions': 'A2',
@@ -94,7 +100,9 @@ export class Tally {
 /** Hosts with individual drop counters. The least recently seen host is evicted first. */
 export const MAX_COUNTED_PEERS = 256
 
-/** Counters by peer and name. Peer addresses are untrusted input, so only the latest {@link MAX_COUNTED_PEERS} are kept. */
+/**
+ * Counters by peer and name. Peer addresses are untrusted input, so only the latest {@link MAX_COUNTED_PEERS} are kept.
+ */
 export class PeerTally {
   readonly #tallies = new OrderedMap<string, Tally>()
 

@@ -124,7 +124,10 @@ export interface MemberlistOptions {
   readonly isPartOfNode?: boolean | undefined
 }
 
-/** The argument of `new Memberlist`: {@link MemberlistOptions}, with the short forms of `transport` and `tuning` that `createNode` accepts. */
+/**
+ * The argument of `new Memberlist`: {@link MemberlistOptions}, with the short forms of `transport` and `tuning` that
+ * `createNode` accepts.
+ */
 export interface MemberlistInit extends Omit<WithTuningOverrides<MemberlistOptions>, 'transport'> {
   /** The transport for packets and streams, or a factory such as `memoryNetwork()`. */
   readonly transport: Transport | { transport(): Transport }
@@ -155,7 +158,8 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
   name: required(checkMemberName),
   transport: required((problems, value, path) => {
     const transport = value as Partial<Transport> | null | undefined
-    // A transport given by name needs socket options such as bindPort, which only the transport factories and createNode accept.
+    // A transport given by name needs socket options such as bindPort, which only the transport factories and
+    // createNode accept.
     if (value === 'udp' || value === 'tcp') {
       const factory = value === 'udp' ? 'udpTcpTransport' : 'tcpTransport'
       problems.require(
@@ -223,7 +227,10 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
 
 /** The minimum IPv6 MTU, which is common in tunnels and overlay networks, minus the IPv6 and UDP headers. */
 const SAFE_PACKET_BYTES = 1280 - 40 - 8
-/** memberlist's UDP packet budget. A transport with a larger budget does not use datagrams, or was configured for its network. */
+/**
+ * memberlist's UDP packet budget. A transport with a larger budget does not use datagrams, or was configured for its
+ * network.
+ */
 const USUAL_UDP_BUDGET_BYTES = 1400
 
 function packetSizeOf({ packetSizeBytes, transport: { packetBudgetBytes } }: MemberlistOptions): number {
@@ -263,7 +270,8 @@ export function checkOptions(init: MemberlistInit) {
     system: options.system ?? nodeSystem(),
     label: options.label ?? '',
     labelMode: options.labelMode ?? 'strict',
-    // Protocol version 1 uses encryption version 0. A proxy keeps the other properties live, since they can change at runtime.
+    // Protocol version 1 uses encryption version 0. A proxy keeps the other properties live, since they can change at
+    // runtime.
     encryption:
       protocolVersion === 1
         ? new Proxy<Encryption>(encryption, { get: (it, key) => (key === 'version' ? 0 : Reflect.get(it, key)) })

@@ -1,5 +1,6 @@
 /**
- * Joins members that each listen on a free port of a range. Any port may be unused, so an address in the range represents its whole host.
+ * Joins members that each listen on a free port of a range. Any port may be unused, so an address in the range
+ * represents its whole host.
  */
 import { droppable, unlessAborted } from '@hearsay/runtime'
 import { pause } from '@hearsay/runtime/internal'
@@ -9,9 +10,15 @@ import type { NodeSystem } from './io/system.ts'
 import type { SeedOutcome } from './protocol/inputs-effects.ts'
 import { type JoiningHost, type JoinResult, joinSeeds } from './seeds.ts'
 
-/** How long to wait for a port before also contacting the next one. Firewalls may silently drop connections to unused ports. */
+/**
+ * How long to wait for a port before also contacting the next one. Firewalls may silently drop connections to unused
+ * ports.
+ */
 const STAGGER_MS = 20
-/** How long a join waits for the first response from an optional host. Another program may hold a port and never respond. */
+/**
+ * How long a join waits for the first response from an optional host. Another program may hold a port and never
+ * respond.
+ */
 const OPTIONAL_HOST_WAIT_MS = 1000
 /**
  * Pending connection attempts to the ports of a range. Above the limit, the remaining ports of a host are skipped once
@@ -33,8 +40,8 @@ export interface RangeMember {
 }
 
 /**
- * Joins members by scanning a port range. A member listens before it scans, so of any two that start together on one host, the later one
- * finds the earlier one. Unused ports are neither remembered nor reported.
+ * Joins members by scanning a port range. A member listens before it scans, so of any two that start together on one
+ * host, the later one finds the earlier one. Unused ports are neither remembered nor reported.
  */
 export class PortRangeJoiner {
   readonly range: PortRange
@@ -51,8 +58,8 @@ export class PortRangeJoiner {
   }
 
   /**
-   * Like {@link joinSeeds}, but scans the port range on each seed's host and on the local host. Once a member responds, the rest of its
-   * range is scanned in the background.
+   * Like {@link joinSeeds}, but scans the port range on each seed's host and on the local host. Once a member responds,
+   * the rest of its range is scanned in the background.
    */
   async join(seeds: readonly string[], host: JoiningHost, signal: AbortSignal | undefined): Promise<JoinResult> {
     const reached = new Set<string>()
@@ -107,7 +114,10 @@ export class PortRangeJoiner {
     return { address, ok: false, reason: `${address} is this member itself`, isSelf: true }
   }
 
-  /** Contacts a seed whose port is outside the range, and scans its host too. Only the direct contact determines the outcome. */
+  /**
+   * Contacts a seed whose port is outside the range, and scans its host too. Only the direct contact determines the
+   * outcome.
+   */
   async #joinOutsideRange(address: string, host: JoiningHost): Promise<SeedOutcome> {
     const scan = droppable(this.#scan(address))
     const outcome = await host.contact(address)
@@ -124,7 +134,10 @@ export class PortRangeJoiner {
     return isSilent ? undefined : scan
   }
 
-  /** Scans the range on an address's host. Resolves with the first response from a member, or with a failure once all ports fail. */
+  /**
+   * Scans the range on an address's host. Resolves with the first response from a member, or with a failure once all
+   * ports fail.
+   */
   #scan(address: string): Promise<SeedOutcome> {
     const host = this.#hostOf(address)
     const running = this.#scans.get(host)
@@ -182,7 +195,10 @@ export class PortRangeJoiner {
     return this.#member.isOwnEndpoint(`${ipOf(address)}:${portOf(this.#member.address)}`)
   }
 
-  /** Returns the host of an address. Any local address maps to the advertised one, under which this host's members are listed. */
+  /**
+   * Returns the host of an address. Any local address maps to the advertised one, under which this host's members are
+   * listed.
+   */
   #hostOf(address: string): string {
     return ipOf(this.#isOwnHost(address) ? this.#member.address : address)
   }

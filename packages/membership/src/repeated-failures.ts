@@ -11,7 +11,9 @@ export const MAX_FAILED_MEMBERS = 1024
 export class RepeatedFailures {
   readonly #byName = new OrderedMap<string, { readonly count: number; readonly sinceMs: number }>()
 
-  /** Records a failure. Returns true when the member reaches the flapping threshold, at most once per {@link WITHIN_MS}. */
+  /**
+   * Records a failure. Returns true when the member reaches the flapping threshold, at most once per {@link WITHIN_MS}.
+   */
   add(name: string, now: number): boolean {
     const known = this.#byName.get(name)
     const { count, sinceMs } = known && now - known.sinceMs < WITHIN_MS ? known : { count: 0, sinceMs: now }

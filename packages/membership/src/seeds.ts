@@ -80,7 +80,10 @@ export interface ResolvedSeed {
 
 const kinds = ['dns', 'dnssrv', 'dnssrvnoa'] as const
 
-/** Parses a seed: `host`, `host:port`, `name/host:port`, `dns+host:port`, `dnssrv+name[:port]` or `dnssrvnoa+name[:port]`. */
+/**
+ * Parses a seed: `host`, `host:port`, `name/host:port`, `dns+host:port`, `dnssrv+name[:port]` or
+ * `dnssrvnoa+name[:port]`.
+ */
 export function parseSeed(text: string, defaultPort: number): Seed | BadSeed {
   const bad = (reason: string): BadSeed => ({ text, reason: `${text}: ${reason}` })
   const plus = text.indexOf('+')
@@ -179,8 +182,8 @@ function splitPort(text: string): { host: string; port: number | undefined; prob
 }
 
 /*
- * A join contacts each address once. Many addresses are contacted in batches, and the names are looked up again before each
- * batch.
+ * A join contacts each address once. Many addresses are contacted in batches, and the names are looked up again before
+ * each batch.
  */
 
 /** The result of a join for one seed. */
@@ -232,7 +235,8 @@ interface FoundSeed {
 }
 
 /**
- * Resolves with the outcome of each seed. Rejects with `ABORTED` if `signal` aborts before any response, or with an error from `contact`.
+ * Resolves with the outcome of each seed. Rejects with `ABORTED` if `signal` aborts before any response, or with an
+ * error from `contact`.
  */
 export async function joinSeeds(
   seeds: readonly string[],
@@ -269,7 +273,9 @@ export async function joinSeeds(
   return { seeds: results, joinedCount, reachedCount, ...(includesSelf && { includesSelf }) }
 }
 
-/** Marks every address as failed if one of them reports a name conflict, since the others just have not detected it yet. */
+/**
+ * Marks every address as failed if one of them reports a name conflict, since the others just have not detected it yet.
+ */
 function failAllIfNameInUse(outcomes: Map<string, SeedOutcome>): void {
   const inUse = [...outcomes.values()].find((outcome) => !outcome.ok && outcome.nameHolder !== undefined)
   if (!inUse) return
@@ -302,7 +308,10 @@ function resultOf({ seed, addresses, reason }: FoundSeed, outcomes: ReadonlyMap<
   return { seed, ok: false, reason: (first === seed ? reasons : `${seed}: ${reasons}`) + portHint(seed) }
 }
 
-/** Returns a hint for a seed such as `::1:7946`, which parses as an IPv6 address but was most likely meant to include a port. */
+/**
+ * Returns a hint for a seed such as `::1:7946`, which parses as an IPv6 address but was most likely meant to include a
+ * port.
+ */
 function portHint(seed: string): string {
   const [, host, port] = /^([\da-f:]*:[\da-f:]*):(\d{4,5})$/i.exec(seed) ?? []
   return port === undefined ? '' : `; if ${port} is its port, write [${host}]:${port}`
@@ -363,7 +372,10 @@ class Contacts {
   }
 }
 
-/** Fraction by which lookups are randomly advanced, so that members that lost contact at the same time do not query DNS together. */
+/**
+ * Fraction by which lookups are randomly advanced, so that members that lost contact at the same time do not query DNS
+ * together.
+ */
 const JITTER = 0.2
 
 /** A remembered seed. */
@@ -386,8 +398,8 @@ interface SeedMemoryHost {
 }
 
 /**
- * Remembers the seeds of earlier joins in order to rejoin the cluster. DNS records change, so each seed is resolved periodically, more
- * often while members are missing, and the addresses are passed to the state machine.
+ * Remembers the seeds of earlier joins in order to rejoin the cluster. DNS records change, so each seed is resolved
+ * periodically, more often while members are missing, and the addresses are passed to the state machine.
  */
 export class SeedMemory {
   readonly #settings: Pick<MemberlistSettings, 'system' | 'tuning'>

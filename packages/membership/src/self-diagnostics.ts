@@ -1,5 +1,6 @@
 /**
- * Diagnoses problems that keep peers from seeing this member, such as an unreachable address or a name conflict, and suggests remedies.
+ * Diagnoses problems that keep peers from seeing this member, such as an unreachable address or a name conflict, and
+ * suggests remedies.
  */
 import { type ProblemFields, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import { parseAddress, parseIp } from '@hearsay/wire'
@@ -45,7 +46,10 @@ export class NameConflictTracker {
   }
 }
 
-/** Remedy texts, depending on whether the transport is configured through `createNode` or created for a standalone `Memberlist`. */
+/**
+ * Remedy texts, depending on whether the transport is configured through `createNode` or created for a standalone
+ * `Memberlist`.
+ */
 const transportRemedies = {
   node: {
     advertise: 'advertiseAddress, -memberlist.advertise-addr',
@@ -87,8 +91,8 @@ export class AdvertisedAddress {
   }
 
   /**
-   * Returns whether `endpoint` is on another host while this member advertises loopback, so that it cannot reach this member. Always
-   * false if the addresses of this host are unknown.
+   * Returns whether `endpoint` is on another host while this member advertises loopback, so that it cannot reach this
+   * member. Always false if the addresses of this host are unknown.
    */
   isOutOfReachFrom(endpoint: string): boolean {
     if (!isLoopback(this.#ip) || !this.#hostAddresses) return false
@@ -106,7 +110,10 @@ export class AdvertisedAddress {
     )
   }
 
-  /** Records an inbound connection. A peer on another host would receive a loopback address, which leads back to its own host. */
+  /**
+   * Records an inbound connection. A peer on another host would receive a loopback address, which leads back to its own
+   * host.
+   */
   connectedFrom(endpoint: string): void {
     if (this.#remote !== undefined || !this.isOutOfReachFrom(endpoint)) return
     this.#remote = endpoint

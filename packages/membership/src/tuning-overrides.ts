@@ -9,8 +9,8 @@ const isObject = (value: unknown): value is object => typeof value === 'object' 
 const isRecord = (value: unknown): value is object => isObject(value) && !Array.isArray(value)
 
 /**
- * Applies overrides to a preset. Invalid values and names are kept, for validation to report. By default an empty array counts as an
- * empty group, because released versions of `createNode` accept one.
+ * Applies overrides to a preset. Invalid values and names are kept, for validation to report. By default an empty array
+ * counts as an empty group, because released versions of `createNode` accept one.
  */
 export function tune(base: Tuning, overrides: TuningOverrides = {}, isGroup = isObject): Tuning {
   if (!isGroup(overrides)) return overrides as Tuning
@@ -35,7 +35,7 @@ export const completeTuning = <Options extends { readonly tuning?: Tuning | unde
   (options?.tuning === undefined ? options : { ...options, tuning: tune(base, options.tuning, isRecord) }) as Options
 
 /**
- * Lets a name move to a new address after five probe intervals. A rescheduled container returns within seconds at another address, and a
- * member that has been dead for that long is not merely slow.
+ * Lets a name move to a new address after five probe intervals. A rescheduled container returns within seconds at
+ * another address, and a member that has been dead for that long is not merely slow.
  */
 export const withMoves = (tuning: Tuning): Tuning => ({ ...tuning, deadNodeReclaimMs: 5 * tuning.probe.intervalMs })

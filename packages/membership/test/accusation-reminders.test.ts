@@ -1,5 +1,5 @@
-// A running member that peers record as suspect, dead or left is sent the suspect or dead message to refute, with rate limiting. See
-// also `status-changes.test.ts` for the messages and `tombstones.test.ts` for reaped records.
+// A running member that peers record as suspect, dead or left is sent the suspect or dead message to refute, with rate
+// limiting. See also `status-changes.test.ts` for the messages and `tombstones.test.ts` for reaped records.
 import { describe, expect, it } from 'vitest'
 import type { Context } from '../src/protocol/context.ts'
 import { Reminders } from '../src/protocol/suspicion.ts'
@@ -107,7 +107,8 @@ it('an alive message with a conflicting name is forwarded to the existing member
     const claim = (host: number, at: number) => aliveOf(2, at, { address: ip(host) })
     bench.hear(endpoint(3), claim(2, incarnation))
     bench.take()
-    // An older alive message most likely comes from a previous process and is ignored. A duplicate is not forwarded twice.
+    // An older alive message most likely comes from a previous process and is ignored. A duplicate is not forwarded
+    // twice.
     for (const at of [incarnation - 1, incarnation, incarnation]) bench.hear(endpoint(3), claim(9, at))
     const sent = packets(bench.take()).filter(({ parts }) => parts[0]!.message.type === 'alive')
     expect(sent.map(({ to }) => to)).toEqual(told)

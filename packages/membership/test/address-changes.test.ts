@@ -1,5 +1,6 @@
-// A name moves to another address only when its member is gone, and dead messages about its previous owner do not affect the new one.
-// One state machine receives alive messages from new addresses, with and without a response from the old address.
+// A name moves to another address only when its member is gone, and dead messages about its previous owner do not
+// affect the new one. One state machine receives alive messages from new addresses, with and without a response from
+// the old address.
 import type { PacketMessage, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
@@ -247,7 +248,9 @@ describe('a live member whose name or address is announced by another member', (
     return bench
   }
 
-  /** Advances time while every member but `silent` acknowledges pings immediately. Returns the ping count per member. */
+  /**
+   * Advances time while every member but `silent` acknowledges pings immediately. Returns the ping count per member.
+   */
   function live(bench: Bench, until: number, silent?: string, eachStep = (): void => {}): Map<string, number> {
     const pings = new Map<string, number>()
     for (;;) {

@@ -1,5 +1,5 @@
-// Addresses are stored unchanged, and match in both their IPv4 and IPv4-mapped forms. The column is compared with an array while it grows
-// and receives 16-byte addresses. `formatAddress` defines which addresses are equal.
+// Addresses are stored unchanged, and match in both their IPv4 and IPv4-mapped forms. The column is compared with an
+// array while it grows and receives 16-byte addresses. `formatAddress` defines which addresses are equal.
 import { formatAddress } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -1,5 +1,5 @@
-// An `AgeList` stays sorted, and the queue's access pattern stays cheap. Random operations are compared with an array, and search steps
-// are counted while old items are sent and new ones arrive.
+// An `AgeList` stays sorted, and the queue's access pattern stays cheap. Random operations are compared with an array,
+// and search steps are counted while old items are sent and new ones arrive.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { AgeList } from '../src/protocol/broadcast-order.ts'

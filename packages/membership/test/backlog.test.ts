@@ -1,4 +1,5 @@
-// A refutation may wait in the accept queue, so a suspicion does not expire while the transport has a backlog, up to its maximum timeout.
+// A refutation may wait in the accept queue, so a suspicion does not expire while the transport has a backlog, up to
+// its maximum timeout.
 import { describe, expect, it } from 'vitest'
 import { aliveOf, Bench, endpoint, quiet } from './harness.ts'
 

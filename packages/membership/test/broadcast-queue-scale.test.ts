@@ -1,6 +1,7 @@
-// A very long queue behaves like a short one, and each operation stays cheap. Long runs of all operations are compared with a reference
-// queue that has one sorted list per class. Cost is measured by counting size comparisons, map lookups, and array elements searched or
-// moved: four times as many items may cost only slightly more than four times as much.
+// A very long queue behaves like a short one, and each operation stays cheap. Long runs of all operations are compared
+// with a reference queue that has one sorted list per class. Cost is measured by counting size comparisons, map
+// lookups, and array elements searched or moved: four times as many items may cost only slightly more than four times
+// as much.
 import { Part } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

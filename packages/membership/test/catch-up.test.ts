@@ -1,4 +1,5 @@
-// A push/pull that discovers members is soon followed by more, until two discover none. The tests supply the replies, on virtual time.
+// A push/pull that discovers members is soon followed by more, until two discover none. The tests supply the replies,
+// on virtual time.
 import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import { aliveOf, Bench, type BenchOptions, endpoint, packets, quiet, stateOf, streams } from './harness.ts'

@@ -1,4 +1,5 @@
-// A merge of two clusters is logged, but neither startup nor a healed partition is. Runs complete members on virtual time.
+// A merge of two clusters is logged, but neither startup nor a healed partition is. Runs complete members on virtual
+// time.
 import { expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'
 import { brisk, World } from './virtual-world.ts'

@@ -1,5 +1,5 @@
-// Persistent streams between members. Runs complete `Memberlist`s over a memory network on virtual time. A raw stream from another
-// transport, with messages built by the codec, acts as a foreign peer.
+// Persistent streams between members. Runs complete `Memberlist`s over a memory network on virtual time. A raw stream
+// from another transport, with messages built by the codec, acts as a foreign peer.
 import type { MemoryNetwork, Transport, TransportStream } from '@hearsay/transport'
 import {
   defaultVersions,

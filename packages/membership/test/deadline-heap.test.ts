@@ -1,5 +1,5 @@
-// Entries are removed in time order, ties in insertion order, and the deadline always tracks the first entry. The heap is compared with a
-// sorted array.
+// Entries are removed in time order, ties in insertion order, and the deadline always tracks the first entry. The heap
+// is compared with a sorted array.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

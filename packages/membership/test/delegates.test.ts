@@ -1,5 +1,5 @@
-// Delegate hooks can veto, supply data and receive notifications, and a misbehaving hook cannot harm the member. Runs complete members on
-// virtual time, with delegates that veto, respond, throw, stall and re-enter the API.
+// Delegate hooks can veto, supply data and receive notifications, and a misbehaving hook cannot harm the member. Runs
+// complete members on virtual time, with delegates that veto, respond, throw, stall and re-enter the API.
 import { encodePacket, Part } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Delegate, DelegateHost } from '../src/delegates.ts'

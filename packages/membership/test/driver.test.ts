@@ -1,5 +1,6 @@
-// Tests the driver's guarantees on ordering, timing and fairness. The host's clock, event loop and socket buffer are plain variables, so
-// that a packet can have arrived but be unread. The machine is scripted, except in the failure detection tests.
+// Tests the driver's guarantees on ordering, timing and fairness. The host's clock, event loop and socket buffer are
+// plain variables, so that a packet can have arrived but be unread. The machine is scripted, except in the failure
+// detection tests.
 import { defaultVersions } from '@hearsay/wire'
 import { describe, expect, it, vi } from 'vitest'
 import { MembershipDriver, PACKETS_PER_TURN, WAITING_PACKETS_LIMIT } from '../src/io/driver.ts'

@@ -1,5 +1,5 @@
-// Tests keys, protocol versions and allowed networks: no plaintext is sent, and no member is lost when the settings change. Runs complete
-// `Memberlist`s over a memory network on virtual time, and inspects the traffic.
+// Tests keys, protocol versions and allowed networks: no plaintext is sent, and no member is lost when the settings
+// change. Runs complete `Memberlist`s over a memory network on virtual time, and inspects the traffic.
 import type { MemoryNetwork, TransportHandler } from '@hearsay/transport'
 import { type Encryption, encodePacket, Keyring, MAX_FRAME_BYTES, Part, sealPacket } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'

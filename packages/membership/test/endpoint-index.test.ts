@@ -1,5 +1,5 @@
-// The index finds the members at an endpoint, at a cost that attackers cannot raise. It is compared with a map, using few distinct hashes
-// so that chains are long.
+// The index finds the members at an endpoint, at a cost that attackers cannot raise. It is compared with a map, using
+// few distinct hashes so that chains are long.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

@@ -1,5 +1,5 @@
-// Failed members are remembered in order of failure, even after their records are reaped and their indices reused. Random failures,
-// rejoins and removals are compared with a Map keyed by name.
+// Failed members are remembered in order of failure, even after their records are reaped and their indices reused.
+// Random failures, rejoins and removals are compared with a Map keyed by name.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FailedContacts } from '../src/protocol/join.ts'

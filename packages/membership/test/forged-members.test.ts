@@ -1,4 +1,5 @@
-// Forged members fill a member's table. Memory stays bounded, no healthy member is declared dead, and every rejection is counted.
+// Forged members fill a member's table. Memory stays bounded, no healthy member is declared dead, and every rejection
+// is counted.
 import { describe, expect, it } from 'vitest'
 import { MAX_MEMBERS } from '../src/protocol/tuning.ts'
 import { alive, allAlive, besieged, FORGED_NAMES, flood, heapBytes, suspect, views } from './forged-messages.ts'
@@ -40,8 +41,8 @@ describe('a flood of forged messages', { timeout: 300_000 }, () => {
         const { name, self } = members[index]!
         return suspect(name, self.incarnation + 1)
       })
-    // With so many names, gossip rarely delivers a refutation to the few members that need it. Those probe the suspect directly before
-    // declaring it dead, so no member may be lost even after the maximum suspicion timeout.
+    // With so many names, gossip rarely delivers a refutation to the few members that need it. Those probe the suspect
+    // directly before declaring it dead, so no member may be lost even after the maximum suspicion timeout.
     const isCalm = (): boolean => views(members).join() === allAlive(members).join()
     for (let seconds = 0; seconds < LONGEST_SUSPICION_S && !isCalm(); seconds++) await world.pass(1000)
     expect(lost).toEqual([])

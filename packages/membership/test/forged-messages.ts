@@ -51,7 +51,8 @@ export const nack = (seqNo: number): PacketMessage => ({ type: 'nack', seqNo })
 setFlagsFromString('--expose_gc')
 const collectGarbage = runInNewContext('gc') as () => void
 /**
- * Returns the memory in use. Buffers are freed only after the objects that held them, so it collects garbage until usage stops falling.
+ * Returns the memory in use. Buffers are freed only after the objects that held them, so it collects garbage until
+ * usage stops falling.
  */
 export const heapBytes = (): number => {
   for (let before = Number.POSITIVE_INFINITY; ; ) {

@@ -1,4 +1,5 @@
-// A change after an idle period is gossiped immediately, without increasing the number of rounds. Rounds are counted on virtual time.
+// A change after an idle period is gossiped immediately, without increasing the number of rounds. Rounds are counted on
+// virtual time.
 import { describe, expect, it } from 'vitest'
 import { MAX_BURST_BYTES, PROMPT_GOSSIP_MS } from '../src/protocol/gossip.ts'
 import { lan } from '../src/protocol/tuning.ts'

@@ -1,6 +1,6 @@
 /**
- * Drives state machines on virtual time. A `Bench` holds one machine and its effects. A `Cluster` connects several, and passes messages
- * by reference after a delay.
+ * Drives state machines on virtual time. A `Bench` holds one machine and its effects. A `Cluster` connects several, and
+ * passes messages by reference after a delay.
  */
 import {
   type Alive,
@@ -149,7 +149,9 @@ export class Bench {
     this.take()
   }
 
-  /** Drains the gossip queue by pinging the machine until its acks carry no more broadcasts, and returns those messages. */
+  /**
+   * Drains the gossip queue by pinging the machine until its acks carry no more broadcasts, and returns those messages.
+   */
   piggyback(): PacketMessage[] {
     const [packet] = packets(this.hear(endpoint(99), pingFor(this.machine.self.name)))
     return packet!.parts.slice(1).map((part) => part.message)

@@ -1,4 +1,5 @@
-// The application approves joins asynchronously. Inbound and outbound joins are accepted, rejected, over the limit, or decided too late.
+// The application approves joins asynchronously. Inbound and outbound joins are accepted, rejected, over the limit, or
+// decided too late.
 import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'

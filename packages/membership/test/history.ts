@@ -1,6 +1,7 @@
 /**
- * Generates random input histories for one state machine, to check invariants after each input. A history mixes alive, suspect and dead
- * messages about a few members with push/pulls, commands and time. Each check receives the state before and after an input.
+ * Generates random input histories for one state machine, to check invariants after each input. A history mixes alive,
+ * suspect and dead messages about a few members with push/pulls, commands and time. Each check receives the state
+ * before and after an input.
  */
 import { defaultVersions, type NodeState, type PacketMessage } from '@hearsay/wire'
 import fc from 'fast-check'
@@ -96,7 +97,9 @@ export interface Moment {
   readonly effects: readonly Effect[]
 }
 
-/** Expands a step into inputs. Each gossip message gets its own packet, so that its effect can be checked separately. */
+/**
+ * Expands a step into inputs. Each gossip message gets its own packet, so that its effect can be checked separately.
+ */
 export function* inputsOf(each: Step, request: number): Generator<Input> {
   if (each.does === 'hear')
     for (const one of each.claims) yield { kind: 'packet', from: peer, messages: [messageOf(one)] }
@@ -111,7 +114,10 @@ export function* inputsOf(each: Step, request: number): Generator<Input> {
 /** Maximum number of rounds. If the check has still applied too rarely by then, the generator is considered broken. */
 const MOST_ROUNDS = 50
 
-/** Runs random histories and passes every transition to `check`. Runs more until the check has applied to at least `least` transitions. */
+/**
+ * Runs random histories and passes every transition to `check`. Runs more until the check has applied to at least
+ * `least` transitions.
+ */
 export function always(check: (moment: Moment) => boolean | undefined, least = 25, policy: Partial<Policy> = {}): void {
   let looked = 0
   const history = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), fc.nat(1000), (steps, seed) => {

@@ -1,4 +1,5 @@
-// What an alive, suspect or dead message changes, for each status of the record and for lower, equal and higher incarnations.
+// What an alive, suspect or dead message changes, for each status of the record and for lower, equal and higher
+// incarnations.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

@@ -1,10 +1,13 @@
-// Members that gossip missed receive a change with the next ping. Gossip is disabled here, so that only pings can deliver it.
+// Members that gossip missed receive a change with the next ping. Gossip is disabled here, so that only pings can
+// deliver it.
 import { describe, expect, it } from 'vitest'
 import { aliveOf, Bench, type BenchOptions, endpoint, packets, probing } from './harness.ts'
 
 const others = [2, 3, 4, 5, 6]
 
-/** Acknowledges the next `count` pings. Returns each one's target and its piggybacked message about the local member. */
+/**
+ * Acknowledges the next `count` pings. Returns each one's target and its piggybacked message about the local member.
+ */
 function pings(bench: Bench, count: number): { to: string; said: object | undefined }[] {
   const all: { to: string; said: object | undefined }[] = []
   while (all.length < count) {

@@ -1,4 +1,5 @@
-// Each request of the application settles exactly once. One state machine receives commands while other members join and leave.
+// Each request of the application settles exactly once. One state machine receives commands while other members join
+// and leave.
 import { OptionProblems } from '@hearsay/runtime'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -1,4 +1,5 @@
-// Invariants of the broadcast queue and of packets, checked with random items and budgets. Each item's completion is recorded.
+// Invariants of the broadcast queue and of packets, checked with random items and budgets. Each item's completion is
+// recorded.
 import { MAX_COMPOUND_PARTS, MAX_PART_BYTES, Part } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -110,7 +110,8 @@ describe('after every input', () => {
       const all = pairs(moment).filter(moved)
       for (const [was, is] of all) {
         expect(['dead', 'left']).toContain(was.status)
-        // One push/pull may contain an entry that changes a member's address, followed by another entry with the same name.
+        // One push/pull may contain an entry that changes a member's address, followed by another entry with the same
+        // name.
         if (!saysMoreThanOnce(moment.input, is.name)) expect(is.status).toBe('alive')
       }
       return all.length > 0
@@ -151,7 +152,8 @@ describe('after every input', () => {
         fc.array(claim, { maxLength: 6, size: 'max' }),
         fc.array(claim, { maxLength: 6, size: 'max' }),
         (first, state) => {
-          // Use authentication so that names move immediately. Otherwise the second merge would find the address change pending.
+          // Use authentication so that names move immediately. Otherwise the second merge would find the address change
+          // pending.
           const bench = new Bench({ tuning, isAuthenticated: () => true })
           for (const one of first) bench.hear(peer, messageOf(one))
           // A state lists each name once. The local member is excluded, because it refutes on every merge.

@@ -1,4 +1,5 @@
-// The application state may be large, so a joining member receives it once per cluster, however many members it contacts.
+// The application state may be large, so a joining member receives it once per cluster, however many members it
+// contacts.
 import type { PushPull } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import { lan } from '../src/protocol/tuning.ts'

@@ -1,5 +1,5 @@
-// A join with many addresses contacts each once, with limited concurrency, and resolves names again between batches. The hosts are stubs
-// that count calls.
+// A join with many addresses contacts each once, with limited concurrency, and resolves names again between batches.
+// The hosts are stubs that count calls.
 import { describe, expect, it } from 'vitest'
 import { MemberlistError } from '../src/errors.ts'
 import { JOIN_CONCURRENCY, MAX_JOIN_BATCH } from '../src/protocol/tuning.ts'

@@ -1,5 +1,5 @@
-// Every API call resolves or rejects, and an ignored promise never crashes the process. Runs complete members on virtual time. The test
-// runner fails on any unhandled rejection.
+// Every API call resolves or rejects, and an ignored promise never crashes the process. Runs complete members on
+// virtual time. The test runner fails on any unhandled rejection.
 import { afterEach, describe, expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'
 import { MAX_QUEUED_ITEMS } from '../src/protocol/tuning.ts'

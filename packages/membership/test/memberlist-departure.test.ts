@@ -1,5 +1,5 @@
-// `leave`, `rejoin` and `updateMeta` report how far their announcement spread, in any cluster state. Runs complete members on virtual
-// time, with peers that are running, stopped or partitioned.
+// `leave`, `rejoin` and `updateMeta` report how far their announcement spread, in any cluster state. Runs complete
+// members on virtual time, with peers that are running, stopped or partitioned.
 import { describe, expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'
 import { brisk, World } from './virtual-world.ts'

@@ -1,4 +1,5 @@
-// Tests a `Memberlist` under faults: slow DNS, early shutdown, unresponsive peers and API misuse. Runs complete members on virtual time.
+// Tests a `Memberlist` under faults: slow DNS, early shutdown, unresponsive peers and API misuse. Runs complete members
+// on virtual time.
 import type { TransportStream } from '@hearsay/transport'
 import { defaultVersions, encodePacket, Part } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'

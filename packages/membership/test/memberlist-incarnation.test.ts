@@ -1,5 +1,5 @@
-// A member never starts below an incarnation that it has used before, regardless of the clock and the store. Runs members on virtual time
-// with an in-memory store that can be slow, failing or corrupt.
+// A member never starts below an incarnation that it has used before, regardless of the clock and the store. Runs
+// members on virtual time with an in-memory store that can be slow, failing or corrupt.
 import { describe, expect, it } from 'vitest'
 import { INCARNATIONS_AHEAD, type IncarnationStore, SAVE_INTERVAL_MS } from '../src/incarnation.ts'
 import type { Memberlist } from '../src/memberlist.ts'

@@ -1,5 +1,5 @@
-// A member's metrics reflect its activity. Each test causes an event a known number of times on virtual time, and compares the counters
-// before and after.
+// A member's metrics reflect its activity. Each test causes an event a known number of times on virtual time, and
+// compares the counters before and after.
 import type { MemoryNetwork } from '@hearsay/transport'
 import { encodePacket, type PacketMessage, Part } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'

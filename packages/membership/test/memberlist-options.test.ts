@@ -1,5 +1,5 @@
-// Invalid options are rejected together, each with its path and the allowed values. A table lists invalid values for every option, which
-// are tried one at a time and then all in one call.
+// Invalid options are rejected together, each with its path and the allowed values. A table lists invalid values for
+// every option, which are tried one at a time and then all in one call.
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import { nodeSystem } from '../src/io/system.ts'

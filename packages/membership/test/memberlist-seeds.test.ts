@@ -1,5 +1,5 @@
-// A member finds its cluster again through its seeds, whether or not it is alone, even if their names now resolve to other addresses.
-// Runs on virtual time with a resolver that counts lookups.
+// A member finds its cluster again through its seeds, whether or not it is alone, even if their names now resolve to
+// other addresses. Runs on virtual time with a resolver that counts lookups.
 import { describe, expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'
 import type { MemberlistOptions } from '../src/options.ts'

@@ -1,5 +1,6 @@
-// Members discover each other, exchange messages and detect departures through the public API. Runs complete `Memberlist`s with real
-// encoding over a memory network on virtual time. A bare transport on that network acts as a foreign peer.
+// Members discover each other, exchange messages and detect departures through the public API. Runs complete
+// `Memberlist`s with real encoding over a memory network on virtual time. A bare transport on that network acts as a
+// foreign peer.
 import type { MemoryNetwork, Transport } from '@hearsay/transport'
 import { encodePacket, Part, sealPacket } from '@hearsay/wire'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -214,7 +215,8 @@ describe('messaging', () => {
 
   it('gossips broadcasts, and only the newest for each key', async () => {
     const world = new World()
-    // Recipients do not forward user messages, so use four members: one gossip round (`gossip.nodes` is 3) reaches all the others.
+    // Recipients do not forward user messages, so use four members: one gossip round (`gossip.nodes` is 3) reaches all
+    // the others.
     const members = await world.cluster(['a', 'b', 'c', 'd'], world.network())
     await world.until(() => members.every((member) => names(member).length === 4))
     const others = members.slice(1).map(inbox)

@@ -1,5 +1,5 @@
-// The index finds any name like a map does, and crafted names cannot make lookups slow. The same random operations run on the index and
-// on a map, with random keys, with degenerate keys, and with names crafted to collide.
+// The index finds any name like a map does, and crafted names cannot make lookups slow. The same random operations run
+// on the index and on a map, with random keys, with degenerate keys, and with names crafted to collide.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { NAME_KEYS, NameIndex } from '../src/protocol/member-index.ts'

@@ -1,5 +1,5 @@
-// Names resolve as they do for the system's own programs, and an unresponsive name server blocks nothing. Uses a small name server on
-// loopback, and temporary files in place of /etc/hosts and /etc/resolv.conf.
+// Names resolve as they do for the system's own programs, and an unresponsive name server blocks nothing. Uses a small
+// name server on loopback, and temporary files in place of /etc/hosts and /etc/resolv.conf.
 import { createSocket, type Socket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -20,7 +20,10 @@ afterEach(() => {
 const nameBytes = (name: string): Buffer =>
   Buffer.concat([...name.split('.').map((part) => Buffer.from([part.length, ...Buffer.from(part)])), Buffer.of(0)])
 
-/** Starts a name server with records keyed by type and full name, such as `A a.internal`. With `undefined`, it never responds. */
+/**
+ * Starts a name server with records keyed by type and full name, such as `A a.internal`. With `undefined`, it never
+ * responds.
+ */
 async function server(records: Readonly<Record<string, readonly Buffer[]>> | undefined) {
   const socket = createSocket('udp4')
   sockets.push(socket)

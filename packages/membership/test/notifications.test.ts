@@ -1,5 +1,6 @@
-// Notifications reach listeners and hooks in a single order, after the change that they report and before a waiting caller resumes,
-// through a bounded queue. Tests the queue alone, members on virtual time, and one push/pull with more events than any queue holds.
+// Notifications reach listeners and hooks in a single order, after the change that they report and before a waiting
+// caller resumes, through a bounded queue. Tests the queue alone, members on virtual time, and one push/pull with more
+// events than any queue holds.
 import { encodeStreamMessage } from '@hearsay/wire'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Notifications } from '../src/events.ts'

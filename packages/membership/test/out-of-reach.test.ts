@@ -1,5 +1,5 @@
-// A member that advertises loopback does not join members on other hosts, which could not reach it. Runs complete members on virtual
-// time, with some addresses belonging to the same host.
+// A member that advertises loopback does not join members on other hosts, which could not reach it. Runs complete
+// members on virtual time, with some addresses belonging to the same host.
 import type { Logger } from '@hearsay/runtime'
 import { expect, it } from 'vitest'
 import { World } from './virtual-world.ts'

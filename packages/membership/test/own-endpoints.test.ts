@@ -1,5 +1,5 @@
-// A member recognizes all of its own endpoints, so that it does not join itself. The last test runs complete members on a host with two
-// addresses.
+// A member recognizes all of its own endpoints, so that it does not join itself. The last test runs complete members on
+// a host with two addresses.
 import { describe, expect, it } from 'vitest'
 import { ownEndpoints } from '../src/protocol/local-member.ts'
 import { World } from './virtual-world.ts'

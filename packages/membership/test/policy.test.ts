@@ -1,5 +1,6 @@
-// Tests each policy switch when enabled, and that memberlist's behaviour applies when it is disabled. Some switches have their own files:
-// `tombstones`, `address-changes`, `join-confirm`, `accusation-reminders`, `probe-targets` and `suspect-probes`.
+// Tests each policy switch when enabled, and that memberlist's behaviour applies when it is disabled. Some switches
+// have their own files: `tombstones`, `address-changes`, `join-confirm`, `accusation-reminders`, `probe-targets` and
+// `suspect-probes`.
 import type { IndirectPing, PacketMessage, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
@@ -36,7 +37,10 @@ const ofType = <Type extends PacketMessage['type']>(effects: readonly Effect[], 
 
 const noRejoin = { intervalMs: 0, forgetAfterMs: 0 }
 
-/** Returns a state machine that knows n2 and three possible relays. Its first probe of n2 has just started, with no response yet. */
+/**
+ * Returns a state machine that knows n2 and three possible relays. Its first probe of n2 has just started, with no
+ * response yet.
+ */
 function probingN2(options: BenchOptions = {}): { readonly bench: Bench; readonly ping: Ping; readonly from: number } {
   const bench = new Bench({ tuning: { ...probing, rejoin: noRejoin }, ...options })
   for (const host of [2, 3, 4, 5]) bench.hear(peer, aliveOf(host, 1))

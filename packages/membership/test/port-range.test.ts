@@ -1,5 +1,5 @@
-// Members on any ports of a range find each other, including across hosts. Runs complete members on virtual time, with transports that
-// report a port range.
+// Members on any ports of a range find each other, including across hosts. Runs complete members on virtual time, with
+// transports that report a port range.
 import type { PortRange } from '@hearsay/transport'
 import { expect, it } from 'vitest'
 import type { Memberlist } from '../src/memberlist.ts'

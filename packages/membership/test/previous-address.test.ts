@@ -1,4 +1,5 @@
-// A member that restarts at a new address after a crash announces a leave for its previous address, but only if nothing responds there.
+// A member that restarts at a new address after a crash announces a leave for its previous address, but only if nothing
+// responds there.
 import type { Dead, PacketMessage } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
@@ -47,7 +48,8 @@ describe('the previous address of the local member', () => {
     expect(saying(asked, 'ping').map(({ to }) => to)).toEqual([endpoint(50), endpoint(50)])
     const [seqNo, ...others] = new Set([...seqNos(first), ...seqNos(asked)])
     expect(others).toEqual([])
-    // Peers may reach an address that this member cannot. Relays are chosen again for each attempt, since packets may be lost.
+    // Peers may reach an address that this member cannot. Relays are chosen again for each attempt, since packets may
+    // be lost.
     const relayed = saying(asked, 'indirect-ping')
     expect(relayed.map(({ to }) => to)).toEqual([2, 2, 3, 3].map(endpoint))
     expect(relayed[0]!.messages).toMatchObject([{ seqNo, node: 'me', target: ip(50), port: 7946, nack: false }])
@@ -100,7 +102,8 @@ describe('the previous address of the local member', () => {
     bench.hear(seed, former(7))
     bench.hear(seed, former(9, 51))
     bench.runTo(timeoutMs)
-    // Peers that know the new address get a higher incarnation first. Otherwise the leave would apply to the running member.
+    // Peers that know the new address get a higher incarnation first. Otherwise the leave would apply to the running
+    // member.
     expect(told(bench.take())).toEqual([])
     expect(bench.piggyback()).toContainEqual(expect.objectContaining({ type: 'alive', node: 'me', incarnation: 13 }))
     bench.take()

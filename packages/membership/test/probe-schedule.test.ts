@@ -1,5 +1,5 @@
-// Members that agree on the time and the live members probe each member once per interval. If they disagree, no member goes unprobed for
-// long. The tests compute the schedules of many members, interval by interval.
+// Members that agree on the time and the live members probe each member once per interval. If they disagree, no member
+// goes unprobed for long. The tests compute the schedules of many members, interval by interval.
 import { describe, expect, it } from 'vitest'
 import { PeerColumns } from '../src/protocol/member-table.ts'
 import { MAX_WHOLE_ROUND, ProbeSchedule } from '../src/protocol/probe-schedule.ts'
@@ -26,7 +26,10 @@ interface Look {
   readonly target: string | undefined
 }
 
-/** Returns a member's probes from `from` to `until`, each sent on time. Its wall clock is `wallOffsetMs` ahead of monotonic time. */
+/**
+ * Returns a member's probes from `from` to `until`, each sent on time. Its wall clock is `wallOffsetMs` ahead of
+ * monotonic time.
+ */
 function looks(table: PeerColumns, until: number, { from = 0, wallOffsetMs = 0 } = {}): Look[] {
   const rota = new ProbeSchedule({ table, intervalMs: T, wallOffsetMs: () => wallOffsetMs })
   const all: Look[] = []

@@ -1,5 +1,5 @@
-// Members that start together probe at different times, and no probe is skipped. With `trueStagger` off they behave like memberlist. Pings
-// are counted on virtual time, and all are acknowledged.
+// Members that start together probe at different times, and no probe is skipped. With `trueStagger` off they behave
+// like memberlist. Pings are counted on virtual time, and all are acknowledged.
 import type { Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
@@ -95,8 +95,8 @@ describe('the first periodic tick', () => {
 describe('the end of a pass over the member list', () => {
   it('skips about half of the probes in a cluster of two with the faithful policy, and none with the improved one', () => {
     const count = (options: BenchOptions): number => run(known([2], options), 4_000_500).length
-    // The order within a pass is random. If the local record comes last, the next tick is wasted. If it comes first, that happens half of
-    // the time. This gives 1.75 ticks per probe. The bounds are six standard deviations.
+    // The order within a pass is random. If the local record comes last, the next tick is wasted. If it comes first,
+    // that happens half of the time. This gives 1.75 ticks per probe. The bounds are six standard deviations.
     const inGo = count({ ...go, random: seeded(4) })
     expect(inGo).toBeGreaterThan(4000 / 1.75 - 80)
     expect(inGo).toBeLessThan(4000 / 1.75 + 80)

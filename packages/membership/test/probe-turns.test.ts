@@ -1,5 +1,5 @@
-// The shared probe schedule holds across processes that have only the wall clock in common. Runs complete members on virtual time with
-// different monotonic clock origins, and records who is probed when.
+// The shared probe schedule holds across processes that have only the wall clock in common. Runs complete members on
+// virtual time with different monotonic clock origins, and records who is probed when.
 import { expect, it } from 'vitest'
 import { brisk, World } from './virtual-world.ts'
 

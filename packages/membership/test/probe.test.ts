@@ -1,4 +1,5 @@
-// Tests the failure detector, relays and ping handling. One state machine runs on virtual time, and the tests supply the acks.
+// Tests the failure detector, relays and ping handling. One state machine runs on virtual time, and the tests supply
+// the acks.
 import type { IndirectPing, Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
@@ -206,8 +207,8 @@ describe('a probe', () => {
     }
   })
 
-  // In memberlist v0.7.0, sendMsg (net.go) passes no node, so rawSendMsgPacket looks one up using the IP address as its name. probeNode
-  // (state.go) passes the node only for a ping that carries a suspect message.
+  // In memberlist v0.7.0, sendMsg (net.go) passes no node, so rawSendMsgPacket looks one up using the IP address as its
+  // name. probeNode (state.go) passes the node only for a ping that carries a suspect message.
   it("has a checksum under the faithful policy only with an accusation, or if the target's name is its IP address", () => {
     const checksums = (name: string, isSuspect: boolean) => {
       const bench = new Bench({ tuning: probing, policy: faithful })
@@ -493,7 +494,8 @@ describe('a relay', () => {
     bench.hear(endpoint(3), request({ seqNo: 1, nack: false }))
     bench.now = 10
     bench.hear(endpoint(3), request({ seqNo: 2, nack: true }))
-    // The first relayed ping expires at 500, and the second is due to nack at 410. At 600, one deadline input handles the earlier one.
+    // The first relayed ping expires at 500, and the second is due to nack at 410. At 600, one deadline input handles
+    // the earlier one.
     bench.now = 600
     bench.take()
     bench.give({ kind: 'deadline' })

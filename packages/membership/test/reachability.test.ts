@@ -1,5 +1,5 @@
-// A member detects that peers cannot reach it, and a few lost packets cause no false alarm. Tests one state machine with the inputs of
-// each scenario, and complete members with an unreachable advertised address.
+// A member detects that peers cannot reach it, and a few lost packets cause no false alarm. Tests one state machine
+// with the inputs of each scenario, and complete members with an unreachable advertised address.
 import type { Logger } from '@hearsay/runtime'
 import { describe, expect, it } from 'vitest'
 import { UNREACHED_INTERVALS } from '../src/protocol/reachability.ts'

@@ -1,5 +1,5 @@
-// Large messages do not block the event loop. The first tests use a host whose clock advances during decoding. The later ones run
-// complete members on sockets and count the messages decoded per event loop turn.
+// Large messages do not block the event loop. The first tests use a host whose clock advances during decoding. The
+// later ones run complete members on sockets and count the messages decoded per event loop turn.
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'

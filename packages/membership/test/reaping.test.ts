@@ -1,4 +1,5 @@
-// Only the records of dead and left members are reaped, and neither early nor late. One state machine runs on virtual time.
+// Only the records of dead and left members are reaped, and neither early nor late. One state machine runs on virtual
+// time.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Context } from '../src/protocol/context.ts'

@@ -1,7 +1,7 @@
 /**
- * Merging a state has the same effect whether it arrives as decoded records or as encoded bytes. Two machines with the same history each
- * receive one form. States mix known and unknown names in any order, all statuses, and compatible and incompatible versions, as both
- * requests and replies.
+ * Merging a state has the same effect whether it arrives as decoded records or as encoded bytes. Two machines with the
+ * same history each receive one form. States mix known and unknown names in any order, all statuses, and compatible and
+ * incompatible versions, as both requests and replies.
  */
 import { defaultVersions, encodeStreamMessage, type NodeState, type PushPull, StreamReader } from '@hearsay/wire'
 import fc from 'fast-check'

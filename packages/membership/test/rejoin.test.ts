@@ -1,5 +1,5 @@
-// Members that lost contact reconnect without excessive attempts, and a member that left can rejoin. The tests supply the push/pull
-// replies, or partition and reconnect state machines.
+// Members that lost contact reconnect without excessive attempts, and a member that left can rejoin. The tests supply
+// the push/pull replies, or partition and reconnect state machines.
 import { describe, expect, it } from 'vitest'
 import { faithful } from '../src/protocol/policy.ts'
 import { lan, type Tuning } from '../src/protocol/tuning.ts'
@@ -76,7 +76,8 @@ describe('members that failed', () => {
     const count = contacts(made, 400).length
     expect(count).toBeGreaterThan(40 - 36)
     expect(count).toBeLessThan(40 + 36)
-    // With at least as many dead members as live ones, every round makes an attempt. Four live members remember up to eight dead ones.
+    // With at least as many dead members as live ones, every round makes an attempt. Four live members remember up to
+    // eight dead ones.
     expect(contacts(bench(3, 40), 30)).toHaveLength(30)
   })
 

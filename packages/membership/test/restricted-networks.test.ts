@@ -1,5 +1,5 @@
-// Members work on networks that drop large datagrams, or all datagrams. Runs complete members on virtual time, with transports that
-// filter packets.
+// Members work on networks that drop large datagrams, or all datagrams. Runs complete members on virtual time, with
+// transports that filter packets.
 import type { MemoryNetwork, Transport } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'

@@ -1,4 +1,5 @@
-// A broadcast reaches every member of a small cluster by gossip, even though recipients do not forward application payloads.
+// A broadcast reaches every member of a small cluster by gossip, even though recipients do not forward application
+// payloads.
 import { expect, it } from 'vitest'
 import { World } from './virtual-world.ts'
 

@@ -71,7 +71,8 @@ describe('an alive message', () => {
   })
 
   it('with a name of 255 bytes is accepted, also if they are not UTF-8', () => {
-    // The codec decodes an invalid byte in a name as a lone surrogate. It counts as one byte, not as the three of a UTF-8 character.
+    // The codec decodes an invalid byte in a name as a lone surrogate. It counts as one byte, not as the three of a
+    // UTF-8 character.
     const node = `${'n'.repeat(254)}\udcff`
     expect(types(new Bench().hear(peer, aliveOf(2, 1, { node })))).toEqual([`join ${node}`])
     const longer = `n${node}`

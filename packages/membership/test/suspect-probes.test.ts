@@ -1,5 +1,5 @@
-// A member is not declared dead, or kept alive, merely because gossip missed it. Gossip is disabled, so only pings and acks carry
-// updates.
+// A member is not declared dead, or kept alive, merely because gossip missed it. Gossip is disabled, so only pings and
+// acks carry updates.
 import type { Ping } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
 import type { Policy } from '../src/protocol/policy.ts'

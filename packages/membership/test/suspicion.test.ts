@@ -1,4 +1,5 @@
-// The timeouts of suspicions and the local health score, compared with the values in memberlist's tests and in the Lifeguard paper.
+// The timeouts of suspicions and the local health score, compared with the values in memberlist's tests and in the
+// Lifeguard paper.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { MemberStatus } from '../src/protocol/members.ts'

@@ -1,5 +1,5 @@
-// The production random source is uniform in [0, 1) and does not repeat. The tests draw more numbers than one pool holds, with bounds of
-// six standard deviations.
+// The production random source is uniform in [0, 1) and does not repeat. The tests draw more numbers than one pool
+// holds, with bounds of six standard deviations.
 import { describe, expect, it } from 'vitest'
 import { nodeSystem, secretKeys } from '../src/io/system.ts'
 

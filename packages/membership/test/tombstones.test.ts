@@ -1,5 +1,5 @@
-// After a record is reaped, stale messages do not resurrect its member, and a member that really has restarted receives the dead
-// message to refute.
+// After a record is reaped, stale messages do not resurrect its member, and a member that really has restarted receives
+// the dead message to refute.
 import { OrderedMap } from '@hearsay/runtime'
 import { describe, expect, it } from 'vitest'
 import type { MemberStatus } from '../src/protocol/members.ts'

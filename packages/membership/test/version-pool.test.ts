@@ -1,4 +1,5 @@
-// Equal version combinations are stored once, and only while a record uses them. The pool is compared with an array of objects.
+// Equal version combinations are stored once, and only while a record uses them. The pool is compared with an array of
+// objects.
 import type { Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

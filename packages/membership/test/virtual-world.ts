@@ -1,6 +1,6 @@
 /**
- * Runs complete `Memberlist`s on virtual time. One task queue, ordered by time and then by insertion, serves as the members' clock,
- * timers and event loop, and as the links of a memory network.
+ * Runs complete `Memberlist`s on virtual time. One task queue, ordered by time and then by insertion, serves as the
+ * members' clock, timers and event loop, and as the links of a memory network.
  */
 import { type MemoryNetwork, type MemoryNetworkOptions, memoryNetwork, seededRandom } from '@hearsay/transport'
 import type { NodeSystem } from '../src/io/system.ts'

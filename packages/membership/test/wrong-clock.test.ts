@@ -1,11 +1,14 @@
-// A member with a wrong clock logs a warning, even without application traffic. Runs complete members on virtual time, some with a skewed
-// wall clock.
+// A member with a wrong clock logs a warning, even without application traffic. Runs complete members on virtual time,
+// some with a skewed wall clock.
 import { expect, it } from 'vitest'
 import { World } from './virtual-world.ts'
 
 const DAY_MS = 86_400_000
 
-/** Starts members with the given clock offsets and joins each to the first. Returns the warning codes that each one logs. */
+/**
+ * Starts members with the given clock offsets and joins each to the first. Returns the warning codes that each one
+ * logs.
+ */
 async function warningsOf(...aheadMs: readonly number[]) {
   const world = new World()
   const network = world.network()

@@ -4,27 +4,40 @@ import { brandError } from '@hearsay/runtime/internal'
 export type MessagingErrorCode =
   /** No live member has this name, or it is leaving. The call was not handled. Fix: use a name from `members()`. */
   | 'UNKNOWN_MEMBER'
-  /** No connection to the member could be opened. Nothing was sent. Fix: if it persists, allow TCP traffic to the member's port. */
+  /**
+   * No connection to the member could be opened. Nothing was sent. Fix: if it persists, allow TCP traffic to the
+   * member's port.
+   */
   | 'UNREACHABLE'
-  /** The member is a Go program or an older release, and does not support this kind of call. Fix: upgrade it, or use `send` with bytes. */
+  /**
+   * The member is a Go program or an older release, and does not support this kind of call. Fix: upgrade it, or use
+   * `send` with bytes.
+   */
   | 'NOT_SUPPORTED'
   /**
    * The send queue for the member is full (64 MiB), or the member has consumed no message for 30 s. Fix: await each
    * call to apply backpressure, and see `problems()` of that member.
    */
   | 'MEMBER_SLOW'
-  /** The member died or left before it answered or acknowledged. It may have processed the call. Fix: retry on another member if the call is idempotent. */
+  /**
+   * The member died or left before it answered or acknowledged. It may have processed the call. Fix: retry on another
+   * member if the call is idempotent.
+   */
   | 'MEMBER_GONE'
   /**
-   * The connection broke before the member answered or acknowledged, and could not be resumed. The member may have processed the call. Fix: retry if the call
-   * is idempotent. The next call reconnects.
+   * The connection broke before the member answered or acknowledged, and could not be resumed. The member may have
+   * processed the call. Fix: retry if the call is idempotent. The next call reconnects.
    */
   | 'CONNECTION_LOST'
-  /** The member has no handler for this request name. Fix: check the name, and whether the member runs an older version of your program. */
+  /**
+   * The member has no handler for this request name. Fix: check the name, and whether the member runs an older version
+   * of your program.
+   */
   | 'NO_HANDLER'
   /**
-   * Until `ring.request` timed out, the member that the caller sees as the key's owner did not own it in its own view. The handler did not run.
-   * Fix: retry. If it persists, give all members the same ring options, and check their clocks and their access to the ring's store.
+   * Until `ring.request` timed out, the member that the caller sees as the key's owner did not own it in its own view.
+   * The handler did not run. Fix: retry. If it persists, give all members the same ring options, and check their clocks
+   * and their access to the ring's store.
    */
   | 'NOT_OWNER'
   /** The handler threw. `cause` has the name, code and message of its error. Fix: see `cause` and the member's log. */
@@ -35,15 +48,24 @@ export type MessagingErrorCode =
    */
   | 'BODY_INVALID'
   /**
-   * The handler ran, but its answer does not match the schema of the request or cannot be decoded. Fix: correct the fields
-   * that the message lists, or upgrade this member if the other one is newer.
+   * The handler ran, but its answer does not match the schema of the request or cannot be decoded. Fix: correct the
+   * fields that the message lists, or upgrade this member if the other one is newer.
    */
   | 'ANSWER_INVALID'
-  /** No answer arrived within `timeoutMs`. The member may have processed the request. Fix: increase `timeoutMs` for slow handlers. */
+  /**
+   * No answer arrived within `timeoutMs`. The member may have processed the request. Fix: increase `timeoutMs` for slow
+   * handlers.
+   */
   | 'TIMEOUT'
-  /** Too many requests to the member are in flight, or its handler has too many unfinished calls. Fix: await some requests before sending more. */
+  /**
+   * Too many requests to the member are in flight, or its handler has too many unfinished calls. Fix: await some
+   * requests before sending more.
+   */
   | 'TOO_MANY_REQUESTS'
-  /** A body or answer exceeds 20 MiB, or the headers exceed their limits. Fix: split the data, or send a reference to it. */
+  /**
+   * A body or answer exceeds 20 MiB, or the headers exceed their limits. Fix: split the data, or send a reference to
+   * it.
+   */
   | 'TOO_LARGE'
   /** The call was aborted. The member may have processed it. Fix: no action is needed. */
   | 'ABORTED'
@@ -58,7 +80,9 @@ export type MessagingErrorCode =
    * use smaller `meta`, untrack entries that are no longer needed, or add members.
    */
   | 'PRESENCE_LIMIT'
-  /** The member has reached its limit of 500,000 subscriptions. Fix: unsubscribe from topics that are no longer used. */
+  /**
+   * The member has reached its limit of 500,000 subscriptions. Fix: unsubscribe from topics that are no longer used.
+   */
   | 'TOO_MANY_SUBSCRIPTIONS'
 
 /** An error from a message, request, topic or presence call, with a stable `code`. */

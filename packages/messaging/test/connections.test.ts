@@ -1,4 +1,5 @@
-// Goal: every peer fault is counted, and memory stays bounded. Method: handwritten batches are fed into the state machine.
+// Goal: every peer fault is counted, and memory stays bounded. Method: handwritten batches are fed into the state
+// machine.
 import { describe, expect, it } from 'vitest'
 import { Connections, MAX_CONNECTIONS_PER_MEMBER } from '../src/sessions/connections.ts'
 import type { ConnectionsEffect } from '../src/sessions/inputs-effects.ts'

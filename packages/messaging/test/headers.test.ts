@@ -1,4 +1,5 @@
-// Goal: headers arrive as they were given, invalid ones get a coded error, and no bytes make the decoder throw or exceed a limit.
+// Goal: headers arrive as they were given, invalid ones get a coded error, and no bytes make the decoder throw or
+// exceed a limit.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {

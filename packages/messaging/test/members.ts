@@ -19,7 +19,10 @@ interface Member {
   readonly received: (readonly [from: string, text: string])[]
 }
 
-/** One end of an in-memory stream. Written data arrives at the other end in a later event loop turn, in chunks of `pieceBytes`. */
+/**
+ * One end of an in-memory stream. Written data arrives at the other end in a later event loop turn, in chunks of
+ * `pieceBytes`.
+ */
 class End implements TransportStream {
   readonly remote: string
   other!: End

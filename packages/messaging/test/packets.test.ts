@@ -1,5 +1,5 @@
-// Goal: membership packets use a healthy connection, and an unhealthy one never loses or delays a probe. Method: in-memory members with a
-// fake clock.
+// Goal: membership packets use a healthy connection, and an unhealthy one never loses or delays a probe. Method:
+// in-memory members with a fake clock.
 import type { Lane } from '@hearsay/transport'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Messaging, MessagingHost, MessagingSystem } from '../src/index.ts'

@@ -1,4 +1,5 @@
-// Goal: a receiver enforces the limits, and survives updates that are repeated, late or malformed. Method: handwritten updates.
+// Goal: a receiver enforces the limits, and survives updates that are repeated, late or malformed. Method: handwritten
+// updates.
 import { describe, expect, it } from 'vitest'
 import { Receivers } from '../src/presence/receivers.ts'
 import { View } from '../src/presence/view.ts'

@@ -1,5 +1,5 @@
-// Goal: every fault of a peer or an application is counted or yields a stable error code, and does not affect other members. Method:
-// in-memory members, with handwritten bytes injected into their streams.
+// Goal: every fault of a peer or an application is counted or yields a stable error code, and does not affect other
+// members. Method: in-memory members, with handwritten bytes injected into their streams.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { MAX_HANDLED_BYTES } from '../src/calls/handlers.ts'
 import { MAX_REQUESTS_PER_MEMBER } from '../src/calls/request-slots.ts'

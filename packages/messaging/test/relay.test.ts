@@ -1,4 +1,5 @@
-// Goal: a relay serves only live members, and stays within its limits whatever they send. Method: one member with scripted peers.
+// Goal: a relay serves only live members, and stays within its limits whatever they send. Method: one member with
+// scripted peers.
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
 import { expect, it, onTestFinished } from 'vitest'

@@ -1,5 +1,5 @@
-// Goal: headers belong to exactly one request, and a member without support never gets a call without its explicit headers.
-// Method: in-memory members, some of which offer no features in their handshake.
+// Goal: headers belong to exactly one request, and a member without support never gets a call without its explicit
+// headers. Method: in-memory members, some of which offer no features in their handshake.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Messaging } from '../src/index.ts'
 import { readFrames } from '../src/wire/frames.ts'

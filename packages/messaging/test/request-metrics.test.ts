@@ -1,5 +1,5 @@
-// Goal: requests are counted and timed by name on both sides, and no caller can make the number of names grow without bound.
-// Method: members in memory with a clock that only the handlers advance.
+// Goal: requests are counted and timed by name on both sides, and no caller can make the number of names grow without
+// bound. Method: members in memory with a clock that only the handlers advance.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Messaging, RequestMetrics } from '../src/index.ts'
 import { nodeSystem } from '../src/system.ts'

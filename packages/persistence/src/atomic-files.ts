@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path'
 import type { Disk } from './host.ts'
 
 /**
- * Creates a directory and its parents, tolerating concurrent creation. Node's `recursive` option can loop forever on file systems
- * that do not allow creating the directory.
+ * Creates a directory and its parents, tolerating concurrent creation. Node's `recursive` option can loop forever on
+ * file systems that do not allow creating the directory.
  */
 export async function makeDirectory(disk: Disk, path: string): Promise<void> {
   try {
@@ -31,8 +31,9 @@ export const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoExce
 const DRAFT = '.new'
 
 /**
- * Replaces a file atomically: after a crash, either the old or the new file exists in full. Rejects with the file system's error,
- * in which case the old file is intact and the draft is removed, so that it does not occupy a full disk.
+ * Replaces a file atomically: after a crash, either the old or the new file exists in full. Rejects with the file
+ * system's error, in which case the old file is intact and the draft is removed, so that it does not occupy a full
+ * disk.
  *
  * @param writerId Keeps the drafts of concurrent writers apart. Not needed in a locked directory.
  */
@@ -59,7 +60,10 @@ export async function replaceFile(
   }
 }
 
-/** Removes the drafts that {@link replaceFile} left in a directory when its process was killed. Requires that there is no other writer. */
+/**
+ * Removes the drafts that {@link replaceFile} left in a directory when its process was killed. Requires that there is
+ * no other writer.
+ */
 export async function removeDrafts(disk: Disk, directory: string): Promise<void> {
   for (const name of await disk.readdir(directory))
     if (name.endsWith(DRAFT)) await disk.rm(join(directory, name), { force: true }).catch(() => {})

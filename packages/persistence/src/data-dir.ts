@@ -60,7 +60,10 @@ const checks: Checks<DataDirInit> = {
   system: objectWith(),
 }
 
-/** Fills in the missing parts of a `system` option. A complete one is not copied, because a copy would lose class methods. */
+/**
+ * Fills in the missing parts of a `system` option. A complete one is not copied, because a copy would lose class
+ * methods.
+ */
 const completeSystem = (system: DataDirInit['system']): PersistenceSystem =>
   system?.disk && system.processes ? (system as PersistenceSystem) : { ...nodeSystem, ...given(system ?? {}) }
 
@@ -115,7 +118,10 @@ export class DataDir {
   }
 }
 
-/** Characters that `encodeURIComponent` keeps, but some systems forbid in file names: leading or trailing dots, and asterisks. */
+/**
+ * Characters that `encodeURIComponent` keeps, but some systems forbid in file names: leading or trailing dots, and
+ * asterisks.
+ */
 const FORBIDDEN = /^\.+|\.+$|\*/g
 const percentEncode = (text: string): string =>
   text.replace(/./g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`)

@@ -36,15 +36,18 @@ const savedStoreOf = (store: KvStore): SavedStore | undefined =>
   store.savedStore?.() ?? Reflect.get(store, Symbol.for('hearsay.savedStore.1'))
 
 /**
- * Persists a store in a file, so that a restarted member has its values. A saved file is never overwritten without being read: a
- * corrupt file is renamed, and an unreadable one fails the start. A failed save is retried with backoff, and logged once until a
- * save succeeds.
+ * Persists a store in a file, so that a restarted member has its values. A saved file is never overwritten without
+ * being read: a corrupt file is renamed, and an unreadable one fails the start. A failed save is retried with backoff,
+ * and logged once until a save succeeds.
  */
 export class StoreFile {
   readonly #disk: Disk
   readonly #path: string
   readonly #store: KvStore
-  /** The snapshot with separate log files. `undefined` for a store of an older release, whose snapshot contains its deletion log. */
+  /**
+   * The snapshot with separate log files. `undefined` for a store of an older release, whose snapshot contains its
+   * deletion log.
+   */
   readonly #logged: LoggedSnapshot | undefined
   readonly #settings: StoreSettings
   readonly #closing = new AbortController()
@@ -62,7 +65,10 @@ export class StoreFile {
     this.#logged = saved && new LoggedSnapshot(this.#path, saved, this.#disk, settings.logger)
   }
 
-  /** Restores the store from the file, if it exists, and starts saving periodically. Rejects with the file system's error. */
+  /**
+   * Restores the store from the file, if it exists, and starts saving periodically. Rejects with the file system's
+   * error.
+   */
   async open(): Promise<void> {
     await this.#load()
     this.#written = this.#store.revision
@@ -153,15 +159,19 @@ export class StoreFile {
 }
 
 /**
- * Persists an instance's tokens in dskit's format, so that either program can start with the other's file. A corrupt file is
- * renamed and treated as missing. A file of another instance is rejected and left unchanged. File system errors are thrown.
+ * Persists an instance's tokens in dskit's format, so that either program can start with the other's file. A corrupt
+ * file is renamed and treated as missing. A file of another instance is rejected and left unchanged. File system errors
+ * are thrown.
  */
 export class TokensFile implements TokenStore {
   readonly #disk: Disk
   readonly #path: string
   readonly #instanceId: string
   readonly #logger: ProblemLogger | undefined
-  /** A unique suffix for temporary files. A `tokensFile` has no lock, so two processes may write it during an overlapping restart. */
+  /**
+   * A unique suffix for temporary files. A `tokensFile` has no lock, so two processes may write it during an
+   * overlapping restart.
+   */
   readonly #writerId = hexDigits(nodeSystem, 8)
   /** Serializes saves, since all of them write to the same temporary file. */
   #saving: Promise<void> = Promise.resolve()
@@ -214,8 +224,8 @@ export class TokensFile implements TokenStore {
 }
 
 /**
- * Persists the incarnation as `{"incarnation":…}`, so that it never goes backwards. A corrupt file is renamed and treated as
- * missing. File system errors are thrown.
+ * Persists the incarnation as `{"incarnation":…}`, so that it never goes backwards. A corrupt file is renamed and
+ * treated as missing. File system errors are thrown.
  */
 export class IncarnationFile implements IncarnationStore {
   readonly #disk: Disk

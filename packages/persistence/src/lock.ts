@@ -1,8 +1,9 @@
 /**
- * Locks a `dataDir` for one node. Node.js has no portable lock that is released when a process dies and works on network volumes.
- * Instead, a lock file names the holder, which rewrites it every second as a heartbeat. A holder that is known to be dead loses
- * the lock immediately. A holder in another container or on another machine cannot be checked, so a contender waits for its next
- * heartbeat. A killed process therefore never blocks the next one, even if its pid has been reused.
+ * Locks a `dataDir` for one node. Node.js has no portable lock that is released when a process dies and works on
+ * network volumes. Instead, a lock file names the holder, which rewrites it every second as a heartbeat. A holder that
+ * is known to be dead loses the lock immediately. A holder in another container or on another machine cannot be
+ * checked, so a contender waits for its next heartbeat. A killed process therefore never blocks the next one, even if
+ * its pid has been reused.
  */
 import { join } from 'node:path'
 import type { ProblemLogger } from '@hearsay/runtime'
@@ -19,9 +20,14 @@ interface LockSettings {
 
 /** Interval between heartbeats, which rewrite the lock file. */
 const WRITE_INTERVAL_MS = 1000
-/** Time without a heartbeat after which the holder counts as dead. It delays a start after a crash in another container. */
+/**
+ * Time without a heartbeat after which the holder counts as dead. It delays a start after a crash in another container.
+ */
 export const SILENCE_MS = 3000
-/** Delay before a takeover is verified. If two processes replace a dead holder's lock at the same time, the last write wins. */
+/**
+ * Delay before a takeover is verified. If two processes replace a dead holder's lock at the same time, the last write
+ * wins.
+ */
 const SETTLING_MS = 50
 const READ_INTERVAL_MS = 100
 
@@ -61,7 +67,9 @@ export class DataDirLock {
     this.#path = join(directory, 'in-use.json')
   }
 
-  /** Acquires the lock, or resolves to a description of the process that holds it. Rejects with the file system's error. */
+  /**
+   * Acquires the lock, or resolves to a description of the process that holds it. Rejects with the file system's error.
+   */
   take(): Promise<string | undefined> {
     this.#taking ??= this.#take()
     return this.#taking
@@ -118,8 +126,8 @@ export class DataDirLock {
   }
 
   /**
-   * Writes and closes a new file, or removes it on failure. A failed write is retried after leftover temporary files are removed to
-   * free space.
+   * Writes and closes a new file, or removes it on failure. A failed write is retried after leftover temporary files
+   * are removed to free space.
    */
   async #fill(file: OpenFile, path: string, text: string): Promise<void> {
     try {
@@ -170,11 +178,12 @@ export class DataDirLock {
   }
 
   /**
-   * Rewrites the lock file with the same content, because only a file's owner can set its modification time, and on some network
-   * volumes this process is not the owner. Returns false if another process holds the lock now.
+   * Rewrites the lock file with the same content, because only a file's owner can set its modification time, and on
+   * some network volumes this process is not the owner. Returns false if another process holds the lock now.
    */
   async #writeAgain(): Promise<boolean> {
-    // Read and write through one handle, so that if another process replaces the file in between, the write goes to the old file.
+    // Read and write through one handle, so that if another process replaces the file in between, the write goes to the
+    // old file.
     const file = await this.#system.disk.open(this.#path, 'r+')
     try {
       const text = textOf(await file.readFile())
@@ -190,7 +199,10 @@ export class DataDirLock {
     return textOf(await this.#system.disk.readFile(this.#path)).includes(this.#id)
   }
 
-  /** Reads the lock file. It is reopened each time, because a network volume may otherwise return stale cached attributes. */
+  /**
+   * Reads the lock file. It is reopened each time, because a network volume may otherwise return stale cached
+   * attributes.
+   */
   async #read(): Promise<LockFile | undefined> {
     const file = await this.#system.disk.open(this.#path, 'r').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return undefined

@@ -1,8 +1,8 @@
 /**
  * The names and the format of the files that hold the deletion log.
  *
- * Saves that change the log are numbered from 1. `deletions-<first>-<last>.log` has the records of a range of saves, and replaces every file
- * within that range. Its layout, big-endian:
+ * Saves that change the log are numbered from 1. `deletions-<first>-<last>.log` has the records of a range of saves,
+ * and replaces every file within that range. Its layout, big-endian:
  *
  *     48 53 44 4c        "HSDL"
  *     01                 version of the layout
@@ -23,7 +23,9 @@ const CHECKSUM_BYTES = 4
 
 export const logFileName = ({ first, last }: SaveRange): string => `deletions-${first}-${last}.log`
 
-/** Parses the log files from a directory listing, sorted newest first. A file comes before the files that it replaces. */
+/**
+ * Parses the log files from a directory listing, sorted newest first. A file comes before the files that it replaces.
+ */
 export function listLogFiles(names: readonly string[]): SaveRange[] {
   return names
     .flatMap((name) => {

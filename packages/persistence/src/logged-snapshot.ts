@@ -1,8 +1,9 @@
 /**
  * A snapshot whose deletion log is in files beside it, so that a save writes only the records that changed.
  *
- * A save writes a log file, then the snapshot with the number of that file, and then removes the files that the new one replaces. Replacing
- * the snapshot commits both. Without the number, a crash could leave the record of a deletion but not the write that followed it.
+ * A save writes a log file, then the snapshot with the number of that file, and then removes the files that the new one
+ * replaces. Replacing the snapshot commits both. Without the number, a crash could leave the record of a deletion but
+ * not the write that followed it.
  */
 import { dirname, join } from 'node:path'
 import {
@@ -32,17 +33,23 @@ import { readWithin, setAside, TooLargeError } from './read-files.ts'
 const MAX_LOG_FILES = 512
 /** Maximum size of a deletion log file to read. It exceeds that of a full log. */
 const MAX_LOG_FILE_BYTES = 8 * 1024 * 1024
-/** Size up to which new records are added to the newest log file, so that infrequent deletions do not create many small files. */
+/**
+ * Size up to which new records are added to the newest log file, so that infrequent deletions do not create many small
+ * files.
+ */
 const TAIL_BYTES = 32 * 1024
 
 const COMMIT_KEY = `${LOG_PAIR.key}/`
 
-/** The pair that names the last log file. Older releases read it as an empty log, or as the deletion of an unknown key at time 0. */
+/**
+ * The pair that names the last log file. Older releases read it as an empty log, or as the deletion of an unknown key
+ * at time 0.
+ */
 const commitPair = (last: number): KvPair => ({ ...LOG_PAIR, key: `${COMMIT_KEY}${last}`, deletionLog: EMPTY_LOG })
 
 /**
- * Returns the number of the last log file that a snapshot commits, or `undefined` for a snapshot from an older release or
- * `KvStore.snapshot`.
+ * Returns the number of the last log file that a snapshot commits, or `undefined` for a snapshot from an older release
+ * or `KvStore.snapshot`.
  */
 function committedNumber({ pairs: [first] }: Snapshot): number | undefined {
   return first?.deletionLog && first.key.startsWith(COMMIT_KEY) ? Number(first.key.slice(COMMIT_KEY.length)) : undefined
@@ -65,8 +72,8 @@ export class LoggedSnapshot {
   /** The revision of the deletion log that has been saved. */
   #savedRevision = 0
   /**
-   * The records since save number `first`, which the next log file must repeat. `undefined` if the next file must contain the whole
-   * log.
+   * The records since save number `first`, which the next log file must repeat. `undefined` if the next file must
+   * contain the whole log.
    */
   #tail: { readonly first: number; readonly log: Uint8Array } | undefined
 
@@ -93,14 +100,17 @@ export class LoggedSnapshot {
     for (const { deletionLog } of snapshot.pairs) if (deletionLog) await this.#merge(deletionLog)
     const { takenAt } = snapshot
     const pairs = snapshot.pairs.filter(({ deletionLog }) => deletionLog === undefined)
-    // Write the log file number into the snapshot before the log changes, because a snapshot without one would accept uncommitted log
-    // files after a crash. If this fails, the next save reports the error.
+    // Write the log file number into the snapshot before the log changes, because a snapshot without one would accept
+    // uncommitted log files after a crash. If this fails, the next save reports the error.
     if (committed !== this.#last || !isComplete)
       await this.#commit((logPair) => encodeSnapshot([logPair, ...pairs.map(encodePair)], takenAt)).catch(() => {})
     this.#store.restore({ pairs, takenAt })
   }
 
-  /** Saves the store. On failure, rejects with the file system's error; the previous save is intact, and the next one has the changes. */
+  /**
+   * Saves the store. On failure, rejects with the file system's error; the previous save is intact, and the next one
+   * has the changes.
+   */
   save(): Promise<void> {
     return this.#commit((logPair) => this.#store.snapshot(logPair))
   }
@@ -124,7 +134,10 @@ export class LoggedSnapshot {
     for (const file of replaced) await this.#remove(file).catch(() => {})
   }
 
-  /** Returns the next file: the changes, or the whole log once half of the saved bytes are obsolete. This bounds write amplification. */
+  /**
+   * Returns the next file: the changes, or the whole log once half of the saved bytes are obsolete. This bounds write
+   * amplification.
+   */
   #nextFile(): SaveRange & { readonly log: Uint8Array } {
     const { log } = this.#store
     const changes = log.takeChanges()
@@ -140,8 +153,8 @@ export class LoggedSnapshot {
   async #loadFiles(committed: number | undefined): Promise<boolean> {
     const found = listLogFiles(await this.#disk.readdir(this.#directory))
     const newest = found[0]?.last ?? 0
-    // A save was interrupted if exactly one log file follows the snapshot's own. After a restore from backup, that file is missing or
-    // several follow.
+    // A save was interrupted if exactly one log file follows the snapshot's own. After a restore from backup, that file
+    // is missing or several follow.
     const isInterrupted = committed === newest - 1 && (committed === 0 || found.some(({ last }) => last === committed))
     this.#last = isInterrupted ? newest - 1 : Math.max(newest, committed ?? 0)
     let expected = this.#last
@@ -191,7 +204,10 @@ export class LoggedSnapshot {
     for (const _step of this.#store.mergeLog(encoded)) await this.#yield()
   }
 
-  /** Yields to the event loop. A file operation does that sooner than a timer, and also works while an injected clock is paused. */
+  /**
+   * Yields to the event loop. A file operation does that sooner than a timer, and also works while an injected clock is
+   * paused.
+   */
   async #yield(): Promise<void> {
     await this.#disk.stat(this.#directory)
   }

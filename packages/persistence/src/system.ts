@@ -14,7 +14,9 @@ export const ownProcess = (): ProcessIdentity => ({
   began: beginningOf(process.pid),
 })
 
-/** Whether a process has certainly exited. Always false for a process in another pid namespace or on another machine. */
+/**
+ * Whether a process has certainly exited. Always false for a process in another pid namespace or on another machine.
+ */
 export function isSurelyDead({ pid, place, began }: ProcessIdentity): boolean {
   if (place !== ownPlace()) return false
   try {
@@ -29,17 +31,24 @@ export function isSurelyDead({ pid, place, began }: ProcessIdentity): boolean {
 /** A placeholder for an unknown pid namespace, which never equals a result of {@link ownPlace}. */
 const UNKNOWN_PLACE = ''
 
-/** Identifies the local pid namespace: by boot id and namespace on Linux, elsewhere by host name. Returns `undefined` if unknown. */
+/**
+ * Identifies the local pid namespace: by boot id and namespace on Linux, elsewhere by host name. Returns `undefined` if
+ * unknown.
+ */
 function ownPlace(): string | undefined {
   try {
     return `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()} ${readlinkSync('/proc/self/ns/pid')}`
   } catch (error) {
-    // On Linux, do not fall back to the host name if access is denied: containers can share it, and a live lock holder would seem dead.
+    // On Linux, do not fall back to the host name if access is denied: containers can share it, and a live lock holder
+    // would seem dead.
     return process.platform === 'linux' && isAccessDenied(error) ? undefined : hostname()
   }
 }
 
-/** Returns a process's start time in clock ticks: field 22 of `proc_pid_stat(5)`. The command name before it may contain any character. */
+/**
+ * Returns a process's start time in clock ticks: field 22 of `proc_pid_stat(5)`. The command name before it may contain
+ * any character.
+ */
 function beginningOf(pid: number): string | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
@@ -49,7 +58,10 @@ function beginningOf(pid: number): string | undefined {
   }
 }
 
-/** The permission model of Node.js 24 and later disables `fsync`. A file that is opened with `O_SYNC` is as durable without it. */
+/**
+ * The permission model of Node.js 24 and later disables `fsync`. A file that is opened with `O_SYNC` is as durable
+ * without it.
+ */
 const openWithoutFsync: Disk['open'] = async (path, flags) => {
   if (flags !== 'w') return open(path, flags)
   const file = await open(path, constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_SYNC)

@@ -1,4 +1,5 @@
-// Members that start together can create and save their files. The tests use real directories, and control the order of disk calls.
+// Members that start together can create and save their files. The tests use real directories, and control the order of
+// disk calls.
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

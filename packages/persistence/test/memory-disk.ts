@@ -1,4 +1,6 @@
-/** An in-memory directory with fault injection, which records the files that a crash after each operation would leave. */
+/**
+ * An in-memory directory with fault injection, which records the files that a crash after each operation would leave.
+ */
 import { basename } from 'node:path'
 import type { Disk, OpenFile } from '../src/host.ts'
 

@@ -1,4 +1,5 @@
-// A failed save of the store is logged once and retried. The tests use a real directory, failing renames and manual timers.
+// A failed save of the store is logged once and retried. The tests use a real directory, failing renames and manual
+// timers.
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -11,7 +12,10 @@ import { nodeSystem } from '../src/system.ts'
 
 const INTERVAL_MS = 3_600_000
 
-/** Creates a changed store whose first `failures` saves fail. Backoffs end immediately, and `passInterval` ends the snapshot interval. */
+/**
+ * Creates a changed store whose first `failures` saves fail. Backoffs end immediately, and `passInterval` ends the
+ * snapshot interval.
+ */
 async function changedStore(failures: number) {
   const directory = await mkdtemp(join(tmpdir(), 'hearsay-'))
   const pausesMs: number[] = []

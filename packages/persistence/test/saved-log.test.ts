@@ -1,5 +1,6 @@
-// A save writes only the changed records of the deletion log, and after any crash the values and the log belong to the same save. The
-// tests use an in-memory disk that records each intermediate state, and compare a store opened from it with the original.
+// A save writes only the changed records of the deletion log, and after any crash the values and the log belong to the
+// same save. The tests use an in-memory disk that records each intermediate state, and compare a store opened from it
+// with the original.
 import { KvStore, register, type UnixMs } from '@hearsay/kv'
 import { describe, expect, it } from 'vitest'
 import { StoreFile } from '../src/data-files.ts'
@@ -45,7 +46,10 @@ async function open(files?: Files, wallNow: number = NOW) {
       return disk.writtenBytes - before
     },
     set: (key: string, value: number) => store.update(key, register, (state) => state.set(value)),
-    /** Adds records to the deletion log. With `first`, it updates the existing records from that index on with a later time. */
+    /**
+     * Adds records to the deletion log. With `first`, it updates the existing records from that index on with a later
+     * time.
+     */
     fill(records: number, first = count): void {
       for (let index = first; index < first + records; index++) {
         const atMs = NOW - DAY_MS + count++

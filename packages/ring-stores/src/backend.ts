@@ -39,7 +39,10 @@ export interface WatchListener {
   onFailure(error: RingStoreError): void
 }
 
-/** A client for etcd or Consul. Its calls reject with a {@link RingStoreError}, or with any error once their signal has aborted. */
+/**
+ * A client for etcd or Consul. Its calls reject with a {@link RingStoreError}, or with any error once their signal has
+ * aborted.
+ */
 export interface Backend {
   /** The store's name in logs. Contains no secrets. */
   readonly name: string

@@ -83,8 +83,8 @@ function plan<State>(base: ReplicaEntry, { key, type, fn }: Edit<State>): Write 
 }
 
 /**
- * Prepares a write from the local replica, without a read. Returns `undefined` if the edit throws or changes nothing: it may have seen
- * stale data, which the server detects only for writes, so the caller runs it again after a read.
+ * Prepares a write from the local replica, without a read. Returns `undefined` if the edit throws or changes nothing:
+ * it may have seen stale data, which the server detects only for writes, so the caller runs it again after a read.
  */
 function planFromReplica<State>(entry: ReplicaEntry | undefined, edit: Edit<State>): Write | undefined {
   try {

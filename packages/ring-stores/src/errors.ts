@@ -4,11 +4,17 @@ import { asSentences, brandError, type ErrorFactory } from '@hearsay/runtime/int
 export type RingStoreErrorCode =
   /** An option or a `kvstore` setting is invalid. Fix: see the message. */
   | 'CONFIG_INVALID'
-  /** The store did not answer in time, or has no leader. A write may still be applied. Fix: check its address and its health. */
+  /**
+   * The store did not answer in time, or has no leader. A write may still be applied. Fix: check its address and its
+   * health.
+   */
   | 'UNAVAILABLE'
   /** The TLS handshake failed. Fix: check the certificate authority, the server name and the client certificate. */
   | 'TLS_FAILED'
-  /** The store rejected the ACL token or the credentials, or they do not cover the key. Fix: grant access to the prefix of the rings. */
+  /**
+   * The store rejected the ACL token or the credentials, or they do not cover the key. Fix: grant access to the prefix
+   * of the rings.
+   */
   | 'ACCESS_DENIED'
   /**
    * The stored value is not a ring. It is never overwritten. Fix: check the key and its prefix. Remove the value only
@@ -29,7 +35,9 @@ export type RingStoreErrorCode =
   | 'TOO_LARGE'
   /** Every attempt conflicted with a concurrent write. Fix: use a longer heartbeat period. */
   | 'CAS_EXHAUSTED'
-  /** The server rejected the request for another reason, or is not the expected kind of server. Fix: see the message. */
+  /**
+   * The server rejected the request for another reason, or is not the expected kind of server. Fix: see the message.
+   */
   | 'REJECTED'
   /** The store was closed. Fix: leave the rings before `close()`. */
   | 'STOPPED'

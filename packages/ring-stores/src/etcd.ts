@@ -63,7 +63,8 @@ function backendOf(client: EtcdClient, name: string): Backend {
 
     async swap({ key, bytes: former, revision: formerRevision }, bytes, signal) {
       const transaction = {
-        // Compare the revision, which is never reused. dskit compares the key's version, which resets when the key is deleted.
+        // Compare the revision, which is never reused. dskit compares the key's version, which resets when the key is
+        // deleted.
         compare: [{ key, modRevision: former ? formerRevision : 0 }],
         success: [{ type: 'put', key, value: bytes }],
         failure: [{ type: 'range', key }],

@@ -7,7 +7,9 @@ import { clock } from './system.ts'
 /** Backoff range before a failed watch restarts. */
 const RESTART_MS = [100, 5000] as const
 
-/** Keeps a replica up to date with one scope, and restarts the watch after any error, since access may be granted later. */
+/**
+ * Keeps a replica up to date with one scope, and restarts the watch after any error, since access may be granted later.
+ */
 export class Feed {
   readonly scope: Scope
   /** Whether the replica has every change, except for those in transit. */

@@ -1,6 +1,6 @@
 /**
- * Entries of a stored ring that hearsay's readers never see: tombstones, and entries with timestamp 0, which decoding drops as gossip
- * does. dskit keeps both in etcd and Consul, so a write must preserve them.
+ * Entries of a stored ring that hearsay's readers never see: tombstones, and entries with timestamp 0, which decoding
+ * drops as gossip does. dskit keeps both in etcd and Consul, so a write must preserve them.
  */
 import { compressSnappy, concatBytes, FieldReader, uncompressSnappy, WireType } from '@hearsay/encoding'
 import { MAX_RING_BYTES } from '@hearsay/ring/internal'
@@ -12,7 +12,10 @@ export type HiddenEntries = ReadonlyMap<string, Uint8Array>
 const KEY_FIELD = 1
 const VALUE_FIELD = 2
 
-/** Returns copies of the entries in a ring's message that are not in `visible`. `mapCount` is the number of leading map fields. */
+/**
+ * Returns copies of the entries in a ring's message that are not in `visible`. `mapCount` is the number of leading map
+ * fields.
+ */
 export function hiddenEntries(message: Uint8Array, mapCount: number, visible: readonly string[]): HiddenEntries {
   const hidden = new Map<string, Uint8Array>()
   const fields = new FieldReader(message)

@@ -21,7 +21,10 @@ export interface KvstoreRouter extends RingStore {
   ringKeys(): readonly string[]
   /** Starts watching the rings of all blocks. Failures are logged. */
   start(): void
-  /** Applies a change to each `multi` store. Throws `CONFIG_INVALID` if one of them has no such primary; the others are changed. */
+  /**
+   * Applies a change to each `multi` store. Throws `CONFIG_INVALID` if one of them has no such primary; the others are
+   * changed.
+   */
   configure(change: MultiSwitch): void
   /**
    * Like `ring.join()`, but retries while etcd or Consul is failing. Rejects with `NOT_JOINED` after
@@ -94,7 +97,8 @@ export function routeKvstores(
     start() {
       for (const { settings, store } of routes) {
         const { coversPrefix, prefix, keys } = settings
-        // The ingesters' ring is loaded explicitly, because a prefix watch would skip a corrupt value without reporting it.
+        // The ingesters' ring is loaded explicitly, because a prefix watch would skip a corrupt value without reporting
+        // it.
         const usual = coversPrefix ? [prefix, `${prefix}ring`] : []
         for (const key of [...usual, ...keys]) store?.load(key).catch(() => {})
       }
@@ -115,7 +119,8 @@ export function routeKvstores(
       if (!store) return ring.join(joinOptions)
       const { signal } = shutdown
       for (; !signal.aborted; await pause(clock, JOIN_RETRY_MS, signal)) {
-        // Join only after the ring has loaded, so that a shutdown need not wait for a store that is down. The store logs load errors.
+        // Join only after the ring has loaded, so that a shutdown need not wait for a store that is down. The store
+        // logs load errors.
         const isLoaded = await store.load(ring.key).then(
           () => true,
           () => false,

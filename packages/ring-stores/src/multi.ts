@@ -58,7 +58,10 @@ const checks: Checks<MultiRingStoreOptions> = {
   logger: loggerWith('warn'),
 }
 
-/** An `update` that accepts a signal, as the gossip and remote stores do. It keeps mirrored writes from piling up behind a hung one. */
+/**
+ * An `update` that accepts a signal, as the gossip and remote stores do. It keeps mirrored writes from piling up behind
+ * a hung one.
+ */
 type CancellableUpdate = <State>(
   key: string,
   type: ValueType<State>,
@@ -128,7 +131,8 @@ export class MultiRingStore implements RingStore {
       if (value === undefined) return { changed }
       // A partition ring has no heartbeats, so it would never be mirrored if only changes were copied.
       const targets = [...this.#stores].filter(([, store]) => store !== primary && (changed || !store.get(key, type)))
-      // dskit overwrites the mirror. `replace` instead keeps newer heartbeats from instances that already use it as their primary.
+      // dskit overwrites the mirror. `replace` instead keeps newer heartbeats from instances that already use it as
+      // their primary.
       const copy = (current: State): State =>
         changed || type.names(current).length === 0
           ? type.dropTombstones(type.replace(current, value, clock.wallNow() as UnixMs).state, undefined).state
@@ -142,7 +146,10 @@ export class MultiRingStore implements RingStore {
     })
   }
 
-  /** Yields after each change in any of the stores, and after a switch. Ends with the signal, or when all stores are closed. */
+  /**
+   * Yields after each change in any of the stores, and after a switch. Ends with the signal, or when all stores are
+   * closed.
+   */
   watch(key: string, { signal }: { readonly signal: AbortSignal }): AsyncIterable<string> {
     const ended = new AbortController()
     const notify = (): void => stream.push(key)

@@ -27,7 +27,9 @@ export interface OpenedRingStore extends RingStore {
   close(): void
 }
 
-/** Opens the store of a `kvstore` block, which connects on first use. Keys include the prefix. Throws `CONFIG_INVALID`. */
+/**
+ * Opens the store of a `kvstore` block, which connects on first use. Keys include the prefix. Throws `CONFIG_INVALID`.
+ */
 export function openRingStore(settings: KvstoreSettings, { gossip, logger }: OpenOptions = {}): OpenedRingStore {
   const names = storeNames(settings)
   if (!gossip && names.includes('memberlist')) throw invalid(settings, 'memberlist requires the `gossip` option')

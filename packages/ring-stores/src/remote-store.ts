@@ -1,4 +1,6 @@
-/** A `RingStore` on etcd or Consul: reads come from a replica that a watch keeps current, and writes go to the server. */
+/**
+ * A `RingStore` on etcd or Consul: reads come from a replica that a watch keeps current, and writes go to the server.
+ */
 import type { ValueType } from '@hearsay/kv/contract'
 import {
   type PartitionRingDesc,
@@ -193,12 +195,18 @@ export class RemoteRingStore implements RingStore {
     return feed
   }
 
-  /** Returns the newest watch that covers a key, so a watch of the key itself takes precedence over a watch of its prefix. */
+  /**
+   * Returns the newest watch that covers a key, so a watch of the key itself takes precedence over a watch of its
+   * prefix.
+   */
   #runningFeed(key: string): Feed | undefined {
     return this.#feeds.findLast(({ scope }) => covers(scope, key))
   }
 
-  /** Whether a key needs a dedicated watch. A prefix watch does not redeliver a skipped value, and fails if the response is too large. */
+  /**
+   * Whether a key needs a dedicated watch. A prefix watch does not redeliver a skipped value, and fails if the response
+   * is too large.
+   */
   #needsOwnFeed(key: string, { scope, problem }: Feed): boolean {
     if ('key' in scope || !this.#replica.requested.has(key)) return false
     return problem?.code === 'TOO_LARGE' || this.#replica.mayHaveSkipped(key)

@@ -1,4 +1,7 @@
-/** The local copy of the watched keys. Orders the results of watches and writes, and keeps the last valid ring of each key. */
+/**
+ * The local copy of the watched keys. Orders the results of watches and writes, and keeps the last valid ring of each
+ * key.
+ */
 import { equalBytes } from '@hearsay/encoding'
 import { covers, type KeyState, type Scope, type Snapshot } from './backend.ts'
 import { RingStoreError } from './errors.ts'
@@ -13,7 +16,10 @@ export interface ReplicaEntry {
   readonly state: KeyState
   /** The decoded value of `state`, or the decoding error. */
   readonly current: RingValue | RingStoreError
-  /** The last ring that could be decoded. It outlives a deletion, as in dskit, so that lookups survive a store that lost its data. */
+  /**
+   * The last ring that could be decoded. It outlives a deletion, as in dskit, so that lookups survive a store that lost
+   * its data.
+   */
   readonly lastGood: RingValue | undefined
 }
 
@@ -44,7 +50,10 @@ export class Replica {
     return this.#requested
   }
 
-  /** Marks a key that is expected to hold a ring. It is never skipped from now on, and any other value in it is reported. */
+  /**
+   * Marks a key that is expected to hold a ring. It is never skipped from now on, and any other value in it is
+   * reported.
+   */
   request(key: string): void {
     if (this.#requested.size < MAX_FOLLOWED_KEYS) this.#requested.add(key)
   }
@@ -63,7 +72,10 @@ export class Replica {
     for (const state of states) this.applyWatched(state, isRewound)
   }
 
-  /** Applies a watch event. A watch can lag behind a local write, so an older revision is ignored unless the store was restored. */
+  /**
+   * Applies a watch event. A watch can lag behind a local write, so an older revision is ignored unless the store was
+   * restored.
+   */
   applyWatched(state: KeyState, isRewound = false): void {
     const known = this.#entries.get(state.key)
     if (known) {
@@ -73,7 +85,10 @@ export class Replica {
     else if (isRewound || this.#skipped.get(state.key) !== state.revision) this.#discover(state)
   }
 
-  /** Adds a key found by a prefix watch, but only if it holds a ring. Loki, Mimir and Tempo store other values next to their rings. */
+  /**
+   * Adds a key found by a prefix watch, but only if it holds a ring. Loki, Mimir and Tempo store other values next to
+   * their rings.
+   */
   #discover(state: KeyState): void {
     const entry = this.#entryOf(state)
     if (entry.lastGood && this.#entries.size < MAX_FOLLOWED_KEYS) this.#set(entry)
@@ -86,7 +101,8 @@ export class Replica {
   /**
    * Applies the response to a read or a write, and returns its entry.
    *
-   * @param before The key's entry when the request was sent. If it is unchanged, the response is applied regardless of its revision.
+   * @param before The key's entry when the request was sent. If it is unchanged, the response is applied regardless of
+   * its revision.
    * @param written The value that was encoded into `state`, which saves decoding it.
    */
   applyResponse(state: KeyState, before: ReplicaEntry | undefined, written?: RingValue): ReplicaEntry {
@@ -104,8 +120,8 @@ export class Replica {
   }
 
   /**
-   * Whether `known` is at least as new as a response. A missing key has the whole store's revision, so it cannot supersede a write
-   * whose revision is unknown.
+   * Whether `known` is at least as new as a response. A missing key has the whole store's revision, so it cannot
+   * supersede a write whose revision is unknown.
    */
   #supersedes(known: KeyState, response: KeyState): boolean {
     return known.revision >= response.revision && !(response.isLowerBound && known.bytes === undefined)

@@ -1,4 +1,6 @@
-/** Decodes stored rings. Unlike gossip, etcd and Consul hold no codec ID, so the kind of ring follows from the bytes. */
+/**
+ * Decodes stored rings. Unlike gossip, etcd and Consul hold no codec ID, so the kind of ring follows from the bytes.
+ */
 import { uncompressSnappy } from '@hearsay/encoding'
 import type { AnyValueType } from '@hearsay/kv/contract'
 import { partitionRingDesc, ringDesc } from '@hearsay/ring'
@@ -7,7 +9,9 @@ import { messageOf } from '@hearsay/runtime/internal'
 import { RingStoreError } from './errors.ts'
 import { type HiddenEntries, hiddenEntries } from './hidden-entries.ts'
 
-/** A decoded value. A ring without entries has no `type`, since empty instance and partition rings have the same bytes. */
+/**
+ * A decoded value. A ring without entries has no `type`, since empty instance and partition rings have the same bytes.
+ */
 export interface RingValue {
   readonly type: AnyValueType | undefined
   readonly state: unknown
@@ -23,7 +27,10 @@ const BYTES_FIELD_2 = 0x12
 /** Scratch buffer for decompressing a value to inspect it, which saves an allocation for most rings. */
 const scratch = new Uint8Array(64 * 1024)
 
-/** Detects the ring type. Both types start with a map in field 1, keyed by name or by partition id. Only a partition ring has a field 2. */
+/**
+ * Detects the ring type. Both types start with a map in field 1, keyed by name or by partition id. Only a partition
+ * ring has a field 2.
+ */
 function typeOf(message: Uint8Array): AnyValueType {
   if (message[0] === BYTES_FIELD_2) return partitionRingDesc
   let lengthEnd = 1
@@ -57,8 +64,8 @@ export const isRingType = ({ codecId }: AnyValueType): boolean =>
   codecId === ringDesc.codecId || codecId === partitionRingDesc.codecId
 
 /**
- * Whether a key holds an instance ring. An empty value is classified by key: Mimir, Loki and Tempo put "partitions" in those of
- * partition rings.
+ * Whether a key holds an instance ring. An empty value is classified by key: Mimir, Loki and Tempo put "partitions" in
+ * those of partition rings.
  */
 export const holdsInstances = (key: string, { type }: RingValue): boolean =>
   type ? type.codecId === ringDesc.codecId : !key.includes('partitions')

@@ -1,6 +1,6 @@
 /**
- * Measures propagation delay as dskit does: members write timestamped beacons to the store and record the age of other members' beacons
- * on arrival. Accuracy is limited by the clock skew between members.
+ * Measures propagation delay as dskit does: members write timestamped beacons to the store and record the age of other
+ * members' beacons on arrival. Accuracy is limited by the clock skew between members.
  */
 import type { HistogramCounts, KvStore, UnixMs } from '@hearsay/kv'
 import type { Given, ProblemLogger } from '@hearsay/runtime'

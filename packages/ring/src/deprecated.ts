@@ -1,4 +1,7 @@
-/** Deprecated exports that have moved or been renamed. Each is a declaration, because the build drops the tag from a re-export. */
+/**
+ * Deprecated exports that have moved or been renamed. Each is a declaration, because the build drops the tag from a
+ * re-export.
+ */
 
 import * as internal from './internal.ts'
 import type { LifecyclerMetrics } from './lifecycler/registration.ts'

@@ -100,7 +100,9 @@ export const invalidOptions =
   (message) =>
     new RingError('OPTION_INVALID', message + where)
 
-/** Throws {@link RingError} COPY_INCOMPATIBLE if `ring` comes from a package version that is incompatible with `ours`. */
+/**
+ * Throws {@link RingError} COPY_INCOMPATIBLE if `ring` comes from a package version that is incompatible with `ours`.
+ */
 export function assertCompatible(ring: unknown, ours: object): void {
   if (areIncompatible(ring, ours))
     throw new RingError('COPY_INCOMPATIBLE', `the ring cannot be read: ${INCOMPATIBLE_COPY}`)

@@ -3,7 +3,10 @@ import { type TimeLimit, withTimeout } from '@hearsay/runtime/internal'
 import { RingError } from './errors.ts'
 import type { Ring } from './ring.ts'
 
-/** Fraction of the time limit given to the application's shutdown hooks. The rest is reserved for announcing the departure. */
+/**
+ * Fraction of the time limit given to the application's shutdown hooks. The rest is reserved for announcing the
+ * departure.
+ */
 const SHARE_FOR_HOOKS = 0.75
 
 /** Leaves the ring within the limit. Returns the error instead of throwing it, so that the shutdown continues. */

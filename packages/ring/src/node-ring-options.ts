@@ -10,7 +10,9 @@ export interface RingOptions
     FullRingOptions,
     'replicationFactor' | 'zoneAwareness' | 'excludedZones' | 'heartbeatPeriodMs' | 'heartbeatTimeoutMs'
   > {
-  /** The instance, as passed to `new Ring`. `instanceId`, `address` and `zone` override its fields. Default: this node. */
+  /**
+   * The instance, as passed to `new Ring`. `instanceId`, `address` and `zone` override its fields. Default: this node.
+   */
   readonly instance?: RingInstanceOptions | undefined
   /** The instance id in the ring. Default: the node's name. */
   readonly instanceId?: string | undefined
@@ -24,7 +26,10 @@ export interface RingOptions
    * hearsay's instances only; never with the `mimir` profile.
    */
   readonly autoForgetAfterMs?: number | undefined
-  /** The file that persists this instance's tokens across restarts, in dskit's format. Default: one in `dataDir`, if that is set. */
+  /**
+   * The file that persists this instance's tokens across restarts, in dskit's format. Default: one in `dataDir`, if
+   * that is set.
+   */
   readonly tokensFile?: string | undefined
   /** @internal Whether `instanceId` is a computed default, which must not take over another program's entry. */
   readonly hasDefaultId?: boolean | undefined

@@ -7,8 +7,8 @@ import { MAX_SKEW_MS } from './instances/merge-and-tombstones.ts'
 import { readMapEntry, recordCodec } from './protobuf-record.ts'
 
 /**
- * Mimir's HA tracker elects the Prometheus replica whose samples are accepted. It stores one value with codec id `replicaDesc` per
- * tenant and Prometheus cluster, so there can be tens of thousands.
+ * Mimir's HA tracker elects the Prometheus replica whose samples are accepted. It stores one value with codec id
+ * `replicaDesc` per tenant and Prometheus cluster, so there can be tens of thousands.
  */
 
 /** Maximum uncompressed size of an HA tracker value to decode. It holds only a name and a few numbers. */
@@ -65,8 +65,9 @@ function isGreater<Value>(a: Value, b: Value, fields: readonly (keyof Value)[]):
 }
 
 /**
- * Applies dskit's rule. For the same replica, later samples win, then the value flagged as deleted. For different replicas, the
- * later election wins, then later samples. Ties that dskit leaves open go to the larger value, so that all members agree.
+ * Applies dskit's rule. For the same replica, later samples win, then the value flagged as deleted. For different
+ * replicas, the later election wins, then later samples. Ties that dskit leaves open go to the larger value, so that
+ * all members agree.
  */
 const winsElection = (theirs: ReplicaDesc, ours: ReplicaDesc): boolean =>
   theirs.replica === ours.replica
@@ -87,7 +88,8 @@ export const replicaDesc: ValueType<ReplicaDesc, ReplicaDescJson> = {
   decode: (bytes) => replicaRecord.decode(uncompressSnappy(bytes, MAX_REPLICA_BYTES)),
   merge: mergeReplicas,
   replace: mergeReplicas,
-  // As in dskit, the broadcast name includes every field, so successive updates never invalidate each other in the broadcast queue.
+  // As in dskit, the broadcast name includes every field, so successive updates never invalidate each other in the
+  // broadcast queue.
   names: (value) =>
     value.replica === ''
       ? []
@@ -117,8 +119,8 @@ export const replicaDesc: ValueType<ReplicaDesc, ReplicaDescJson> = {
 }
 
 /**
- * Beacons that members of dskit clusters publish to measure propagation delay. They are stored as one value under one key, with codec
- * id `propagationDelayTracker`.
+ * Beacons that members of dskit clusters publish to measure propagation delay. They are stored as one value under one
+ * key, with codec id `propagationDelayTracker`.
  */
 
 /** The key of the beacons, without any prefix. */

@@ -1,4 +1,7 @@
-/** Codecs between small protobuf messages and plain objects. Unknown fields are preserved and written after the known ones. */
+/**
+ * Codecs between small protobuf messages and plain objects. Unknown fields are preserved and written after the known
+ * ones.
+ */
 import { ByteWriter, concatBytes, FieldReader, FieldWriter, RepeatedUint32 } from '@hearsay/encoding'
 import { MapField, writeField } from './instances/encode.ts'
 import { type Int64, tokenList } from './instances/instance-desc.ts'

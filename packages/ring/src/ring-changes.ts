@@ -60,7 +60,10 @@ function withoutDead(view: RingView, deaths: DeathWatch): RingView {
   return dead.length === 0 ? view : view.without(new Set(dead))
 }
 
-/** Filters a view incrementally, checking only entries changed since `before`. Returns `undefined` if a full pass is needed. */
+/**
+ * Filters a view incrementally, checking only entries changed since `before`. Returns `undefined` if a full pass is
+ * needed.
+ */
 function withSameDead(before: RingMoment, view: RingView, deaths: DeathWatch): RingView | undefined {
   if (!routeAlike(before.view, view)) return undefined
   const renewed = view.roster.renewedSince(before.view.roster)
@@ -132,7 +135,10 @@ export class RingChange {
     return this.moveOf(key)?.from === this.#self
   }
 
-  /** Returns the range in {@link moved} that contains a key, or `undefined` if the key has not moved. A numeric key is not hashed. */
+  /**
+   * Returns the range in {@link moved} that contains a key, or `undefined` if the key has not moved. A numeric key is
+   * not hashed.
+   */
   moveOf(key: string | number): MovedRange | undefined {
     const token = tokenOf(key)
     const { moved } = this
@@ -184,8 +190,8 @@ export interface ChangeSource<Change> {
 }
 
 /**
- * Creates a change stream for one reader. Changes are computed on read, so they may be coalesced and a slow reader buffers nothing.
- * `push` signals that there may be another change.
+ * Creates a change stream for one reader. Changes are computed on read, so they may be coalesced and a slow reader
+ * buffers nothing. `push` signals that there may be another change.
  */
 export function changeStream<Change>({ read, watch, signals }: ChangeSource<Change>): EventStream<Change, undefined> {
   const ended = new AbortController()

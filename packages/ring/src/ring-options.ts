@@ -62,7 +62,10 @@ export interface RingLogger {
   warn(message: string, fields?: object): void
 }
 
-/** Resolves the logger of a ring, a partition owner or a pool. With a custom `system`, the default is to emit no process warnings. */
+/**
+ * Resolves the logger of a ring, a partition owner or a pool. With a custom `system`, the default is to emit no process
+ * warnings.
+ */
 export const ringLoggerOf = ({
   system,
   logger = system ? false : undefined,
@@ -161,7 +164,10 @@ export const heartbeatPeriodOf = ({
   heartbeatPeriodMs = Math.min(HEARTBEAT_PERIOD_MS, heartbeatTimeoutMs / HEARTBEATS_PER_TIMEOUT),
 }: RingOptions): number => heartbeatPeriodMs
 
-/** Throws {@link RingError} OPTION_INVALID if the options or their store are missing, since nothing else can be validated then. */
+/**
+ * Throws {@link RingError} OPTION_INVALID if the options or their store are missing, since nothing else can be
+ * validated then.
+ */
 export function assertStore(options: { readonly store: RingStore }): void {
   const problems = new OptionProblems()
   if (problems.group(options, 'options')) checkStore(problems, options.store, 'store')

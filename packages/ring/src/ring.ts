@@ -76,7 +76,10 @@ export interface KeyOwner {
 
 /** The methods of a ring for one request from `defineRequest`. */
 export interface RingRpc<Definition extends RequestDefinition> {
-  /** Sends the request to the owner of a key, like {@link Ring.request}. With schemas, it may also reject with BODY_INVALID or ANSWER_INVALID. */
+  /**
+   * Sends the request to the owner of a key, like {@link Ring.request}. With schemas, it may also reject with
+   * BODY_INVALID or ANSWER_INVALID.
+   */
   request(
     key: string | number,
     ...rest: RequestArguments<Definition, OwnerRequestOptions>
@@ -94,7 +97,9 @@ export class Ring {
   /** This instance. */
   readonly instance: RingInstanceOptions
   readonly #options: RingOptions
-  /** Options for views. They omit `deaths`, so health depends on heartbeats unless a reader sets `followsMembership`. */
+  /**
+   * Options for views. They omit `deaths`, so health depends on heartbeats unless a reader sets `followsMembership`.
+   */
   readonly #viewOptions: ViewOptions
   readonly #system: RingSystem
   readonly #closing = new AbortController()
@@ -275,7 +280,8 @@ export class Ring {
       })
       const stored = store.entry?.(this.key)?.state
       if (removed === undefined || !(stored instanceof RingDesc) || stored.get(id) !== undefined) return
-      // A store with a short tombstone timeout dropped the backdated tombstone without gossiping it, so a current one is written.
+      // A store with a short tombstone timeout dropped the backdated tombstone without gossiping it, so a current one
+      // is written.
       const renewed = tombstone(removed, this.#system.wallNow())
       await store.update(this.key, ringDesc, (ring) => ring.with([[id, renewed]]))
     })
@@ -405,7 +411,8 @@ export class Ring {
    * Yields subsequent changes: instances that join, leave or stop sending heartbeats, and the keys that move as a
    * result. Changes may be coalesced. Ends when the signal aborts or the ring closes.
    *
-   * Read the initial ownership after {@link join}: a process that restarts and takes over its former entry causes no change.
+   * Read the initial ownership after {@link join}: a process that restarts and takes over its former entry causes no
+   * change.
    */
   changes({ signal }: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<RingChange> {
     this.#assertOpen()

@@ -69,8 +69,8 @@ function push(heap: Float64Array, length: number, number: number): void {
 }
 
 /*
- * dskit's spread-minimizing tokens: each new instance splits the largest gaps of the instances that own the most keys, until it has its
- * share. Its tokens therefore depend only on its number, and are the same in every program.
+ * dskit's spread-minimizing tokens: each new instance splits the largest gaps of the instances that own the most keys,
+ * until it has its share. Its tokens therefore depend only on its number, and are the same in every program.
  */
 
 /** Number of spread-minimizing tokens per instance. */
@@ -101,7 +101,10 @@ export class SpreadTable {
     this.#zone = zone
   }
 
-  /** The 512 tokens of an instance, ascending. Throws {@link RingError} TOKENS_IMPOSSIBLE beyond {@link MAX_SPREAD_INSTANCES}. */
+  /**
+   * The 512 tokens of an instance, ascending. Throws {@link RingError} TOKENS_IMPOSSIBLE beyond
+   * {@link MAX_SPREAD_INSTANCES}.
+   */
   tokensOf(instance: number): Uint32Array {
     if (!(Number.isInteger(instance) && instance >= 0 && instance < MAX_SPREAD_INSTANCES))
       throw new RingError(
@@ -129,7 +132,10 @@ export class SpreadTable {
     return RING_SIZE
   }
 
-  /** Splits the longest gaps of the instances that own the most keys. Returns the number of keys that the new instance gets. */
+  /**
+   * Splits the longest gaps of the instances that own the most keys. Returns the number of keys that the new instance
+   * gets.
+   */
   #fillFromOthers(instance: number, created: Float64Array): number {
     const donors = this.#donors
     const target = RING_SIZE / (instance + 1)
@@ -168,8 +174,8 @@ export class SpreadTable {
 }
 
 /**
- * Returns the token that takes `step` keys from the start of the gap between two tokens. On wrap-around it is 8 larger than the sum, as
- * in dskit. Throws {@link RingError} TOKENS_IMPOSSIBLE if there is no such token.
+ * Returns the token that takes `step` keys from the start of the gap between two tokens. On wrap-around it is 8 larger
+ * than the sum, as in dskit. Throws {@link RingError} TOKENS_IMPOSSIBLE if there is no such token.
  */
 export function placeToken(from: number, to: number, step: number): number {
   const isPossible =
@@ -186,7 +192,9 @@ export function placeToken(from: number, to: number, step: number): number {
   return room < step ? step - room : (from + step) >>> 0
 }
 
-/** Packs a gap's length and end token, both divided by the maximum number of zones, into one number for fast comparison. */
+/**
+ * Packs a gap's length and end token, both divided by the maximum number of zones, into one number for fast comparison.
+ */
 const packGap = (length: number, token: number): number => (length / MAX_SPREAD_ZONES) * PLACES + (token >>> 3)
 
 const table = new SpreadTable(0)
@@ -244,7 +252,10 @@ export function spreadMinimizingTokens(
   }
 }
 
-/** Returns the number after the last dash of an instance id. Throws {@link RingError} TOKENS_IMPOSSIBLE if there is none. */
+/**
+ * Returns the number after the last dash of an instance id. Throws {@link RingError} TOKENS_IMPOSSIBLE if there is
+ * none.
+ */
 export function instanceIndexOf(instanceId: string): number {
   const digits = /-(\d+)$/.exec(instanceId)?.[1]
   const index = Number(digits)
@@ -272,7 +283,8 @@ export function formatTokensFile(instanceId: string, tokens: Uint32Array): strin
 
 /**
  * Parses a tokens file into sorted, unique tokens. Throws {@link RingError} TOKENS_FILE_DAMAGED if it is corrupt, or
- * TOKENS_FILE_FOREIGN if it belongs to another instance, since instances must not share tokens. dskit's files have no instance id.
+ * TOKENS_FILE_FOREIGN if it belongs to another instance, since instances must not share tokens. dskit's files have no
+ * instance id.
  */
 export function parseTokensFile(instanceId: string, text: string): Uint32Array {
   let instance: unknown

@@ -1,4 +1,5 @@
-// An instance that restarts after its clock was set back, in the store of @hearsay/kv, with a peer that merges as dskit does.
+// An instance that restarts after its clock was set back, in the store of @hearsay/kv, with a peer that merges as dskit
+// does.
 import { setImmediate } from 'node:timers/promises'
 import { KvStore } from '@hearsay/kv'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -30,7 +31,10 @@ function member(wrap: (store: KvStore) => RingStore = (store) => store) {
     await store.close()
   })
   return {
-    /** Advances virtual time. The store may defer a write to a later turn of the real event loop, so each step waits for one. */
+    /**
+     * Advances virtual time. The store may defer a write to a later turn of the real event loop, so each step waits for
+     * one.
+     */
     async advance(ms: number) {
       for (let passed = 0; passed < ms; passed += 1000) {
         await system.advance(1000)

@@ -1,5 +1,5 @@
-// Checks the hand-written protobuf codec against protobuf-es in both directions, over random rings. Protobuf maps are unordered, so
-// contents are compared instead of bytes.
+// Checks the hand-written protobuf codec against protobuf-es in both directions, over random rings. Protobuf maps are
+// unordered, so contents are compared instead of bytes.
 import { create, createFileRegistry, fromBinary, toBinary } from '@bufbuild/protobuf'
 import {
   FileDescriptorProtoSchema,

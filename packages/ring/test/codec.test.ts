@@ -217,7 +217,8 @@ describe('the ring codec', () => {
     // A padded token varint, and a padded length varint.
     for (const odd of ['3202 8100', '328100 01'])
       expect(encodeInstance(decodeInstance(hex(odd)))).toEqual(hex('320101'))
-    // The varint's fifth byte has bits beyond the 32nd, which are truncated. The encoding has the canonical length but is not canonical.
+    // The varint's fifth byte has bits beyond the 32nd, which are truncated. The encoding has the canonical length but
+    // is not canonical.
     expect(encodeInstance(decodeInstance(hex('3205 808080807f')))).toEqual(hex('3205 80808080 0f'))
   })
 

@@ -1,5 +1,5 @@
-// Goal: a ring instance is dead when the member that runs it is. Method: membership events, and instances as daemons and Go programs
-// register them.
+// Goal: a ring instance is dead when the member that runs it is. Method: membership events, and instances as daemons
+// and Go programs register them.
 import { expect, it } from 'vitest'
 import { DeadMembers } from '../src/members/dead-members.ts'
 import { markOfMember } from '../src/members/marks.ts'

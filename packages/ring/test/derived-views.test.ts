@@ -19,7 +19,10 @@ const entryOf = (index: number, timestamp = START_S): InstanceDesc =>
 const ringOf = (size: number): RingDesc =>
   RingDesc.of(Array.from({ length: size }, (_, index) => [nameOf(index), entryOf(index)] as const))
 
-/** Indexes of the instances that the random steps modify. They lie on both sides of the boundary between two 64-instance pages. */
+/**
+ * Indexes of the instances that the random steps modify. They lie on both sides of the boundary between two 64-instance
+ * pages.
+ */
 const changing = [0, 1, 2, 63, 64, 65]
 const keys = [5, 625, 5005, 9000]
 

@@ -153,7 +153,9 @@ describe('doBatch', () => {
   })
 })
 
-/** Recomputes the outcome from the responses so far. If the last response fails several keys, the first of them decides. */
+/**
+ * Recomputes the outcome from the responses so far. If the last response fails several keys, the first of them decides.
+ */
 function naiveEnd(
   keys: readonly (readonly number[])[],
   maxErrors: (key: number) => number,

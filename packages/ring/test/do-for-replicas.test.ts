@@ -1,5 +1,5 @@
-// Checks that doForReplicas behaves like dskit's ReplicationSet.Do, on virtual time. request-oracle in tests/interop compares random
-// cases.
+// Checks that doForReplicas behaves like dskit's ReplicationSet.Do, on virtual time. request-oracle in tests/interop
+// compares random cases.
 import { getEventListeners } from 'node:events'
 import { describe, expect, it } from 'vitest'
 import { doForReplicas, type ReplicaCallOptions } from '../src/requests/quorum.ts'
@@ -7,7 +7,9 @@ import { VirtualSystem } from './virtual-store.ts'
 
 type Options = Omit<ReplicaCallOptions<{ id: string; zone: string }, string>, 'replicas' | 'call' | 'system'>
 
-/** Calls instances that respond after the given milliseconds, or fail if the value is negative. By default one may fail. */
+/**
+ * Calls instances that respond after the given milliseconds, or fail if the value is negative. By default one may fail.
+ */
 async function ask(answers: Record<string, number>, options: Options = {}, maxErrors = 1) {
   const system = new VirtualSystem()
   const log: string[] = []

@@ -1,5 +1,5 @@
-// Checks on virtual time that doUntilQuorum behaves like dskit's DoUntilQuorum, returns or cleans up every result once, and leaves no
-// call running.
+// Checks on virtual time that doUntilQuorum behaves like dskit's DoUntilQuorum, returns or cleans up every result once,
+// and leaves no call running.
 import { getEventListeners } from 'node:events'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -27,7 +27,9 @@ const inZones = (maxUnavailableZones: number, ...ids: string[]): Replicas<Server
 })
 const alike = (maxErrors: number, ...ids: string[]): Replicas<Server> => ({ instances: ids.map(server), maxErrors })
 
-/** An instance's response delay in milliseconds, and whether it succeeds. A `deaf` instance ignores its abort signal. */
+/**
+ * An instance's response delay in milliseconds, and whether it succeeds. A `deaf` instance ignores its abort signal.
+ */
 interface Answer {
   readonly afterMs: number
   readonly fails?: boolean

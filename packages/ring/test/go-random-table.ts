@@ -1,21 +1,25 @@
 /**
- * Derives the constants of Go's seeded generator from their definition: the state of an additive lagged Fibonacci generator after 7.8 *
- * 10^12 steps from a simple start. It jumps ahead: with y(n) = y(n-607) + y(n-273), y(k+N) is the sum of r_j * y(k+j), where r is X^N
- * modulo X^607 - X^334 - 1.
+ * Derives the constants of Go's seeded generator from their definition: the state of an additive lagged Fibonacci
+ * generator after 7.8 * 10^12 steps from a simple start. It jumps ahead: with y(n) = y(n-607) + y(n-273), y(k+N) is the
+ * sum of r_j * y(k+j), where r is X^N modulo X^607 - X^334 - 1.
  */
 const LAG = 607
 const TAP = 273
 const STEPS = 7_800_000_000_000n
 const WORD = (1n << 64n) - 1n
 
-/** Bits per coefficient when a polynomial is packed into one big integer. The coefficients of a product stay below 2^138. */
+/**
+ * Bits per coefficient when a polynomial is packed into one big integer. The coefficients of a product stay below
+ * 2^138.
+ */
 const SLOT = 144n
 const SLOT_MASK = (1n << SLOT) - 1n
 
 export function constantsOfGo(): bigint[] {
   const history = startingHistory()
   const jump = powerOfX(STEPS)
-  // Computes y(N + m) for m = -606 ... 0, each as a linear combination of 607 consecutive values of the initial sequence.
+  // Computes y(N + m) for m = -606 ... 0, each as a linear combination of 607 consecutive values of the initial
+  // sequence.
   const table = new Array<bigint>(LAG)
   for (let m = -(LAG - 1); m <= 0; m++) {
     let sum = 0n

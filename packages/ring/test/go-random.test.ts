@@ -1,4 +1,5 @@
-// Checks the port of Go's math/rand against recorded output, the definition of its constants, and a naive full generator.
+// Checks the port of Go's math/rand against recorded output, the definition of its constants, and a naive full
+// generator.
 import { createHash } from 'node:crypto'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

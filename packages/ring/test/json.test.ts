@@ -1,4 +1,5 @@
-// Checks that a ring's JSON form uses dskit's property names and round-trips, and that errors report the path of the invalid value.
+// Checks that a ring's JSON form uses dskit's property names and round-trips, and that errors report the path of the
+// invalid value.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RingError } from '../src/errors.ts'

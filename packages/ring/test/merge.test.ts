@@ -314,8 +314,8 @@ describe('ring merge laws', () => {
   })
 
   it('the result matches dskit for inputs on which dskit satisfies the laws', () => {
-    // With one version per name and second, positive timestamps and no shared tokens, dskit's rule reduces to: a strictly newer entry
-    // wins, and so does a removal from the same second.
+    // With one version per name and second, positive timestamps and no shared tokens, dskit's rule reduces to: a
+    // strictly newer entry wins, and so does a removal from the same second.
     const tame = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.integer({ min: 1, max: 4 })), { maxLength: 6 })
     const toRing = (versions: [string, number][]) =>
       ring(

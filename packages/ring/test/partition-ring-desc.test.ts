@@ -1,4 +1,5 @@
-// Checks that partition rings satisfy the store's merge laws, match dskit's binary and JSON forms, and agree with protobuf-es.
+// Checks that partition rings satisfy the store's merge laws, match dskit's binary and JSON forms, and agree with
+// protobuf-es.
 import { create, createFileRegistry, fromBinary, toBinary } from '@bufbuild/protobuf'
 import {
   FileDescriptorProtoSchema,

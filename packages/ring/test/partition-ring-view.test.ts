@@ -1,4 +1,5 @@
-// Checks partition ring lookups against results recorded from dskit, and against a naive implementation for random rings.
+// Checks partition ring lookups against results recorded from dskit, and against a naive implementation for random
+// rings.
 import { asUnixMs } from '@hearsay/kv'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -112,7 +112,8 @@ describe('the replicas of a key', () => {
       const { instances, maxErrors } = view.get(key)
       expect(new Set(instances.map(({ zone }) => zone))).toEqual(new Set(zoneList))
       expect(instances).toHaveLength(3)
-      // A lookup in a ring with only this zone shows whether the LEAVING instance is the zone's first candidate for the key.
+      // A lookup in a ring with only this zone shows whether the LEAVING instance is the zone's first candidate for the
+      // key.
       const inZone = new RingView(RingDesc.of([...leaving].filter(([, { zone }]) => zone === 'zone-c')), now)
       const isMet = inZone.owner(key)!.instance.state === 'LEAVING'
       expect(maxErrors).toBe(isMet ? 0 : 1)
@@ -247,7 +248,8 @@ describe('the replicas of a key', () => {
 })
 
 describe('the quorum', () => {
-  // This operation lets PENDING instances serve and extend the replica set, which gives more candidates than the replication factor.
+  // This operation lets PENDING instances serve and extend the replica set, which gives more candidates than the
+  // replication factor.
   const op = makeOperation([InstanceState.ACTIVE, InstanceState.PENDING], (state) => state === InstanceState.PENDING)
   const view = (rf: number, healthy: number, unhealthy: number): RingView => {
     const total = healthy + unhealthy

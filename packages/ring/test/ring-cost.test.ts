@@ -1,4 +1,5 @@
-// Tests the memory and CPU cost of a large ring. Times are compared with a baseline operation, never with an absolute limit.
+// Tests the memory and CPU cost of a large ring. Times are compared with a baseline operation, never with an absolute
+// limit.
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from 'vitest'
@@ -30,7 +31,10 @@ function timeOf(act: () => unknown): number {
   return user + system
 }
 
-/** Returns the cost of `act` relative to `other`. Runs alternate and the fastest counts, to discount other load on the machine. */
+/**
+ * Returns the cost of `act` relative to `other`. Runs alternate and the fastest counts, to discount other load on the
+ * machine.
+ */
 function costBeside(act: () => unknown, other: () => unknown, goes = 25): number {
   const pairs = Array.from({ length: goes }, () => [timeOf(act), timeOf(other)] as const)
   return Math.min(...pairs.map(([time]) => time)) / Math.min(...pairs.map(([, time]) => time))

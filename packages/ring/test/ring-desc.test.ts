@@ -1,4 +1,5 @@
-// Checks that RingDesc behaves as an immutable map sorted by name in byte order, and that its versions share unchanged entries.
+// Checks that RingDesc behaves as an immutable map sorted by name in byte order, and that its versions share unchanged
+// entries.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { InstanceDesc, tokenList } from '../src/instances/instance-desc.ts'

@@ -1,4 +1,5 @@
-// Goal: a merge of two clusters of Go members is detected from their rings, but a first join, a startup or a healed partition is not.
+// Goal: a merge of two clusters of Go members is detected from their rings, but a first join, a startup or a healed
+// partition is not.
 import { expect, it } from 'vitest'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
@@ -12,7 +13,10 @@ interface Story {
   readonly lostMemberReturns?: boolean
 }
 
-/** The instances that are named in warnings when b1, b2 and b3 arrive with their instances at a member that knows a1 and a2. */
+/**
+ * The instances that are named in warnings when b1, b2 and b3 arrive with their instances at a member that knows a1 and
+ * a2.
+ */
 function warningsOf(story: Story): unknown[] {
   const { ownAgeSeconds = 3600, otherAgeSeconds = 3600, afterMs = 600_000, runsHearsay = false } = story
   const warnings: unknown[] = []

@@ -1,4 +1,5 @@
-// Checks that a tenant's shuffle shard is the same for every reader, matches dskit, and changes little when the ring changes.
+// Checks that a tenant's shuffle shard is the same for every reader, matches dskit, and changes little when the ring
+// changes.
 import { describe, expect, it } from 'vitest'
 import { MAX_RING_INSTANCES } from '../src/instances/decode.ts'
 import { InstanceDesc, type InstanceInit } from '../src/instances/instance-desc.ts'

@@ -17,7 +17,10 @@ import { at } from './rings.ts'
 
 type ReportedEffect = Exclude<LifecyclerEffect, { kind: 'edit' | 'written' | 'leaving' }>
 
-/** A lifecycler harness. `reported` records the reported effects, and `written` records the stored entry after each edit. */
+/**
+ * A lifecycler harness. `reported` records the reported effects, and `written` records the stored entry after each
+ * edit.
+ */
 export class SimulatedLifecycler {
   readonly machine: Lifecycler
   readonly reported: ReportedEffect[] = []

@@ -61,7 +61,8 @@ describe('token ranges', () => {
           strategy,
           heartbeatTimeoutMs: 1e15,
         })
-        // If the replication factor equals the number of zones, the unnamed zone is treated like any other, as in dskit.
+        // If the replication factor equals the number of zones, the unnamed zone is treated like any other, as in
+        // dskit.
         fc.pre(!zoneAwareness || !view.zones.includes(''))
         if (view.tokenCount === 0) return
         for (const { id } of view.instances) {

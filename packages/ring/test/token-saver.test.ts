@@ -1,4 +1,5 @@
-// Goal: tokens whose save has failed are saved later. Method: a ring on virtual time, with a token store that fails on demand.
+// Goal: tokens whose save has failed are saved later. Method: a ring on virtual time, with a token store that fails on
+// demand.
 import { expect, it } from 'vitest'
 import { Ring } from '../src/ring.ts'
 import { VirtualStore, VirtualSystem } from './virtual-store.ts'

@@ -1,6 +1,6 @@
 /**
- * Runs shared background work in an empty `AsyncLocalStorage` context. Otherwise a listener, a shared timer or a connection would inherit
- * the tenant or the trace of whichever caller happened to trigger it.
+ * Runs shared background work in an empty `AsyncLocalStorage` context. Otherwise a listener, a shared timer or a
+ * connection would inherit the tenant or the trace of whichever caller happened to trigger it.
  */
 
 interface Scope {
@@ -18,7 +18,10 @@ function newScope(): Scope {
   return new hooks.AsyncResource('hearsay', { requireManualDestroy: true })
 }
 
-/** Clears a scope's context. Node.js has no API for an empty context, and this module may be loaded lazily, during a request. */
+/**
+ * Clears a scope's context. Node.js has no API for an empty context, and this module may be loaded lazily, during a
+ * request.
+ */
 function emptied(scope: Scope): Scope {
   for (const key of Object.getOwnPropertySymbols(scope))
     if (CONTEXT_SYMBOLS.includes(key.description)) Reflect.set(scope, key, undefined)
@@ -39,7 +42,10 @@ export function detached<A, B, T>(run: (a: A, b: B) => T, a?: A, b?: B): T {
   return scope.runInAsyncScope(run, undefined, a, b)
 }
 
-/** Binds a function to the current context. Timers are detached, so use this for one that continues the work of a single call. */
+/**
+ * Binds a function to the current context. Timers are detached, so use this for one that continues the work of a single
+ * call.
+ */
 export const inCurrentContext = (run: () => void): (() => void) => hooks?.AsyncResource.bind(run) ?? run
 
 /** Calls `run(a, b)` synchronously in a fixed context. */
@@ -62,8 +68,9 @@ const OPENTELEMETRY_API: unique symbol = Symbol.for('opentelemetry.js.api.1')
 const SUPPRESS_TRACING = Symbol.for('OpenTelemetry SDK Context Key SUPPRESS_TRACING')
 
 /**
- * Like {@link detached}, but also suppresses OpenTelemetry's automatic spans. Use it for background I/O, which would otherwise start a
- * trace for each connection. The sockets inherit the suppression, so their events must reach the application through {@link detached}.
+ * Like {@link detached}, but also suppresses OpenTelemetry's automatic spans. Use it for background I/O, which would
+ * otherwise start a trace for each connection. The sockets inherit the suppression, so their events must reach the
+ * application through {@link detached}.
  */
 export function untraced<T>(run: () => T): T {
   const contexts = (globalThis as { [OPENTELEMETRY_API]?: { context?: TraceContexts } })[OPENTELEMETRY_API]?.context

@@ -3,8 +3,8 @@ import { detached } from './async-context.ts'
 import { isThenable } from './thenable.ts'
 
 /**
- * Calls a callback in an empty async context without awaiting it. Exceptions and rejections are passed to `onError`. Never throws, even
- * if `onError` does. Returns the callback's result, or `undefined` if it threw.
+ * Calls a callback in an empty async context without awaiting it. Exceptions and rejections are passed to `onError`.
+ * Never throws, even if `onError` does. Returns the callback's result, or `undefined` if it threw.
  */
 export function guarded<T>(call: () => T, onError?: (error: unknown) => unknown): T | undefined {
   return detached(callAndCatch<T>, call, onError)

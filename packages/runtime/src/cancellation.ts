@@ -65,7 +65,8 @@ export function droppableIf<T>(mayDrop: (error: unknown) => boolean, run: () => 
     try {
       return await run()
     } catch (error) {
-      // Capture the stack before adding a handler: V8 builds async stack traces only through promises with a single reaction.
+      // Capture the stack before adding a handler: V8 builds async stack traces only through promises with a single
+      // reaction.
       restack(error)
       if (running && mayDrop(error)) droppable(running)
       throw error
@@ -78,8 +79,8 @@ export function droppableIf<T>(mayDrop: (error: unknown) => boolean, run: () => 
 const CANCELLATION_CODES: readonly unknown[] = ['ABORTED', 'CLOSED', 'STOPPED']
 
 /**
- * Runs an operation that may be started without being awaited. An abort or a close then causes no unhandled rejection, and any other
- * failure does. The error is passed on unchanged, since it may be the application's own abort reason.
+ * Runs an operation that may be started without being awaited. An abort or a close then causes no unhandled rejection,
+ * and any other failure does. The error is passed on unchanged, since it may be the application's own abort reason.
  *
  * @param ownCode A further code that means cancellation for this operation.
  */
@@ -107,7 +108,8 @@ function restack(error: unknown): void {
  * allocates nothing for operations that succeed.
  */
 export async function droppableFailure(error: Error, mayDrop: boolean, promise: Promise<unknown>): Promise<never> {
-  // V8 needs two microtask turns to link `promise` to this one, so that the async stack trace includes the awaiting caller.
+  // V8 needs two microtask turns to link `promise` to this one, so that the async stack trace includes the awaiting
+  // caller.
   await undefined
   await undefined
   restack(error)

@@ -1,11 +1,12 @@
 /**
- * Support for several copies of these packages in one process, as caused by bundlers or duplicated dependencies. Each copy has its own
- * classes and module state, so shared state is stored under symbols from the global registry.
+ * Support for several copies of these packages in one process, as caused by bundlers or duplicated dependencies. Each
+ * copy has its own classes and module state, so shared state is stored under symbols from the global registry.
  */
 
 /**
- * The layout version of the classes passed to {@link brandValue}, and of the objects in them. One copy reads values created by another,
- * so increment it whenever their members or the meaning of a member change. Copies with different layouts reject each other's values.
+ * The layout version of the classes passed to {@link brandValue}, and of the objects in them. One copy reads values
+ * created by another, so increment it whenever their members or the meaning of a member change. Copies with different
+ * layouts reject each other's values.
  */
 const LAYOUT = 1
 
@@ -17,7 +18,10 @@ interface Class {
   readonly prototype: object
 }
 
-/** The class name and layout version of a branded value. All versions read it, so neither its shape nor its symbol may change. */
+/**
+ * The class name and layout version of a branded value. All versions read it, so neither its shape nor its symbol may
+ * change.
+ */
 interface Mark {
   readonly name: string
   readonly layout: number
@@ -27,7 +31,9 @@ const MARK: unique symbol = Symbol.for('hearsay.mark')
 
 const isOrdinaryInstance = Function.prototype[Symbol.hasInstance]
 
-/** Makes `instanceof target` true for instances of any class with the same brand. Subclasses keep the default behaviour. */
+/**
+ * Makes `instanceof target` true for instances of any class with the same brand. Subclasses keep the default behaviour.
+ */
 function brand(target: Class, key: symbol): void {
   Object.defineProperty(target.prototype, key, { value: true })
   Object.defineProperty(target, Symbol.hasInstance, {
@@ -51,8 +57,8 @@ export function brandError(target: Class, name: string): void {
 }
 
 /**
- * Makes `instanceof` recognize the values of this class from every copy with the same layout. Call it in a static block. A method must not
- * read a `#private` member of an argument without checking that it has one.
+ * Makes `instanceof` recognize the values of this class from every copy with the same layout. Call it in a static
+ * block. A method must not read a `#private` member of an argument without checking that it has one.
  */
 export function brandValue(target: Class, name: string): void {
   brand(target, Symbol.for(`hearsay.value.${name}.${LAYOUT}`))

@@ -1,6 +1,6 @@
 /**
- * The event loop of a state machine that performs no I/O. The driver passes one input at a time to the machine, performs the resulting
- * effects in order before the next input, and sets a timer for the machine's next deadline.
+ * The event loop of a state machine that performs no I/O. The driver passes one input at a time to the machine,
+ * performs the resulting effects in order before the next input, and sets a timer for the machine's next deadline.
  */
 import { detached } from './async-context.ts'
 
@@ -200,7 +200,10 @@ export class Driver<Input, Effect> {
     return effects
   }
 
-  /** Ensures that the single timer fires no later than the next deadline. An earlier timer is kept, since firing early is harmless. */
+  /**
+   * Ensures that the single timer fires no later than the next deadline. An earlier timer is kept, since firing early
+   * is harmless.
+   */
   #rearm(): void {
     if (this.isStopped || this.#isFiring || this.#isRunning) return
     const at = this.nextAt

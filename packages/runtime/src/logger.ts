@@ -33,7 +33,8 @@ const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} }
  * Loggers that take the fields first, such as pino and bunyan, are adapted. An invalid value is returned unchanged, so
  * that option validation can report it. `Level` names the methods that are required.
  *
- * The result never throws, and calls the logger in an empty context. The first failure of a logger becomes a process warning.
+ * The result never throws, and calls the logger in an empty context. The first failure of a logger becomes a process
+ * warning.
  */
 export function loggerOf<Level extends keyof Logger = keyof Logger>(
   given: Pick<Logger, Level> | false | undefined,
@@ -83,7 +84,10 @@ interface WarningHost {
 /** Log fields that may identify a peer, in order of precedence. */
 const peerFields = ['peer', 'from', 'writer', 'claimedBy', 'member', 'name', 'seed', 'publishedBy', 'address'] as const
 
-/** Returns a logger that passes warnings and errors to `process.emitWarning`, once per combination of code, peer and error. */
+/**
+ * Returns a logger that passes warnings and errors to `process.emitWarning`, once per combination of code, peer and
+ * error.
+ */
 function processWarnings(): ProblemLogger {
   const emitted = new Set<string>()
   const warn = (message: string, { code, ...fields }: ProblemFields): void => {

@@ -1,4 +1,6 @@
-/** Table-driven option validation. Every option needs an entry, so none goes unchecked and misspelt names are rejected. */
+/**
+ * Table-driven option validation. Every option needs an entry, so none goes unchecked and misspelt names are rejected.
+ */
 import { type Given, NO_SUCH_OPTION, type OptionProblem, OptionProblems, shown } from './options.ts'
 
 /** Validates the value of one option, and records any problems. */
@@ -48,15 +50,18 @@ export const isUnknownOption = ({ message }: OptionProblem): boolean => message.
 export const asSentences = (problems: readonly OptionProblem[]): string =>
   problems.map((problem) => `${problem.path}${isUnknownOption(problem) ? ':' : ''} ${problem.message}`).join('; ')
 
-/** Returns an error factory for packages without an error class. It creates a `TypeError` with the code `CONFIG_INVALID`. */
+/**
+ * Returns an error factory for packages without an error class. It creates a `TypeError` with the code
+ * `CONFIG_INVALID`.
+ */
 export const configError =
   (caller: string): ErrorFactory =>
   (_message, problems) =>
     Object.assign(new TypeError(`${caller}: ${asSentences(problems)}`), { code: 'CONFIG_INVALID' })
 
 /**
- * Returns a check for a nested object of options. `checkTogether` validates their combination. It receives only the individually valid
- * options, so that one mistake is not reported twice.
+ * Returns a check for a nested object of options. `checkTogether` validates their combination. It receives only the
+ * individually valid options, so that one mistake is not reported twice.
  */
 export const group =
   <Options>(

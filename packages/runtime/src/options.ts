@@ -103,7 +103,9 @@ const publicNames = (known: object): string[] =>
 const range = (least: number, most: number): string =>
   most === Number.POSITIVE_INFINITY ? `of at least ${least}` : `from ${least} to ${most}`
 
-/** Matches lone surrogates, as left by truncating an emoji, except those that `decodeText` uses for invalid UTF-8 bytes. */
+/**
+ * Matches lone surrogates, as left by truncating an emoji, except those that `decodeText` uses for invalid UTF-8 bytes.
+ */
 const brokenText = /[\ud800-\udc7f\udd00-\udfff]/u
 
 /**
@@ -153,5 +155,7 @@ function noSuchOption(name: string, known: readonly string[]): string {
 /** Maps names that are common in other libraries to the equivalent option. */
 const synonyms: ReadonlyMap<string, string> = new Map([['seeds', 'join']])
 
-/** Splits a camelCase name into lower-case words with spaces around them, so that `includes` matches whole words only. */
+/**
+ * Splits a camelCase name into lower-case words with spaces around them, so that `includes` matches whole words only.
+ */
 const wordsOf = (name: string): string => ` ${name.replace(/([a-z\d])([A-Z])/g, '$1 $2').toLowerCase()} `

@@ -3,13 +3,15 @@
 /** Whether the permission model refused the operation. */
 export const isAccessDenied = (error: unknown): boolean => Object(error).code === 'ERR_ACCESS_DENIED'
 
-/** Returns the advice for an operation that the permission model denied. `flags` are the Node.js flags that allow it. */
+/**
+ * Returns the advice for an operation that the permission model denied. `flags` are the Node.js flags that allow it.
+ */
 export const permissionRemedy = (flags: string): string =>
   `the permission model of Node.js denies access; start Node.js with ${flags}`
 
 /**
- * Throws `ERR_ACCESS_DENIED` if the permission model denies network access. Call it before `Server.listen`, which would throw that error
- * in a later tick, where it cannot be caught.
+ * Throws `ERR_ACCESS_DENIED` if the permission model denies network access. Call it before `Server.listen`, which would
+ * throw that error in a later tick, where it cannot be caught.
  */
 export function assertNetworkAllowed(): void {
   // Versions without the flag do not restrict the network, yet report it as denied.

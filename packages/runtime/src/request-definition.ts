@@ -2,8 +2,8 @@
 import type { StandardSchema } from './standard-schema.ts'
 
 /**
- * The name and the types of a request, as `defineRequest` returns them. The `Input` types are what is sent. They differ from what is
- * received only if a schema transforms the value or fills in defaults.
+ * The name and the types of a request, as `defineRequest` returns them. The `Input` types are what is sent. They differ
+ * from what is received only if a schema transforms the value or fills in defaults.
  */
 export interface RequestDefinition<Body = unknown, Answer = unknown, BodyInput = Body, AnswerInput = Answer> {
   readonly name: string

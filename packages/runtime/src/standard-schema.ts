@@ -1,4 +1,7 @@
-/** Validation with any library that implements Standard Schema (https://standardschema.dev), such as Zod, Valibot or ArkType. */
+/**
+ * Validation with any library that implements Standard Schema (https://standardschema.dev), such as Zod, Valibot or
+ * ArkType.
+ */
 import { needsZodWorkaround, runZod } from './zod.ts'
 
 /** Maximum number of issues that a failed validation reports. */

@@ -1,6 +1,9 @@
 /** Types that allow the same `system` object to be passed to every package. */
 
-/** A `System` whose wall clock returns a plain number instead of a branded one, like the system of the membership package. */
+/**
+ * A `System` whose wall clock returns a plain number instead of a branded one, like the system of the membership
+ * package.
+ */
 type PlainClock<System> = Omit<System, 'wallNow'> & { wallNow(): number }
 
 /** `Options` whose `system` may have a plain wall clock. */

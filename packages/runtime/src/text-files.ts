@@ -1,8 +1,8 @@
 /** Decodes text files in the encodings that common editors and shells produce. */
 
 /**
- * Decodes UTF-8 or UTF-16, with or without a byte order mark. Without one, UTF-16 is recognised by the zero byte of its first character, as
- * in YAML. With `fatal`, throws a `TypeError` for invalid bytes; otherwise they become U+FFFD.
+ * Decodes UTF-8 or UTF-16, with or without a byte order mark. Without one, UTF-16 is recognised by the zero byte of its
+ * first character, as in YAML. With `fatal`, throws a `TypeError` for invalid bytes; otherwise they become U+FFFD.
  */
 export function decodeTextFile(bytes: Uint8Array, { fatal }: { readonly fatal: boolean }): string {
   const [first, second] = bytes

@@ -1,6 +1,6 @@
 /**
- * Reads thrown values. An application can throw anything, and `String(value)`, `value.code` and even `instanceof` throw for some values, such
- * as an object without a prototype or a revoked proxy. These functions never throw.
+ * Reads thrown values. An application can throw anything, and `String(value)`, `value.code` and even `instanceof` throw
+ * for some values, such as an object without a prototype or a revoked proxy. These functions never throw.
  */
 
 const UNREADABLE = 'a value that cannot be converted to text'

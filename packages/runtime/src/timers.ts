@@ -5,7 +5,10 @@ import { whenAborted } from './cancellation.ts'
 export interface Timers {
   /** Returns monotonic time in fractional milliseconds. */
   now(): number
-  /** Calls back once and returns a function that cancels the timer. With `hold` false, the timer does not keep the process alive. */
+  /**
+   * Calls back once and returns a function that cancels the timer. With `hold` false, the timer does not keep the
+   * process alive.
+   */
   arm(delayMs: number, run: () => void, hold?: boolean): () => void
 }
 
@@ -44,8 +47,8 @@ export async function withTimeout<T>(
   // `AbortSignal.any` would leave a reference in a signal that lives as long as the node.
   if (signal.aborted) limit.abort(signal.reason)
   const stopListening = whenAborted(signal, () => limit.abort(signal.reason))
-  // Many concurrent operations may listen to this signal, so disable the listener leak warning. `node:events` is loaded without an
-  // import, so that this package also works outside Node.js.
+  // Many concurrent operations may listen to this signal, so disable the listener leak warning. `node:events` is loaded
+  // without an import, so that this package also works outside Node.js.
   globalThis.process?.getBuiltinModule?.('node:events').setMaxListeners(0, limit.signal)
   try {
     return await work(limit.signal)
@@ -62,8 +65,8 @@ const armFinite = (timers: Timers, delayMs: number, run: () => void, hold: boole
   timers.arm(Math.min(delayMs, MAX_DELAY_MS), run, hold)
 
 /**
- * Returns a generator of jittered exponential backoff delays. Each delay is uniform in a range that starts as `minMs` to twice that,
- * and doubles until its upper end reaches `maxMs`.
+ * Returns a generator of jittered exponential backoff delays. Each delay is uniform in a range that starts as `minMs`
+ * to twice that, and doubles until its upper end reaches `maxMs`.
  */
 export function backoff(minMs: number, maxMs: number, random: () => number): () => number {
   let low = minMs
@@ -96,7 +99,9 @@ export class TimeLimit {
     return this.signal.aborted ? 0 : Math.min(timeoutMs, Math.max(0, this.#until - this.timers.now()))
   }
 
-  /** Resolves to true if `step` completes before the deadline, and to false otherwise. Rejects if `step` rejects first. */
+  /**
+   * Resolves to true if `step` completes before the deadline, and to false otherwise. Rejects if `step` rejects first.
+   */
   allows(step: Promise<unknown>): Promise<boolean> {
     const stopTimer = new AbortController()
     const expired = pause(
@@ -115,8 +120,8 @@ const CLOCK_CHECK_MS = 500
 const MIN_CLOCK_JUMP_MS = 2000
 
 /**
- * Calls back soon after the wall clock has jumped in either direction, as when a machine wakes from sleep. Returns a function that stops
- * watching. Does not keep the process alive.
+ * Calls back soon after the wall clock has jumped in either direction, as when a machine wakes from sleep. Returns a
+ * function that stops watching. Does not keep the process alive.
  */
 export function watchClockJumps(clock: Omit<Clock, 'random'>, onJump: () => void): () => void {
   let offsetMs = clock.wallNow() - clock.now()

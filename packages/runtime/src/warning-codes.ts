@@ -24,7 +24,10 @@ export type WarningCode =
    * The store rejected a beacon used to measure propagation delay. Only the measurement is affected. Fix: see `error`.
    */
   | 'HEARSAY_BEACON_UNPUBLISHED'
-  /** A logger threw, or a callback of a component without a logger did. Fix: correct it; the stack trace is in the warning's detail. */
+  /**
+   * A logger threw, or a callback of a component without a logger did. Fix: correct it; the stack trace is in the
+   * warning's detail.
+   */
   | 'HEARSAY_CALLBACK_FAILED'
   /**
    * This machine's clock is more than an hour ahead of most peers, which can reject its values. Fix: synchronize the
@@ -37,8 +40,8 @@ export type WarningCode =
    */
   | 'HEARSAY_CLOCK_BEHIND'
   /**
-   * This machine's clock went back by more than an hour, while running or since the last snapshot. Fix: if it was ahead,
-   * repeat the writes and deletions that other members lack. If it is behind now, synchronize it (NTP).
+   * This machine's clock went back by more than an hour, while running or since the last snapshot. Fix: if it was
+   * ahead, repeat the writes and deletions that other members lack. If it is behind now, synchronize it (NTP).
    */
   | 'HEARSAY_CLOCK_SET_BACK'
   /**
@@ -68,13 +71,14 @@ export type WarningCode =
   | 'HEARSAY_CONFIG_WHITESPACE'
   /**
    * A connection to a live member stopped acknowledging data without being closed, and was replaced by a working one.
-   * Fix: if it recurs, look for a NAT gateway or firewall that drops TCP flows, or for a link that drops large packets (MTU).
+   * Fix: if it recurs, look for a NAT gateway or firewall that drops TCP flows, or for a link that drops large packets
+   * (MTU).
    */
   | 'HEARSAY_CONNECTION_REPLACED'
   /**
    * A reader, handler or topic listener has consumed nothing for 30 s, or has delayed a `publish` for that long.
-   * Once the queue of a reader or handler reaches 4 MiB, senders fail with `MEMBER_SLOW`. Fix: find what is blocking it,
-   * and close iterators that are no longer read. An asynchronous request schema is reported after 3 s.
+   * Once the queue of a reader or handler reaches 4 MiB, senders fail with `MEMBER_SLOW`. Fix: find what is blocking
+   * it, and close iterators that are no longer read. An asynchronous request schema is reported after 3 s.
    */
   | 'HEARSAY_CONSUMER_STALLED'
   /**
@@ -136,9 +140,9 @@ export type WarningCode =
   /** The `load` method of the `incarnationStore` returned a value that is not an integer. Fix: correct `load`. */
   | 'HEARSAY_INCARNATION_INVALID'
   /**
-   * An alive, suspect or dead message from `peer` was ignored, because its incarnation is so close to 2^32 that the member could not
-   * refute it. Fix: check the program at that address, which may only be forwarding the message. Encryption keys exclude unauthorized
-   * senders.
+   * An alive, suspect or dead message from `peer` was ignored, because its incarnation is so close to 2^32 that the
+   * member could not refute it. Fix: check the program at that address, which may only be forwarding the message.
+   * Encryption keys exclude unauthorized senders.
    */
   | 'HEARSAY_INCARNATION_TOO_HIGH'
   /**
@@ -146,7 +150,9 @@ export type WarningCode =
    * full, or the directory read-only.
    */
   | 'HEARSAY_INCARNATION_UNSAVED'
-  /** `onJoinFailed`, or a callback of a `SeedJoiner`, threw. Joining continues. Fix: correct the callback; see `error`. */
+  /**
+   * `onJoinFailed`, or a callback of a `SeedJoiner`, threw. Joining continues. Fix: correct the callback; see `error`.
+   */
   | 'HEARSAY_JOIN_CALLBACK_FAILED'
   /**
    * No seed could be joined in `joinRetry.maxRetries` rounds. The node runs alone and keeps retrying. Fix: look up the
@@ -314,8 +320,8 @@ export type WarningCode =
    */
   | 'HEARSAY_RING_STORE_VALUE_INVALID'
   /**
-   * A runtime configuration file is unreadable or invalid, or has a setting that cannot be applied to the `multi` store.
-   * Fix: see `error`.
+   * A runtime configuration file is unreadable or invalid, or has a setting that cannot be applied to the `multi`
+   * store. Fix: see `error`.
    */
   | 'HEARSAY_RUNTIME_CONFIG_INVALID'
   /**
@@ -324,8 +330,8 @@ export type WarningCode =
    */
   | 'HEARSAY_NAME_IN_USE'
   /**
-   * The configuration file sets a member name that belongs to a Mimir, Loki or Tempo server, so this member uses a different one. Fix:
-   * set `-memberlist.nodename` to choose the name.
+   * The configuration file sets a member name that belongs to a Mimir, Loki or Tempo server, so this member uses a
+   * different one. Fix: set `-memberlist.nodename` to choose the name.
    */
   | 'HEARSAY_NAME_REPLACED'
   /**
@@ -377,8 +383,8 @@ export type WarningCode =
    */
   | 'HEARSAY_RING_ENTRY_REPAIRED'
   /**
-   * This member removed the instance in `forgotten` from a ring, because its heartbeats had stopped. Fix: if instances should keep their
-   * tokens for longer, raise `autoForgetAfterMs` (`-ring.auto-forget-unhealthy-periods`).
+   * This member removed the instance in `forgotten` from a ring, because its heartbeats had stopped. Fix: if instances
+   * should keep their tokens for longer, raise `autoForgetAfterMs` (`-ring.auto-forget-unhealthy-periods`).
    */
   | 'HEARSAY_RING_INSTANCE_FORGOTTEN'
   /**
@@ -387,8 +393,8 @@ export type WarningCode =
    */
   | 'HEARSAY_RING_HEARTBEAT_FAILED'
   /**
-   * Two instances use the same ring entry. Fix: give each a unique `instanceId` in `node.ring` (`-ring.instance-id`), or
-   * `instance.id` in a `Ring`.
+   * Two instances use the same ring entry. Fix: give each a unique `instanceId` in `node.ring` (`-ring.instance-id`),
+   * or `instance.id` in a `Ring`.
    */
   | 'HEARSAY_RING_ID_IN_USE'
   /**
@@ -397,8 +403,8 @@ export type WarningCode =
    */
   | 'HEARSAY_RING_TIMEOUT_SHORT'
   /**
-   * The numeric keys of a ring look like ids. A number is used as a position in the ring without hashing, so they all go
-   * to one owner. Fix: pass `String(id)`, on all members at once, because it changes the owners.
+   * The numeric keys of a ring look like ids. A number is used as a position in the ring without hashing, so they all
+   * go to one owner. Fix: pass `String(id)`, on all members at once, because it changes the owners.
    */
   | 'HEARSAY_RING_KEYS_NOT_HASHED'
   /**
@@ -425,15 +431,23 @@ export type WarningCode =
    * of the settings should take effect, correct its name or set the variables.
    */
   | 'HEARSAY_SETTINGS_IGNORED'
-  /** A callback of a sharded state threw, or a method timed out. The key's state is kept. Fix: correct it; see `error`. */
+  /**
+   * A callback of a sharded state threw, or a method timed out. The key's state is kept. Fix: correct it; see `error`.
+   */
   | 'HEARSAY_SHARDING_CALLBACK_FAILED'
-  /** A key of a sharded state had two copies after a partition or pause, and the older one was discarded. Fix: merge them in `onConflict`. */
+  /**
+   * A key of a sharded state had two copies after a partition or pause, and the older one was discarded. Fix: merge
+   * them in `onConflict`.
+   */
   | 'HEARSAY_SHARDING_CONFLICT'
-  /** The state of a key could be neither handed over nor saved. Fix: see `error`; provide `save`, and give `leave()` enough time. */
+  /**
+   * The state of a key could be neither handed over nor saved. Fix: see `error`; provide `save`, and give `leave()`
+   * enough time.
+   */
   | 'HEARSAY_SHARDING_STATE_LOST'
   /**
-   * The store given to `watchDeaths` is not attached to the memberlist, so each member sees only itself in a ring. Fix: call
-   * `memberlist.use(store.delegate())` before `start()`.
+   * The store given to `watchDeaths` is not attached to the memberlist, so each member sees only itself in a ring. Fix:
+   * call `memberlist.use(store.delegate())` before `start()`.
    */
   | 'HEARSAY_STORE_NOT_REPLICATED'
   /**
@@ -447,8 +461,8 @@ export type WarningCode =
    */
   | 'HEARSAY_SOCKET_IO_NOT_SENT'
   /**
-   * Some Socket.IO clients cannot be recovered with `connectionStateRecovery`, and get a new session when they reconnect.
-   * Fix: update older adapters, raise `maxRecoveryBytes`, or remove cycles from `socket.data`.
+   * Some Socket.IO clients cannot be recovered with `connectionStateRecovery`, and get a new session when they
+   * reconnect. Fix: update older adapters, raise `maxRecoveryBytes`, or remove cycles from `socket.data`.
    */
   | 'HEARSAY_SOCKET_IO_NO_RECOVERY'
   /**
@@ -489,11 +503,14 @@ export type WarningCode =
    */
   | 'HEARSAY_STREAMS_BLOCKED'
   /**
-   * Two live members cannot connect to each other, but a third one reaches both and relays their messages. Fix: allow TCP
-   * and UDP between the two addresses in the warning, in both directions.
+   * Two live members cannot connect to each other, but a third one reaches both and relays their messages. Fix: allow
+   * TCP and UDP between the two addresses in the warning, in both directions.
    */
   | 'HEARSAY_LINK_BROKEN'
-  /** The acknowledgement callback of a Socket.IO broadcast or of `serverSideEmit` threw. Fix: correct the callback; see `error`. */
+  /**
+   * The acknowledgement callback of a Socket.IO broadcast or of `serverSideEmit` threw. Fix: correct the callback; see
+   * `error`.
+   */
   | 'HEARSAY_SOCKET_IO_CALLBACK_FAILED'
   /**
    * An instance's tokens file was corrupt and has been renamed. The instance generates new tokens, and therefore owns

@@ -1,5 +1,6 @@
 /**
- * Runs Zod 4 schemas that call application functions. Zod leaves some promises unhandled, so one rejected check would crash the process:
+ * Runs Zod 4 schemas that call application functions. Zod leaves some promises unhandled, so one rejected check would
+ * crash the process:
  *
  * - `~standard.validate` runs a schema synchronously first, and drops the promises of that run when it starts again.
  * - The checks of one schema start together, but are awaited one by one, and only until the first rejects.
@@ -40,7 +41,10 @@ const INSPECTED_PARTS = 10_000
 const PART_NAMES =
   'checks schema catchall element options left right items rest keyType valueType innerType in out'.split(' ')
 
-/** The context key that marks a {@link runZod} validation. Its context omits `async`, so a synchronous schema stays synchronous. */
+/**
+ * The context key that marks a {@link runZod} validation. Its context omits `async`, so a synchronous schema stays
+ * synchronous.
+ */
 const OWN_RUN = Symbol('hearsay')
 /** Maps each payload to its validation, since Zod passes only the payload to checks, not the context. */
 const runsByPayload = new WeakMap<Payload, Run>()
@@ -79,7 +83,10 @@ export function runZod<Result>(
   return outcome instanceof Promise ? outcome.then(toResult) : toResult(outcome)
 }
 
-/** Returns whether the schema may call application code. If so, wraps every subschema, since any may create a promise that Zod drops. */
+/**
+ * Returns whether the schema may call application code. If so, wraps every subschema, since any may create a promise
+ * that Zod drops.
+ */
 function prepare(root: Internals): boolean {
   const parts = new Set([root])
   let isFound = false
@@ -97,7 +104,10 @@ function prepare(root: Internals): boolean {
 
 const handled = <T>(result: T): T => (result instanceof Promise ? (droppable(result) as T) : result)
 
-/** Records an exception as an issue and defers it until the validation ends, so that Zod still awaits its pending promises. */
+/**
+ * Records an exception as an issue and defers it until the validation ends, so that Zod still awaits its pending
+ * promises.
+ */
 function postpone(error: unknown, ownRun: Run, payload: Payload): Payload {
   ownRun.errors.push(error)
   payload.issues.push({ code: 'custom', message: 'threw an exception', input: payload.value, path: [] })

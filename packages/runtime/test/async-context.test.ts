@@ -6,7 +6,8 @@ import { nodeClock } from '../src/driver.ts'
 const tenant = new AsyncLocalStorage<string>()
 const current = (): string | undefined => tenant.getStore()
 
-// Disables the storage, because before Node.js 24 it slows down every promise in the worker, which later test files share.
+// Disables the storage, because before Node.js 24 it slows down every promise in the worker, which later test files
+// share.
 afterAll(() => tenant.disable())
 
 describe('detached', () => {

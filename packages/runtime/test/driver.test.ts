@@ -4,7 +4,9 @@ import { type DeadlineInput, Driver } from '../src/index.ts'
 
 type Input = DeadlineInput | { readonly kind: 'ask'; readonly count: number }
 
-/** Starts a driver whose machine emits the requested number of effects and has deadlines at the times in `deadlines`. */
+/**
+ * Starts a driver whose machine emits the requested number of effects and has deadlines at the times in `deadlines`.
+ */
 function start() {
   const log: string[] = []
   const timers = new Map<object, { at: number; callback: () => void }>()

@@ -1,6 +1,6 @@
 /**
- * The messages of Serf, which are sent inside of memberlist's user messages and push/pulls. `time` is always the time of a logical
- * clock.
+ * The messages of Serf, which are sent inside of memberlist's user messages and push/pulls. `time` is always the time
+ * of a logical clock.
  */
 import { ByteReader, ByteWriter, concatBytes, DecodeError } from '@hearsay/encoding'
 import {

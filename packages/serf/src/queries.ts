@@ -66,7 +66,10 @@ const response = record({
   primary: ['PrimaryKey', text],
 })
 
-/** Decodes a key request. `name` is the query name without its prefix. Returns `undefined` for any other query, or a malformed one. */
+/**
+ * Decodes a key request. `name` is the query name without its prefix. Returns `undefined` for any other query, or a
+ * malformed one.
+ */
 export function readKeyRequest(name: string, payload: Uint8Array): KeyRequest | undefined {
   if (!Object.hasOwn(actions, name) || payload[0] !== KEY_REQUEST) return undefined
   const key = decodeTyped(request, payload)?.key.slice()

@@ -25,13 +25,14 @@ export interface SerfListeners {
 /** A node's Serf API, available under the `serf` profile. */
 export interface SerfNode {
   /**
-   * Sends a user event to all other members, like `serf event`. With `coalesce` (default true), agents may deliver only the last of several events with the
-   * same name that arrive close together. Throws a `SerfError` with `EVENT_INVALID` if the event exceeds Serf's limit of 512 bytes.
+   * Sends a user event to all other members, like `serf event`. With `coalesce` (default true), agents may deliver only
+   * the last of several events with the same name that arrive close together. Throws a `SerfError` with `EVENT_INVALID`
+   * if the event exceeds Serf's limit of 512 bytes.
    */
   event(name: string, payload?: Uint8Array, options?: { readonly coalesce?: boolean | undefined }): void
   /**
-   * Adds a listener for other members' user events, each delivered once, or for queries (`serf query`) whose filters match this member. See
-   * `ReceivedQuery.respond`.
+   * Adds a listener for other members' user events, each delivered once, or for queries (`serf query`) whose filters
+   * match this member. See `ReceivedQuery.respond`.
    */
   on<Type extends keyof SerfListeners>(type: Type, listener: SerfListeners[Type]): this
   off<Type extends keyof SerfListeners>(type: Type, listener: SerfListeners[Type]): this
@@ -39,7 +40,10 @@ export interface SerfNode {
   tagsOf(member: Pick<Member, 'meta'>): Tags
   /** The number of messages from agents that could not be decoded, by reason. */
   readonly drops: ReadonlyMap<string, number>
-  /** Replaces all of this member's tags, and reports whether the change was gossiped. Throws a `SerfError` with `TAGS_INVALID` if they exceed 512 bytes. */
+  /**
+   * Replaces all of this member's tags, and reports whether the change was gossiped. Throws a `SerfError` with
+   * `TAGS_INVALID` if they exceed 512 bytes.
+   */
   updateTags(tags: Tags): Promise<SpreadResult>
 }
 
@@ -144,8 +148,8 @@ export class SerfMember implements SerfNode {
 }
 
 /**
- * Applies a `serf keys` request, because a member that missed a key change would be partitioned. The request is rejected if encryption is
- * disabled or unencrypted messages are accepted, because it would then be unauthenticated.
+ * Applies a `serf keys` request, because a member that missed a key change would be partitioned. The request is
+ * rejected if encryption is disabled or unencrypted messages are accepted, because it would then be unauthenticated.
  */
 export function changeKeys(
   keyring: Keyring,

@@ -246,8 +246,8 @@ export class Serf {
 
   #state(): SharedState {
     const present = [...(this.#host?.memberNames() ?? []), this.#options.name]
-    // A leaving member is still in the member list, but must be reported as left. Otherwise agents would treat its time as that of a join,
-    // ignore the leave intent, and show the member as failed.
+    // A leaving member is still in the member list, but must be reported as left. Otherwise agents would treat its time
+    // as that of a join, ignore the leave intent, and show the member as failed.
     const left = this.#intents.leaving()
     const statusTimes = new Map(present.map((name) => [name, this.#intents.timeOf(name)]))
     // The receiver adds one to get the time of the leave.

@@ -1,4 +1,6 @@
-/** Messages from a real agent, with the inputs that produced them, recorded by `node tests/interop/src/record-serf.mjs`. */
+/**
+ * Messages from a real agent, with the inputs that produced them, recorded by `node tests/interop/src/record-serf.mjs`.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fromHex } from '@hearsay/encoding'

@@ -255,7 +255,10 @@ describe('intents', () => {
   it('are processed no more slowly once the table is full and evicts entries', () => {
     const us = member('us')
     let count = 0
-    /** CPU time to process as many intents as the table holds. Unlike elapsed time, it is not affected by other processes. */
+    /**
+     * CPU time to process as many intents as the table holds. Unlike elapsed time, it is not affected by other
+     * processes.
+     */
     const round = () => {
       const messages = Array.from({ length: 65_536 }, () => join(`serf-${++count}`, 1))
       const before = process.cpuUsage()

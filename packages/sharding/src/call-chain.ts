@@ -27,7 +27,10 @@ export class Frame {
   }
 }
 
-/** Maximum depth of nested sharded state calls in which a cycle is detected. A longer cycle ends after `methodTimeoutMs`. */
+/**
+ * Maximum depth of nested sharded state calls in which a cycle is detected. A longer cycle ends after
+ * `methodTimeoutMs`.
+ */
 export const MAX_CHAIN_LENGTH = 32
 
 /** Returns the prefix shared by the chain links of all invocations on a key. */

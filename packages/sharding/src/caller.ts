@@ -1,6 +1,6 @@
 /**
- * Sends calls to the holders of their keys. The calls for one key are pipelined to one member. When one is refused, so are all later
- * ones, and they are resent in their original order.
+ * Sends calls to the holders of their keys. The calls for one key are pipelined to one member. When one is refused, so
+ * are all later ones, and they are resent in their original order.
  */
 import { decodeData, encodeData } from '@hearsay/encoding/plain-data'
 import type { HearsayNode, MessagingError } from '@hearsay/node'
@@ -32,7 +32,10 @@ const reasons: Readonly<Record<Refusal['refused'], string>> = {
   minority: 'fewer hosts than minMembers are alive',
 }
 
-/** Whether the request, rather than its response, exceeded the 20 MiB body limit. The margin allows for the key and the chain. */
+/**
+ * Whether the request, rather than its response, exceeded the 20 MiB body limit. The margin allows for the key and the
+ * chain.
+ */
 const isTooLarge = (args: unknown): boolean =>
   encodeData(args, 'arguments', (message) => new TypeError(message)).length > 20 * 1024 * 1024 - 64 * 1024
 
@@ -86,7 +89,8 @@ export class Caller {
   readonly #requestName: string
   readonly #lanes = new Map<string, Lane>()
   /**
-   * Separate pipelines for the calls made by each running method. Otherwise such a call could queue behind one that awaits that method.
+   * Separate pipelines for the calls made by each running method. Otherwise such a call could queue behind one that
+   * awaits that method.
    */
   readonly #nestedLanes = new WeakMap<Frame, Map<string, Lane>>()
   /** The member that last served each shard. It keeps serving after a ring change until the handover. */
@@ -241,7 +245,10 @@ export class Caller {
     lane.waiting.push(call)
   }
 
-  /** When no call for the key is in flight, resends the queued calls with backoff, or removes the pipeline if there are none. */
+  /**
+   * When no call for the key is in flight, resends the queued calls with backoff, or removes the pipeline if there are
+   * none.
+   */
   #continue(lane: Lane): void {
     if (lane.inFlight > 0) return
     if (lane.waiting === undefined) lane.table.delete(lane.key)

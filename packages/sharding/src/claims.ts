@@ -1,6 +1,7 @@
 /**
- * Acquires (claims) shards that have no holder, at startup and after a crash. The owner polls every live member twice. If none was using a
- * shard at either poll or in between, there was an instant at which it had no holder and was not in transit.
+ * Acquires (claims) shards that have no holder, at startup and after a crash. The owner polls every live member twice.
+ * If none was using a shard at either poll or in between, there was an instant at which it had no holder and was not in
+ * transit.
  */
 import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { backoff, pause } from '@hearsay/runtime/internal'
@@ -50,15 +51,18 @@ export class Claims {
     const { shards, members, since = Number.POSITIVE_INFINITY } = parseClaim(body)
     const { all, version, placement } = this.#shards
     const asked = new Set(members)
-    // All shards are reported as busy unless the requester is a live member here and is polling every live member. Otherwise it could
-    // overlook a holder, or a member that later acquires the same shard could overlook it.
+    // All shards are reported as busy unless the requester is a live member here and is polling every live member.
+    // Otherwise it could overlook a holder, or a member that later acquires the same shard could overlook it.
     const isComplete = placement.isLive(from) && placement.liveMembers().every((member) => asked.has(member))
     const isBusy = (shard: Shard): boolean => shard.isClaiming || isInUse(shard, since) || shard.isPresent // mutant: deny-held
     const busy = isComplete ? shards.filter((index) => isBusy(all[index]!)) : shards
     return { busy, bootId: this.#node.bootId, version, isHost: this.#settings.host && !this.isLeaving }
   }
 
-  /** Whether no other member is a host. Polls the members directly, because the ring may not yet list a host that has just joined. */
+  /**
+   * Whether no other member is a host. Polls the members directly, because the ring may not yet list a host that has
+   * just joined.
+   */
   async isLastHost(): Promise<boolean> {
     const members = this.#shards.placement.liveMembers()
     const others = members.filter((member) => member !== this.#node.name)
@@ -67,7 +71,10 @@ export class Claims {
     return replies.every((reply) => (reply ? !reply.isHost : this.#settings.save !== undefined))
   }
 
-  /** Returns the `hosts` that are leaving or unresponsive. They may have announced their departure before this member started. */
+  /**
+   * Returns the `hosts` that are leaving or unresponsive. They may have announced their departure before this member
+   * started.
+   */
   async findLeaving(hosts: readonly string[]): Promise<string[]> {
     const replies = await Promise.all(hosts.map((host) => this.#request(host, { shards: [], members: [] })))
     return hosts.filter((_, at) => replies[at] !== uninvolved && !replies[at]?.isHost)

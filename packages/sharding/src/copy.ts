@@ -42,14 +42,16 @@ export class Copy {
   }
 
   /**
-   * Whether this copy wins a conflict. The later load wins, as it has the later fencing token. Two copies from one load, left by a
-   * handover with an unknown outcome, are compared by call count.
+   * Whether this copy wins a conflict. The later load wins, as it has the later fencing token. Two copies from one
+   * load, left by a handover with an unknown outcome, are compared by call count.
    */
   supersedes(other: Copy): boolean {
     return this.#origin === other.#origin ? this.callCount > other.callCount : this.#loadedAtMs > other.#loadedAtMs
   }
 
-  /** Returns the state. If `restore` throws, the snapshot is kept for another attempt, or for a member that can read it. */
+  /**
+   * Returns the state. If `restore` throws, the snapshot is kept for another attempt, or for a member that can read it.
+   */
   restore(key: string, { restore }: Settings): object {
     if (this.state) return this.state
     const snapshot = decodeData(this.#bytes!, invalid)
@@ -58,7 +60,9 @@ export class Copy {
     return this.state
   }
 
-  /** Replaces the application's object by its snapshot, which it returns. Throws, and keeps the object, if that fails. */
+  /**
+   * Replaces the application's object by its snapshot, which it returns. Throws, and keeps the object, if that fails.
+   */
   detach(settings: Settings): Uint8Array {
     this.#bytes ??= this.#snapshot(settings)
     this.state = undefined
@@ -81,7 +85,10 @@ export class Copy {
   }
 }
 
-/** Validates that a state is plain data. Otherwise a state that cannot be serialized would fail only at its first handover. */
+/**
+ * Validates that a state is plain data. Otherwise a state that cannot be serialized would fail only at its first
+ * handover.
+ */
 const assertPlain = (state: object): void =>
   void encodeData(state, 'state', (message) => new TypeError(`${message}. Provide snapshot and restore`))
 

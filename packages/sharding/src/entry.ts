@@ -140,7 +140,10 @@ export class Entry {
     this.advance()
   }
 
-  /** Saves and unloads the copy once the key is idle, because no member can accept it. Resolves with false if the state is lost. */
+  /**
+   * Saves and unloads the copy once the key is idle, because no member can accept it. Resolves with false if the state
+   * is lost.
+   */
   retire(untilMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       this.#depart = () => {
@@ -225,7 +228,8 @@ export class Entry {
     try {
       const result = isThenable(pending) ? await inTime(pending, this.#settings) : pending
       if (typeof result !== 'object' || result === null) return result === undefined ? [] : [result]
-      // Encodes the result now, because it may reference the state, which the next method could modify before the reply is encoded.
+      // Encodes the result now, because it may reference the state, which the next method could modify before the reply
+      // is encoded.
       return encodeData(result, 'result', (message) => new TypeError(message)) // mutant: copy-result
     } catch (error) {
       if (!(error instanceof TimeoutError)) throw error
@@ -237,7 +241,10 @@ export class Entry {
     }
   }
 
-  /** Replaces the object with a snapshot, so that a timed-out callback that still holds it cannot interfere with later methods. */
+  /**
+   * Replaces the object with a snapshot, so that a timed-out callback that still holds it cannot interfere with later
+   * methods.
+   */
   #abandonState({ finished }: TimeoutError): void {
     try {
       this.#copy?.detach(this.#settings)
@@ -290,7 +297,10 @@ export class Entry {
     reportConflict(settings, this.key, 'save() found a newer version')
   }
 
-  /** Unloads a copy that cannot be handed over. Retries saving it until `untilMs`, and resolves with whether that succeeded. */
+  /**
+   * Unloads a copy that cannot be handed over. Retries saving it until `untilMs`, and resolves with whether that
+   * succeeded.
+   */
   async #saveOrLose(cause: unknown, untilMs: number): Promise<boolean> {
     const { save, system } = this.#settings
     const nextDelayMs = backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())

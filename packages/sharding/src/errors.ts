@@ -2,25 +2,52 @@ import { brandError } from '@hearsay/runtime/internal'
 
 /** Stable codes of {@link ShardingError}. */
 export type ShardingErrorCode =
-  /** An option or argument of `shardedState` is invalid, or the name is in use on this node. Fix: correct what the message names. */
+  /**
+   * An option or argument of `shardedState` is invalid, or the name is in use on this node. Fix: correct what the
+   * message names.
+   */
   | 'CONFIG_INVALID'
-  /** The key is not a string of 1 to 512 characters, or an argument is not plain data or is too large. The method did not run. Fix: correct it. */
+  /**
+   * The key is not a string of 1 to 512 characters, or an argument is not plain data or is too large. The method did
+   * not run. Fix: correct it.
+   */
   | 'INVALID_ARGUMENT'
-  /** The method threw, or its result cannot be sent. `cause` has the name, code and message of the error. Fix: see `cause` and the holder's log. */
+  /**
+   * The method threw, or its result cannot be sent. `cause` has the name, code and message of the error. Fix: see
+   * `cause` and the holder's log.
+   */
   | 'METHOD_FAILED'
   /** The key's holder has no such method, so nothing ran. Fix: deploy a new method on every host before calling it. */
   | 'UNKNOWN_METHOD'
-  /** `load` or `restore` threw or timed out, so the method did not run. The next call tries again. Fix: see the holder's log. */
+  /**
+   * `load` or `restore` threw or timed out, so the method did not run. The next call tries again. Fix: see the holder's
+   * log.
+   */
   | 'LOAD_FAILED'
-  /** The key is waiting for the method that made this call, so the call did not run. Fix: call a plain function instead of the key. */
+  /**
+   * The key is waiting for the method that made this call, so the call did not run. Fix: call a plain function instead
+   * of the key.
+   */
   | 'CALL_CYCLE'
-  /** `maxQueuedCalls` calls are waiting for the key, so this one did not run. Fix: await calls before making more, or speed up the methods. */
+  /**
+   * `maxQueuedCalls` calls are waiting for the key, so this one did not run. Fix: await calls before making more, or
+   * speed up the methods.
+   */
   | 'KEY_BUSY'
-  /** The holder has `maxKeys` live keys, so the method did not run. Fix: provide `save`, raise `maxKeys`, or add members. */
+  /**
+   * The holder has `maxKeys` live keys, so the method did not run. Fix: provide `save`, raise `maxKeys`, or add
+   * members.
+   */
   | 'TOO_MANY_KEYS'
-  /** No member could serve the key within `callTimeoutMs`. The method did not run. Fix: see the message; retrying is safe. */
+  /**
+   * No member could serve the key within `callTimeoutMs`. The method did not run. Fix: see the message; retrying is
+   * safe.
+   */
   | 'UNAVAILABLE'
-  /** The holder crashed or was cut off, or the call or method timed out. The method may have run. Fix: retry only if it is idempotent. */
+  /**
+   * The holder crashed or was cut off, or the call or method timed out. The method may have run. Fix: retry only if it
+   * is idempotent.
+   */
   | 'OUTCOME_UNKNOWN'
   /** The node is closed, and the call was not sent. Fix: await calls before leaving. */
   | 'CLOSED'
@@ -40,7 +67,10 @@ export class ShardingError extends Error {
   }
 }
 
-/** The code prefix of the holder's own errors. It distinguishes them from a `ShardingError` that a method rethrows after it has run. */
+/**
+ * The code prefix of the holder's own errors. It distinguishes them from a `ShardingError` that a method rethrows after
+ * it has run.
+ */
 const HOLDER_PREFIX = 'SHARDING_'
 
 /** An error for the request handler to throw. The caller gets it as a {@link ShardingError}. */

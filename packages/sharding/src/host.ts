@@ -1,4 +1,7 @@
-/** Holds a member's keys. It watches the ring, acquires or accepts the shards that this member owns, and hands over the rest. */
+/**
+ * Holds a member's keys. It watches the ring, acquires or accepts the shards that this member owns, and hands over the
+ * rest.
+ */
 import type { HearsayNode, RequestHandler } from '@hearsay/node'
 import { pause } from '@hearsay/runtime/internal'
 import { CallHandler } from './call-handler.ts'
@@ -90,12 +93,16 @@ export class Host {
       }
       this.#incoming.review()
       void this.#unloading.run()
-      // Rejects the queued calls so that their callers resend them. A later timeout then guarantees that the method did not run.
+      // Rejects the queued calls so that their callers resend them. A later timeout then guarantees that the method did
+      // not run.
       for (const shard of this.shards.all) if (!shard.isHeld) shard.refuseWaiting({ refused: 'unclaimed' })
     }
   }
 
-  /** Hands over or saves all shards, and resolves when none is left or the node closes. The ring must list this member as leaving. */
+  /**
+   * Hands over or saves all shards, and resolves when none is left or the node closes. The ring must list this member
+   * as leaving.
+   */
   async leave(): Promise<void> {
     const { system } = this.#settings
     const { all, placement } = this.shards
@@ -123,8 +130,8 @@ export class Host {
   }
 
   /**
-   * Requests that other members drain their calls and deliveries, whose outcome would be unknown if this member closed while they were in
-   * flight.
+   * Requests that other members drain their calls and deliveries, whose outcome would be unknown if this member closed
+   * while they were in flight.
    */
   async #stopCallers(): Promise<void> {
     const name = requestName(this.#settings.name, 'leaving')

@@ -8,7 +8,10 @@ import type { Shards } from './shards.ts'
 
 /** Maximum number of finished handovers remembered, so that a repeated offer or delivery gets the same response. */
 export const MAX_REMEMBERED_HANDOVERS = 4096
-/** Idle time after which the receiver checks with the sender whether a handover is still active, since the sender may have restarted. */
+/**
+ * Idle time after which the receiver checks with the sender whether a handover is still active, since the sender may
+ * have restarted.
+ */
 const STATUS_AFTER_MS = 1000
 
 interface Transfer {
@@ -34,8 +37,8 @@ export class Incoming {
   }
 
   /**
-   * Handles an offer and returns the accepted shards. Shards that this member does not own are declined, as it would only send them
-   * back.
+   * Handles an offer and returns the accepted shards. Shards that this member does not own are declined, as it would
+   * only send them back.
    */
   offered(body: unknown, from: string): readonly number[] {
     const { id, shards } = parseOffer(body)

@@ -30,25 +30,37 @@ export interface ShardedStateOptions<
   /** Returns the state of a key that no member has in memory. */
   readonly load: (key: string) => State | Promise<State>
   /**
-   * Stores a key's state before it is unloaded: when it is idle, and when the last host leaves. Return `false` if the database has a newer
-   * version, which discards this copy. Default: none, so state exists only in memory.
+   * Stores a key's state before it is unloaded: when it is idle, and when the last host leaves. Return `false` if the
+   * database has a newer version, which discards this copy. Default: none, so state exists only in memory.
    */
   readonly save?: ((key: string, state: State) => unknown) | undefined
   /** The methods that callers can invoke on a key. Arguments and results are plain data. */
   readonly methods: M
   /** Converts the state to plain data or bytes for a handover. Default: the state is plain data. */
   readonly snapshot?: ((state: State) => Snapshot) | undefined
-  /** Rebuilds the state from a snapshot, which an older version of the application may have taken. Default: the snapshot is the state. */
+  /**
+   * Rebuilds the state from a snapshot, which an older version of the application may have taken. Default: the snapshot
+   * is the state.
+   */
   readonly restore?: ((snapshot: Snapshot, key: string) => State) | undefined
-  /** Called when two copies of a key meet after a partition. Change `kept` to merge `discarded` into it. Default: a warning is logged. */
+  /**
+   * Called when two copies of a key meet after a partition. Change `kept` to merge `discarded` into it. Default: a
+   * warning is logged.
+   */
   readonly onConflict?: ((key: string, kept: State, discarded: State) => unknown) | undefined
   /** Whether this member holds keys. With `false`, it only makes calls. Default: `true`. */
   readonly host?: boolean | undefined
-  /** Methods run only while this many hosts are alive. Set it to a majority to stop the small side of a partition. Default: 1. */
+  /**
+   * Methods run only while this many hosts are alive. Set it to a majority to stop the small side of a partition.
+   * Default: 1.
+   */
   readonly minMembers?: number | undefined
   /** A key without calls is saved and unloaded after this time. Default: 5 minutes with `save`, and otherwise never. */
   readonly idleMs?: number | undefined
-  /** Maximum live keys on one member. With `save`, the least recently used are unloaded before the limit is reached. Default: 100,000. */
+  /**
+   * Maximum live keys on one member. With `save`, the least recently used are unloaded before the limit is reached.
+   * Default: 100,000.
+   */
   readonly maxKeys?: number | undefined
   /** Maximum calls queued for one key, at the holder and at each caller. Default: 10,000. */
   readonly maxQueuedCalls?: number | undefined

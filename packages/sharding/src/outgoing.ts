@@ -1,6 +1,7 @@
 /**
- * Hands shards over to their owners. An offer transfers the shard and names its keys; their snapshots follow, each as soon as its running
- * method has finished. So a slow method delays only its own key, and no snapshot leaves before the outcome of the offer is known.
+ * Hands shards over to their owners. An offer transfers the shard and names its keys; their snapshots follow, each as
+ * soon as its running method has finished. So a slow method delays only its own key, and no snapshot leaves before the
+ * outcome of the offer is known.
  */
 import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { Fifo } from '@hearsay/runtime'
@@ -18,7 +19,10 @@ import {
 } from './protocol.ts'
 import type { Shard, Shards } from './shards.ts'
 
-/** Key count at which no more shards are added to an offer, since calls to its keys are blocked until they are delivered. */
+/**
+ * Key count at which no more shards are added to an offer, since calls to its keys are blocked until they are
+ * delivered.
+ */
 const KEYS_PER_OFFER = 128
 /** Size at which no more snapshots are added to a delivery. */
 const BYTES_PER_DELIVERY = 256 * 1024
@@ -181,7 +185,10 @@ export class Outgoing {
     this.#changed()
   }
 
-  /** Restores an undelivered copy locally, to be handed to the next owner. That owner cannot acquire the shard while it is busy here. */
+  /**
+   * Restores an undelivered copy locally, to be handed to the next owner. That owner cannot acquire the shard while it
+   * is busy here.
+   */
   #takeBack(key: string, copy: Copy | undefined): void {
     const entry = this.#shards.of(key).entry(key)
     entry.expectCopy()
@@ -189,8 +196,8 @@ export class Outgoing {
   }
 
   /**
-   * Sends an idempotent request, retrying while its outcome is unknown. Resolves with `undefined` if it was not handled or the member
-   * is gone.
+   * Sends an idempotent request, retrying while its outcome is unknown. Resolves with `undefined` if it was not handled
+   * or the member is gone.
    */
   async #ask(to: string, kind: 'offer' | 'deliver', body: Offer | Delivery): Promise<unknown> {
     const { name, system } = this.#settings

@@ -1,5 +1,6 @@
 /**
- * The owner of each shard according to this member's view of the ring. The actual holder differs until the owner has acquired the shard.
+ * The owner of each shard according to this member's view of the ring. The actual holder differs until the owner has
+ * acquired the shard.
  */
 import type { HearsayNode, Ring } from '@hearsay/node'
 import { SHARD_COUNT } from './protocol.ts'
@@ -12,9 +13,15 @@ export class Placement {
   readonly #minMembers: number
   #owners: (string | undefined)[] = []
   #callable = new Set<string>()
-  /** Whether this member has joined. False while no seed has responded and no peer is known, as the cluster may be running elsewhere. */
+  /**
+   * Whether this member has joined. False while no seed has responded and no peer is known, as the cluster may be
+   * running elsewhere.
+   */
   hasJoined = false
-  /** Whether this member has joined and at least `minMembers` hosts are alive, counting those that are still handing over. */
+  /**
+   * Whether this member has joined and at least `minMembers` hosts are alive, counting those that are still handing
+   * over.
+   */
   hasQuorum = false
   /** Whether any host accepts shards. */
   hasOwners = false
@@ -29,7 +36,8 @@ export class Placement {
   /** Recomputes the placement. Call it after every ring or membership change. */
   refresh(): void {
     const hosts = this.#ring.instances().filter(({ id }) => this.isLive(id))
-    // Suspect hosts are excluded: a call sent to a crashed host would have an unknown outcome instead of going to the next holder.
+    // Suspect hosts are excluded: a call sent to a crashed host would have an unknown outcome instead of going to the
+    // next holder.
     this.#callable = new Set(hosts.flatMap(({ id }) => (this.#node.member(id)?.status === 'alive' ? [id] : [])))
     this.#owners = new Array(SHARD_COUNT)
     this.hasJoined ||= this.#node.joined || this.liveMembers().length > 1

@@ -8,14 +8,20 @@ export const MAX_KEY_LENGTH = 512
 /** Maximum number of arguments in one call of a sharded state. */
 export const MAX_ARGUMENTS = 64
 
-/** Time after which a handover gives up on a member that is alive but does not answer, or on a `save` that keeps failing. */
+/**
+ * Time after which a handover gives up on a member that is alive but does not answer, or on a `save` that keeps
+ * failing.
+ */
 export const HANDOVER_TIMEOUT_MS = 30_000
 
 export type RequestKind = 'call' | 'claim' | 'offer' | 'deliver' | 'status' | 'leaving'
 
 export const requestName = (name: string, kind: RequestKind): string => `sharding/${name}/${kind}`
 
-/** Returns the shard of a key. Uses FNV-1a with a final mixing step, since its low bits alone distribute similar keys poorly. */
+/**
+ * Returns the shard of a key. Uses FNV-1a with a final mixing step, since its low bits alone distribute similar keys
+ * poorly.
+ */
 export function shardOf(key: string): number {
   let hash = 0x811c_9dc5
   for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 0x0100_0193)
@@ -23,8 +29,9 @@ export function shardOf(key: string): number {
 }
 
 /**
- * The body of a call request. `after` is the id of the caller's previous call for the key if that is still in flight, otherwise 0.
- * `args` is array-like, because arrays cannot carry `undefined`. `chain` lists the invocations that led to this call.
+ * The body of a call request. `after` is the id of the caller's previous call for the key if that is still in flight,
+ * otherwise 0. `args` is array-like, because arrays cannot carry `undefined`. `chain` lists the invocations that led to
+ * this call.
  */
 export type CallBody = readonly [
   key: string,

@@ -26,14 +26,18 @@ export interface ShardingMetrics {
 
 /** The result of {@link shardedState}. It closes with its node. */
 export interface ShardedState<M> {
-  /** Returns the methods of a key, which run on the member that holds it. Throws a {@link ShardingError} INVALID_ARGUMENT for an invalid key. */
+  /**
+   * Returns the methods of a key, which run on the member that holds it. Throws a {@link ShardingError}
+   * INVALID_ARGUMENT for an invalid key.
+   */
   for(key: string): KeyMethods<M>
   metrics(): ShardingMetrics
 }
 
 /**
- * Keeps the state of each key in memory on one member, and moves it there when members join or leave. Call it with the same name on every
- * member that holds or uses the state. Rejects with a {@link ShardingError} CONFIG_INVALID, or with the error of joining the ring.
+ * Keeps the state of each key in memory on one member, and moves it there when members join or leave. Call it with the
+ * same name on every member that holds or uses the state. Rejects with a {@link ShardingError} CONFIG_INVALID, or with
+ * the error of joining the ring.
  */
 export async function shardedState<State extends object, M extends object, Snapshot = State>(
   node: HearsayNode,

@@ -10,11 +10,14 @@ export class Shard implements EntryShard {
   readonly entries = new Map<string, Entry>()
   readonly #table: Shards
   /**
-   * Whether this member holds the shard. Only the holder runs methods, and there is at most one unless a member crashes or is wrongly
-   * declared dead.
+   * Whether this member holds the shard. Only the holder runs methods, and there is at most one unless a member crashes
+   * or is wrongly declared dead.
    */
   isHeld = false
-  /** Whether the shard is being offered to another member or saved by the last host. No method starts while it is frozen. */
+  /**
+   * Whether the shard is being offered to another member or saved by the last host. No method starts while it is
+   * frozen.
+   */
   isFrozen = false
   isClaiming = false
   /** Number of outgoing handovers that still have keys of this shard to deliver. */
@@ -96,7 +99,9 @@ export class Shards {
     return this.all[shardOf(key)]!
   }
 
-  /** Returns why a call can neither run nor wait on this member. A shard's owner queues calls until the shard arrives. */
+  /**
+   * Returns why a call can neither run nor wait on this member. A shard's owner queues calls until the shard arrives.
+   */
   refusalFor(shard: Shard): Refusal | undefined {
     if (!shard.isHeld && !this.placement.isOwner(shard.index)) return { refused: 'moved', to: shard.givenTo }
     if (this.placement.hasQuorum) return undefined

@@ -1,4 +1,7 @@
-/** Saves and unloads keys: those that are idle, the least recently used near `maxKeys`, and all of them on the last host. */
+/**
+ * Saves and unloads keys: those that are idle, the least recently used near `maxKeys`, and all of them on the last
+ * host.
+ */
 import type { Entry } from './entry.ts'
 import type { Settings } from './options.ts'
 import { HANDOVER_TIMEOUT_MS } from './protocol.ts'
@@ -46,8 +49,8 @@ export class Unloading {
   }
 
   /**
-   * Saves and releases shards that no member can accept. A new host cannot acquire them until they are saved, so it never loads stale
-   * state.
+   * Saves and releases shards that no member can accept. A new host cannot acquire them until they are saved, so it
+   * never loads stale state.
    */
   async retire(shards: readonly Shard[]): Promise<void> {
     for (const shard of shards) {
@@ -62,7 +65,8 @@ export class Unloading {
         if (await entry.retire(savedAtMs + HANDOVER_TIMEOUT_MS)) savedAtMs = system.now()
       shard.isFrozen = false
     }
-    // Idle shards are released separately, because a running method may be awaiting a key in one of them, which a new host can then serve.
+    // Idle shards are released separately, because a running method may be awaiting a key in one of them, which a new
+    // host can then serve.
     const busy = new Set(shards.filter((shard) => shard.liveEntries().some(({ isBusy }) => isBusy)))
     const idle = shards.filter((shard) => !busy.has(shard))
     await Promise.all([inParallel(idle, retire), inParallel(Array.from(busy), retire)])

@@ -284,7 +284,10 @@ export class Cluster {
     }
   }
 
-  /** Reserves names for `count` members from index `first`. Throws `BAD_OPTION` and reserves none if any is invalid or in use. */
+  /**
+   * Reserves names for `count` members from index `first`. Throws `BAD_OPTION` and reserves none if any is invalid or
+   * in use.
+   */
   #newNames(first: number, count: number): readonly string[] {
     const made = new Set<string>()
     for (let index = first; index < first + count; index++) {

@@ -1,4 +1,6 @@
-/** Codecs that pass messages either by reference or in the production wire format. The receiver sees the same messages. */
+/**
+ * Codecs that pass messages either by reference or in the production wire format. The receiver sees the same messages.
+ */
 import {
   CHECKSUM_BYTES,
   COMPOUND_HEADER_BYTES,
@@ -81,7 +83,9 @@ export class ReferenceCodec implements Codec {
   }
 }
 
-/** Encodes, encrypts, decrypts and decodes as in production. Throws if decoding fails, which indicates a bug in hearsay. */
+/**
+ * Encodes, encrypts, decrypts and decodes as in production. Throws if decoding fails, which indicates a bug in hearsay.
+ */
 export class ByteCodec implements Codec {
   readonly overheadBytes: number
   madeBytes = 0

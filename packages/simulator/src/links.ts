@@ -23,7 +23,10 @@ export type Ends = SimNode | readonly SimNode[] | 'all'
 
 /** Bit flags for what is blocked on a directed link: all traffic, new streams, or stream data. */
 export const Blockade = { cut: 1, refuse: 2, stall: 4 } as const
-/** Offset of a second set of {@link Blockade} bits for fault plans, so that the end of a fault does not undo a manual block. */
+/**
+ * Offset of a second set of {@link Blockade} bits for fault plans, so that the end of a fault does not undo a manual
+ * block.
+ */
 const PLANNED_SHIFT = 3
 
 /** The faults that plans apply to a directed link, in addition to its options. */
@@ -65,7 +68,10 @@ export class Links {
     this.#default = byDefault
   }
 
-  /** Returns the options of a link. The pair's rule takes precedence, then the sender's, the receiver's, and the default. */
+  /**
+   * Returns the options of a link. The pair's rule takes precedence, then the sender's, the receiver's, and the
+   * default.
+   */
   between(from: SimNode, to: SimNode | undefined): Link {
     const isUniform = !this.#hasRules && this.#faults.size === 0
     return isUniform ? this.#default : this.#find(from.index, (to ?? from).index)

@@ -99,7 +99,10 @@ export const formChecks: Checks<NodeOptions> = { ...commonChecks, name: ofOne, a
 
 export const badOption: ErrorFactory = (message) => new SimulatorError('BAD_OPTION', message)
 
-/** Throws `BAD_OPTION` if there are any `problems` or invalid options. Options are listed in the order in which they were given. */
+/**
+ * Throws `BAD_OPTION` if there are any `problems` or invalid options. Options are listed in the order in which they
+ * were given.
+ */
 export function assertValidOptions<Options>(
   options: Options,
   checks: Checks<Options>,

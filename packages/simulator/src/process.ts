@@ -321,7 +321,10 @@ export function processSystem(life: Life, number: number, world: World): Process
   }
 }
 
-/** The delegates of one process. They are called as in `Memberlist`, but their errors end the run, so that tests see them. */
+/**
+ * The delegates of one process. They are called as in `Memberlist`, but their errors end the run, so that tests see
+ * them.
+ */
 export class ProcessDelegates extends Delegates {
   readonly #life: Life
   readonly #mergeDecisions: MergeDecisions

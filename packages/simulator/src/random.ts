@@ -1,10 +1,15 @@
-/** Independent random number streams, each seeded from a list of labels, so that using one does not affect the others. */
+/**
+ * Independent random number streams, each seeded from a list of labels, so that using one does not affect the others.
+ */
 import { mixed } from '@hearsay/membership/internal'
 
 /** Number of initial outputs to discard, so that the state is well mixed. */
 const WARM_UP_ROUNDS = 12
 
-/** Returns a generator of numbers in [0, 1) in steps of 2^-32. It is PractRand's sfc32, seeded with a hash of the labels. */
+/**
+ * Returns a generator of numbers in [0, 1) in steps of 2^-32. It is PractRand's sfc32, seeded with a hash of the
+ * labels.
+ */
 export function labelled(...labels: readonly (string | number)[]): () => number {
   const [a, b, c, d] = hash128(labels.map((label) => `${typeof label === 'number' ? '#' : '$'}${label}`).join('\u0000'))
   const random = sfc32(a, b, c, d)

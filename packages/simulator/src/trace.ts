@@ -66,11 +66,14 @@ export class Trace {
 const hex = (word: number): string => word.toString(16).padStart(8, '0')
 
 /*
- * The trace covers the full content of inputs, and the parts of effects that inputs do not imply. For a push/pull it covers only the
- * number of member entries, because hashing them would dominate the run time of a large cluster.
+ * The trace covers the full content of inputs, and the parts of effects that inputs do not imply. For a push/pull it
+ * covers only the number of member entries, because hashing them would dominate the run time of a large cluster.
  */
 
-/** Maps a word from a fixed vocabulary to a number. Length, first letter and last letter are enough to distinguish the words. */
+/**
+ * Maps a word from a fixed vocabulary to a number. Length, first letter and last letter are enough to distinguish the
+ * words.
+ */
 const code = (word: string): number =>
   (word.length << 16) | (word.charCodeAt(0) << 8) | word.charCodeAt(word.length - 1)
 
@@ -139,7 +142,9 @@ export function packetRecord(trace: Trace, to: number, parts: readonly Part[]): 
   trace.number(sizeBytes)
 }
 
-/** Records an effect other than a packet. `ignored` effects are left out, because overlay tables skip redundant entries. */
+/**
+ * Records an effect other than a packet. `ignored` effects are left out, because overlay tables skip redundant entries.
+ */
 export function effectRecord(trace: Trace, effect: Effect): void {
   if (effect.kind === 'ignored') return
   trace.number(code(effect.kind))

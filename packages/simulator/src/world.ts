@@ -257,7 +257,10 @@ export interface Task {
 const CHILDREN = 4
 const INITIAL_SLOTS = 1024
 
-/** A priority queue of events, by time and then by scheduling order. Typed arrays and a task table avoid allocation per event. */
+/**
+ * A priority queue of events, by time and then by scheduling order. Typed arrays and a task table avoid allocation per
+ * event.
+ */
 export class EventHeap {
   #size = 0
   #live = 0

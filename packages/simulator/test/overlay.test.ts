@@ -1,6 +1,6 @@
 /**
- * Goal: a table with shared records behaves like a plain one. Method: random operations on several tables of one world and on plain maps.
- * After each operation, all queries and all earlier snapshots are compared.
+ * Goal: a table with shared records behaves like a plain one. Method: random operations on several tables of one world
+ * and on plain maps. After each operation, all queries and all earlier snapshots are compared.
  */
 import type { MemberStatus, PeerRecord, PeerTable } from '@hearsay/membership'
 import { hashEndpoint, mixed } from '@hearsay/membership/internal'

@@ -1,5 +1,6 @@
 /**
- * The adapter of one namespace. Operations on local clients run synchronously, so that the application's next call cannot overtake them.
+ * The adapter of one namespace. Operations on local clients run synchronously, so that the application's next call
+ * cannot overtake them.
  */
 import {
   Adapter,
@@ -62,7 +63,8 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     }
     Object.assign(this, { encoder: once })
     server.add(namespace.name, this)
-    // Delays connections until the other servers have discovered this one, because a client would otherwise miss their broadcasts.
+    // Delays connections until the other servers have discovered this one, because a client would otherwise miss their
+    // broadcasts.
     if (!server.isReady) namespace.use((_socket, next) => (server.isReady ? next() : void server.ready.then(next)))
   }
 
@@ -76,14 +78,18 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     this.#server.remove(this.#namespace.name, this)
   }
 
-  /** Socket.IO compares this count with the servers that {@link broadcastWithAck} sent to, so both are evaluated in outbox order. */
+  /**
+   * Socket.IO compares this count with the servers that {@link broadcastWithAck} sent to, so both are evaluated in
+   * outbox order.
+   */
   override serverCount(): Promise<number> {
     const { outbox, link } = this.#server
     return new Promise((resolve) => outbox.inOrder(() => resolve(1 + link.questions.othersOf(outbox).length)))
   }
 
   override broadcast(packet: EventPacket, options: BroadcastOptions): Promise<void> {
-    // With connection state recovery, `socket.emit` also calls this method. A packet with an ack id stays local, where its callback is.
+    // With connection state recovery, `socket.emit` also calls this method. A packet with an ack id stays local, where
+    // its callback is.
     if (packet.id !== undefined) Adapter.prototype.broadcast.call(this, packet, options)
     else {
       const target = { nsp: this.#namespace.name, options }
@@ -97,7 +103,10 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     return Promise.resolve()
   }
 
-  /** Sends an event to the matching local clients. Exceptions from listeners of outgoing packets propagate to the caller. */
+  /**
+   * Sends an event to the matching local clients. Exceptions from listeners of outgoing packets propagate to the
+   * caller.
+   */
   deliver(payload: Payload, options: BroadcastOptions, offset: string | undefined): void {
     const { rooms } = options
     if (rooms.size > 0 && ![...rooms].some((room) => this.rooms.has(room))) return
@@ -176,7 +185,10 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     return new Set(sockets.flatMap(({ rooms }) => [...rooms]))
   }
 
-  /** Sends an event to the other servers. Throws synchronously for unencodable arguments, because Socket.IO does not await the result. */
+  /**
+   * Sends an event to the other servers. Throws synchronously for unencodable arguments, because Socket.IO does not
+   * await the result.
+   */
   override serverSideEmit(packet: unknown[]): Promise<void> {
     const callback = packet.at(-1)
     if (typeof callback !== 'function') {
@@ -244,7 +256,10 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     return Promise.resolve()
   }
 
-  /** Forces a client to reconnect by closing its transport. Clients do not reconnect automatically after `socket.disconnect()`. */
+  /**
+   * Forces a client to reconnect by closing its transport. Clients do not reconnect automatically after
+   * `socket.disconnect()`.
+   */
   #reconnect(socket: ServerSocket): void {
     this.#outOfSync.add(socket)
     socket.conn.close()

@@ -14,7 +14,10 @@ export const DEFAULT_TIMEOUT_MS = 5000
 /** Time that a request stays open beyond its timeout, so that the requesting server times out first. */
 const EXPIRY_MARGIN_MS = 1000
 
-/** Maximum number of sockets in one message of a `fetchSockets` response. The response is split because it may exceed the message size limit. */
+/**
+ * Maximum number of sockets in one message of a `fetchSockets` response. The response is split because it may exceed
+ * the message size limit.
+ */
 const MAX_SOCKETS_PER_PART = 500
 
 /** Broadcast options as JSON. */
@@ -47,8 +50,8 @@ export class Answers {
   }
 
   /**
-   * Broadcasts to local clients, and returns each acknowledgement as a partial response. The client count is sent last, so that the
-   * requester never waits for missing acknowledgements if this server dies.
+   * Broadcasts to local clients, and returns each acknowledgement as a partial response. The client count is sent last,
+   * so that the requester never waits for missing acknowledgements if this server dies.
    */
   #broadcastWithAck(
     data: { readonly opts: PlainOptions; readonly packet: unknown },
@@ -86,7 +89,10 @@ export class Answers {
     this.#namespace._onServerSideEmit([...args, (packet: unknown) => end({ packet })])
   }
 
-  /** Returns a function that sends the response at most once. If it is not called, the request expires after its timeout. */
+  /**
+   * Returns a function that sends the response at most once. If it is not called, the request expires after its
+   * timeout.
+   */
   #keepOpen(reply: Reply, timeoutMs: number | undefined, onExpiry?: () => void): (answer: Answer) => void {
     const end = (answer?: Answer): void => {
       if (!this.#open.delete(expire)) return
@@ -104,7 +110,8 @@ export class Answers {
 }
 
 function describeSockets(sockets: readonly ServerSocket[], reply: Reply): void {
-  // Omits the store that express-session adds to the handshake, because it is circular and contains the sessions of all users.
+  // Omits the store that express-session adds to the handshake, because it is circular and contains the sessions of all
+  // users.
   const described = sockets.map(({ id, handshake: { sessionStore, ...handshake }, rooms, data }) => ({
     id,
     handshake,

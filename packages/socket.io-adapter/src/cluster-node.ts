@@ -4,8 +4,8 @@ import type { HearsayNode } from '@hearsay/node'
 import { codeOf } from '@hearsay/runtime/internal'
 
 /**
- * The subset of a hearsay node that an adapter or emitter uses. Without `announce`, `members` and `on`, broadcasts may be missed right
- * after startup and while a server is paused.
+ * The subset of a hearsay node that an adapter or emitter uses. Without `announce`, `members` and `on`, broadcasts may
+ * be missed right after startup and while a server is paused.
  */
 export type ClusterNode = Pick<
   HearsayNode,

@@ -1,4 +1,7 @@
-/** A local Socket.IO server as a cluster participant: it joins the other servers, and dispatches their messages to its namespaces. */
+/**
+ * A local Socket.IO server as a cluster participant: it joins the other servers, and dispatches their messages to its
+ * namespaces.
+ */
 import type { RequestContext } from '@hearsay/node'
 import { loggerOf, nodeClock, ThrottledLogger } from '@hearsay/runtime'
 import { codeOf, guarded, stackOf } from '@hearsay/runtime/internal'
@@ -87,7 +90,10 @@ export class ClusterServer {
     if (!this.#isClosed) this.#namespaces.set(namespace, receiver)
   }
 
-  /** Removes a namespace. Removing the last one closes the server, which then stops receiving and being counted, but can still send. */
+  /**
+   * Removes a namespace. Removing the last one closes the server, which then stops receiving and being counted, but can
+   * still send.
+   */
   remove(namespace: string, receiver: Receiver): void {
     if (this.#namespaces.get(namespace) !== receiver) return
     this.#namespaces.delete(namespace)
@@ -100,7 +106,10 @@ export class ClusterServer {
     this.#report(this.link.directory.remove(this.number))
   }
 
-  /** Calls an application's acknowledgement callback and logs its errors, because Socket.IO has no caller to pass them to. */
+  /**
+   * Calls an application's acknowledgement callback and logs its errors, because Socket.IO has no caller to pass them
+   * to.
+   */
   callBack(call: () => unknown): void {
     guarded(call, (error) => this.callbackFailed(error))
   }
@@ -179,7 +188,8 @@ export class ClusterServer {
       if (!header) this.recovery?.onUnnumberedEvent(context.from)
       else if (this.recovery) {
         offset = this.recovery.record(header.sender, sequence, target, payload)
-        // The event was already in the log copied from another server, and recovered clients have received it from there.
+        // The event was already in the log copied from another server, and recovered clients have received it from
+        // there.
         if (offset === undefined) return
       }
     }

@@ -1,6 +1,7 @@
 /**
- * The binary format of messages between servers. Values use Socket.IO's own encoding. A client packet is encoded once, and every server
- * forwards it to its clients unchanged. Each part is prefixed with a one-byte kind and a four-byte length.
+ * The binary format of messages between servers. Values use Socket.IO's own encoding. A client packet is encoded once,
+ * and every server forwards it to its clients unchanged. Each part is prefixed with a one-byte kind and a four-byte
+ * length.
  */
 import type { BroadcastFlags, BroadcastOptions } from 'socket.io-adapter'
 import { Decoder, Encoder, type Packet, PacketType } from 'socket.io-parser'

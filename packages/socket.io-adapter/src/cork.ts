@@ -1,6 +1,6 @@
 /**
- * Coalesces the packets that are flushed to a client together into one write system call. Engine.IO makes one call per packet, which
- * dominates the cost of a broadcast.
+ * Coalesces the packets that are flushed to a client together into one write system call. Engine.IO makes one call per
+ * packet, which dominates the cost of a broadcast.
  */
 import type { Writable } from 'node:stream'
 
@@ -10,7 +10,10 @@ export interface Engine {
 }
 
 interface EngineClient {
-  /** For a WebSocket client, `socket` is the `ws` socket and `_socket` its TCP connection, which Engine.IO also writes to. */
+  /**
+   * For a WebSocket client, `socket` is the `ws` socket and `_socket` its TCP connection, which Engine.IO also writes
+   * to.
+   */
   readonly transport: { readonly socket?: { readonly _socket?: Partial<Writable> | null } | null }
 }
 

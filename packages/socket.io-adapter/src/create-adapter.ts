@@ -12,7 +12,10 @@ interface Namespace {
   readonly server: object
 }
 
-/** Creates the value for a Socket.IO server's `adapter` option. All servers in the cluster with the same `key` then act as one. */
+/**
+ * Creates the value for a Socket.IO server's `adapter` option. All servers in the cluster with the same `key` then act
+ * as one.
+ */
 export function createAdapter(
   node: ClusterNode,
   options: AdapterOptions = {},
@@ -23,7 +26,8 @@ export function createAdapter(
   return function adapter(given) {
     const namespace = given as SocketIoNamespace
     let server = servers.get(namespace.server)
-    // `io.of(name)` after `io.close()` must not reopen the server. Only `io.adapter(…)` creates the adapter of `/` again.
+    // `io.of(name)` after `io.close()` must not reopen the server. Only `io.adapter(…)` creates the adapter of `/`
+    // again.
     if (!server || (server.isClosed && namespace.name === '/')) {
       server = new ClusterServer(namespace.server, linkOf(node, options.key ?? DEFAULT_KEY), options)
       servers.set(namespace.server, server)

@@ -1,6 +1,7 @@
 /**
- * The Socket.IO servers of a cluster that share a key. A member publishes its servers in the store. Because replication takes time, it
- * also notifies other members directly with a `hello`, which overrides the store until the store has caught up.
+ * The Socket.IO servers of a cluster that share a key. A member publishes its servers in the store. Because replication
+ * takes time, it also notifies other members directly with a `hello`, which overrides the store until the store has
+ * caught up.
  */
 
 import { nodeClock } from '@hearsay/runtime'
@@ -11,7 +12,10 @@ import { type Listing, type LocalServer, type Peer, parseListing, publishedForm 
 /** How long a `hello` takes precedence over the store. It is longer than the store's anti-entropy interval. */
 const HELLO_VALID_MS = 60_000
 
-/** How long the servers of a member that was declared dead remain broadcast targets. The node normally rejects messages to them sooner. */
+/**
+ * How long the servers of a member that was declared dead remain broadcast targets. The node normally rejects messages
+ * to them sooner.
+ */
 const MAX_AWAY_MS = 90_000
 
 /** How long a new server or emitter waits for other members before it starts without them. */
@@ -108,7 +112,10 @@ export class Directory {
     return others.filter((_, index) => !answered[index])
   }
 
-  /** Sends the local server listing to a member. Resolves with false if the member may have a server and did not respond. */
+  /**
+   * Sends the local server listing to a member. Resolves with false if the member may have a server and did not
+   * respond.
+   */
   async #sendHello(member: string, timeoutMs: number): Promise<boolean> {
     try {
       this.#onHello(member, await this.#node.request(member, `${this.#key}/hello`, this.#ownListing(), { timeoutMs }))
@@ -175,7 +182,8 @@ export class Directory {
     if (canResume(this.#node))
       for (const [member, listing] of vanished) {
         this.#keep(this.#away, member, listing, MAX_AWAY_MS)
-        // A listing also disappears when its last server closes. Only a hello to the member can distinguish that from its death.
+        // A listing also disappears when its last server closes. Only a hello to the member can distinguish that from
+        // its death.
         void this.#sendHello(member, MAX_START_MS)
       }
     this.live = [...listings.values()].flatMap(({ servers }) => servers)

@@ -69,7 +69,9 @@ export class BroadcastOperator<Events extends object = AnyEvents> {
     return this.#with({ flags: { ...this.#options.flags, volatile: true } })
   }
 
-  /** Sends an event to the selected clients. Throws for a reserved name, a callback, or a value that cannot be encoded. */
+  /**
+   * Sends an event to the selected clients. Throws for a reserved name, a callback, or a value that cannot be encoded.
+   */
   emit<Name extends EventName<Events>>(name: Name, ...args: ArgumentsOf<Events[Name]>): true {
     if (RESERVED_EVENTS.has(name)) throw invalidArgument(`"${name}" is a reserved event name. Choose another one.`)
     assertNoCallback(args)
@@ -101,12 +103,15 @@ export class BroadcastOperator<Events extends object = AnyEvents> {
   }
 }
 
-/** One outbox for each node and key, so that the events of all emitters stay in order, and a discarded emitter leaks no resources. */
+/**
+ * One outbox for each node and key, so that the events of all emitters stay in order, and a discarded emitter leaks no
+ * resources.
+ */
 const outboxes = new WeakMap<object, Outbox>()
 
 /**
- * Sends events to the clients of all servers, with the methods of `@socket.io/redis-emitter`. It needs no Socket.IO server and does not count
- * as one. It can be used at once: events wait until the servers are known.
+ * Sends events to the clients of all servers, with the methods of `@socket.io/redis-emitter`. It needs no Socket.IO
+ * server and does not count as one. It can be used at once: events wait until the servers are known.
  */
 export class Emitter<Events extends object = AnyEvents> extends BroadcastOperator<Events> {
   readonly #node: ClusterNode
@@ -133,7 +138,10 @@ export class Emitter<Events extends object = AnyEvents> extends BroadcastOperato
     send(this.#outbox, this.nsp, MessageType.SERVER_SIDE_EMIT, { packet: [name, ...args] })
   }
 
-  /** Resolves when the servers have received everything emitted so far. Await it before `node.leave()`. Failures are logged as warnings. */
+  /**
+   * Resolves when the servers have received everything emitted so far. Await it before `node.leave()`. Failures are
+   * logged as warnings.
+   */
   flush(): Promise<void> {
     return this.#outbox.drain()
   }

@@ -1,6 +1,6 @@
 /**
- * The state shared by all servers and emitters with the same node and key. It lives as long as the node, so that a closed server can still
- * send.
+ * The state shared by all servers and emitters with the same node and key. It lives as long as the node, so that a
+ * closed server can still send.
  */
 import { randomBytes } from 'node:crypto'
 import { processWide } from '@hearsay/runtime/internal'

@@ -1,6 +1,6 @@
 /**
- * How a member lists its Socket.IO servers: an array of their numbers, followed by an object with details. The first release of this package
- * publishes only the numbers, and skips everything else when it reads.
+ * How a member lists its Socket.IO servers: an array of their numbers, followed by an object with details. The first
+ * release of this package publishes only the numbers, and skips everything else when it reads.
  */
 import type { Encoding } from './payload.ts'
 
@@ -8,8 +8,8 @@ import type { Encoding } from './payload.ts'
 export const MAX_SERVERS_OF_MEMBER = 64
 
 /**
- * The format that a server can read. `legacy` is the first release's protocol: JSON, no sequence numbers, and a node request for each
- * query.
+ * The format that a server can read. `legacy` is the first release's protocol: JSON, no sequence numbers, and a node
+ * request for each query.
  */
 export type Format = Encoding | 'legacy'
 

@@ -1,6 +1,7 @@
 /**
- * Detects broadcasts from another server or an emitter that did not reach this server. There are three signals: a `gap` event from the
- * node, a header that skips sequence numbers, and other servers that received more from a sender that has since stopped.
+ * Detects broadcasts from another server or an emitter that did not reach this server. There are three signals: a `gap`
+ * event from the node, a header that skips sequence numbers, and other servers that received more from a sender that
+ * has since stopped.
  */
 import { nodeClock } from '@hearsay/runtime'
 import { pause } from '@hearsay/runtime/internal'
@@ -12,10 +13,16 @@ import type { Reply, Responder } from './replies.ts'
 /** Maximum number of senders tracked for gap detection. The least recently active sender is evicted first. */
 export const MAX_TRACKED_SENDERS = 4096
 
-/** Allowance for a header's transit time, so that a broadcast from just before this server started is not mistaken for a loss. */
+/**
+ * Allowance for a header's transit time, so that a broadcast from just before this server started is not mistaken for a
+ * loss.
+ */
 const TRANSIT_MS = 500
 
-/** Time allowed for reconnecting after this member was declared dead. The same time is then allowed for retained messages to arrive. */
+/**
+ * Time allowed for reconnecting after this member was declared dead. The same time is then allowed for retained
+ * messages to arrive.
+ */
 const CATCH_UP_MS = 2500
 
 interface Position {
@@ -106,8 +113,8 @@ export class LossDetector {
   }
 
   /**
-   * Compares the received sequence numbers with those of the other servers. A sender that has stopped has lost its retained messages, and
-   * cannot report that itself.
+   * Compares the received sequence numbers with those of the other servers. A sender that has stopped has lost its
+   * retained messages, and cannot report that itself.
    */
   async #compareWithOthers(): Promise<void> {
     const { link, outbox, number } = this.#server

@@ -16,18 +16,21 @@ import {
 export interface AdapterOptions {
   /** Servers with the same key form one group, so several applications can share a cluster. Default: `default`. */
   readonly key?: string | undefined
-  /** Receives a warning when messages between servers are lost; `false` disables warnings. Default: `process.emitWarning`. */
+  /**
+   * Receives a warning when messages between servers are lost; `false` disables warnings. Default:
+   * `process.emitWarning`.
+   */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
   /**
-   * Whether to close client connections when this server has missed broadcasts, so that clients reconnect and can reload their state. With
-   * `false`, only a warning is logged. Default: `true`.
+   * Whether to close client connections when this server has missed broadcasts, so that clients reconnect and can
+   * reload their state. With `false`, only a warning is logged. Default: `true`.
    */
   readonly reconnectClientsOnGap?: boolean | undefined
   /** Number of recent events that are kept for `connectionStateRecovery`. Default: 10,000. */
   readonly maxRecoveryEvents?: number | undefined
   /**
-   * Memory limit for the events kept for `connectionStateRecovery`. Sessions of disconnected clients have a separate limit of the same
-   * size. Default: 32 MiB.
+   * Memory limit for the events kept for `connectionStateRecovery`. Sessions of disconnected clients have a separate
+   * limit of the same size. Default: 32 MiB.
    */
   readonly maxRecoveryBytes?: number | undefined
 }

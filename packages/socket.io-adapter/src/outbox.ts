@@ -1,4 +1,7 @@
-/** Sends the messages of one server or emitter to all other servers: in order, in batches, and encoded once for each format. */
+/**
+ * Sends the messages of one server or emitter to all other servers: in order, in batches, and encoded once for each
+ * format.
+ */
 
 import { nodeClock, type ThrottledLogger } from '@hearsay/runtime'
 import { codeOf } from '@hearsay/runtime/internal'
@@ -20,7 +23,10 @@ const LOSS_NOTICE_MS = 1000
 /** Maximum size of one event between servers: the message size limit, minus space for the header and room names. */
 export const MAX_EVENT_BYTES = 20 * 1024 * 1024 - 65_536
 
-/** Maximum size of the messages buffered while a server or emitter starts. Beyond it, they are sent to the servers known so far. */
+/**
+ * Maximum size of the messages buffered while a server or emitter starts. Beyond it, they are sent to the servers known
+ * so far.
+ */
 export const MAX_HELD_BYTES = 32 * 1024 * 1024
 
 /** Estimated memory overhead of a held message, excluding its content. */
@@ -123,7 +129,8 @@ export class Outbox {
     const isVolatile = Boolean(target.options.flags?.volatile)
     const sequence = isVolatile ? undefined : this.#lastSequence + 1
     this.withPayload(payload, (current) => {
-      // Starts a new batch after a held event failed to encode, because receivers derive sequence numbers by counting a batch's events.
+      // Starts a new batch after a held event failed to encode, because receivers derive sequence numbers by counting a
+      // batch's events.
       if (sequence !== undefined && sequence !== this.#lastBatched + 1) {
         this.flush()
         this.#lastBatched = sequence - 1
@@ -173,7 +180,9 @@ export class Outbox {
     await Promise.all(this.#unacknowledged)
   }
 
-  /** Applies directory changes. Each new server is sent the current position, so that it can detect missed broadcasts. */
+  /**
+   * Applies directory changes. Each new server is sent the current position, so that it can detect missed broadcasts.
+   */
   refresh(): void {
     const { all } = this.#link.directory
     if (all === this.#listed || this.#held) return
@@ -207,7 +216,8 @@ export class Outbox {
       isFull ||= batch.length >= BATCH_BYTES
     }
     if (isFull) this.flush()
-    // Volatile events are not delayed for batching, because a client receives only the first of those that arrive together.
+    // Volatile events are not delayed for batching, because a client receives only the first of those that arrive
+    // together.
     else if (isVolatile || (isFirst && this.#unacknowledged.size === 0)) nodeClock.afterIo(() => this.flush())
     else if (isFirst) nodeClock.arm(BATCH_DELAY_MS, () => this.flush())
   }

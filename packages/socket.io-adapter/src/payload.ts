@@ -4,8 +4,8 @@ import { copyOf, decodePacket, decodeValues, type EncodedPacket, encodePacket, e
 import { fromTagged, toTagged } from './tagged-values.ts'
 
 /**
- * `json` is the encoding of Socket.IO's default parser, which a server passes to its clients unchanged. `tagged` is for a server with a custom
- * parser, which needs the original values.
+ * `json` is the encoding of Socket.IO's default parser, which a server passes to its clients unchanged. `tagged` is for
+ * a server with a custom parser, which needs the original values.
  */
 export type Encoding = 'json' | 'tagged'
 

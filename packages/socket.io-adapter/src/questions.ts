@@ -1,6 +1,6 @@
 /**
- * Scatter-gather requests ("questions") to all live servers. A question is sent in order with the broadcasts, and its responses are
- * notifications, so that an unanswered question occupies none of the node's request slots.
+ * Scatter-gather requests ("questions") to all live servers. A question is sent in order with the broadcasts, and its
+ * responses are notifications, so that an unanswered question occupies none of the node's request slots.
  */
 
 import { nodeClock } from '@hearsay/runtime'
@@ -81,8 +81,9 @@ export class Questions {
   }
 
   /**
-   * Sends a request, and resolves when each server has responded or is gone: with `null`, or with an error that states how many responded.
-   * Throws if the request cannot be encoded. Must be called from a callback of `outbox.inOrder`, unless the request has `to`.
+   * Sends a request, and resolves when each server has responded or is gone: with `null`, or with an error that states
+   * how many responded. Throws if the request cannot be encoded. Must be called from a callback of `outbox.inOrder`,
+   * unless the request has `to`.
    */
   ask(outbox: Outbox, question: Question): Promise<Error | null> {
     const { requestId, timeoutMs, to } = question
@@ -203,7 +204,8 @@ function firstValue(body: Uint8Array): unknown {
 }
 
 /**
- * Creates the error for missing responses. The timeout message is that of Socket.IO's other adapters, because applications match on it.
+ * Creates the error for missing responses. The timeout message is that of Socket.IO's other adapters, because
+ * applications match on it.
  */
 function incomplete(answered: number, asked: number, cause: unknown): Error {
   const counts = `only ${answered} responses received out of ${asked}`

@@ -11,7 +11,10 @@ import type { Answer, ReplyMessage } from './questions.ts'
 
 /** The response channel to the requesting server. No method throws. */
 export interface Reply {
-  /** Whether the requester runs the first release, which accepts only JSON, and partial responses only for client acknowledgements. */
+  /**
+   * Whether the requester runs the first release, which accepts only JSON, and partial responses only for client
+   * acknowledgements.
+   */
   readonly isLegacy: boolean
   part(answer: Answer): void
   /** Ends the response. Without an answer, the requester treats this server as absent. */
@@ -58,7 +61,10 @@ const LEGACY_ANSWER_TYPES: Partial<Record<MessageType, MessageType>> = {
   [MessageType.SERVER_SIDE_EMIT]: MessageType.SERVER_SIDE_EMIT_RESPONSE,
 }
 
-/** Creates a reply for the legacy protocol, in which the requester awaits the result of a node request. The handler returns `result`. */
+/**
+ * Creates a reply for the legacy protocol, in which the requester awaits the result of a node request. The handler
+ * returns `result`.
+ */
 export function legacyReplyTo(
   responder: Responder,
   { from, signal }: RequestContext,

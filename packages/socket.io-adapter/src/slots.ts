@@ -1,4 +1,7 @@
-/** The numbers of the Socket.IO servers of one node and key, and their handlers. An application may have one for HTTP and one for HTTPS. */
+/**
+ * The numbers of the Socket.IO servers of one node and key, and their handlers. An application may have one for HTTP
+ * and one for HTTPS.
+ */
 import type { RequestHandler } from '@hearsay/node'
 import type { ClusterNode } from './cluster-node.ts'
 import { encode } from './codec.ts'
@@ -23,7 +26,8 @@ export class Slots {
     let index = this.#receivers.indexOf(undefined)
     if (index === -1) {
       index = this.#receivers.length
-      // The handler stays registered after its server closes. Otherwise the node would log a warning for each broadcast still in flight.
+      // The handler stays registered after its server closes. Otherwise the node would log a warning for each broadcast
+      // still in flight.
       this.#node.handle<Uint8Array>(
         this.#directory.handlerOf(index + 1),
         (body, context) => this.#receivers[index]?.(body, context) ?? NO_RESULT,

@@ -1,4 +1,6 @@
-/** The parts of Socket.IO that this package uses. Socket.IO's own types omit some of them, and differ between versions. */
+/**
+ * The parts of Socket.IO that this package uses. Socket.IO's own types omit some of them, and differ between versions.
+ */
 import type { EncodedPacket } from './codec.ts'
 import type { Engine } from './cork.ts'
 

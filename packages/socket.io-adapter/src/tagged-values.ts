@@ -1,7 +1,7 @@
 /**
- * A tagged representation of values that can be encoded as JSON with binary attachments. It preserves types that a custom Socket.IO parser
- * may support and JSON does not: dates, `undefined`, non-finite numbers, big integers, binary types, maps and sets. Every array in this
- * representation starts with a type tag.
+ * A tagged representation of values that can be encoded as JSON with binary attachments. It preserves types that a
+ * custom Socket.IO parser may support and JSON does not: dates, `undefined`, non-finite numbers, big integers, binary
+ * types, maps and sets. Every array in this representation starts with a type tag.
  */
 
 /** Maximum nesting depth of a value. It also stops the traversal of a circular value. */
@@ -28,7 +28,8 @@ const VIEWS = new Map<string, new (buffer: ArrayBuffer) => ArrayBufferView>(
 )
 
 /**
- * Converts a value to its tagged form. Instances of unsupported classes become their `toJSON` result or their own enumerable properties.
+ * Converts a value to its tagged form. Instances of unsupported classes become their `toJSON` result or their own
+ * enumerable properties.
  */
 export function toTagged(value: unknown, depth = 0): unknown {
   switch (typeof value) {

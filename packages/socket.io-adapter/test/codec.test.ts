@@ -1,4 +1,5 @@
-// Goal: values round-trip as in Socket.IO, and corrupted input fails safely. Method: comparison with JSON; truncated and mutated bytes.
+// Goal: values round-trip as in Socket.IO, and corrupted input fails safely. Method: comparison with JSON; truncated
+// and mutated bytes.
 import fc from 'fast-check'
 import { PacketType } from 'socket.io-parser'
 import { expect, it } from 'vitest'

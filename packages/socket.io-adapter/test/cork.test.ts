@@ -1,5 +1,5 @@
-// Goal: packets flushed to a client together use one write system call. Method: a real Engine.IO server, counting the writes on its
-// client's connection.
+// Goal: packets flushed to a client together use one write system call. Method: a real Engine.IO server, counting the
+// writes on its client's connection.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'

@@ -1,5 +1,5 @@
-// Goal: a server finds exactly the events that a client missed on another server, or refuses. Method: two servers get the events of several
-// senders in different orders, and the result is compared with a set difference.
+// Goal: a server finds exactly the events that a client missed on another server, or refuses. Method: two servers get
+// the events of several senders in different orders, and the result is compared with a set difference.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { DeliveryOrder, updateOf } from '../src/recovery/delivery-order.ts'

@@ -1,4 +1,5 @@
-// Goal: every lost message is reported, and a short outage loses none. Method: injected call failures and network partitions.
+// Goal: every lost message is reported, and a short outage loses none. Method: injected call failures and network
+// partitions.
 import type { HearsayNode } from '@hearsay/node'
 import { expect, it } from 'vitest'
 import { type ClusterNode, Emitter } from '../src/index.ts'

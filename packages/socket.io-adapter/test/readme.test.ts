@@ -1,4 +1,5 @@
-// Goal: the README's example programs form one chat with two servers and a worker. Method: they run in this process, on loopback.
+// Goal: the README's example programs form one chat with two servers and a worker. Method: they run in this process, on
+// loopback.
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import * as http from 'node:http'

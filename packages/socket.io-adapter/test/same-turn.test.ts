@@ -1,5 +1,5 @@
-// Goal: local clients receive the same events in the same order as on a single server. Method: the same steps with Socket.IO's built-in
-// adapter.
+// Goal: local clients receive the same events in the same order as on a single server. Method: the same steps with
+// Socket.IO's built-in adapter.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Server, type Socket as ServerSocket } from 'socket.io'

@@ -1,6 +1,6 @@
 /**
- * The tests that every {@link Transport} has to pass. They need no particular test framework: pass `describe` and `it` of vitest, jest
- * or `node:test`, and a function that creates two transports which can reach each other.
+ * The tests that every {@link Transport} has to pass. They need no particular test framework: pass `describe` and `it`
+ * of vitest, jest or `node:test`, and a function that creates two transports which can reach each other.
  */
 import assert from 'node:assert/strict'
 import {
@@ -23,8 +23,8 @@ import {
 export type { ContractTest, MakeTransports, TransportPair } from './contract-kit.ts'
 
 /**
- * Declares the transport contract tests. Each test calls `make` for two transports that are not listening yet, closes both afterwards, and then calls `cleanup`.
- * The network between them must not lose or duplicate packets on purpose.
+ * Declares the transport contract tests. Each test calls `make` for two transports that are not listening yet, closes
+ * both afterwards, and then calls `cleanup`. The network between them must not lose or duplicate packets on purpose.
  *
  * ```ts
  * import { describe, it } from 'node:test'
@@ -91,7 +91,8 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
 
     itWithPair('to an invalid address are dropped, counted and reported, and cause no exception', async (a) => {
       a.guard.during('send', () => a.transport.send('', Uint8Array.of(1), 'gossip'))
-      // A transport with its own address format may treat this as an unknown peer, and lose the packet without reporting a drop.
+      // A transport with its own address format may treat this as an unknown peer, and lose the packet without
+      // reporting a drop.
       await pause(20)
       const counted = Object.values(a.transport.stats().drops).reduce((sum, count) => sum + count, 0)
       assert.equal(a.drops.length, counted)

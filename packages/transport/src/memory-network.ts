@@ -183,7 +183,10 @@ export class Network {
     this.schedule((typeof delayMs === 'number' ? delayMs : delayMs(from, to)) + extraMs, run)
   }
 
-  /** Delivers zero, one or two copies of a packet. Calls `done` when the last copy arrives, or when a lost packet would have. */
+  /**
+   * Delivers zero, one or two copies of a packet. Calls `done` when the last copy arrives, or when a lost packet would
+   * have.
+   */
   carry(from: Address, to: Address, packet: Uint8Array, done: () => void): void {
     const { loss = 0, duplicate = 0, reorder = 0, reorderByMs = 10 } = this.#optionsOf(from, to)
     const { stats } = this
@@ -213,7 +216,10 @@ export class Network {
     }
   }
 
-  /** Returns true with the given probability. Draws no random number for 0, so that a disabled fault does not affect the others. */
+  /**
+   * Returns true with the given probability. Draws no random number for 0, so that a disabled fault does not affect the
+   * others.
+   */
   #happens(probability: number): boolean {
     return probability > 0 && this.#random() < probability
   }

@@ -13,8 +13,9 @@ import {
 type Item = { readonly kind: 'data'; readonly bytes: Uint8Array } | { readonly kind: 'end' | 'reset' }
 
 /**
- * One end of a stream on a memory network. It behaves like a TCP connection: it can be half-closed, and data is buffered until
- * `receive` is called. After `destroy`, the peer sees a normal end if no data was lost, and a reset otherwise.
+ * One end of a stream on a memory network. It behaves like a TCP connection: it can be half-closed, and data is
+ * buffered until `receive` is called. After `destroy`, the peer sees a normal end if no data was lost, and a reset
+ * otherwise.
  */
 export class MemoryStream implements TransportStream {
   readonly remote: Address
@@ -103,7 +104,9 @@ export class MemoryStream implements TransportStream {
     this.#network.later(...this.#link, () => this.#itemDue())
   }
 
-  /** Delivers the oldest item. While the link is cut, items are held until it heals, which models TCP retransmission. */
+  /**
+   * Delivers the oldest item. While the link is cut, items are held until it heals, which models TCP retransmission.
+   */
   #itemDue(): void {
     if (!this.#network.isCut(...this.#link)) {
       const item = this.#sent.shift()

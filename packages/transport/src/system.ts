@@ -22,8 +22,9 @@ export const realSchedule: Schedule = (delayMs, run) => {
 const HANDSHAKE_TURNS = 4
 
 /**
- * A {@link Schedule} for socket timeouts, which waits `delayMs` and then a few more event loop turns. In a healthy process, those turns
- * add no noticeable delay. In an overloaded one, they prevent local event loop lag from being blamed on the peer.
+ * A {@link Schedule} for socket timeouts, which waits `delayMs` and then a few more event loop turns. In a healthy
+ * process, those turns add no noticeable delay. In an overloaded one, they prevent local event loop lag from being
+ * blamed on the peer.
  */
 export const socketTimeout: Schedule = (delayMs, run) => {
   let turnsLeft = HANDSHAKE_TURNS

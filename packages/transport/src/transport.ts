@@ -1,6 +1,6 @@
 /**
- * The transport interface, which provides unreliable packets and reliable streams between addresses, and the code that all
- * implementations share: counters, dial limits and option validation.
+ * The transport interface, which provides unreliable packets and reliable streams between addresses, and the code that
+ * all implementations share: counters, dial limits and option validation.
  */
 import { isIPv4, isIPv6 } from 'node:net'
 import type { ProblemFields } from '@hearsay/runtime'
@@ -8,7 +8,9 @@ import { assertOptions, type Checks, isUnknownOption } from '@hearsay/runtime/in
 import { dialAborted, dialTimedOut, TransportError } from './errors.ts'
 import type { Schedule } from './system.ts'
 
-/** `ip:port`, with brackets around IPv6: `10.0.0.1:7946`, `[2001:db8::1]:7946`. Compared as strings, in canonical form. */
+/**
+ * `ip:port`, with brackets around IPv6: `10.0.0.1:7946`, `[2001:db8::1]:7946`. Compared as strings, in canonical form.
+ */
 export type Address = string
 
 /** The parts of an {@link Address}. `ip` is in canonical form, without brackets. */
@@ -30,7 +32,8 @@ export function canonicalIp(text: string): string | undefined {
   if (isIPv4(text)) return text
   if (!isIPv6(text)) return undefined
   const [bare = '', zone] = text.split('%')
-  // The URL standard specifies this form, so it is the same on every runtime. Bun's `SocketAddress` does not normalize its input.
+  // The URL standard specifies this form, so it is the same on every runtime. Bun's `SocketAddress` does not normalize
+  // its input.
   const ip = new URL(`http://[${bare}]`).hostname.slice(1, -1)
   const mapped = /^::ffff:(\w+):(\w+)$/.exec(ip)
   if (mapped) return mapped.slice(1).map(dottedPair).join('.')
@@ -121,7 +124,9 @@ export interface StreamHandler {
 /** An ordered, reliable connection. */
 export interface TransportStream {
   readonly remote: Address
-  /** Whether the stream runs over TLS. A peer that closes it without replying may then have rejected our certificate. */
+  /**
+   * Whether the stream runs over TLS. A peer that closes it without replying may then have rejected our certificate.
+   */
   readonly usesTls?: boolean
   /** Starts reading. A second call throws `ALREADY_STARTED`. */
   receive(handler: StreamHandler): void
@@ -213,7 +218,10 @@ export interface Transport {
   listen(handler: TransportHandler): Promise<Listening>
   /** Sends a packet. Do not modify it afterwards. */
   send(to: Address, packet: Uint8Array, lane: Lane): void
-  /** Opens a stream. Rejects with a {@link TransportError}: `DIAL_…`, `TLS_FAILED`, `ABORTED`, `INVALID_ADDRESS`, `CLOSED`. */
+  /**
+   * Opens a stream. Rejects with a {@link TransportError}: `DIAL_…`, `TLS_FAILED`, `ABORTED`, `INVALID_ADDRESS`,
+   * `CLOSED`.
+   */
   dial(to: Address, options: DialOptions): Promise<TransportStream>
   stats(): TransportStats
   /**
@@ -266,7 +274,8 @@ export class Counters {
   dropped(reason: TransportDropReason, peer: Address | undefined, detail: string): void {
     this.#drops[reason] = (this.#drops[reason] ?? 0) + 1
     if (this.#handler === undefined || this.#notices.length >= MAX_PENDING_DROP_NOTICES) return
-    // Defer the report: drops often occur inside `send`, and handlers must not be called from within a transport method.
+    // Defer the report: drops often occur inside `send`, and handlers must not be called from within a transport
+    // method.
     if (this.#notices.push([reason, peer, detail]) === 1) queueMicrotask(() => this.#report())
   }
 
@@ -308,7 +317,8 @@ export class DialBudget {
   }
 
   /**
-   * Runs `dial` once fewer than {@link MAX_DIALS_PER_PEER} dials to `to` are in flight. The timeout and signal also apply to the wait.
+   * Runs `dial` once fewer than {@link MAX_DIALS_PER_PEER} dials to `to` are in flight. The timeout and signal also
+   * apply to the wait.
    */
   async within<T>(to: Address, options: DialOptions, dial: () => Promise<T>): Promise<T> {
     const peer = this.#peers.get(to) ?? { inFlight: 0, waiting: new Set() }
@@ -346,7 +356,10 @@ export class DialBudget {
   }
 }
 
-/** Throws {@link TransportError} with all problems: `OPTION_UNKNOWN` if an option does not exist, otherwise `OPTION_INVALID`. */
+/**
+ * Throws {@link TransportError} with all problems: `OPTION_UNKNOWN` if an option does not exist, otherwise
+ * `OPTION_INVALID`.
+ */
 export function checkOptions<Options extends object>(options: Options, checks: Checks<Options>): void {
   assertOptions(
     options,

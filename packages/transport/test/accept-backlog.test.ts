@@ -9,7 +9,10 @@ import { socketTimeout } from '../src/system.ts'
 import { Recorder } from './recorder.ts'
 
 describe('accept backlog detection', () => {
-  /** Simulates event loop turns of `turnMs` that accept the given numbers of connections. Returns the state after each turn. */
+  /**
+   * Simulates event loop turns of `turnMs` that accept the given numbers of connections. Returns the state after each
+   * turn.
+   */
   function play(handleCount: number, turnMs: number, turns: readonly number[]): string[] {
     let nowMs = 0
     let isPersistent = false
@@ -68,7 +71,10 @@ describe.skipIf(process.platform !== 'linux')('a transport in a process with a s
       require('node:net').connect(port, '127.0.0.1').on('error', () => {})
         .end(Buffer.from(hex, 'hex'), () => ++written == count && console.log('sent'))`
 
-  /** Returns a transport with `count` inbound packets in flight, and a function that runs slow turns until a condition holds. */
+  /**
+   * Returns a transport with `count` inbound packets in flight, and a function that runs slow turns until a condition
+   * holds.
+   */
   async function flooded(count: number, options: TcpOptions = {}) {
     const transport = tcpTransport({ bindAddress: '127.0.0.1', bindPort: 0, ...options })
     onTestFinished(() => transport.close())

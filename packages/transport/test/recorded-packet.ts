@@ -1,4 +1,7 @@
-/** A complete packet connection recorded from dskit. The sender is 10.0.0.7:7946, and the payload is at offsets 15 to 127. */
+/**
+ * A complete packet connection recorded from dskit. The sender is 10.0.0.7:7946, and the payload is at offsets 15 to
+ * 127.
+ */
 export const v5 = new Uint8Array(
   Buffer.from(
     `

@@ -224,7 +224,8 @@ describe('mutual TLS', () => {
 
   it('rejects a client without a certificate, and both sides report the reason', async () => {
     const [a, b] = [await start({ ca: ca.cert }), await start(demanding)]
-    // In TLS 1.3, the client finishes the handshake before the server verifies it, so the rejection arrives as a stream error.
+    // In TLS 1.3, the client finishes the handshake before the server verifies it, so the rejection arrives as a stream
+    // error.
     const stream = await a.transport.dial(b.bound, { timeoutMs: 10_000 })
     const closed = new Promise<Error | undefined>((resolve) =>
       stream.receive({ onData: () => {}, onEnd: () => {}, onClose: resolve }),

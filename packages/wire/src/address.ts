@@ -37,7 +37,9 @@ const DOT = 46
 const COLON = 58
 const ZERO = 48
 
-/** Returns the offset after the decimal number at `at`, or an offset beyond the string if that number is not `value`. */
+/**
+ * Returns the offset after the decimal number at `at`, or an offset beyond the string if that number is not `value`.
+ */
 function pastDigits(text: string, at: number, value: number): number {
   let end = at
   let read = 0
@@ -97,7 +99,10 @@ function groups(text: string, isEnd: boolean): number[] | undefined {
   return found
 }
 
-/** Formats an IPv6 address per RFC 5952: lowercase, no leading zeros, and `::` for the longest run of two or more zero groups. */
+/**
+ * Formats an IPv6 address per RFC 5952: lowercase, no leading zeros, and `::` for the longest run of two or more zero
+ * groups.
+ */
 function formatIpv6(ip: Uint8Array): string {
   const all = Array.from({ length: 8 }, (_, index) => (ip[2 * index]! << 8) | ip[2 * index + 1]!)
   let best = { start: 0, length: 1 }

@@ -1,6 +1,7 @@
 /**
- * Encrypts and decrypts consecutive version 1 bodies on one connection. The format is unchanged, but nonces count up from a random
- * start. Creating a cipher costs as much as encrypting a short message, and a predictable nonce lets both sides create it while idle.
+ * Encrypts and decrypts consecutive version 1 bodies on one connection. The format is unchanged, but nonces count up
+ * from a random start. Creating a cipher costs as much as encrypting a short message, and a predictable nonce lets both
+ * sides create it while idle.
  */
 import { type CipherGCM, createCipheriv, type DecipherGCM } from 'node:crypto'
 import {

@@ -23,7 +23,10 @@ export function compressMessage(message: Uint8Array, compression: Exclude<Compre
   return wrapped(compression, compression === 'lzw' ? compressLzw(message) : compressSnappy(message))
 }
 
-/** Compresses a message with LZW. Returns `undefined` if the message, or roughly its first `sampleBytes`, does not shrink. */
+/**
+ * Compresses a message with LZW. Returns `undefined` if the message, or roughly its first `sampleBytes`, does not
+ * shrink.
+ */
 export function compressLargeMessage(message: Uint8Array, sampleBytes: number): Uint8Array | undefined {
   const data = compressLzwWithin(message, message.length - WRAPPER_BYTES - 1, sampleBytes)
   return data && wrapped('lzw', data)
@@ -32,16 +35,16 @@ export function compressLargeMessage(message: Uint8Array, sampleBytes: number): 
 /** Number of bytes that {@link looksRandom} samples. */
 const SAMPLES = 128
 /**
- * Maximum number of equal pairs, among the 8,128 pairs of samples, in data that counts as random. Random bytes have about 32, ring
- * tokens 61, base64 127, and text 300 or more.
+ * Maximum number of equal pairs, among the 8,128 pairs of samples, in data that counts as random. Random bytes have
+ * about 32, ring tokens 61, base64 127, and text 300 or more.
  */
 const RANDOM_PAIRS_THRESHOLD = 100
 const GOLDEN_RATIO = 0.618_033_988_749_895
 const occurrences = new Uint8Array(256)
 
 /**
- * Whether a message is mostly tokens, hashes or compressed data, which LZW only expands. It counts equal bytes in a sample of the whole
- * message, because its beginning is usually text. A message too short to sample never looks random.
+ * Whether a message is mostly tokens, hashes or compressed data, which LZW only expands. It counts equal bytes in a
+ * sample of the whole message, because its beginning is usually text. A message too short to sample never looks random.
  */
 export function looksRandom(message: Uint8Array): boolean {
   if (message.length < 4 * SAMPLES) return false
@@ -66,7 +69,9 @@ function wrapped(compression: keyof typeof algorithms, data: Uint8Array): Uint8A
   return writer.finish()
 }
 
-/** Maximum number of bytes that one LZW code expands to, since each dictionary entry extends an earlier one by one byte. */
+/**
+ * Maximum number of bytes that one LZW code expands to, since each dictionary entry extends an earlier one by one byte.
+ */
 const LONGEST_LZW_ENTRY_BYTES = 4096
 /** Maximum expansion ratio of snappy: a three-byte copy element yields up to 64 bytes. */
 const SNAPPY_RATIO = 22

@@ -1,6 +1,6 @@
 /**
- * AES-GCM encryption of packets and streams: settings, the keyring, and encrypted bodies. A body consists of a version byte, the nonce,
- * the ciphertext and the authentication tag.
+ * AES-GCM encryption of packets and streams: settings, the keyring, and encrypted bodies. A body consists of a version
+ * byte, the nonce, the ciphertext and the authentication tag.
  */
 
 import { type CipherGCMTypes, createCipheriv, createDecipheriv, createHash, type DecipherGCM } from 'node:crypto'
@@ -223,7 +223,8 @@ export function openBody(body: Uint8Array, keys: readonly Uint8Array[], aad: Uin
   const version = body[0]
   if (version !== 0 && version !== 1) return undefined
   if (body.length < ENCRYPTION_OVERHEAD_BYTES[version]) return undefined
-  // Try the last matching key first: members mostly use one key, and a failed attempt takes twice as long as a successful one.
+  // Try the last matching key first: members mostly use one key, and a failed attempt takes twice as long as a
+  // successful one.
   const first = keys.length > 1 && lastMatch && keys.includes(lastMatch) ? lastMatch : undefined
   let plaintext = first && decrypt(body, first, aad)
   for (let index = 0; plaintext === undefined && index < keys.length; index++) {
@@ -244,7 +245,9 @@ function decrypt(body: Uint8Array, key: Uint8Array, aad: Uint8Array): Uint8Array
 export const createDecipher = (key: Uint8Array, nonce: Uint8Array): DecipherGCM =>
   createDecipheriv(algorithmFor(key), key, nonce, { authTagLength: TAG_BYTES })
 
-/** Decrypts `body` with an unused decipher that was created for its nonce. Returns `undefined` if authentication fails. */
+/**
+ * Decrypts `body` with an unused decipher that was created for its nonce. Returns `undefined` if authentication fails.
+ */
 export function decryptWith(decipher: DecipherGCM, body: Uint8Array, aad: Uint8Array): Uint8Array | undefined {
   const tagAt = body.length - TAG_BYTES
   decipher.setAAD(aad)

@@ -3,7 +3,10 @@ export { MAX_ARRAY_FORM_BYTES, MAX_MSGPACK_DEPTH } from '@hearsay/encoding/inter
 
 /** Maximum number of parts in one compound message. */
 export const MAX_COMPOUND_PARTS = 255
-/** Maximum number of messages and drops decoded from one packet. A datagram full of the smallest messages has half as many. */
+/**
+ * Maximum number of messages and drops decoded from one packet. A datagram full of the smallest messages has half as
+ * many.
+ */
 export const MAX_PACKET_MESSAGES = 32_768
 /** Maximum size of one part of a compound message, whose length field has 16 bits. */
 export const MAX_PART_BYTES = 65_535

@@ -5,8 +5,8 @@ import { decodeData, encodeData, type InvalidData, type PlainValue } from '@hear
 export type MemberTags = { readonly [name: string]: PlainValue | undefined }
 
 /**
- * 0xc1 occurs neither in UTF-8 nor at the start of MessagePack, so an application's own metadata is unlikely to look like tags. dskit reads
- * a zone only after the byte 0x01, and Serf reads its tags only after 0xff.
+ * 0xc1 occurs neither in UTF-8 nor at the start of MessagePack, so an application's own metadata is unlikely to look
+ * like tags. dskit reads a zone only after the byte 0x01, and Serf reads its tags only after 0xff.
  */
 const MARKER = [0xc1, 0x68, 0x73, 0x74]
 

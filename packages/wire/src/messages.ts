@@ -1,9 +1,9 @@
 /**
  * Types and codecs of memberlist's messages. Fields are listed in the order in which Go writes them.
  *
- * Member names are strings, but Go allows arbitrary bytes in them. `decodeText` from `@hearsay/encoding` preserves invalid UTF-8, so
- * that a name can be forwarded unchanged. Byte fields are `null` where Go sends nil, which differs from an empty field. Decoded byte
- * fields are views of the packet, and must be copied if they are retained.
+ * Member names are strings, but Go allows arbitrary bytes in them. `decodeText` from `@hearsay/encoding` preserves
+ * invalid UTF-8, so that a name can be forwarded unchanged. Byte fields are `null` where Go sends nil, which differs
+ * from an empty field. Decoded byte fields are views of the packet, and must be copied if they are retained.
  */
 import { ByteReader, ByteWriter, textSize } from '@hearsay/encoding'
 import { bytesSize, textFieldSize, uintSize } from '@hearsay/encoding/internal'
@@ -45,7 +45,10 @@ export interface Ping {
   readonly connection?: Uint8Array
 }
 
-/** The extension field is written after memberlist's own fields, because decoding is fastest when fields arrive in schema order. */
+/**
+ * The extension field is written after memberlist's own fields, because decoding is fastest when fields arrive in
+ * schema order.
+ */
 const connectionField = { key: 'Connection', type: 'hello', property: 'connection', omitEmpty: true } as const
 
 export const ping = bodyCodec(
@@ -160,12 +163,16 @@ export interface Alive {
   readonly type: 'alive'
   readonly incarnation: number
   readonly node: string
-  /** The member's IP address, 4 or 16 bytes. It is forwarded exactly as received, since Go compares addresses bytewise. */
+  /**
+   * The member's IP address, 4 or 16 bytes. It is forwarded exactly as received, since Go compares addresses bytewise.
+   */
   readonly address: Bytes
   /** The member's port. 0 means the port that the receiver listens on. */
   readonly port: number
   readonly meta: Bytes
-  /** The member's protocol versions, or `null` if fewer than six version bytes were received. Six bytes are always sent. */
+  /**
+   * The member's protocol versions, or `null` if fewer than six version bytes were received. Six bytes are always sent.
+   */
   readonly versions: Versions | null
 }
 
@@ -208,7 +215,9 @@ export interface PushPull {
   readonly membersOnly?: boolean
   /** The sender's clock, in whole Unix seconds. Other implementations neither send nor read it. */
   readonly clock?: number
-  /** In a reply to an observer, the members that the sender cannot connect to directly. Other implementations ignore it. */
+  /**
+   * In a reply to an observer, the members that the sender cannot connect to directly. Other implementations ignore it.
+   */
   readonly brokenLinks?: readonly string[]
 }
 
@@ -380,7 +389,9 @@ const codecs: {
 const byNumber: (BodyCodec<WithBody> | undefined)[] = []
 for (const [number, codec] of Object.values(codecs)) byNumber[number] = codec as unknown as BodyCodec<WithBody>
 
-/** Returns the codec for a type byte, or `undefined` for user messages and for types that are not allowed in packets. */
+/**
+ * Returns the codec for a type byte, or `undefined` for user messages and for types that are not allowed in packets.
+ */
 export const packetCodec = (type: number): BodyCodec<WithBody> | undefined => byNumber[type]
 
 /** Returns the encoded size of a map header and the given field names. */
@@ -392,7 +403,8 @@ const ACCUSATION_KEYS_BYTES = keysSize('From', 'Incarnation', 'Node')
 
 /** Returns the exact length of the result of {@link encodeMessage}. */
 export function encodedSize(message: PacketMessage): number {
-  // This runs for every packet and queued broadcast, so frequent message types bypass the slower schema-based calculation.
+  // This runs for every packet and queued broadcast, so frequent message types bypass the slower schema-based
+  // calculation.
   switch (message.type) {
     case 'ping':
       return 1 + pingSize(message)
@@ -428,7 +440,10 @@ const aliveSize = ({ address, incarnation, meta, node, port }: Alive): number =>
   1 +
   VERSIONS_BYTES
 
-/** Caches the encoded size of the last `from` name, since consecutive suspect and dead messages often have the same sender. */
+/**
+ * Caches the encoded size of the last `from` name, since consecutive suspect and dead messages often have the same
+ * sender.
+ */
 let latest = { from: '', sizeBytes: textFieldSize('') }
 
 function accusationSize({ from, incarnation, node }: Suspect | Dead): number {
@@ -440,8 +455,8 @@ const BLOCK_BYTES = 16_384
 let block = new ByteWriter(BLOCK_BYTES)
 
 /**
- * Returns a writer with at least `sizeBytes` of free space. Messages and packets are appended to shared blocks, since allocating a
- * buffer for each would dominate the encoding time. The caller's bytes start at the writer's current size.
+ * Returns a writer with at least `sizeBytes` of free space. Messages and packets are appended to shared blocks, since
+ * allocating a buffer for each would dominate the encoding time. The caller's bytes start at the writer's current size.
  */
 export function blockWith(sizeBytes: number): ByteWriter {
   if (block.room >= sizeBytes) return block
@@ -451,7 +466,10 @@ export function blockWith(sizeBytes: number): ByteWriter {
   return fresh
 }
 
-/** Free space reserved for encoding one message, which suffices for nearly all of them. The writer grows for a larger one. */
+/**
+ * Free space reserved for encoding one message, which suffices for nearly all of them. The writer grows for a larger
+ * one.
+ */
 const MESSAGE_RESERVE_BYTES = 1024
 
 /** Encodes a message, starting with its type byte. Returns a read-only view of a shared block. */
@@ -470,8 +488,8 @@ export function encodeMessage(message: PacketMessage): Uint8Array {
 }
 
 /**
- * Decodes the message from `start` to `end` and ignores trailing bytes. Returns `undefined` if the type is not allowed in packets. Byte
- * fields are views. Throws `DecodeError`.
+ * Decodes the message from `start` to `end` and ignores trailing bytes. Returns `undefined` if the type is not allowed
+ * in packets. Byte fields are views. Throws `DecodeError`.
  */
 export function decodeMessage(bytes: Uint8Array, start = 0, end: number = bytes.length): PacketMessage | undefined {
   const type = bytes[start]!

@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes packets, which carry one or more messages in a datagram. The layers, outermost first, are the label, encryption,
- * the checksum, compression, and a compound message if there are several messages.
+ * Encodes and decodes packets, which carry one or more messages in a datagram. The layers, outermost first, are the
+ * label, encryption, the checksum, compression, and a compound message if there are several messages.
  */
 import { crc32 } from 'node:zlib'
 import { ByteReader, DecodeError } from '@hearsay/encoding'
@@ -102,7 +102,10 @@ function rejected(reason: DropReason, offset: number, detail: string): Opened {
   return { ok: false, drop: { reason, offset, detail } }
 }
 
-/** Returns whether a body appears to be encrypted, rather than a malformed ping. This affects only the reported drop reason. */
+/**
+ * Returns whether a body appears to be encrypted, rather than a malformed ping. This affects only the reported drop
+ * reason.
+ */
 const looksEncrypted = (body: Uint8Array): boolean =>
   body[0]! <= MessageType.indirectPing && body.length >= ENCRYPTION_OVERHEAD_BYTES[1] && !isStruct(body[1]!)
 
@@ -114,7 +117,10 @@ const looksPlain = (body: Uint8Array): boolean =>
 const isStruct = (header: number): boolean =>
   (header >= 0x80 && header <= 0x9f) || (header >= 0xdc && header <= 0xdf) || header === 0xc0
 
-/** Returns whether the body starts like a plaintext ping: a small map with a short, capitalized key. 1 random nonce in 4,500 does too. */
+/**
+ * Returns whether the body starts like a plaintext ping: a small map with a short, capitalized key. 1 random nonce in
+ * 4,500 does too.
+ */
 const isMapWithKey = (body: Uint8Array): boolean =>
   body[1]! >> 4 === 0x8 && body[2]! >= 0xa4 && body[2]! <= 0xac && body[3]! >= 0x41 && body[3]! <= 0x5a
 
@@ -127,8 +133,8 @@ export interface PacketOptions {
 }
 
 /**
- * Encodes messages as one packet, compressed if that makes it smaller. LZW is not tried on bytes that look random. Throws a
- * `RangeError` if there are no messages, more than 255, or several of which one exceeds 65,535 bytes.
+ * Encodes messages as one packet, compressed if that makes it smaller. LZW is not tried on bytes that look random.
+ * Throws a `RangeError` if there are no messages, more than 255, or several of which one exceeds 65,535 bytes.
  */
 export function encodePacket(
   parts: readonly Part[],
@@ -189,7 +195,10 @@ class PacketDecoder implements DecodedPacket {
     else this.#drop('checksum-mismatch', 0, 'the checksum does not match')
   }
 
-  /** Decodes the message from `start` to `end`. `base` is the packet offset of `bytes`, or of the wrapper that contained them. */
+  /**
+   * Decodes the message from `start` to `end`. `base` is the packet offset of `bytes`, or of the wrapper that contained
+   * them.
+   */
   #dispatch(bytes: Uint8Array, start: number, end: number, base: number, depth: number): void {
     if (start >= end) return this.#drop('empty', base + start, 'a message without a type byte')
     if (depth > MAX_WRAPPER_DEPTH)
@@ -293,8 +302,8 @@ export const COMPOUND_HEADER_BYTES = 2
 export const COMPOUND_PART_BYTES = 2
 
 /**
- * Encodes a compound message and returns a read-only view of a shared block. Throws a `RangeError` unless there are 1 to 255 parts of
- * at most 65,535 bytes.
+ * Encodes a compound message and returns a read-only view of a shared block. Throws a `RangeError` unless there are 1
+ * to 255 parts of at most 65,535 bytes.
  */
 export function encodeCompound(parts: readonly Part[]): Uint8Array {
   if (parts.length === 0 || parts.length > MAX_COMPOUND_PARTS)
@@ -331,8 +340,8 @@ export interface MissingPart {
 }
 
 /**
- * Calls `visit` with the start and end of each complete part of a compound message, until it returns false. Returns the first truncated
- * part, if any. Throws `DecodeError` if the list of lengths is truncated.
+ * Calls `visit` with the start and end of each complete part of a compound message, until it returns false. Returns the
+ * first truncated part, if any. Throws `DecodeError` if the list of lengths is truncated.
  */
 export function splitCompound(
   bytes: Uint8Array,

@@ -1,7 +1,7 @@
 /**
- * Fast path for push/pull entries, of which one message may have thousands. It bypasses the schema for the canonical encoding that all
- * known peers use: all fields in order, byte fields as raw strings, and unsigned numbers. Any other encoding falls back to the
- * `nodeState` codec, with the same result.
+ * Fast path for push/pull entries, of which one message may have thousands. It bypasses the schema for the canonical
+ * encoding that all known peers use: all fields in order, byte fields as raw strings, and unsigned numbers. Any other
+ * encoding falls back to the `nodeState` codec, with the same result.
  */
 
 import { ByteReader } from '@hearsay/encoding'
@@ -17,7 +17,10 @@ const LONG_RAW_TAG = 0xda
 const IPV4_TAG = 0xa4
 const RAW_OF_VERSIONS = 0xa0 | VERSIONS_BYTES
 
-/** A constant byte sequence, compared and written as two 32-bit words. The words overlap if it is shorter than eight bytes. */
+/**
+ * A constant byte sequence, compared and written as two 32-bit words. The words overlap if it is shorter than eight
+ * bytes.
+ */
 interface Mark {
   readonly first: number
   readonly last: number
@@ -59,7 +62,10 @@ const ENTRY_OVERHEAD_BYTES = 96
 export const maxEntrySize = ({ name, address, meta }: NodeState): number =>
   ENTRY_OVERHEAD_BYTES + textFieldRoom(name) + (address?.length ?? 0) + (meta?.length ?? 0)
 
-/** Writes an entry at `start` and returns the offset after it. The buffer must have enough free space; see {@link maxEntrySize}. */
+/**
+ * Writes an entry at `start` and returns the offset after it. The buffer must have enough free space; see
+ * {@link maxEntrySize}.
+ */
 export function putEntry({ bytes, view }: Words, start: number, node: NodeState): number {
   let at = putBytes(bytes, putMark(view, start, ADDRESS), node.address)
   at = putUint(bytes, putMark(view, putMark(view, at, INCARN), ATION), node.incarnation)
@@ -89,8 +95,8 @@ export function haveSameKind(bytes: Uint8Array, end: number, otherEnd: number): 
 }
 
 /**
- * Decodes the entry at `start`, which {@link entryEnd} must have validated. Byte fields are views. To avoid allocations, `latest` and
- * `guess` are reused if they equal the entry's versions and name.
+ * Decodes the entry at `start`, which {@link entryEnd} must have validated. Byte fields are views. To avoid
+ * allocations, `latest` and `guess` are reused if they equal the entry's versions and name.
  */
 export function entryAt(bytes: Uint8Array, start: number, latest: Versions | null, guess?: string): NodeState {
   const end = bytes.length
@@ -123,8 +129,8 @@ export interface PlainEntry {
 const plain: PlainEntry = { address: new Uint8Array(4), port: 0, incarnation: 0 }
 
 /**
- * Like {@link entryAt}, but does not allocate. Returns `undefined` unless the entry is alive and has an IPv4 address, short metadata,
- * and the given name and versions.
+ * Like {@link entryAt}, but does not allocate. Returns `undefined` unless the entry is alive and has an IPv4 address,
+ * short metadata, and the given name and versions.
  */
 export function plainEntryAt(bytes: Uint8Array, start: number, latest: Versions, name: string): PlainEntry | undefined {
   const end = bytes.length
@@ -151,8 +157,8 @@ function putMark(view: DataView, at: number, { first, last, size }: Mark): numbe
   return at + size
 }
 
-// The functions below return the end offset of the value at `at`, or -1 if it does not match. An `at` of -1 is propagated. A value that
-// extends past `end` is detected when the next one is read.
+// The functions below return the end offset of the value at `at`, or -1 if it does not match. An `at` of -1 is
+// propagated. A value that extends past `end` is detected when the next one is read.
 
 function pastMark(view: DataView, at: number, end: number, { first, last, size }: Mark): number {
   if (at < 0 || at + size > end) return -1
@@ -273,8 +279,8 @@ export class PackedStates implements NodeStates {
 const MISSES_PER_SEARCH = 16
 
 /**
- * Received push/pull entries, decoded lazily as they are visited. Retaining objects for thousands of members until the merge ends would
- * cause long garbage collections.
+ * Received push/pull entries, decoded lazily as they are visited. Retaining objects for thousands of members until the
+ * merge ends would cause long garbage collections.
  */
 export class ReceivedStates implements NodeStates {
   #bytes: Uint8Array = new Uint8Array(0)

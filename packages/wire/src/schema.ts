@@ -1,6 +1,6 @@
 /**
- * Schema-based codecs for message bodies. A schema lists a message's fields with their Go types, sorted by name as Go writes them. Size
- * calculation, encoding and decoding are derived from the schema.
+ * Schema-based codecs for message bodies. A schema lists a message's fields with their Go types, sorted by name as Go
+ * writes them. Size calculation, encoding and decoding are derived from the schema.
  */
 import { type ByteReader, type ByteWriter, DecodeError, equalWindows } from '@hearsay/encoding'
 import {
@@ -111,8 +111,8 @@ type Values<Fields extends readonly { readonly type: FieldType }[]> = {
 }
 
 /**
- * Creates a codec for a list of fields. `make` receives their values in the same order and returns the record. It should use a single
- * object literal, since JavaScript engines create objects of a known shape much faster.
+ * Creates a codec for a list of fields. `make` receives their values in the same order and returns the record. It
+ * should use a single object literal, since JavaScript engines create objects of a known shape much faster.
  */
 export function bodyCodec<const Fields extends readonly Field<Record<string, unknown>>[], Body extends object>(
   fields: Fields,
@@ -218,8 +218,8 @@ export class BodyCodec<Body extends object> {
   }
 
   /**
-   * Decodes a map. Unknown fields are skipped, missing ones get zero values, and the last duplicate wins. Byte fields are views. With
-   * `progress`, decoding resumes where the previous call ran out of input.
+   * Decodes a map. Unknown fields are skipped, missing ones get zero values, and the last duplicate wins. Byte fields
+   * are views. With `progress`, decoding resumes where the previous call ran out of input.
    */
   read(reader: ByteReader, progress?: MapProgress): Body {
     const fields = this.#fields
@@ -242,7 +242,10 @@ export class BodyCodec<Body extends object> {
     return this.#make(values[0], values[1], values[2], values[3], values[4], values[5], values[6], values[7])
   }
 
-  /** Reads the remaining fields in any order. Saves its progress, so that completed fields are not decoded again for each chunk. */
+  /**
+   * Reads the remaining fields in any order. Saves its progress, so that completed fields are not decoded again for
+   * each chunk.
+   */
   #readRest(reader: ByteReader, count: number, progress: MapProgress | undefined): void {
     let left = count
     let start = reader.offset

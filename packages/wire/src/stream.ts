@@ -1,6 +1,7 @@
 /**
- * Encodes and decodes stream messages. A {@link StreamReader} decodes one message incrementally as chunks arrive, and ignores later
- * bytes. It never allocates on the basis of a declared length alone, and does not parse completed entries again.
+ * Encodes and decodes stream messages. A {@link StreamReader} decodes one message incrementally as chunks arrive, and
+ * ignores later bytes. It never allocates on the basis of a declared length alone, and does not parse completed entries
+ * again.
  */
 import { ByteReader, ByteWriter, DecodeError, decodeText } from '@hearsay/encoding'
 import { type Compression, compressLargeMessage, compressMessage, expandMessage, looksRandom } from './compression.ts'
@@ -49,8 +50,9 @@ import { type BodyCodec, MapProgress } from './schema.ts'
 const SAMPLE_BYTES = 64 * 1024
 
 /**
- * Above this size, LZW blocks the event loop of both members for more than 100 ms. It is then used only if a sample shrinks to
- * {@link HUGE_MAX_RATIO}, because on a link of 100 Mbit/s a smaller saving takes longer to compute than to send.
+ * Above this size, LZW blocks the event loop of both members for more than 100 ms. It is then used only if a sample
+ * shrinks to {@link HUGE_MAX_RATIO}, because on a link of 100 Mbit/s a smaller saving takes longer to compute than to
+ * send.
  */
 const HUGE_BYTES = 4 * 1024 * 1024
 const HUGE_MAX_RATIO = 2 / 3
@@ -61,8 +63,8 @@ export interface StreamOptions {
   readonly compression?: Compression | undefined
   /**
    * When to compress. `always` compresses even if the message grows, like HashiCorp's memberlist. `if-smaller` (the
-   * default) follows Grafana's fork, and compresses only if the first 64 KiB shrink. It does not try LZW on bytes that look random,
-   * and above 4 MiB uses it only if it saves about a third.
+   * default) follows Grafana's fork, and compresses only if the first 64 KiB shrink. It does not try LZW on bytes that
+   * look random, and above 4 MiB uses it only if it saves about a third.
    */
   readonly when?: 'always' | 'if-smaller' | undefined
   /** The cluster label, used as associated data for encryption. The label header is not written. Default none. */
@@ -177,7 +179,10 @@ const allowedTypes: Readonly<Record<StreamRole, ReadonlySet<number>>> = {
   initiator: new Set([MessageType.ack, MessageType.pushPull, MessageType.error]),
 }
 
-/** Decodes an unencrypted, uncompressed stream message. Each complete push/pull entry is parsed only once, regardless of chunk size. */
+/**
+ * Decodes an unencrypted, uncompressed stream message. Each complete push/pull entry is parsed only once, regardless of
+ * chunk size.
+ */
 class MessageReader {
   readonly #role: StreamRole
   readonly #maxUserStateBytes: number

@@ -1,4 +1,7 @@
-/** Tests counter-based nonces: the bodies keep the ordinary format, and preparing a cipher never changes what is accepted. */
+/**
+ * Tests counter-based nonces: the bodies keep the ordinary format, and preparing a cipher never changes what is
+ * accepted.
+ */
 import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import { toHex } from '@hearsay/encoding'

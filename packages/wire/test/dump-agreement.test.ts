@@ -1,4 +1,5 @@
-// Dumps and decoders agree on the messages and problems of packets and streams, valid and damaged, with every combination of wrappers.
+// Dumps and decoders agree on the messages and problems of packets and streams, valid and damaged, with every
+// combination of wrappers.
 import { concatBytes, encodeText, toHex } from '@hearsay/encoding'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -169,7 +170,10 @@ function shownMessages({ entries }: Dump): { readonly title: string; readonly fi
   return shown
 }
 
-/** Asserts that the dump shows all messages with their values, in delivery order. Other messages may appear between them. */
+/**
+ * Asserts that the dump shows all messages with their values, in delivery order. Other messages may appear between
+ * them.
+ */
 function showsInOrder(dump: Dump, messages: readonly PacketMessage[]): number {
   const shown = shownMessages(dump)
   let next = 0

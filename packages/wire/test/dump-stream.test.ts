@@ -183,7 +183,8 @@ describe('a dump', () => {
     const stream = encodeStreamMessage(message, { compression: 'none' })
     const dump = dumpStream(stream)
     expect(dump.entries.length).toBe(MAX_DUMP_ENTRIES)
-    // Each node has a title and seven fields. The header adds a title and three fields, and the user state adds one entry.
+    // Each node has a title and seven fields. The header adds a title and three fields, and the user state adds one
+    // entry.
     expect(dump.omittedEntries).toBe(8 * 3000 + 5 - MAX_DUMP_ENTRIES)
     expect(dump.problems).toEqual([])
     expect(reasons(dumpStream(stream.subarray(0, -1)))).toEqual([`truncated at ${stream.length - 1}`])

@@ -67,7 +67,8 @@ describe('an encrypted body', () => {
     const body = sealBody(fromHex(ackHex), k16, noBytes, 1, nonce)
     expect(toHex(openBody(body, keys, noBytes)!)).toBe(ackHex)
     expect(openBody(body, keys.slice(0, 2), noBytes)).toBeUndefined()
-    // The result must not depend on the cached last matching key: try a different key, the same key again, and no matching key.
+    // The result must not depend on the cached last matching key: try a different key, the same key again, and no
+    // matching key.
     const other = sealBody(fromHex(ackHex), keyOf(24), noBytes, 1, nonce)
     for (const each of [other, body, body, other]) expect(toHex(openBody(each, keys, noBytes)!)).toBe(ackHex)
     expect(openBody(other, [keyOf(32), k16], noBytes)).toBeUndefined()

@@ -50,8 +50,8 @@ describe('a packet', () => {
         for (let length = 0; length < whole.length; length += whole.length > 300 ? 7 : 1) {
           const cut = receive(whole.subarray(0, length), around)
           const received = hex(cut)
-          // A user message extends to the end of its packet, so an unwrapped one may arrive shortened. All other messages arrive
-          // intact.
+          // A user message extends to the end of its packet, so an unwrapped one may arrive shortened. All other
+          // messages arrive intact.
           if (isBareUser && !isOpaque && received.length === 1) {
             expect(sent[0]!.startsWith(received[0]!)).toBe(true)
             continue

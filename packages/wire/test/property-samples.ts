@@ -10,7 +10,9 @@ import { uint16, uint32, versions } from './samples.ts'
 /** Concatenates byte arrays. */
 export const join = (...pieces: readonly Uint8Array[]): Uint8Array => Uint8Array.from(Buffer.concat(pieces))
 
-/** A mutation: bit flips, truncation, a repeated section, inserted zeros, or a splice with the tail of another input. */
+/**
+ * A mutation: bit flips, truncation, a repeated section, inserted zeros, or a splice with the tail of another input.
+ */
 export type Damage = (bytes: Uint8Array, others: Uint8Array) => Uint8Array
 const spot = (bytes: Uint8Array, at: number): number => at % (bytes.length + 1)
 export const damage: fc.Arbitrary<Damage> = fc.oneof(
@@ -76,7 +78,8 @@ export const wireSettings: fc.Arbitrary<WireSettings> = fc
 /** Returns the canonical encoding of a message in hex, which identifies it uniquely. */
 export const canonical = (message: PacketMessage): string => toHex(new Part(message).bytes)
 
-// Keep byte fields short, so that truncating at every offset is fast. Other tests cover the lengths at which headers change.
+// Keep byte fields short, so that truncating at every offset is fast. Other tests cover the lengths at which headers
+// change.
 const bytes = fc.uint8Array({ maxLength: 40 })
 const nullable = fc.option(bytes, { nil: null })
 const name = fc.oneof(

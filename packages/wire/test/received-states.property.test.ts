@@ -165,7 +165,8 @@ const wholeMessages = fc
     filled,
   )
   .map(([pieces, userState]) => message(pieces, userState))
-// A damaged entry truncates only 2% of the messages, too few to reach the required count of each outcome with every seed.
+// A damaged entry truncates only 2% of the messages, too few to reach the required count of each outcome with every
+// seed.
 const cutMessages = fc
   .tuple(wholeMessages, fc.nat())
   .map(([bytes, at]) => bytes.slice(0, 1 + (at % (bytes.length - 1))))

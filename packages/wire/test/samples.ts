@@ -152,7 +152,9 @@ export const requests: fc.Arbitrary<StreamMessage> = fc.oneof(
   }),
 )
 
-/** Yields copies of `sample` with one byte changed in one of three ways: lowest bit, highest bit or all bits flipped. */
+/**
+ * Yields copies of `sample` with one byte changed in one of three ways: lowest bit, highest bit or all bits flipped.
+ */
 export function* flips(sample: Uint8Array): Generator<Uint8Array> {
   for (let at = 0; at < sample.length; at++)
     for (const mask of [0x01, 0x80, 0xff]) {
@@ -190,7 +192,10 @@ export function readSlowly(reader: StreamReader, input: Uint8Array | string, end
   return listed(reader.next())
 }
 
-/** Builds an LZW stream of nine-bit literals only, with a Clear code before every 200. No real encoder produces such streams. */
+/**
+ * Builds an LZW stream of nine-bit literals only, with a Clear code before every 200. No real encoder produces such
+ * streams.
+ */
 export function lzwLiterals(input: Uint8Array): Uint8Array {
   const codes: number[] = []
   input.forEach((byte, index) => {

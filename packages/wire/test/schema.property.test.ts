@@ -1,4 +1,5 @@
-// Compares the codec with a simple MessagePack reader and writer, for fields in any order, missing, repeated and unknown.
+// Compares the codec with a simple MessagePack reader and writer, for fields in any order, missing, repeated and
+// unknown.
 import { ByteReader, ByteWriter, decodeText, encodeText, toHex } from '@hearsay/encoding'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

@@ -47,7 +47,10 @@ function readIn(sizes: readonly number[], sample: Sample, bytes: Uint8Array, end
   return stream.next()
 }
 
-/** Reduces a result to the parts that must not depend on chunking: the message, or the drop reason and reply. Bytes become hex. */
+/**
+ * Reduces a result to the parts that must not depend on chunking: the message, or the drop reason and reply. Bytes
+ * become hex.
+ */
 function comparable(result: StreamResult): unknown {
   if (result.kind === 'failed') return { kind: 'failed', reason: result.drop.reason, reply: result.reply }
   return result.kind === 'need-more' ? result : plain(result.message)

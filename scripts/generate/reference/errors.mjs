@@ -1,4 +1,5 @@
-// Generates the errors page from the doc comments of the error codes. A comment gives the cause and, after "Fix:", the remedy.
+// Generates the errors page from the doc comments of the error codes. A comment gives the cause and, after "Fix:", the
+// remedy.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -63,7 +64,9 @@ export function errorsPage({ checker, exports }, problems) {
     return [...found.values()].sort((a, b) => rank(a) - rank(b) || (a.name < b.name ? -1 : 1))
   }
 
-  /** The strings of a union type, each with the comment in front of it. The compiler attaches these comments to nothing. */
+  /**
+   * The strings of a union type, each with the comment in front of it. The compiler attaches these comments to nothing.
+   */
   function codesOf(alias) {
     const union = alias.declarations[0].type
     const { text } = union.getSourceFile()

@@ -186,7 +186,10 @@ function split(comment) {
   return { meaning: sentences.filter((sentence) => !isDefault(sentence)).join(' '), standard: standard.join('; ') }
 }
 
-/** Formats the profiles' values of a `createNode` option: the most common one, then the exceptions. Returns `undefined` if it is unset. */
+/**
+ * Formats the profiles' values of a `createNode` option: the most common one, then the exceptions. Returns `undefined`
+ * if it is unset.
+ */
 function ofProfiles(path) {
   const names = new Map()
   for (const [name, profile] of Object.entries(profiles)) {

@@ -3,13 +3,14 @@
 import { median, medianInterval } from './statistics.mjs'
 
 /**
- * Times each item in `pairs` pairs of rounds of about `roundMs`, and resolves with one row per item. `ours.time` times our side, and
- * `goSides` holds a Go process per library. Throws if the results of the two sides differ.
+ * Times each item in `pairs` pairs of rounds of about `roundMs`, and resolves with one row per item. `ours.time` times
+ * our side, and `goSides` holds a Go process per library. Throws if the results of the two sides differ.
  */
 export async function contest({ items, ours, goSides, pairs, roundMs }) {
   for (const item of items) await agree(item, goSides[item.library])
   const lanes = items.map((item) => laneOf(item, ours, goSides[item.library]))
-  // Warms up all items before timing any. Real members run mixed workloads, and no row should depend on its position in the table.
+  // Warms up all items before timing any. Real members run mixed workloads, and no row should depend on its position in
+  // the table.
   for (let round = 0; round < 3; round++) for (const lane of lanes) await warmUp(lane, 5 * roundMs)
   for (const lane of lanes) await count(lane, roundMs)
   // Interleaves the rows, so that a temporary slowdown of the machine affects only a few pairs of each row.
@@ -54,8 +55,8 @@ async function warmUp({ sides }, ms) {
 }
 
 /**
- * Calibrates each side's iterations per round, using the fastest of three tries. Otherwise one garbage collection would make all rounds
- * far too short, and start-up costs would dominate them.
+ * Calibrates each side's iterations per round, using the fastest of three tries. Otherwise one garbage collection would
+ * make all rounds far too short, and start-up costs would dominate them.
  */
 async function count({ sides, counts }, roundMs) {
   for (const [name, side] of Object.entries(sides)) {
@@ -70,7 +71,10 @@ async function count({ sides, counts }, roundMs) {
   }
 }
 
-/** Builds a row: each side's median, and the median ratio with its confidence interval. Values are in `item.unit`, or nanoseconds. */
+/**
+ * Builds a row: each side's median, and the median ratio with its confidence interval. Values are in `item.unit`, or
+ * nanoseconds.
+ */
 export function summary({ item, rounds }) {
   const ratios = rounds.map((round) => round.hearsay / round.go)
   const ratio = median(ratios)

@@ -1,4 +1,5 @@
-// The Go side of the benchmarks. Our test files are compiled once inside a pinned library, and run as a line-protocol server.
+// The Go side of the benchmarks. Our test files are compiled once inside a pinned library, and run as a line-protocol
+// server.
 
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -18,7 +19,10 @@ export const libraries = {
   dskit: ofDskit('github.com/grafana/dskit'),
 }
 
-/** The package that receives our test files, if it is not the library's root package, and extra files for its other packages. */
+/**
+ * The package that receives our test files, if it is not the library's root package, and extra files for its other
+ * packages.
+ */
 const packages = { dskit: { folder: 'ring', name: 'ring', besides: { 'receive.go': 'kv/memberlist' } } }
 
 /** Returns the output of `go version`. */

@@ -13,8 +13,8 @@ const plots = join(docs, 'evidence')
 const QUICK = 100
 
 /**
- * Measures rings of all sizes and writes the page. With `only`, measures and rewrites just the operations with those ids. A quick run
- * skips the large rings and only prints its results.
+ * Measures rings of all sizes and writes the page. With `only`, measures and rewrites just the operations with those
+ * ids. A quick run skips the large rings and only prints its results.
  */
 export async function growth({ ours, environment, quick, only }) {
   const { growthSizes, growthTokens, plot } = ours

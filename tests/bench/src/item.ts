@@ -23,7 +23,10 @@ export interface Item {
   work(): number
   /** Excludes the item from quick runs, because it is slow and a smaller item covers the same code. */
   readonly isLarge?: boolean
-  /** For operations that consume their input: `renew` prepares `count` inputs, untimed, before each batch of up to `every` runs. */
+  /**
+   * For operations that consume their input: `renew` prepares `count` inputs, untimed, before each batch of up to
+   * `every` runs.
+   */
   readonly renewal?: { readonly every: number; renew(count: number): void }
 }
 
@@ -31,8 +34,8 @@ setFlagsFromString('--expose-gc')
 const collectGarbage: (options: { readonly type: 'minor' }) => void = runInNewContext('gc')
 
 /**
- * Promotes new objects to the old generation before timing. A full collection is avoided, because it discards the hidden classes that have
- * no live objects, and with them the optimized code.
+ * Promotes new objects to the old generation before timing. A full collection is avoided, because it discards the
+ * hidden classes that have no live objects, and with them the optimized code.
  */
 function settle(): void {
   for (let age = 0; age < 2; age++) collectGarbage({ type: 'minor' })
@@ -41,7 +44,10 @@ function settle(): void {
 // Accumulates the results of the timed loops, to prevent dead-code elimination.
 let sink = 0
 
-/** Runs an item `count` times. Returns CPU nanoseconds per run, over all threads, including garbage collection and compilation. */
+/**
+ * Runs an item `count` times. Returns CPU nanoseconds per run, over all threads, including garbage collection and
+ * compilation.
+ */
 export function time(item: Item, count: number): number {
   const { renewal } = item
   let spent = 0

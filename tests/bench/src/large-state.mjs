@@ -1,4 +1,5 @@
-// Measures a node's responsiveness while it receives a large state: its longest event-loop turn and its highest ping latency.
+// Measures a node's responsiveness while it receives a large state: its longest event-loop turn and its highest ping
+// latency.
 //
 //   npm run bench -- --large-state
 

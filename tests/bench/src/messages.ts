@@ -1,4 +1,7 @@
-/** Benchmarks encoding and decoding each message type. `go/memberlist/operations_test.go` has the same messages and names. */
+/**
+ * Benchmarks encoding and decoding each message type. `go/memberlist/operations_test.go` has the same messages and
+ * names.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { ByteReader, ByteWriter, concatBytes, equalBytes } from '@hearsay/encoding'
 import {
@@ -96,7 +99,10 @@ function packetPair(subject: string, message: PacketMessage): Item[] {
 // A shared buffer, because the entries of a push/pull are written consecutively into one.
 const buffer = new ByteWriter(4096)
 
-/** Returns the items for a stream message. They write the type byte and the body to a buffer, and read the body from one. */
+/**
+ * Returns the items for a stream message. They write the type byte and the body to a buffer, and read the body from
+ * one.
+ */
 function streamPair<Body extends object>(subject: string, type: number, codec: BodyCodec<Body>, body: Body): Item[] {
   return pair(
     subject,
@@ -111,7 +117,8 @@ function streamPair<Body extends object>(subject: string, type: number, codec: B
   )
 }
 
-// Reads a character of each string, to make V8 flatten lazily concatenated strings. Go's decoded strings are already flat.
+// Reads a character of each string, to make V8 flatten lazily concatenated strings. Go's decoded strings are already
+// flat.
 function textUnits(body: object): number {
   const { node, from, sourceNode, name, error } = body as Readonly<Record<string, string | undefined>>
   return last(node) + last(from) + last(sourceNode) + last(name) + last(error)

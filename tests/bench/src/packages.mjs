@@ -11,7 +11,9 @@ const bin = join(root, 'node_modules', '.bin')
 const env = { ...process.env, PATH: `${bin}${delimiter}${process.env.PATH}`, TURBO_TELEMETRY_DISABLED: '1' }
 const PROCESSES = 7
 
-/** Builds and packs each published package, and imports it in fresh processes: name, packed size, median import time. */
+/**
+ * Builds and packs each published package, and imports it in fresh processes: name, packed size, median import time.
+ */
 export function measurePackages() {
   run('turbo', ['run', 'build', '--output-logs=errors-only'], root)
   const scratch = mkdtempSync(join(tmpdir(), 'hearsay-packed-'))

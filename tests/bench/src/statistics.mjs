@@ -8,8 +8,8 @@ export function median(values) {
 }
 
 /**
- * Returns a distribution-free confidence interval of at least 95% for the median, from order statistics. With fewer than 6 values no such
- * interval exists, and the full range is returned.
+ * Returns a distribution-free confidence interval of at least 95% for the median, from order statistics. With fewer
+ * than 6 values no such interval exists, and the full range is returned.
  */
 export function medianInterval(values) {
   const sorted = [...values].sort((a, b) => a - b)

@@ -33,7 +33,10 @@ export function aligned(lines, isNumber) {
   )
 }
 
-/** Drops the last two columns, the target and whether it is met. They are for developers, and published pages give only the figures. */
+/**
+ * Drops the last two columns, the target and whether it is met. They are for developers, and published pages give only
+ * the figures.
+ */
 export const withoutTargets = (lines) => lines.map((cells) => cells.slice(0, -2))
 
 /** Lines of a Markdown table for a published page. */

@@ -1,4 +1,7 @@
-/** A node that runs the commands of its parent process. It also starts with the packages of each release, which may lack some of them. */
+/**
+ * A node that runs the commands of its parent process. It also starts with the packages of each release, which may lack
+ * some of them.
+ */
 import { setImmediate } from 'node:timers/promises'
 import { createNode } from '@hearsay/node'
 

@@ -1,5 +1,5 @@
-// The application around the recipes of docs/recipes.md: a node, an Express app and a database client. It prints its addresses once it
-// serves, shuts down gracefully on SIGTERM, and exits when its standard input ends.
+// The application around the recipes of docs/recipes.md: a node, an Express app and a database client. It prints its
+// addresses once it serves, shuts down gracefully on SIGTERM, and exits when its standard input ends.
 import { once } from 'node:events'
 import { counter, createNode } from '@hearsay/node'
 import express from 'express'

@@ -118,7 +118,9 @@ export class RecipeCluster {
     expect(await exited).toEqual(signal === 'SIGTERM' ? [0, null] : [null, 'SIGKILL'])
   }
 
-  /** Replaces every process. The first keeps its name, as in a StatefulSet; the others get new ones, as in a Deployment. */
+  /**
+   * Replaces every process. The first keeps its name, as in a StatefulSet; the others get new ones, as in a Deployment.
+   */
   async rollingRestart(afterEach: (fresh: Replica, old: Replica) => Promise<void>): Promise<void> {
     for (const [index, old] of [...this.replicas].entries()) {
       await this.stop(old, 'SIGTERM')

@@ -1,4 +1,7 @@
-/** A node that deletes and rewrites keys and saves without pause, until it is killed. It reports its address when it has started. */
+/**
+ * A node that deletes and rewrites keys and saves without pause, until it is killed. It reports its address when it has
+ * started.
+ */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { createNode, register } from '@hearsay/node'
 

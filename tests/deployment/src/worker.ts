@@ -1,4 +1,7 @@
-/** The program of docs/deployment.md for PM2 and `node:cluster`, on loopback. It keeps a report of what it sees in a file. */
+/**
+ * The program of docs/deployment.md for PM2 and `node:cluster`, on loopback. It keeps a report of what it sees in a
+ * file.
+ */
 import cluster from 'node:cluster'
 import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,5 +1,6 @@
 // Goal: hearsay's own connections create no spans, while those of the application still do.
-// Method: OpenTelemetry's instrumentation of node:net, members on loopback, and a released loopback port as a seed that is down.
+// Method: OpenTelemetry's instrumentation of node:net, members on loopback, and a released loopback port as a seed that
+// is down.
 import { once } from 'node:events'
 import { createRequire } from 'node:module'
 import { type AddressInfo, connect, createServer } from 'node:net'

@@ -1,5 +1,6 @@
 // Goal: after `kill -9`, the snapshot and the deletion log in `dataDir` are consistent with each other.
-// Method: a process deletes numbered keys and counts them. It is killed at each kind of file change, and the count is compared with the log.
+// Method: a process deletes numbered keys and counts them. It is killed at each kind of file change, and the count is
+// compared with the log.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, watch } from 'node:fs'

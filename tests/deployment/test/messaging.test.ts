@@ -1,5 +1,5 @@
-// Goal: the delivery guarantees hold for real processes with default options, also beside each release. Method: blocked event loops, heap
-// limits, and a proxy that is slow or drops flows.
+// Goal: the delivery guarantees hold for real processes with default options, also beside each release. Method: blocked
+// event loops, heap limits, and a proxy that is slow or drops flows.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode } from '@hearsay/node'
 import { describe, expect, it, vi } from 'vitest'
@@ -36,7 +36,8 @@ describe.concurrent('messaging between real processes', () => {
       await soon(async () => expect((await b.state()).heard.at(-1)).toBe(149))
       const { heard, events } = await b.state()
       const hasSessions = release !== '46ded5b'
-      // A release without sessions loses the messages in flight when it is declared dead, and the sender sees them as missed.
+      // A release without sessions loses the messages in flight when it is declared dead, and the sender sees them as
+      // missed.
       expect(heard).toEqual(
         upTo(150).filter((number) => hasSessions || heard.includes(number) || !missed.includes(number)),
       )

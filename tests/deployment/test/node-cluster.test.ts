@@ -1,4 +1,5 @@
-// Goal: workers of `node:cluster`, which share ports by default, each take their own. Method: real workers that start together and fill the range.
+// Goal: workers of `node:cluster`, which share ports by default, each take their own. Method: real workers that start
+// together and fill the range.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { expect, it } from 'vitest'

@@ -1,4 +1,5 @@
-// Goal: the workers of PM2's cluster mode stay one cluster through start, reload and scaling. Method: real PM2 with a home directory of its own.
+// Goal: the workers of PM2's cluster mode stay one cluster through start, reload and scaling. Method: real PM2 with a
+// home directory of its own.
 import { execFile } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

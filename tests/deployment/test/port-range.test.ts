@@ -1,4 +1,5 @@
-// Goal: `bindPortRange` of `createNode` on real sockets. Method: nodes of this process on loopback, beside sockets that only hold a port.
+// Goal: `bindPortRange` of `createNode` on real sockets. Method: nodes of this process on loopback, beside sockets that
+// only hold a port.
 import { createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { freeRange, occupy } from '../src/ports.ts'

@@ -1,5 +1,5 @@
-// Goal: the cache of docs/recipes.md keeps the promises of that page. Method: three processes, and a database that counts, delays and
-// fails loads.
+// Goal: the cache of docs/recipes.md keeps the promises of that page. Method: three processes, and a database that
+// counts, delays and fails loads.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'

@@ -1,5 +1,5 @@
-// Goal: the rate limiter of docs/recipes.md stays within the bounds that the page states. Method: Express and express-rate-limit in three
-// processes, and bursts that are several times larger than any bound.
+// Goal: the rate limiter of docs/recipes.md stays within the bounds that the page states. Method: Express and
+// express-rate-limit in three processes, and bursts that are several times larger than any bound.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { call, LIMIT, RecipeCluster, type Replica, soon, statusOf, WINDOW_MS } from '../src/recipe-cluster.ts'
 

@@ -1,4 +1,5 @@
-// Goal: the SSE recipe of docs/recipes.md keeps the promises of that page. Method: three processes, and clients with an independent parser.
+// Goal: the SSE recipe of docs/recipes.md keeps the promises of that page. Method: three processes, and clients with an
+// independent parser.
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { call, RecipeCluster, type Replica, soon, statusOf } from '../src/recipe-cluster.ts'
 import { RoomClient } from '../src/room-client.ts'

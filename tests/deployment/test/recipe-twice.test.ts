@@ -1,4 +1,5 @@
-// Goal: one program can use each recipe of docs/recipes.md twice, and the uses share nothing. Method: the same keys in both, in one process.
+// Goal: one program can use each recipe of docs/recipes.md twice, and the uses share nothing. Method: the same keys in
+// both, in one process.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { call, LIMIT, RecipeCluster, type Replica, soon } from '../src/recipe-cluster.ts'
 import { RoomClient } from '../src/room-client.ts'

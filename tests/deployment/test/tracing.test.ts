@@ -1,5 +1,6 @@
 // Goal: a trace continues into another process, and a released member keeps answering a traced caller.
-// Method: this process calls bundled programs on loopback. Both sides have the OpenTelemetry SDK with an exporter in memory.
+// Method: this process calls bundled programs on loopback. Both sides have the OpenTelemetry SDK with an exporter in
+// memory.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,4 +1,5 @@
-// Goal: the model of the clock simulation reports histories that break a guarantee, and accepts those that the manual allows.
+// Goal: the model of the clock simulation reports histories that break a guarantee, and accepts those that the manual
+// allows.
 import { describe, expect, it } from 'vitest'
 import { HOUR_MS, type Key, keys, type Lifetime } from '../src/clocks/case.ts'
 import type { Event, Happening } from '../src/clocks/history.ts'

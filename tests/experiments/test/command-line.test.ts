@@ -1,5 +1,5 @@
-// Goal: an invalid command line prints one sentence and exits with 2, since 1 means a violated invariant. Method: commands with invalid
-// values; random cases, complete and with each field missing.
+// Goal: an invalid command line prints one sentence and exits with 2, since 1 means a violated invariant. Method:
+// commands with invalid values; random cases, complete and with each field missing.
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { faultKinds } from '@hearsay/simulator'

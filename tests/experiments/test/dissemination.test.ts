@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { check } from '../src/dissemination/laws.ts'
 
-// Batches that waited for a relayed connection are acknowledged seconds late. Counted as round trips, they would raise every link's
-// timeout.
+// Batches that waited for a relayed connection are acknowledged seconds late. Counted as round trips, they would raise
+// every link's timeout.
 it('stays faster than gossip while one link after another stalls and is relayed', async () => {
   const { violations } = await check({
     seed: 1,

@@ -1,5 +1,5 @@
-// Goal: at most one process holds a lease, under any clock, network or store fault. Method: the production contender on virtual time,
-// with a model of a store and independently implemented invariants.
+// Goal: at most one process holds a lease, under any clock, network or store fault. Method: the production contender on
+// virtual time, with a model of a store and independently implemented invariants.
 
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

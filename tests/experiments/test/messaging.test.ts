@@ -1,5 +1,5 @@
-// Goal: messaging keeps its guarantees under random faults. Method: production members on virtual time, with independently
-// implemented invariants.
+// Goal: messaging keeps its guarantees under random faults. Method: production members on virtual time, with
+// independently implemented invariants.
 
 import { World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'

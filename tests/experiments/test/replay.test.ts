@@ -1,5 +1,5 @@
-// Goal: `replay` reproduces every failure that the swarm finds. Method: a counter in the traces, which grows from run to run,
-// simulates a non-deterministic state machine.
+// Goal: `replay` reproduces every failure that the swarm finds. Method: a counter in the traces, which grows from run
+// to run, simulates a non-deterministic state machine.
 import { Trace } from '@hearsay/simulator'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { run as kv } from '../src/kv/command.ts'

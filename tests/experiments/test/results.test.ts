@@ -1,5 +1,5 @@
-// Goal: a long run can be continued with the same program, and each seed counts once. Method: lines with other keys, lines that are cut off
-// and lines that overlap; programs that differ in comments or in code.
+// Goal: a long run can be continued with the same program, and each seed counts once. Method: lines with other keys,
+// lines that are cut off and lines that overlap; programs that differ in comments or in code.
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -144,7 +144,10 @@ describe('a resumed swarm', () => {
   const mine = { ...key, sources: fingerprint() }
   const violation = { checker: 'accuracy', atMs: 5, node: 'node-00001', what: 'dead, they said' }
 
-  /** Runs the swarm with a results file that already has these entries, at one node-hour per seed, and returns its output. */
+  /**
+   * Runs the swarm with a results file that already has these entries, at one node-hour per seed, and returns its
+   * output.
+   */
   async function outcome(entries: readonly Partial<SwarmResults>[], ...args: string[]): Promise<[number, string]> {
     const file = newFile()
     readResults(file, mine)

@@ -1,5 +1,5 @@
-// Goal: a thousand ticks with crashes and skewed clocks never complete one tick twice, and the job keeps running. Method: the production `runOnce`
-// on virtual time, under laws that see only what a job and its caller see.
+// Goal: a thousand ticks with crashes and skewed clocks never complete one tick twice, and the job keeps running.
+// Method: the production `runOnce` on virtual time, under laws that see only what a job and its caller see.
 import { expect, it } from 'vitest'
 import type { Counts } from '../src/leases/laws.ts'
 import { tickLaws, tickTrial } from '../src/ticks/trial.ts'

@@ -1,4 +1,5 @@
-// Goal: a run that is ended with Ctrl-C prints no error. Method: workers whose parent disconnects before they can answer.
+// Goal: a run that is ended with Ctrl-C prints no error. Method: workers whose parent disconnects before they can
+// answer.
 import { fork } from 'node:child_process'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'

@@ -21,9 +21,15 @@ export interface HostileConnection {
   readonly cuts: readonly number[]
   /** Returns the bytes to write. Encrypted bytes depend on the handshake. */
   readonly bytes: (hellos: Hellos) => Uint8Array
-  /** The bodies that must arrive in order, or a prefix of them if the connection is truncated. If `undefined`, any body may arrive. */
+  /**
+   * The bodies that must arrive in order, or a prefix of them if the connection is truncated. If `undefined`, any body
+   * may arrive.
+   */
   readonly sent: readonly string[] | undefined
-  /** The membership packets that must arrive, under the same rules as `sent`. They are not ordered relative to other frames. */
+  /**
+   * The membership packets that must arrive, under the same rules as `sent`. They are not ordered relative to other
+   * frames.
+   */
   readonly packets: readonly string[] | undefined
 }
 

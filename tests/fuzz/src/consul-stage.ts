@@ -1,4 +1,7 @@
-/** Fuzzes the Consul client and a replica with responses that are intact, have damaged bytes, or have fields of the wrong type. */
+/**
+ * Fuzzes the Consul client and a replica with responses that are intact, have damaged bytes, or have fields of the
+ * wrong type.
+ */
 import { covers, type Snapshot } from '../../../packages/ring-stores/src/backend.ts'
 import { ConsulApi } from '../../../packages/ring-stores/src/consul/api.ts'
 import { RingStoreError } from '../../../packages/ring-stores/src/errors.ts'

@@ -1,5 +1,6 @@
 /**
- * Checks upper bounds on the counted cost of one packet or stream. The known worst cases run first, then a sample of generated inputs.
+ * Checks upper bounds on the counted cost of one packet or stream. The known worst cases run first, then a sample of
+ * generated inputs.
  */
 import { MAX_DECOMPRESSED_BYTES } from '@hearsay/wire'
 import { connectionCosts } from './connection-cost.ts'
@@ -14,13 +15,18 @@ import { checkStream } from './stream-check.ts'
 import { StreamSource } from './stream-source.ts'
 import type { Subject } from './subject.ts'
 
-/** Allocation limit for decompression. A doubling buffer allocates twice its final size in total, and one more copy is allowed. */
+/**
+ * Allocation limit for decompression. A doubling buffer allocates twice its final size in total, and one more copy is
+ * allowed.
+ */
 const MAX_EXPANSION_ALLOCATED_BYTES = 3 * MAX_DECOMPRESSED_BYTES
 /** Maximum bytes allocated per input byte, for input that is not compressed. */
 const MAX_ALLOCATED_PER_BYTE = 16
 /** Maximum cursor steps per readable byte. */
 const MAX_STEPS_PER_BYTE = 8
-/** Maximum text decoder exceptions per message or drop. A few per message are acceptable, but one per character is not. */
+/**
+ * Maximum text decoder exceptions per message or drop. A few per message are acceptable, but one per character is not.
+ */
 const MAX_TEXT_FAILURES_PER_OUTCOME = 4
 /** Maximum factor by which the work may grow when the stream doubles in length. */
 const MAX_DOUBLING = 2.5

@@ -1,4 +1,7 @@
-/** Fuzzes the etcd framing, every decoder, a watch and a replica with intact and damaged responses, in chunks of any size. */
+/**
+ * Fuzzes the etcd framing, every decoder, a watch and a replica with intact and damaged responses, in chunks of any
+ * size.
+ */
 import { FieldWriter } from '@hearsay/encoding'
 import { EtcdError } from '../../../packages/etcd/src/errors.ts'
 import { AttemptFailure } from '../../../packages/etcd/src/failures.ts'
@@ -77,7 +80,10 @@ async function readCall(random: Random, evidence: Evidence): Promise<unknown> {
   return snapshot
 }
 
-/** Watches from a revision until the stream ends or fails. Resolves with the changes, whose revisions must never go back. */
+/**
+ * Watches from a revision until the stream ends or fails. Resolves with the changes, whose revisions must never go
+ * back.
+ */
 async function readWatch(random: Random, from: number, evidence: Evidence): Promise<readonly StoredValue[]> {
   const ending = new AbortController()
   async function* stream(): AsyncGenerator<Uint8Array, void> {

@@ -5,7 +5,9 @@ import { Finding } from './finding.ts'
 
 /** Maximum growth of reachable memory between the first and the last quarter of a run. */
 export const MAX_HEAP_GROWTH_BYTES = 8 * 1024 * 1024
-/** Maximum growth of RSS over the same period. It is larger, because the allocator does not return memory immediately. */
+/**
+ * Maximum growth of RSS over the same period. It is larger, because the allocator does not return memory immediately.
+ */
 export const MAX_RSS_GROWTH_BYTES = 96 * 1024 * 1024
 /** Number of memory samples per run. The first ones are ignored, because code is still being compiled. */
 const SAMPLES = 40

@@ -1,4 +1,6 @@
-/** Builds raw inputs without the production encoder: every MessagePack format, nested wrappers, and compression bombs. */
+/**
+ * Builds raw inputs without the production encoder: every MessagePack format, nested wrappers, and compression bombs.
+ */
 import { compressLzw, compressSnappy, fromHex } from '@hearsay/encoding'
 import { MessageType } from '@hearsay/wire'
 import type { Random } from './random.ts'
@@ -129,6 +131,7 @@ export function bomb(random: Random, sizeBytes: number): Uint8Array {
   const algorithm = random.pick([0, 1] as const)
   const once = compress(algorithm, zeros)
   const whole = random.oneIn(2) ? compress(0, once) : once
-  // Half of the bombs are truncated. They cost as much to expand as complete ones, and must count against the limit too.
+  // Half of the bombs are truncated. They cost as much to expand as complete ones, and must count against the limit
+  // too.
   return random.oneIn(2) ? whole : whole.subarray(0, whole.length - 1 - random.below(Math.min(20, whole.length - 1)))
 }

@@ -1,4 +1,7 @@
-/** Checks that the cost of a push/pull in the state machine is linear: twice the entries may take little more than twice the work. */
+/**
+ * Checks that the cost of a push/pull in the state machine is linear: twice the entries may take little more than twice
+ * the work.
+ */
 import { lan } from '@hearsay/membership'
 import { Machine } from '@hearsay/membership/internal'
 import { defaultVersions, type NodeState } from '@hearsay/wire'

@@ -1,4 +1,5 @@
-// Fuzzes all code that reads from the network. The fuzzer is bundled first, so that it runs built code as production does.
+// Fuzzes all code that reads from the network. The fuzzer is bundled first, so that it runs built code as production
+// does.
 //
 //   npm run fuzz [-- --packets N] [--chunks M] [--deep SHARE] [--seed S] [--minutes T] [--only LIST]
 //   npm run fuzz -- --replay HEX

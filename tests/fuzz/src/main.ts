@@ -25,7 +25,10 @@ const MAX_PRINTED_BYTES = 1024
 
 const say = (line: string): void => console.log(line)
 
-/** Returns the exit status: 0 for no findings, 1 for findings, 2 for invalid arguments. Long failing inputs are saved in `folder`. */
+/**
+ * Returns the exit status: 0 for no findings, 1 for findings, 2 for invalid arguments. Long failing inputs are saved in
+ * `folder`.
+ */
 export async function main(args: readonly string[], folder: string): Promise<number> {
   let options: Options
   try {

@@ -1,9 +1,9 @@
 /**
- * Counts work instead of timing it: allocated bytes, cursor steps and text decoder calls. The counts are deterministic, regardless of the
- * machine and its load.
+ * Counts work instead of timing it: allocated bytes, cursor steps and text decoder calls. The counts are deterministic,
+ * regardless of the machine and its load.
  *
- * During a measurement, `Uint8Array` is replaced and prototype methods are wrapped. The measured code runs more slowly, and no other code
- * should run at the same time.
+ * During a measurement, `Uint8Array` is replaced and prototype methods are wrapped. The measured code runs more slowly,
+ * and no other code should run at the same time.
  */
 import { ByteReader } from '@hearsay/encoding'
 

@@ -26,7 +26,9 @@ export interface Options {
   readonly connections: number
   readonly values: number
   readonly responses: number
-  /** Packets sent to complete members, and messages sent to stores, as a fraction of the packets that are only decoded. */
+  /**
+   * Packets sent to complete members, and messages sent to stores, as a fraction of the packets that are only decoded.
+   */
   readonly deep: number
   readonly seed: number
   /** Time for which rounds are repeated with new seeds. If `undefined`, one round runs. */

@@ -5,11 +5,14 @@ import type { HostilePacket } from './packet-source.ts'
 import type { Subject } from './subject.ts'
 
 /**
- * Maximum number of messages plus drops per packet, which is the number of empty parts that fit in the largest datagram. Decompression
- * must not raise it, because each outcome costs the receiver memory and time.
+ * Maximum number of messages plus drops per packet, which is the number of empty parts that fit in the largest
+ * datagram. Decompression must not raise it, because each outcome costs the receiver memory and time.
  */
 export const MAX_OUTCOMES = 32_768
-/** Maximum length of a drop's detail, which is logged. It may quote a 255-byte label, at up to six JSON characters per byte. */
+/**
+ * Maximum length of a drop's detail, which is logged. It may quote a 255-byte label, at up to six JSON characters per
+ * byte.
+ */
 const MAX_DETAIL_LETTERS = 2000
 
 /** Decodes a packet as a member does, and checks the result. Throws a {@link Finding}. */

@@ -1,4 +1,6 @@
-/** Generates hostile datagrams, each with its receiver configuration and, if known, the messages that it may decode to. */
+/**
+ * Generates hostile datagrams, each with its receiver configuration and, if known, the messages that it may decode to.
+ */
 import { type Encryption, encodePacket, Keyring, labelHeader, type OpenOptions, Part, sealPacket } from '@hearsay/wire'
 import { Damage } from './damage.ts'
 import { bomb, formed, nested } from './forms.ts'
@@ -35,7 +37,10 @@ export interface HostilePacket {
   readonly kind: PacketKind
   readonly bytes: Uint8Array
   readonly receiver: Receiver
-  /** The encoded original messages. The decoded messages must be a prefix of them. If `undefined`, any result is allowed. */
+  /**
+   * The encoded original messages. The decoded messages must be a prefix of them. If `undefined`, any result is
+   * allowed.
+   */
   readonly sent: readonly Uint8Array[] | undefined
   /** Whether the packet is intact, so that all of `sent` must be decoded. */
   readonly whole: boolean
@@ -64,7 +69,10 @@ const lottery = (Object.keys(weights) as (keyof typeof weights)[]).flatMap((kind
 interface Specimen {
   readonly parts: readonly Uint8Array[]
   readonly bytes: Uint8Array
-  /** Whether the packet is a single user message. That has no length field, so truncating it yields another valid message. */
+  /**
+   * Whether the packet is a single user message. That has no length field, so truncating it yields another valid
+   * message.
+   */
   readonly isBareUser: boolean
 }
 

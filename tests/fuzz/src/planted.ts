@@ -1,6 +1,6 @@
 /**
- * Deliberately planted bugs. Each is a faulty replacement for the code under test, and the fuzzer must detect it. This shows that a run
- * without findings is meaningful.
+ * Deliberately planted bugs. Each is a faulty replacement for the code under test, and the fuzzer must detect it. This
+ * shows that a run without findings is meaningful.
  */
 import { ByteReader, DecodeError } from '@hearsay/encoding'
 import type { StreamHandler } from '@hearsay/transport'
@@ -249,7 +249,8 @@ const CONNECTIONS = 20_000
 const VALUES = 100_000
 
 /**
- * Runs every planted bug, and prints a line for each. Returns true if each caused an expected finding and the real code caused none.
+ * Runs every planted bug, and prints a line for each. Returns true if each caused an expected finding and the real code
+ * caused none.
  */
 export async function runPlanted(seed: number, say: (line: string) => void): Promise<boolean> {
   let isShown = true

@@ -1,8 +1,8 @@
 import type { Random } from './random.ts'
 
 /**
- * A pool of reusable values that are expensive to generate. One is replaced at a regular interval of uses, so that a long run keeps seeing
- * new values.
+ * A pool of reusable values that are expensive to generate. One is replaced at a regular interval of uses, so that a
+ * long run keeps seeing new values.
  */
 export class Pool<T> {
   readonly #random: Random

@@ -1,4 +1,7 @@
-/** Fuzzes a member as relay, origin and target with intact and damaged relay frames, in any order, from an independent encoder. */
+/**
+ * Fuzzes a member as relay, origin and target with intact and damaged relay frames, in any order, from an independent
+ * encoder.
+ */
 import { setImmediate } from 'node:timers/promises'
 import { type MemberConnection, Messaging, type MessagingHost } from '@hearsay/messaging'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
@@ -55,7 +58,10 @@ const settled = (): Promise<void> => new Promise((resolve) => process.nextTick(r
 const request = (kind: number, name: string): Uint8Array =>
   concat(Uint8Array.of(kind, HELLO.length), HELLO, Buffer.from(name))
 
-/** Data frames. Each holds a batch with a frame of an unknown kind, which the session at the end of a relayed connection skips. */
+/**
+ * Data frames. Each holds a batch with a frame of an unknown kind, which the session at the end of a relayed connection
+ * skips.
+ */
 const dataFrames = [0, 0, 50, 500, 65_526].map((size) =>
   concat(Uint8Array.of(DATA, 0), bigEndian(5 + size, 4), Uint8Array.of(99), bigEndian(size, 4), new Uint8Array(size)),
 )

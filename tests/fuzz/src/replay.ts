@@ -12,10 +12,16 @@ import { checkDecoding } from './value-stage.ts'
 
 /** Maximum number of characters printed per message. */
 const SHOWN_LETTERS = 300
-/** Maximum size of an input that is also read byte by byte. For longer inputs, the cost of doing so may be the bug itself. */
+/**
+ * Maximum size of an input that is also read byte by byte. For longer inputs, the cost of doing so may be the bug
+ * itself.
+ */
 const MAX_BYTEWISE_BYTES = 4096
 
-/** Replays an input, and returns true if there is no finding. `hex` is hex digits, or `@` and the path of a file that contains them. */
+/**
+ * Replays an input, and returns true if there is no finding. `hex` is hex digits, or `@` and the path of a file that
+ * contains them.
+ */
 export function replay(hex: string, subject: Subject, say: (line: string) => void): boolean {
   const bytes = fromHex(hex.startsWith('@') ? readFileSync(hex.slice(1), 'utf8') : hex)
   say(`${bytes.length} bytes`)

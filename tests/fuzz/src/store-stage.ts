@@ -1,6 +1,7 @@
 /**
- * Damaged messages between stores. The originals are the traffic of a cluster with relays, so they include ranges, receipts and the digests of
- * anti-entropy. No store may throw, one message may not cause more than a few broadcasts, and the cluster has to work afterwards.
+ * Damaged messages between stores. The originals are the traffic of a cluster with relays, so they include ranges,
+ * receipts and the digests of anti-entropy. No store may throw, one message may not cause more than a few broadcasts,
+ * and the cluster has to work afterwards.
  */
 import { asUnixMs, KvStore, register } from '@hearsay/kv'
 import { Damage } from './damage.ts'
@@ -16,7 +17,10 @@ const MEMBERS = 36
 /** Originals that are kept for each kind of message. */
 const SAMPLES_PER_KIND = 64
 const BATCH = 64
-/** A damaged range may cover every member, and each of them may answer and pass an unrouted pair on. A loop would exceed this. */
+/**
+ * A damaged range may cover every member, and each of them may answer and pass an unrouted pair on. A loop would exceed
+ * this.
+ */
 const MAX_MESSAGES_PER_INPUT = 4 * MEMBERS
 
 /** Stores that are connected in memory. */

@@ -4,7 +4,10 @@ import { Finding, type FindingKind } from './finding.ts'
 import type { HostileStream } from './stream-source.ts'
 import type { Subject } from './subject.ts'
 
-/** Maximum length of a detail, which is logged and sent to the peer. It may quote a 255-byte label, at up to six characters per byte. */
+/**
+ * Maximum length of a detail, which is logged and sent to the peer. It may quote a 255-byte label, at up to six
+ * characters per byte.
+ */
 const MAX_DETAIL_LETTERS = 2000
 
 /** The outcome of reading a stream. */
@@ -108,7 +111,9 @@ function carriedBytes(message: StreamMessage): number {
   }
 }
 
-/** Returns the name of the first byte field that is a Buffer. Fields must be plain arrays, so that `slice` copies them. */
+/**
+ * Returns the name of the first byte field that is a Buffer. Fields must be plain arrays, so that `slice` copies them.
+ */
 function notPlain(message: StreamMessage): string | undefined {
   const [node] = message.type === 'push-pull' ? message.nodes : []
   const fields: Record<string, unknown> =

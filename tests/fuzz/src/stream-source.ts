@@ -153,7 +153,9 @@ function long(random: Random): Uint8Array {
   return concat(header, Uint8Array.of(0x81, 0xa4, ...letters('Name')), text)
 }
 
-/** Declares a usually false length, in a random integer format, for a user message, a user state or an encrypted body. */
+/**
+ * Declares a usually false length, in a random integer format, for a user message, a user state or an encrypted body.
+ */
 function promise(random: Random): Uint8Array {
   const [tag, width] = random.pick([
     [0xcd, 2],

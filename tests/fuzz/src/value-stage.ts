@@ -1,4 +1,7 @@
-/** Fuzzes the plain data codec with intact and damaged values. Its results and errors must match those of the reference codec. */
+/**
+ * Fuzzes the plain data codec with intact and damaged values. Its results and errors must match those of the reference
+ * codec.
+ */
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { equalBytes } from '@hearsay/encoding'
 import { referenceDecode, referenceEncode } from '../../../packages/encoding/src/plain-data/reference.ts'
@@ -13,7 +16,10 @@ import { randomValue } from './value-source.ts'
 
 /** Number of values between two checks of the deadline and of memory. */
 const BATCH = 256
-/** Padding around each input. An out-of-bounds read would decode it as a value or as text, and complete a truncated input. */
+/**
+ * Padding around each input. An out-of-bounds read would decode it as a value or as text, and complete a truncated
+ * input.
+ */
 const MARGIN = new Uint8Array(16).fill(0x61)
 
 /** A codec rejection. It does not extend `Error`, because capturing stack traces would dominate the run time. */
@@ -75,7 +81,10 @@ export function checkDecoding(subject: Subject, input: Uint8Array): unknown {
   throw new Finding('wrong-message', 'bytes are not decoded as by the reference codec', evidenceOf(input))
 }
 
-/** Compares values with invalid dates, which Node.js 20 treats as unequal. The nanoseconds of a timestamp can push it out of range. */
+/**
+ * Compares values with invalid dates, which Node.js 20 treats as unequal. The nanoseconds of a timestamp can push it
+ * out of range.
+ */
 function isSameWithInvalidDates(actual: unknown, expected: unknown): boolean {
   const show = (value: unknown): string => inspect(value, { depth: null, maxArrayLength: null, maxStringLength: null })
   return show(expected).includes('Invalid Date') && show(actual) === show(expected)

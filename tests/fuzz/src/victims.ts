@@ -16,8 +16,8 @@ const brisk: Tuning = {
   streamTimeoutMs: 500,
 }
 /**
- * Maximum clock reads per task. A turn handles at most 256 packets before it yields, and reads the clock for each packet and a few more
- * times.
+ * Maximum clock reads per task. A turn handles at most 256 packets before it yields, and reads the clock for each
+ * packet and a few more times.
  */
 const MAX_LOOKS_PER_TASK = 4 * 256 + 64
 /** Maximum packets sent per task: 256 responses for each of 256 received packets. */

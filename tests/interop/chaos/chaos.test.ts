@@ -1,6 +1,6 @@
-// Goal: under real faults, members keep healthy peers, detect failed ones and converge. Method: five memberlist v0.7.0 processes and
-// five hearsay processes with LAN tuning, in network namespaces. nftables drops packets and counts them. Each scenario writes its
-// measurements as one JSON line, which the tests check.
+// Goal: under real faults, members keep healthy peers, detect failed ones and converge. Method: five memberlist v0.7.0
+// processes and five hearsay processes with LAN tuning, in network namespaces. nftables drops packets and counts them.
+// Each scenario writes its measurements as one JSON line, which the tests check.
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { allNames } from '../src/chaos/cluster.ts'
@@ -76,8 +76,8 @@ it.each([
   const finding = await found(scenario)
   expectCut(finding)
   expect(finding.suspicions).toBeGreaterThan(0)
-  // The isolated member may wrongly declare others dead. After it reconnects, its suspicions may be confirmed before they are refuted
-  // (docs/reference/chaos.md).
+  // The isolated member may wrongly declare others dead. After it reconnects, its suspicions may be confirmed before
+  // they are refuted (docs/reference/chaos.md).
   const byOthers = meanwhile(finding).filter(({ by }) => by !== name)
   expect(wrongDeaths({ deaths: byOthers }, [name])).toEqual([])
   expectAgreement(finding)

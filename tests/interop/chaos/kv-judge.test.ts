@@ -1,5 +1,5 @@
-// Goal: the store checker (`Judge`) reports lost and resurrected entries, and nothing else. Method: fixed histories, each with one
-// violation or with valid behaviour that resembles one.
+// Goal: the store checker (`Judge`) reports lost and resurrected entries, and nothing else. Method: fixed histories,
+// each with one violation or with valid behaviour that resembles one.
 
 import { describe, expect, it } from 'vitest'
 import { Judge } from '../src/chaos/kv/judge.ts'
@@ -18,7 +18,9 @@ const removed = (second: number): EntryView => ({ ...there(second), isTombstone:
 const holding = (entries: Readonly<Record<string, EntryView>>, deletedAtMs?: number): View =>
   new Map<string, KeyView>([[key, { deletedAtMs, entries: new Map(Object.entries(entries)) }]])
 
-/** Creates a checker with two running members. `at` records an operation and `sees` a snapshot, both at whole seconds. */
+/**
+ * Creates a checker with two running members. `at` records an operation and `sees` a snapshot, both at whole seconds.
+ */
 function history() {
   const judge = new Judge(memory)
   for (const member of ['ts-1', 'go-1']) judge.started(member, ms(0))

@@ -1,6 +1,7 @@
-// Goal: under process and network faults, confirmed writes survive, removed entries stay removed, and all stores converge. Method:
-// three dskit and three hearsay processes write, remove and delete at random under real faults, and every snapshot of every store is
-// checked. HEARSAY_KV_MINUTES=10 selects the long run, whose figures are in docs/reference/chaos.md.
+// Goal: under process and network faults, confirmed writes survive, removed entries stay removed, and all stores
+// converge. Method: three dskit and three hearsay processes write, remove and delete at random under real faults, and
+// every snapshot of every store is checked. HEARSAY_KV_MINUTES=10 selects the long run, whose figures are in
+// docs/reference/chaos.md.
 
 import { beforeAll, describe, expect, it } from 'vitest'
 import type { Operation } from '../src/chaos/kv/operation.ts'
@@ -14,7 +15,10 @@ const minutes = Number(process.env.HEARSAY_KV_MINUTES ?? 0)
 const seed = Number(process.env.HEARSAY_KV_SEED ?? 1)
 /** Minimum number of updates: 1,000 per minute in the long run. The short run is mostly startup and shutdown. */
 const leastUpdates = minutes > 0 ? minutes * 1000 : 500
-/** Timeout of the run. The last fault may start at the end of the run, and is followed by waits for confirmations and convergence. */
+/**
+ * Timeout of the run. The last fault may start at the end of the run, and is followed by waits for confirmations and
+ * convergence.
+ */
 const limitMs = minutes * 60_000 + 900_000
 
 let run: KvRun

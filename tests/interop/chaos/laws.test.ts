@@ -1,4 +1,5 @@
-// Goal: the checks of a chaos run detect violations. Method: fixed histories and counters that each violate one invariant.
+// Goal: the checks of a chaos run detect violations. Method: fixed histories and counters that each violate one
+// invariant.
 
 import { describe, expect, it } from 'vitest'
 import { differencesOf } from '../src/chaos/cluster.ts'

@@ -1,5 +1,5 @@
-// Goal: injected faults take effect and leave nothing behind. Method: send packets between two namespaces, and list the machine's
-// namespaces.
+// Goal: injected faults take effect and leave nothing behind. Method: send packets between two namespaces, and list the
+// machine's namespaces.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -11,7 +11,10 @@ import { removeLeftovers } from '../src/chaos/leftovers.ts'
 import { Network } from '../src/chaos/network.ts'
 import { run } from '../src/chaos/tools.ts'
 
-/** Number of datagrams that a port has received. Nothing listens there, so the kernel counts them on arrival even on a busy machine. */
+/**
+ * Number of datagrams that a port has received. Nothing listens there, so the kernel counts them on arrival even on a
+ * busy machine.
+ */
 async function counted(network: Network, port: number): Promise<number> {
   const { program, args } = network.commandIn(port, 'cat', ['/proc/net/snmp'])
   const [names, numbers] = (await run(program, args)).match(/^Udp: .*$/gm)!.map((line) => line.split(' '))

@@ -1,5 +1,5 @@
-// Goal: when UDP works and TCP does not, stores still converge quickly, no member is suspected, and the log suggests a fix. Method:
-// three connected nodes in network namespaces; then TCP to and from one of them is dropped.
+// Goal: when UDP works and TCP does not, stores still converge quickly, no member is suspected, and the log suggests a
+// fix. Method: three connected nodes in network namespaces; then TCP to and from one of them is dropped.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { links, onLinks } from '../src/chaos/faults.ts'

@@ -11,7 +11,9 @@ export interface Leaf {
   readonly type: number | 'entry' | 'header'
   /** Field values, keyed by their Go names. */
   readonly fields: ReadonlyMap<string, Value>
-  /** Whether the encoding is one that peers never write: an array for a struct, a map for bytes, or an array for a key. */
+  /**
+   * Whether the encoding is one that peers never write: an array for a struct, a map for bytes, or an array for a key.
+   */
   readonly isOddForm: boolean
 }
 

@@ -1,6 +1,6 @@
 /**
- * Builds MessagePack values in every encoding, and memberlist messages from them. Independent of hearsay's encoder, so that the test
- * inputs do not come from either implementation under test.
+ * Builds MessagePack values in every encoding, and memberlist messages from them. Independent of hearsay's encoder, so
+ * that the test inputs do not come from either implementation under test.
  */
 
 /** Hex, with spaces allowed, to bytes. */

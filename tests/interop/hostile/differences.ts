@@ -1,6 +1,6 @@
 /**
- * Intentional differences between hearsay and memberlist v0.7.0. If an input names one of them, the verdicts must differ. Any other
- * difference is a bug.
+ * Intentional differences between hearsay and memberlist v0.7.0. If an input names one of them, the verdicts must
+ * differ. Any other difference is a bug.
  */
 export const differences = {
   'unusual-forms':

@@ -106,17 +106,24 @@ function ofRecord({ fields }: Leaf, nameField: string, known: ReadonlyMap<string
 const isIp = ({ length }: Uint8Array): boolean => length === 4 || length === 16
 const versionsOf = ({ fields }: Pick<Leaf, 'fields'>): string => bytesOf(fields.get('Vsn')).subarray(0, 6).join(',')
 
-/** Sequence numbers below this belong to the Go peer's relays. Those from {@link SESSION_NUMBERS} on belong to the session. */
+/**
+ * Sequence numbers below this belong to the Go peer's relays. Those from {@link SESSION_NUMBERS} on belong to the
+ * session.
+ */
 const RELAY_NUMBERS = 4096
 const SESSION_NUMBERS = 0x6000_0000
 /** More entries make Go allocate hundreds of megabytes. */
 const MAX_ENTRIES = 100_000
 
-/** Returns the reason to skip an input: it would crash Go, cause traffic beyond loopback, or have more than one valid outcome. */
+/**
+ * Returns the reason to skip an input: it would crash Go, cause traffic beyond loopback, or have more than one valid
+ * outcome.
+ */
 export function unfit({ leaves, crashesGo }: Anatomy): string | undefined {
   if (crashesGo) return 'crashes Go'
   const accused = new Set<string>()
-  // Go responds before it handles membership messages, so a response to another address would piggyback different broadcasts.
+  // Go responds before it handles membership messages, so a response to another address would piggyback different
+  // broadcasts.
   const answersElsewhere = leaves.some(
     ({ type, fields }) => type === 1 || (type === 0 && bytesOf(fields.get('SourceAddr')).length > 0),
   )

@@ -63,7 +63,8 @@ class GoTarget implements Target {
   constructor(process: ChildProcess) {
     this.#process = process
     this.ready = new Promise((resolve, reject) => {
-      // Keeps the first 4,000 characters of standard error, such as a panic, for the error message if the process exits.
+      // Keeps the first 4,000 characters of standard error, such as a panic, for the error message if the process
+      // exits.
       let complaint = ''
       process.stderr!.on('data', (chunk: Buffer) => (complaint = (complaint + chunk.toString()).slice(0, 4000)))
       process.once('exit', () => reject(new Error(`Go ended: ${complaint}`)))

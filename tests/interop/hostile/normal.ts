@@ -1,6 +1,6 @@
 /**
- * Normalizes a peer's output for comparison: decodes bytes to fields, replaces the peer's port with `self` and the probe's with
- * `probe`, and omits numbers that each peer chooses independently.
+ * Normalizes a peer's output for comparison: decodes bytes to fields, replaces the peer's port with `self` and the
+ * probe's with `probe`, and omits numbers that each peer chooses independently.
  */
 import { createHash } from 'node:crypto'
 import { encodeText } from '@hearsay/encoding'

@@ -7,7 +7,9 @@ import type { Target } from './target.ts'
 /** Outcome of one connection. */
 export interface Conversation {
   readonly received: Uint8Array
-  /** How the connection ended: `closed` by the peer, closed by the peer `at the deadline`, or still open (`waiting`). */
+  /**
+   * How the connection ended: `closed` by the peer, closed by the peer `at the deadline`, or still open (`waiting`).
+   */
   readonly end: 'closed' | 'at the deadline' | 'waiting'
 }
 
@@ -17,7 +19,10 @@ export interface Manner {
   readonly manner: 'finish' | 'hold' | 'linger'
   /** The peer's deadline. */
   readonly deadlineMs: number
-  /** Resolves when the peer has answered a separate ping. Distinguishes a slow peer from one that is waiting for more input. */
+  /**
+   * Resolves when the peer has answered a separate ping. Distinguishes a slow peer from one that is waiting for more
+   * input.
+   */
   readonly isAwake?: () => Promise<unknown>
 }
 

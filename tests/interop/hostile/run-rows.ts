@@ -12,7 +12,10 @@ export interface RowResult {
   /** Go's verdict for each input, or `undefined` if the row was not sent to Go. */
   readonly go: readonly Verdict[] | undefined
   readonly ours: readonly Verdict[]
-  /** Set if the verdicts differ unexpectedly, match despite a listed difference, or hearsay's verdict is not the required one. */
+  /**
+   * Set if the verdicts differ unexpectedly, match despite a listed difference, or hearsay's verdict is not the
+   * required one.
+   */
   readonly problem: string | undefined
 }
 

@@ -88,7 +88,8 @@ export class Session {
   /** Waits until the peer is idle, and returns the effects since the last verdict. */
   async verdict(): Promise<Verdict> {
     await this.#pinged()
-    // Go handles membership and user messages from a LIFO queue, so only the second echo proves that the queue is empty.
+    // Go handles membership and user messages from a LIFO queue, so only the second echo proves that the queue is
+    // empty.
     await this.#echoed()
     await this.#echoed()
     for (let round = 0; round < MAX_DRAIN; round++) if (await this.#pinged()) break

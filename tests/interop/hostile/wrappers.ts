@@ -72,7 +72,10 @@ export function sealed(
   return cat([version], nonce, ciphertext, cipher.getAuthTag())
 }
 
-/** Builds an encrypted stream message. `length` overrides the declared length, and `label` is part of the authenticated data. */
+/**
+ * Builds an encrypted stream message. `length` overrides the declared length, and `label` is part of the authenticated
+ * data.
+ */
 export function frame(
   plaintext: Uint8Array,
   { label = '', length, ...options }: Omit<SealOptions, 'aad'> & { label?: string; length?: number },

@@ -8,8 +8,8 @@ import { waitFor } from './wait-for.ts'
 export type Wanted = Readonly<Record<string, Pick<MemberState, 'status'> & Partial<Pick<MemberState, 'address'>>>>
 
 /**
- * Waits until every member has the expected record for each name, with the same address and incarnation. Ignores other names, and
- * members that have already reaped a departed one.
+ * Waits until every member has the expected record for each name, with the same address and incarnation. Ignores other
+ * names, and members that have already reaped a departed one.
  */
 export async function agreed(
   go: readonly MemberlistPeer[],

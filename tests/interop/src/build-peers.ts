@@ -1,4 +1,6 @@
-/** Installs and builds the suites' programs before the first test, so that parallel suites do not each repeat the work. */
+/**
+ * Installs and builds the suites' programs before the first test, so that parallel suites do not each repeat the work.
+ */
 
 import { requirePrograms } from '../../../scripts/debian-packages.mjs'
 import { etcdProgram } from '../../leases/src/servers/etcd.ts'

@@ -1,4 +1,6 @@
-/** Installs Consul. The global setup imports this, and cannot resolve the sources of our packages, so it imports none. */
+/**
+ * Installs Consul. The global setup imports this, and cannot resolve the sources of our packages, so it imports none.
+ */
 import { programOf } from '../../leases/src/processes.ts'
 
 export const consulProgram = (): string => programOf('consul', { conda: ['consul'] })

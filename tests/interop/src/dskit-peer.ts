@@ -5,7 +5,10 @@ import type { ReplicaDescJson } from '@hearsay/ring'
 import { goBinary } from './go-build.ts'
 import { GoPeer } from './go-peer.ts'
 
-/** Each packet is a connection, with a handshake of its own under TLS, for which a busy machine may need longer than dskit's defaults. */
+/**
+ * Each packet is a connection, with a handshake of its own under TLS, for which a busy machine may need longer than
+ * dskit's defaults.
+ */
 const patience = {
   'acquire-writer-timeout': '15s',
   'packet-dial-timeout': '15s',
@@ -129,8 +132,8 @@ export class DskitPeer extends GoPeer {
   }
 
   /**
-   * Runs dskit's classic ingester lifecycler in the peer, and resolves when the instance is ACTIVE. After it stops, its entry stays
-   * LEAVING unless {@link giveUp} is asked to remove it.
+   * Runs dskit's classic ingester lifecycler in the peer, and resolves when the instance is ACTIVE. After it stops, its
+   * entry stays LEAVING unless {@link giveUp} is asked to remove it.
    */
   takePart(key: string, instance: string, { zone, port, tokens }: RingSeat): Promise<void> {
     return this.ask('takePart', { key, instance, zone, port, count: tokens })
@@ -141,8 +144,8 @@ export class DskitPeer extends GoPeer {
   }
 
   /**
-   * Runs dskit's partition lifecycler. The partition becomes Active a second after it has `minOwners` owners. Other partitions are
-   * removed a second after they become Inactive.
+   * Runs dskit's partition lifecycler. The partition becomes Active a second after it has `minOwners` owners. Other
+   * partitions are removed a second after they become Inactive.
    */
   ownPartition(key: string, instance: string, partition: number, minOwners: number): Promise<void> {
     return this.ask('ownPartition', { key, instance, edit: { partition }, count: minOwners })

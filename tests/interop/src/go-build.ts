@@ -14,8 +14,8 @@ export interface GoBuildOptions {
 }
 
 /**
- * Returns the path of a program under `go/`, building it if necessary. The build blocks the event loop, so a suite that needs several
- * builds calls this before it starts any member. Throws if Go is missing or the build fails.
+ * Returns the path of a program under `go/`, building it if necessary. The build blocks the event loop, so a suite that
+ * needs several builds calls this before it starts any member. Throws if Go is missing or the build fails.
  */
 export function goBinary(name: string, { modfile = 'go.mod' }: GoBuildOptions = {}): string {
   const binary = join(here, 'bin', `${name}-${modfile.replace(/\.?mod$/, '')}-${fingerprint(name, modfile)}`)

@@ -1,4 +1,7 @@
-/** The ring settings of the deployments that Grafana documents and ships, and the rings that each one has when it is healthy. */
+/**
+ * The ring settings of the deployments that Grafana documents and ships, and the rings that each one has when it is
+ * healthy.
+ */
 
 /** The instances of one component. */
 export interface Component {

@@ -3,7 +3,10 @@ import { type GoBuildOptions, goBinary } from './go-build.ts'
 import { GoPeer, type MemberState } from './go-peer.ts'
 import { goProbes, seldom } from './patience.ts'
 
-/** Each has a module file of its own; `grafana` is the fork that dskit used until May 2026, over UDP and TCP as the others. */
+/**
+ * Each has a module file of its own; `grafana` is the fork that dskit used until May 2026, over UDP and TCP as the
+ * others.
+ */
 export type MemberlistVersion = 'v0.5.0' | 'v0.5.4' | 'v0.6.0' | 'v0.7.0' | 'grafana'
 
 /** Builds any missing versions. Call it before a test starts anything that a blocking build would delay. */
@@ -14,7 +17,9 @@ export function buildMemberlistPeers(...versions: readonly MemberlistVersion[]):
 const buildOf = (version: MemberlistVersion): GoBuildOptions =>
   version === 'v0.7.0' ? {} : { modfile: `go.${version.replaceAll('.', '')}.mod` }
 
-/** Startup options, with durations in milliseconds. Omitted options use the preset's values, except for probe timing. */
+/**
+ * Startup options, with durations in milliseconds. Omitted options use the preset's values, except for probe timing.
+ */
 export interface MemberlistPeerOptions {
   readonly version?: MemberlistVersion
   readonly name: string

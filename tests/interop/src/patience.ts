@@ -1,6 +1,6 @@
 /**
- * Timeouts for the interop tests. On a busy machine a response may take seconds, and the resulting suspicion would look like an
- * interoperability bug.
+ * Timeouts for the interop tests. On a busy machine a response may take seconds, and the resulting suspicion would look
+ * like an interoperability bug.
  */
 import type { NodeOptions } from '@hearsay/node'
 
@@ -26,7 +26,10 @@ export const goProbes = ({ intervalMs, timeoutMs }: ProbeTimes) => ({
   probeTimeoutMs: timeoutMs,
 })
 
-/** Fills in generous timeouts that the options do not set. Where each packet is a connection, a handshake may take equally long. */
+/**
+ * Fills in generous timeouts that the options do not set. Where each packet is a connection, a handshake may take
+ * equally long.
+ */
 export const withPatience = <Options extends Pick<NodeOptions, 'joinTimeoutMs' | 'tuning' | 'tcp'>>(
   options: Options,
 ): Options => ({

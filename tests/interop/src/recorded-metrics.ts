@@ -1,4 +1,7 @@
-/** Records hours of metrics from real nodes for Prometheus rule tests. The nodes run in memory on a fake clock, with default timing. */
+/**
+ * Records hours of metrics from real nodes for Prometheus rule tests. The nodes run in memory on a fake clock, with
+ * default timing.
+ */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -105,7 +108,10 @@ export class RecordedCluster {
     vi.useRealTimers()
   }
 
-  /** Runs `promtool test rules`. Returns its failure output, or an empty string if every expression has the expected result. */
+  /**
+   * Runs `promtool test rules`. Returns its failure output, or an empty string if every expression has the expected
+   * result.
+   */
   complaints(rules: string, questions: readonly Question[]): string {
     requirePrograms({ promtool: 'prometheus' })
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-rules-'))

@@ -1,4 +1,7 @@
-/** Client of the ring oracle, which answers queries with the real dskit. Each query type has a matching file in `go/ring-oracle`. */
+/**
+ * Client of the ring oracle, which answers queries with the real dskit. Each query type has a matching file in
+ * `go/ring-oracle`.
+ */
 import type { RingDesc } from '@hearsay/ring'
 import { ringDesc } from '@hearsay/ring'
 import { GoPeer } from './go-peer.ts'
@@ -61,7 +64,10 @@ export class RingOracle extends GoPeer {
     return oracle
   }
 
-  /** Runs several queries on one ring, and returns the results in order. Heartbeats are evaluated against the system clock. */
+  /**
+   * Runs several queries on one ring, and returns the results in order. Heartbeats are evaluated against the system
+   * clock.
+   */
   askRing(ring: RingDesc, options: OracleRingOptions, questions: readonly RingQuestion[]): Promise<RingAnswer[]> {
     return this.ask('instance-ring', { ring: base64(ringDesc.encode(ring)), options, questions })
   }

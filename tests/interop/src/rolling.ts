@@ -48,9 +48,9 @@ export class RollingCluster {
   }
 
   /**
-   * Restarts each member in turn with the same name and port. After each restart, checks that the cluster converges and that the
-   * restarted member exchanges messages with all others. Resolves to the problems seen: warnings, and suspicions or departures of
-   * members that were not restarted.
+   * Restarts each member in turn with the same name and port. After each restart, checks that the cluster converges and
+   * that the restarted member exchanges messages with all others. Resolves to the problems seen: warnings, and
+   * suspicions or departures of members that were not restarted.
    */
   async roll(settings: Settings): Promise<string[]> {
     const faults: string[] = []

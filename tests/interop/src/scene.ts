@@ -37,8 +37,8 @@ export class Scene {
   }
 
   /**
-   * Forms the cluster: hearsay joins Go, Go joins hearsay, and a second hearsay member joins Go. This covers push/pull in both
-   * directions, and each implementation learns of one member by gossip alone.
+   * Forms the cluster: hearsay joins Go, Go joins hearsay, and a second hearsay member joins Go. This covers push/pull
+   * in both directions, and each implementation learns of one member by gossip alone.
    */
   static async form({ go, go1, go2, ours, ours1, ours2 }: SceneOptions): Promise<Scene> {
     const [first, second] = await Promise.all([
@@ -142,7 +142,10 @@ export class Scene {
     return [...byGo, ...byUs]
   }
 
-  /** Returns all observed problems: warnings and suspicions in the Go logs, and hearsay's dropped messages and suspicions. */
+  /**
+   * Returns all observed problems: warnings and suspicions in the Go logs, and hearsay's dropped messages and
+   * suspicions.
+   */
   faults(): Record<string, unknown> {
     const found: Record<string, unknown> = {}
     this.go.forEach((go, index) => {

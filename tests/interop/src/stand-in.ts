@@ -20,7 +20,10 @@ export class StandIn {
   readonly address: string
   /** All received messages, in order. */
   readonly heard: PacketMessage[] = []
-  /** Returns the delay before a ping is acknowledged, in milliseconds, or `undefined` for no ack. By default no ping is acknowledged. */
+  /**
+   * Returns the delay before a ping is acknowledged, in milliseconds, or `undefined` for no ack. By default no ping is
+   * acknowledged.
+   */
   answersAfterMs: (ping: Ping) => number | undefined = () => undefined
   readonly #socket: Socket
   readonly #timers = new Set<NodeJS.Timeout>()

@@ -1,4 +1,7 @@
-/** A real dskit process whose rings are in the store that Mimir's flags `-ingester.ring.*` select. Its keys have the prefix `collectors/`. */
+/**
+ * A real dskit process whose rings are in the store that Mimir's flags `-ingester.ring.*` select. Its keys have the
+ * prefix `collectors/`.
+ */
 import type { GoInstance } from './dskit-peer.ts'
 import { GoPeer } from './go-peer.ts'
 

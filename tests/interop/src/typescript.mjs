@@ -4,7 +4,9 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createViteServer } from 'vitest/node'
 
-/** Loads a module by absolute path or relative to `tests/interop/`, and resolves to the result of `use` on its exports. */
+/**
+ * Loads a module by absolute path or relative to `tests/interop/`, and resolves to the result of `use` on its exports.
+ */
 export async function withSourceModule(module, use) {
   const conditions = ['@hearsay/source']
   const server = await createViteServer({

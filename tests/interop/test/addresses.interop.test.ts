@@ -1,5 +1,5 @@
-// Goal: addresses and names work in every form that memberlist uses. Method: real processes with such addresses or names, checked from
-// both sides and from a third Go member that learned of them through hearsay.
+// Goal: addresses and names work in every form that memberlist uses. Method: real processes with such addresses or
+// names, checked from both sides and from a third Go member that learned of them through hearsay.
 
 import { networkInterfaces } from 'node:os'
 import { udpTcpTransport } from '@hearsay/transport'

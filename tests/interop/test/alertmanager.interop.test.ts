@@ -1,5 +1,5 @@
-// Goal: a hearsay member does not disturb Alertmanager. Method: Debian's Alertmanager on loopback, checked through its API. No
-// instance may log a warning.
+// Goal: a hearsay member does not disturb Alertmanager. Method: Debian's Alertmanager on loopback, checked through its
+// API. No instance may log a warning.
 
 import { once } from 'node:events'
 import { createServer } from 'node:http'

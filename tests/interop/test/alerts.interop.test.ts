@@ -1,5 +1,5 @@
-// Goal: each fault fires its alert and no other. Method: real nodes run under the fault, and Prometheus rule tests evaluate the
-// metrics that they exported meanwhile.
+// Goal: each fault fires its alert and no other. Method: real nodes run under the fault, and Prometheus rule tests
+// evaluate the metrics that they exported meanwhile.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { lastWriterMap, register } from '@hearsay/kv'

@@ -1,5 +1,5 @@
-// Goal: `hearsay doctor` and the live page name a broken link until it heals. Method: three nodes on loopback, once with TLS.
-// The transports of one pair refuse to dial each other.
+// Goal: `hearsay doctor` and the live page name a broken link until it heals. Method: three nodes on loopback, once
+// with TLS. The transports of one pair refuse to dial each other.
 import { createAdmin, type OverviewJson } from '@hearsay/admin'
 import { createNode } from '@hearsay/node'
 import { type TlsOptions, tcpTransport } from '@hearsay/transport'

@@ -1,5 +1,6 @@
-// Goal: Go members report no problems when hearsay directly notifies them that they are suspected, or that it has left. Method: real
-// v0.7.0 members, a false suspicion that only hearsay receives, and a forged alive message for a member that has left.
+// Goal: Go members report no problems when hearsay directly notifies them that they are suspected, or that it has left.
+// Method: real v0.7.0 members, a false suspicion that only hearsay receives, and a forged alive message for a member
+// that has left.
 
 import { Memberlist } from '@hearsay/membership'
 import type { HearsayNode } from '@hearsay/node'
@@ -19,8 +20,8 @@ const REFUTES = /Refuting a (dead|suspect) message/
 const quiet = { gossipIntervalMs: 50, probeIntervalMs: 60_000, probeTimeoutMs: 30_000, pushPullIntervalMs: 60_000 }
 const alive = { status: 'alive' } as const
 /**
- * Number of fake members that only ack pings. They absorb most regular probes, so that the Go member is usually notified directly
- * first.
+ * Number of fake members that only ack pings. They absorb most regular probes, so that the Go member is usually
+ * notified directly first.
  */
 const CROWD = 8
 
@@ -65,8 +66,8 @@ describe('direct notifications that supplement gossip', () => {
     const numbers = (): number[] =>
       tap.messagesTo(go.address).flatMap((message) => (message.type === 'ping' ? [message.seqNo] : []))
     let suspicions = 0
-    // Direct notifications share one sequence number, while probes never do. A suspicion that a probe resolves first causes no
-    // notification.
+    // Direct notifications share one sequence number, while probes never do. A suspicion that a probe resolves first
+    // causes no notification.
     while (new Set(numbers()).size === numbers().length) {
       const incarnation = incarnationOf(node, 'go-1')
       crowd.slanderer.say(node.address, { type: 'suspect', incarnation, node: 'go-1', from: 'in-0' })

@@ -1,6 +1,6 @@
-// Goal: Go members report no problems where hearsay differs from memberlist in handling reused names, reused addresses and lost
-// members. Method: real v0.7.0 members, and a raw socket for forged messages. The tests check the Go members' logs and events, and
-// that all member tables converge.
+// Goal: Go members report no problems where hearsay differs from memberlist in handling reused names, reused addresses
+// and lost members. Method: real v0.7.0 members, and a raw socket for forged messages. The tests check the Go members'
+// logs and events, and that all member tables converge.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { HearsayNode } from '@hearsay/node'
@@ -38,8 +38,8 @@ const oddLines = (events: readonly GoEvent[]): string[] =>
   )
 
 /**
- * Waits until the probes in flight have timed out, and their accusations have been gossiped. A probe lasts one more interval for each point of
- * the prober's health score, which every failed probe may raise.
+ * Waits until the probes in flight have timed out, and their accusations have been gossiped. A probe lasts one more
+ * interval for each point of the prober's health score, which every failed probe may raise.
  */
 async function probesInFlight(members: readonly MemberlistPeer[]): Promise<void> {
   const scores = await Promise.all(members.map((member) => member.health()))
@@ -176,8 +176,8 @@ describe('an address that two members advertise', () => {
     const bindPort = await freePort()
     await using former = await MemberlistPeer.start({ name: 'go-2', ...seldomProbing, bindPort })
     await former.join(go.address)
-    // Of two names at one address, the one that we knew first is probed early. So we join before the second name exists: a state
-    // with both lists them in any order.
+    // Of two names at one address, the one that we knew first is probed early. So we join before the second name
+    // exists: a state with both lists them in any order.
     await using node = await ourNode('ts-1', { ...common, join: [go.address] })
     const heard = hearing(node)
     expect(statusOf(node, 'go-2')).toBe('alive')
@@ -210,8 +210,8 @@ describe.concurrent('members that were separated', () => {
   const everybody = { 'go-1': alive, 'go-2': alive, 'ts-1': alive }
 
   /**
-   * Cuts the hearsay node off until both sides have lost each other, then heals the cut. Returns each Go member's events since the
-   * heal.
+   * Cuts the hearsay node off until both sides have lost each other, then heals the cut. Returns each Go member's
+   * events since the heal.
    */
   async function healing(
     go: readonly MemberlistPeer[],

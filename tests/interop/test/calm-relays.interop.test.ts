@@ -1,6 +1,6 @@
-// Goal: hearsay works as a relay for the indirect pings of Go members. Its nack arrives before their probe ends, a later ack is still
-// forwarded, and at its relay limit they only miss a nack. Method: real v0.7.0 members, and fake targets that ack late, selectively or
-// never.
+// Goal: hearsay works as a relay for the indirect pings of Go members. Its nack arrives before their probe ends, a
+// later ack is still forwarded, and at its relay limit they only miss a nack. Method: real v0.7.0 members, and fake
+// targets that ack late, selectively or never.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { lan, Memberlist, type Policy, type Tuning } from '@hearsay/membership'
@@ -24,7 +24,10 @@ const withoutStreams = (probe: Partial<Tuning['probe']>) => ({
   probe: { streamFallback: false, ...probe },
 })
 
-/** Opens several silent members, so that some are probed consecutively. A success between two failures would hide the health penalty. */
+/**
+ * Opens several silent members, so that some are probed consecutively. A success between two failures would hide the
+ * health penalty.
+ */
 const openQuiet = (count: number): Promise<StandIn[]> =>
   Promise.all(Array.from({ length: count }, (_, index) => StandIn.open(`quiet-${index + 1}`)))
 const closeAll = (standIns: readonly StandIn[]): Promise<unknown> =>
@@ -45,7 +48,8 @@ async function worstHealth(go: MemberlistPeer, isOver: (worst: number) => boolea
 }
 
 describe.concurrent('our relay of an indirect ping that gets no answer', () => {
-  // Five times the intervals of memberlist's preset, with which its own nacks are always too late. hearsay's have 500 ms to spare.
+  // Five times the intervals of memberlist's preset, with which its own nacks are always too late. hearsay's have 500
+  // ms to spare.
   const go = { ...packetsOnly, probeIntervalMs: 5000, probeTimeoutMs: 2500 }
   const probe = { ...lan.probe, intervalMs: 5000, timeoutMs: 2500, streamFallback: false }
   const tuning: Tuning = { ...lan, probe, pushPull: { ...lan.pushPull, intervalMs: 0 } }
@@ -104,7 +108,8 @@ describe.concurrent('our relay of an indirect ping that gets no answer', () => {
 
 describe('our relay at its limit of indirect pings', () => {
   it('sends no nack, and has no other effect on Go members', async () => {
-    // The first relays must outlast the test. Go probes in random order, 2 s apart, so the steps below can take more than 20 s.
+    // The first relays must outlast the test. Go probes in random order, 2 s apart, so the steps below can take more
+    // than 20 s.
     const probe = { intervalMs: 121_000, timeoutMs: 120_000 }
     const go = { ...packetsOnly, probeIntervalMs: 2000, probeTimeoutMs: 900 }
     await using asker = await MemberlistPeer.start({ name: 'go-1', ...go })

@@ -1,5 +1,6 @@
-// Goal: Go members accept a crashed member at a new address within seconds, instead of keeping the old address for a minute, but a
-// running member's name cannot be stolen. Method: v0.7.0 members, and a hearsay member that stops without leaving and restarts.
+// Goal: Go members accept a crashed member at a new address within seconds, instead of keeping the old address for a
+// minute, but a running member's name cannot be stolen. Method: v0.7.0 members, and a hearsay member that stops without
+// leaving and restarts.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { agreed } from '../src/agreement.ts'

@@ -1,5 +1,6 @@
-// Goal: Go members log no warning when a UDP ack arrives while hearsay is opening a fallback stream. A member with a label treats a
-// stream that closes without data as foreign. Method: a real v0.7.0 member whose packets are delayed until hearsay dials it.
+// Goal: Go members log no warning when a UDP ack arrives while hearsay is opening a fallback stream. A member with a
+// label treats a stream that closes without data as foreign. Method: a real v0.7.0 member whose packets are delayed
+// until hearsay dials it.
 
 import type { Address, DialOptions, Listening, TransportHandler, TransportStream } from '@hearsay/transport'
 import { udpTcpTransport } from '@hearsay/transport'
@@ -9,7 +10,10 @@ import { ourNode } from '../src/our-node.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
 import { waitFor } from '../src/wait-for.ts'
 
-/** Delays incoming packets until the operating system has started to connect a stream, but has not yet reported the connection. */
+/**
+ * Delays incoming packets until the operating system has started to connect a stream, but has not yet reported the
+ * connection.
+ */
 class OvertakingTransport extends TappedTransport {
   readonly #late: (() => void)[] = []
   /** Number of dials that a packet overtook. */

@@ -1,5 +1,5 @@
-// Goal: Go members ack a ping that requests a persistent connection like any other ping, without warnings. Method: a hearsay member
-// sends many such pings to three memberlist releases and to dskit's transport.
+// Goal: Go members ack a ping that requests a persistent connection like any other ping, without warnings. Method: a
+// hearsay member sends many such pings to three memberlist releases and to dskit's transport.
 import { Memberlist, mimir } from '@hearsay/membership'
 import { tcpTransport, udpTcpTransport } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'

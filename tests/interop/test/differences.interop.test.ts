@@ -1,5 +1,5 @@
-// Goal: members with mismatched settings do not form a cluster, and the operator can see why. Method: a real process for each
-// mismatch. The tests check hearsay's counters and log.
+// Goal: members with mismatched settings do not form a cluster, and the operator can see why. Method: a real process
+// for each mismatch. The tests check hearsay's counters and log.
 
 import { describe, expect, it } from 'vitest'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'

@@ -1,6 +1,6 @@
 /**
- * Runs the same script on a real memberlist member and on hearsay's state machine with the faithful policy, both on virtual time with
- * the LAN preset. The compared events must occur at the same times.
+ * Runs the same script on a real memberlist member and on hearsay's state machine with the faithful policy, both on
+ * virtual time with the LAN preset. The compared events must occur at the same times.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Chance } from '../hostile/chance.ts'

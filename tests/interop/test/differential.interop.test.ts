@@ -1,6 +1,6 @@
 /**
- * Sends the same messages in the same order to a real memberlist member and to hearsay's state machine with the faithful policy. After
- * each step, their member tables and output must match, except for the listed differences.
+ * Sends the same messages in the same order to a real memberlist member and to hearsay's state machine with the
+ * faithful policy. After each step, their member tables and output must match, except for the listed differences.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { playSeeds, unused } from '../src/differential/campaign.ts'

@@ -1,5 +1,6 @@
-// Goal: `hearsay doctor` finds nothing in the deployments that Grafana ships, and names the cause of each fault first. Method: real
-// dskit processes hold the rings of each deployment, and an HTTP server stands in for the servers' `/config` pages.
+// Goal: `hearsay doctor` finds nothing in the deployments that Grafana ships, and names the cause of each fault first.
+// Method: real dskit processes hold the rings of each deployment, and an HTTP server stands in for the servers'
+// `/config` pages.
 
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
-// Goal: `observe`, `doctor` and `forget` work on rings that Mimir keeps in etcd or Consul. Method: real servers, in which dskit's
-// lifecyclers register; dskit reads the result.
+// Goal: `observe`, `doctor` and `forget` work on rings that Mimir keeps in etcd or Consul. Method: real servers, in
+// which dskit's lifecyclers register; dskit reads the result.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -60,7 +60,8 @@ test.concurrent.for(['etcd', 'consul'] as const)(
     const multi = configWith('multi', '10m', { store: 'multi', multi: { primary: store, secondary: 'memberlist' } })
     expect(await findings(multi, gossiping.address)).toEqual([])
 
-    // The servers have switched from memberlist, where their old heartbeats remain, with a file that only they can read.
+    // The servers have switched from memberlist, where their old heartbeats remain, with a file that only they can
+    // read.
     await using abandoned = await DskitPeer.start('go-2')
     await abandoned.register(RING, 'ingester-0', [1], { heartbeatAge: 900 })
     const switched = configWith(

@@ -1,6 +1,6 @@
-// Goal: `hearsay doctor` reports each fault in a cluster of Go members and nothing in a healthy one, and `hearsay forget` repairs a
-// ring. Method: real dskit processes are put into each state. dskit is the reference where it has a result of its own, such as for
-// quorum.
+// Goal: `hearsay doctor` reports each fault in a cluster of Go members and nothing in a healthy one, and
+// `hearsay forget` repairs a ring. Method: real dskit processes are put into each state. dskit is the reference where
+// it has a result of its own, such as for quorum.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -268,7 +268,8 @@ describe.concurrent('hearsay doctor', () => {
       'pullpush-interval': '0s',
       'retransmit-factor': 1,
     })
-    // Each message is gossiped once. After this entry arrives, no membership gossip remains that would introduce the new process.
+    // Each message is gossiped once. After this entry arrives, no membership gossip remains that would introduce the
+    // new process.
     await register(first, { a: {} })
     await waitFor('the entry has arrived', () => second.ring(RING))
     await second.kill()

@@ -1,5 +1,5 @@
-// Goal: hearsay offers the flags and metrics of dskit's store under the same names. Method: compare with the lists from the pinned
-// dskit.
+// Goal: hearsay offers the flags and metrics of dskit's store under the same names. Method: compare with the lists from
+// the pinned dskit.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
-// Goal: partition rings, HA tracker replicas and delay tracker beacons are merged, removed, deleted and forwarded intact in a cluster
-// with dskit. Method: real dskit stores. The tests compare both sides' full states, including tombstones. Only the merge rule for
-// replicas is reimplemented in the Go peer, since dskit leaves that type to Mimir.
+// Goal: partition rings, HA tracker replicas and delay tracker beacons are merged, removed, deleted and forwarded
+// intact in a cluster with dskit. Method: real dskit stores. The tests compare both sides' full states, including
+// tombstones. Only the merge rule for replicas is reimplemented in the Go peer, since dskit leaves that type to Mimir.
 import { isDeepStrictEqual } from 'node:util'
 import { decodePair, encodePair, type KvPair } from '@hearsay/kv/internal'
 import { lan, Memberlist } from '@hearsay/membership'

@@ -1,5 +1,5 @@
-// Goal: dskit and hearsay share hash rings through deltas alone, and through full states alone. Method: real dskit stores on their TCP
-// transport. dskit's counters show which path was used.
+// Goal: dskit and hearsay share hash rings through deltas alone, and through full states alone. Method: real dskit
+// stores on their TCP transport. dskit's counters show which path was used.
 
 import type { HearsayNode } from '@hearsay/node'
 import { ringDesc } from '@hearsay/ring'
@@ -70,12 +70,13 @@ describe('a cluster of dskit and our members', () => {
 
   it('exchanges full states both ways when gossip is too slow', async () => {
     await using go = await DskitPeer.start('go-1', { 'gossip-interval': `${far}ms`, 'pullpush-interval': '500ms' })
-    // Broadcasts are also piggybacked on probes. hearsay's probes are off, and dskit's counters show whether its own carried any.
+    // Broadcasts are also piggybacked on probes. hearsay's probes are off, and dskit's counters show whether its own
+    // carried any.
     const tuning = { gossip: { intervalMs: 0 }, pushPull: { intervalMs: 500 }, probe: { intervalMs: 0 } }
     await using node = await ourNode('ts-1', ours({ join: [go.address], tuning }))
     await waitFor('dskit counts two', async () => (await go.metric('cluster_members_count')) === 2)
-    // dskit always probes every 5 s, and our ack may piggyback a queued change. Such an attempt proves nothing about full states, so
-    // it is repeated.
+    // dskit always probes every 5 s, and our ack may piggyback a queued change. Such an attempt proves nothing about
+    // full states, so it is repeated.
     for (let attempt = 1; ; attempt++) {
       const before = {
         broadcasts: await go.metric('received_broadcasts_total'),

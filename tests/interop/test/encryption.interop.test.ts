@@ -1,5 +1,5 @@
-// Goal: memberlist and hearsay members form one cluster with encryption, labels and compression. Method: two Go processes and two
-// nodes exercise every membership feature, and neither side may report a problem.
+// Goal: memberlist and hearsay members form one cluster with encryption, labels and compression. Method: two Go
+// processes and two nodes exercise every membership feature, and neither side may report a problem.
 
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it, vi } from 'vitest'

@@ -1,5 +1,6 @@
-// Goal: a burst of changes reaches a Go member in a few gossip rounds, without drops or losses. Method: two hearsay members
-// simultaneously send equal bursts to one Go member each. One of them sends a single packet per round, as Go does.
+// Goal: a burst of changes reaches a Go member in a few gossip rounds, without drops or losses. Method: two hearsay
+// members simultaneously send equal bursts to one Go member each. One of them sends a single packet per round, as Go
+// does.
 import { lan, Memberlist } from '@hearsay/membership'
 import { udpTcpTransport } from '@hearsay/transport'
 import { expect, it } from 'vitest'

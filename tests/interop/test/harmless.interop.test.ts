@@ -1,5 +1,5 @@
-// Goal: by default, hearsay changes nothing that another program created. Method: real dskit peers, etcd and Consul; what dskit reads and logs
-// afterwards is what counts.
+// Goal: by default, hearsay changes nothing that another program created. Method: real dskit peers, etcd and Consul;
+// what dskit reads and logs afterwards is what counts.
 import { writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
-// Goal: hearsay handles any input as memberlist v0.7.0 does, except for intentional differences. Method: each input goes to a real Go
-// process and an identically configured hearsay member, and all observable effects are compared. Inputs that crash Go are sent only to
-// hearsay.
+// Goal: hearsay handles any input as memberlist v0.7.0 does, except for intentional differences. Method: each input
+// goes to a real Go process and an identically configured hearsay member, and all observable effects are compared.
+// Inputs that crash Go are sent only to hearsay.
 
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'

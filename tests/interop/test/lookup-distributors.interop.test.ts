@@ -1,6 +1,6 @@
-// Goal: `hearsay lookup` agrees with the distributors of Loki and Mimir for every instance state and ring setting, or says why it cannot.
-// Method: hearsayd runs with the servers' file, and dskit makes the distributors' calls: Loki gets a key's replicas from the ring, and
-// Mimir from the tenant's shuffle shard, both without extending writes.
+// Goal: `hearsay lookup` agrees with the distributors of Loki and Mimir for every instance state and ring setting, or
+// says why it cannot. Method: hearsayd runs with the servers' file, and dskit makes the distributors' calls: Loki gets
+// a key's replicas from the ring, and Mimir from the tenant's shuffle shard, both without extending writes.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -27,7 +27,9 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true })
 })
 
-/** Twelve ingesters in three zones: one in each other state, one read-only, one silent for 20 minutes, and one for 5. */
+/**
+ * Twelve ingesters in three zones: one in each other state, one read-only, one silent for 20 minutes, and one for 5.
+ */
 function ingesters() {
   const nowS = Math.floor(Date.now() / 1000)
   const special: readonly object[] = [

@@ -1,5 +1,5 @@
-// Goal: `hearsay lookup` names the ingesters that Loki and Mimir send a stream or series to. Method: Go's standard library hashes
-// the labels, and a real dskit ring picks the replicas for that token.
+// Goal: `hearsay lookup` names the ingesters that Loki and Mimir send a stream or series to. Method: Go's standard
+// library hashes the labels, and a real dskit ring picks the replicas for that token.
 
 import { createAdmin, type LookupJson } from '@hearsay/admin'
 import { serveHttp } from '@hearsay/admin/internal'

@@ -1,5 +1,5 @@
-// Goal: memberlist and hearsay members form one cluster. Method: v0.7.0 processes on loopback. Each behaviour is checked from both
-// sides, for each configurable packet format.
+// Goal: memberlist and hearsay members form one cluster. Method: v0.7.0 processes on loopback. Each behaviour is
+// checked from both sides, for each configurable packet format.
 
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'

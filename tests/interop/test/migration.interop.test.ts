@@ -1,5 +1,5 @@
-// Goal: encryption and a label can be enabled in a running cluster without losing a member. Method: rolling restarts of two Go
-// processes and two nodes with each step's settings, during which old and new settings coexist.
+// Goal: encryption and a label can be enabled in a running cluster without losing a member. Method: rolling restarts of
+// two Go processes and two nodes with each step's settings, during which old and new settings coexist.
 
 import { lan, Memberlist } from '@hearsay/membership'
 import { udpTcpTransport } from '@hearsay/transport'
@@ -73,7 +73,8 @@ describe('a running hearsay member', () => {
 })
 
 describe('a label in a running cluster', () => {
-  // Needs Grafana's fork, which can accept any label. Upstream memberlist's option to skip the check rejects all labelled messages.
+  // Needs Grafana's fork, which can accept any label. Upstream memberlist's option to skip the check rejects all
+  // labelled messages.
   const step = (label: string, accept: 'any' | 'own'): Settings => ({
     go: { version: 'grafana', label, skipInboundLabelCheck: accept === 'any' },
     ours: { label, labelMode: accept === 'any' ? 'ignore' : 'strict' },

@@ -1,5 +1,5 @@
-// Goal: an operator can inspect a cluster of Go members without leaving a trace. Method: `hearsay observe` queries real memberlist,
-// dskit and Serf members, whose tables and logs are compared before and after.
+// Goal: an operator can inspect a cluster of Go members without leaving a trace. Method: `hearsay observe` queries real
+// memberlist, dskit and Serf members, whose tables and logs are compared before and after.
 
 import { EventEmitter } from 'node:events'
 import { command } from '@hearsay/daemon'

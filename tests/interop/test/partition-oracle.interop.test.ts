@@ -1,5 +1,5 @@
-// Goal: hearsay's partition rings and tokens match dskit's. Method: the pinned library and hearsay run the same queries on the same
-// random rings. RING_ORACLE_CASES=1000000 runs more cases, and RING_ORACLE_SEED=7 selects different ones.
+// Goal: hearsay's partition rings and tokens match dskit's. Method: the pinned library and hearsay run the same queries
+// on the same random rings. RING_ORACLE_CASES=1000000 runs more cases, and RING_ORACLE_SEED=7 selects different ones.
 import { formatTokensFile, parseTokensFile } from '@hearsay/ring/internal'
 import { describe, expect, it } from 'vitest'
 import { Chance } from '../hostile/chance.ts'

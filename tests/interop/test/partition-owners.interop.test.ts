@@ -1,5 +1,6 @@
-// Goal: dskit and hearsay lifecyclers manage partitions together. A partition is activated once both own it, and the remaining
-// lifecycler removes abandoned partitions. Method: a real dskit store with its lifecycler, and a hearsay lifecycler.
+// Goal: dskit and hearsay lifecyclers manage partitions together. A partition is activated once both own it, and the
+// remaining lifecycler removes abandoned partitions. Method: a real dskit store with its lifecycler, and a hearsay
+// lifecycler.
 import { PartitionOwner } from '@hearsay/ring'
 import { expect, it } from 'vitest'
 import { DskitPeer } from '../src/dskit-peer.ts'

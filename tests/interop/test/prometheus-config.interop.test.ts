@@ -1,4 +1,5 @@
-// Goal: Prometheus accepts the configuration that the manual shows, and the alerts that it names. Method: Prometheus' own checker.
+// Goal: Prometheus accepts the configuration that the manual shows, and the alerts that it names. Method: Prometheus'
+// own checker.
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

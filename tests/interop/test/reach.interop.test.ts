@@ -1,5 +1,5 @@
-// Goal: very many or very large messages arrive, and members that are unreachable by UDP are treated as memberlist treats them.
-// Method: real processes, and a hearsay transport that records packets or drops those of one peer.
+// Goal: very many or very large messages arrive, and members that are unreachable by UDP are treated as memberlist
+// treats them. Method: real processes, and a hearsay transport that records packets or drops those of one peer.
 
 import { createHash } from 'node:crypto'
 import { observe } from '@hearsay/node'

@@ -1,6 +1,6 @@
-// Goal: current members share a store with members of 46ded5b, which have connections but do not relay, and of later releases, which relay.
-// Method: real processes whose names alternate, so that each is in the range of the other kind. Only delivered changes count, not
-// repairs by push/pull or anti-entropy.
+// Goal: current members share a store with members of 46ded5b, which have connections but do not relay, and of later
+// releases, which relay. Method: real processes whose names alternate, so that each is in the range of the other kind.
+// Only delivered changes count, not repairs by push/pull or anti-entropy.
 import { expect, it, onTestFinished } from 'vitest'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'

@@ -1,6 +1,7 @@
-// Goal: Go members and nodes of 607bccd, addca39, ac46a89 and today form one cluster. The last three keep connections open, and
-// traffic to the others is unchanged. Method: processes of each kind, over memberlist's and dskit's transports, write, send messages,
-// rotate keys and replace each other. No Go member may log a warning, and no member may be suspected.
+// Goal: Go members and nodes of 607bccd, addca39, ac46a89 and today form one cluster. The last three keep connections
+// open, and traffic to the others is unchanged. Method: processes of each kind, over memberlist's and dskit's
+// transports, write, send messages, rotate keys and replace each other. No Go member may log a warning, and no member
+// may be suspected.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -25,8 +26,9 @@ const newKey = Uint8Array.from({ length: 32 }, (_, index) => 5 * index + 2)
 const hex = (key: Uint8Array): string => Buffer.from(key).toString('hex')
 const MANY = 3000
 /**
- * dskit gossips its whole backlog in one packet, which overflows the queue of 1,024 messages of the other Go member, with or without hearsay: ours
- * send at most 255 in a round. What is dropped arrives only with a push/pull, which Go starts every 30 s, perhaps with a peer that lacks it too.
+ * dskit gossips its whole backlog in one packet, which overflows the queue of 1,024 messages of the other Go member,
+ * with or without hearsay: ours send at most 255 in a round. What is dropped arrives only with a push/pull, which Go
+ * starts every 30 s, perhaps with a peer that lacks it too.
  */
 const repair = { timeoutMs: 4 * 30_000 }
 
@@ -69,7 +71,9 @@ async function manyChanges([old, first, second, ...recent]: Ours): Promise<void>
     await waitFor(`${node.name} has all`, async () => (await node.written('many', 'by', 'new-1')) === MANY)
 }
 
-/** Checks that byte messages reach every hearsay node, and that structured data and requests reach all but the oldest. */
+/**
+ * Checks that byte messages reach every hearsay node, and that structured data and requests reach all but the oldest.
+ */
 async function messages([old, first, second, ...recent]: Ours, go: string): Promise<void> {
   for (const to of [old, second, ...recent]) {
     await first.send(to.name, Buffer.from('bytes'))
@@ -226,7 +230,10 @@ it.each(RELEASES)(
       const instances = Object.entries(await node.ring('ring')).sort(([one], [other]) => (one < other ? -1 : 1))
       return { counts: await Promise.all(counts), instances, owners: await node.owners('ring', 200) }
     }
-    /** Waits until all nodes have every value and the same ring of three. Resolves with that ring and with the owners of some keys. */
+    /**
+     * Waits until all nodes have every value and the same ring of three. Resolves with that ring and with the owners of
+     * some keys.
+     */
     const agreed = async (): Promise<unknown> => {
       let views: Awaited<ReturnType<typeof view>>[] = []
       await waitFor(

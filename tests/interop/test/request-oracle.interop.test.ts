@@ -1,5 +1,6 @@
-// Goal: hearsay calls, cancels and cleans up replicas at the same times as dskit, with the same result. Method: the pinned library and
-// hearsay run the same random scenarios on virtual time. RING_ORACLE_CASES=1000000 runs more of them.
+// Goal: hearsay calls, cancels and cleans up replicas at the same times as dskit, with the same result. Method: the
+// pinned library and hearsay run the same random scenarios on virtual time. RING_ORACLE_CASES=1000000 runs more of
+// them.
 import { expect, it } from 'vitest'
 import { Chance } from '../hostile/chance.ts'
 import { casesTimes, firstSeed, PATIENCE_MS, startedOracle } from '../src/rings/oracle-run.ts'

@@ -1,5 +1,5 @@
-// Goal: a member that watches dskit members never merges their cluster with another, and warns when something else does.
-// Method: two unlabelled clusters of real dskit processes with short timers.
+// Goal: a member that watches dskit members never merges their cluster with another, and warns when something else
+// does. Method: two unlabelled clusters of real dskit processes with short timers.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { type DskitFlags, DskitPeer } from '../src/dskit-peer.ts'

@@ -1,6 +1,6 @@
-// Goal: dskit and hearsay lifecyclers share one ring. In a rolling restart of twelve ingesters in three zones, half of them Go, each
-// regains its tokens, no stale entry remains, and every lookup has a quorum. Method: a Go and a hearsay ring client continuously look
-// up random keys.
+// Goal: dskit and hearsay lifecyclers share one ring. In a rolling restart of twelve ingesters in three zones, half of
+// them Go, each regains its tokens, no stale entry remains, and every lookup has a quorum. Method: a Go and a hearsay
+// ring client continuously look up random keys.
 
 import type { HearsayNode } from '@hearsay/node'
 import { expect, it } from 'vitest'
@@ -127,7 +127,8 @@ it('twelve Go and hearsay ingesters keep their tokens through a rolling restart,
     const left = Object.keys((await watcher.ring(key)) ?? {})
     return left.length === 0 && ring.instances().length === 0
   })
-  // In about 3% of restarts, memberlist's leave message misses a peer, which then reports a conflict. hearsay's leave must not.
+  // In about 3% of restarts, memberlist's leave message misses a peer, which then reports a conflict. hearsay's leave
+  // must not.
   const isTheirs = (line: string): boolean => line.includes('Conflicting address for ingester-go-')
   expect([...complaints, ...watcher.complaints()].filter((line) => !isTheirs(line))).toEqual([])
 })

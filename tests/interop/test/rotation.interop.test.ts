@@ -1,5 +1,5 @@
-// Goal: rotating the key of a running cluster causes no disruption. Method: two Go processes and two nodes continuously exchange
-// numbered messages while the key is added, activated and removed on one member at a time.
+// Goal: rotating the key of a running cluster causes no disruption. Method: two Go processes and two nodes continuously
+// exchange numbered messages while the key is added, activated and removed on one member at a time.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'

@@ -1,5 +1,5 @@
-// Goal: a hearsay member works in a cluster of Serf agents. Method: Debian's agents on loopback, checked through the output of `serf`.
-// No agent may log a warning.
+// Goal: a hearsay member works in a cluster of Serf agents. Method: Debian's agents on loopback, checked through the
+// output of `serf`. No agent may log a warning.
 
 import { encodeText } from '@hearsay/encoding'
 import type { NodeOptions } from '@hearsay/node'

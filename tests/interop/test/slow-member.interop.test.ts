@@ -1,5 +1,6 @@
-// Goal: with the TCP transport, a member whose event-loop turns take 200 ms stays in the cluster and keeps up with gossip.
-// Method: real processes with the timeouts of their profiles. The clusters of this file run side by side, since they mostly sleep.
+// Goal: with the TCP transport, a member whose event-loop turns take 200 ms stays in the cluster and keeps up with
+// gossip. Method: real processes with the timeouts of their profiles. The clusters of this file run side by side, since
+// they mostly sleep.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeOptions } from '@hearsay/node'
 import { afterAll, beforeAll, describe, it } from 'vitest'
@@ -12,7 +13,10 @@ import type { GoPeer } from '../src/go-peer.ts'
 import { waitFor } from '../src/wait-for.ts'
 
 const TURN_MS = 200
-/** A longer turn means that the machine is overloaded. A probe can then fail over any transport, and a suspicion is correct. */
+/**
+ * A longer turn means that the machine is overloaded. A probe can then fail over any transport, and a suspicion is
+ * correct.
+ */
 const STARVED_TURN_MS = 500
 /** How long the load lasts. */
 const SECONDS = Number(process.env.SLOW_MEMBER_SECONDS ?? 15)
@@ -129,10 +133,11 @@ describe.concurrent('a slow member among dskit members', () => {
         `${failedProbes.length} failed probes, ${deaths.length} deaths, ${known.length} of ${count} instances`,
       )
       expect.soft([...deaths, ...slow.accusations().filter(isFailure)]).toEqual([])
-      // A TLS handshake with the slow member occupies one of dskit's three writers for two turns, so dskit may drop a probe.
+      // A TLS handshake with the slow member occupies one of dskit's three writers for two turns, so dskit may drop a
+      // probe.
       if (!isTls && (await slow.longestTurnMs()) <= STARVED_TURN_MS) expect.soft(failedProbes).toEqual([])
-      // The slow member lacks the latest changes and any that dskit dropped. With one accept per event-loop turn it would get 35 to 60
-      // %.
+      // The slow member lacks the latest changes and any that dskit dropped. With one accept per event-loop turn it
+      // would get 35 to 60 %.
       expect(known.length).toBeGreaterThanOrEqual(0.75 * count)
     })
 })

@@ -1,4 +1,5 @@
-// Goal: hearsay reads the stores, their settings and runtime files as dskit does. Method: both get the same input, with real servers.
+// Goal: hearsay reads the stores, their settings and runtime files as dskit does. Method: both get the same input, with
+// real servers.
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'

@@ -1,5 +1,5 @@
-// Goal: TLS interoperates with dskit in both directions, and hearsay explains every rejection. Method: real dskit stores with dskit's
-// TLS flags, and hearsay nodes with certificates from the same and from foreign authorities.
+// Goal: TLS interoperates with dskit in both directions, and hearsay explains every rejection. Method: real dskit
+// stores with dskit's TLS flags, and hearsay nodes with certificates from the same and from foreign authorities.
 
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
 import { tcpTransport } from '@hearsay/transport'

@@ -1,5 +1,6 @@
 // Goal: tags, topics and presence work in a cluster with Go members, which take no part and notice nothing.
-// Method: two nodes and a real member of memberlist, or of dskit with zone-aware routing, which parses every member's metadata.
+// Method: two nodes and a real member of memberlist, or of dskit with zone-aware routing, which parses every member's
+// metadata.
 import type { NodeOptions } from '@hearsay/node'
 import { expect, it } from 'vitest'
 import { DskitPeer } from '../src/dskit-peer.ts'

@@ -1,6 +1,6 @@
-// Goal: a deleted key can be rewritten while a dskit peer that shares its type still holds the deletion. hearsay members see the new
-// value immediately and lose nothing, and dskit sees it after its purge. Method: a real dskit store with a `lastWriterMap` codec,
-// between two hearsay members.
+// Goal: a deleted key can be rewritten while a dskit peer that shares its type still holds the deletion. hearsay
+// members see the new value immediately and lose nothing, and dskit sees it after its purge. Method: a real dskit store
+// with a `lastWriterMap` codec, between two hearsay members.
 import { lastWriterMap } from '@hearsay/kv'
 import type { HearsayNode } from '@hearsay/node'
 import { ringDesc } from '@hearsay/ring'

@@ -1,5 +1,6 @@
-// A competitor for a lease of Kubernetes, with the leader election of client-go. Prints "leading" when it has the lease, and "done" before it gives
-// the lease back. The folder -mark is there while somebody leads: a second leader fails to make it.
+// A competitor for a lease of Kubernetes, with the leader election of client-go. Prints "leading" when it has the
+// lease, and "done" before it gives the lease back. The folder -mark is there while somebody leads: a second leader
+// fails to make it.
 package main
 
 import (

@@ -30,7 +30,10 @@ export function clockIn(folder: string): Clock {
 }
 
 const DURATION_MS = 1000
-/** Maximum number of attempts. On a busy machine a lease may expire before its renewal, which makes the attempt inconclusive. */
+/**
+ * Maximum number of attempts. On a busy machine a lease may expire before its renewal, which makes the attempt
+ * inconclusive.
+ */
 const MAX_TRIES = 20
 
 /** Asserts that a renewing holder keeps its lease and a silent one loses it, however the store's clock jumps. */

@@ -1,4 +1,7 @@
-/** Separate processes that compete for one lease, each behind a network that can fail, and the fenced resource that they write to. */
+/**
+ * Separate processes that compete for one lease, each behind a network that can fail, and the fenced resource that they
+ * write to.
+ */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'

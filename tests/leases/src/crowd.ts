@@ -2,7 +2,9 @@
 import { createLeases, type LeaseStore } from '@hearsay/lease'
 
 const MEMBERS = 101
-/** Number of waiters kept for the handover measurement. Keeping all of them in one process would distort the latency. */
+/**
+ * Number of waiters kept for the handover measurement. Keeping all of them in one process would distort the latency.
+ */
 const CANDIDATES = 10
 /** Number of handovers that are measured. */
 const HAND_OVERS = 5
@@ -20,8 +22,8 @@ async function settled(count: () => Promise<number>): Promise<void> {
 }
 
 /**
- * Measures the request rate while a hundred members wait for a held lease, then the median latency of several handovers. `count`
- * returns the total number of requests so far.
+ * Measures the request rate while a hundred members wait for a held lease, then the median latency of several
+ * handovers. `count` returns the total number of requests so far.
  */
 export async function crowd(
   open: () => LeaseStore,

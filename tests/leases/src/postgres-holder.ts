@@ -8,7 +8,10 @@ export interface HolderSettings {
   readonly driver: 'pg' | 'postgres'
   readonly url: string
   readonly durationMs: number
-  /** `hold` keeps the lease. `statement` writes, then runs a long statement in the same fenced transaction. `exit` releases and ends the pool. */
+  /**
+   * `hold` keeps the lease. `statement` writes, then runs a long statement in the same fenced transaction. `exit`
+   * releases and ends the pool.
+   */
   readonly task: 'hold' | 'statement' | 'exit'
 }
 

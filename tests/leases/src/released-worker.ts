@@ -1,4 +1,7 @@
-/** A process that is bundled with the sources of a release, and takes leases as its parent tells it to. Only the commands for ticks need addca39. */
+/**
+ * A process that is bundled with the sources of a release, and takes leases as its parent tells it to. Only the
+ * commands for ticks need addca39.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   createLeases,

@@ -1,4 +1,7 @@
-/** One folder for all temporary files of a run. The processes of the tests are ended from outside, and cannot remove theirs. */
+/**
+ * One folder for all temporary files of a run. The processes of the tests are ended from outside, and cannot remove
+ * theirs.
+ */
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,5 +1,5 @@
-// Goal: `runOnce` has a tick for each time at which a scheduler fires, and a late timer keeps its tick. Method: the package `cron`,
-// which `@nestjs/schedule` uses, lists its times across changes of daylight saving time.
+// Goal: `runOnce` has a tick for each time at which a scheduler fires, and a late timer keeps its tick. Method: the
+// package `cron`, which `@nestjs/schedule` uses, lists its times across changes of daylight saving time.
 import { createRequire } from 'node:module'
 import { createLeases, memoryLeases } from '@hearsay/lease'
 import { CronExpression } from '@nestjs/schedule'
@@ -15,7 +15,8 @@ const expressions = new Set([...Object.values(CronExpression), '30 2 * * *', '15
 const TIMES = 6
 const LATE_MS = 500
 
-// `cron` fires this expression twice at the quarter past that repeats in autumn. `runOnce` treats a time of day as one tick.
+// `cron` fires this expression twice at the quarter past that repeats in autumn. `runOnce` treats a time of day as one
+// tick.
 const repeated = (at: string): string[] => [`15 1,2,3 * * * at ${at}:00.000Z: false,false`]
 
 it.each([

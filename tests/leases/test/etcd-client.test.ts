@@ -1,4 +1,5 @@
-// Goal: `@hearsay/etcd` speaks the protocol of a real etcd. Method: what it writes is read with `etcd3`, an independent client, and the reverse.
+// Goal: `@hearsay/etcd` speaks the protocol of a real etcd. Method: what it writes is read with `etcd3`, an independent
+// client, and the reverse.
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -1,4 +1,5 @@
-// Goal: calls, watches and leases go on when one member of a real three-member etcd fails, and no write is applied twice.
+// Goal: calls, watches and leases go on when one member of a real three-member etcd fails, and no write is applied
+// twice.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createEtcdClient } from '@hearsay/etcd'
 import { createLeases, etcdLeases } from '@hearsay/lease'

@@ -1,4 +1,5 @@
-// Goal: the etcd client and the lease store work with the authentication and TLS of a real etcd, and say what is wrong when they cannot.
+// Goal: the etcd client and the lease store work with the authentication and TLS of a real etcd, and say what is wrong
+// when they cannot.
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { inspect } from 'node:util'

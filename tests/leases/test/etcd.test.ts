@@ -1,5 +1,5 @@
-// Goal: leases work in a real etcd through an `etcd3` client, even when the server restarts, rejects requests or sends no change
-// events.
+// Goal: leases work in a real etcd through an `etcd3` client, even when the server restarts, rejects requests or sends
+// no change events.
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as lease from '@hearsay/lease'
 import { createLeases, etcdLeases, type LeaseState } from '@hearsay/lease'

@@ -1,5 +1,5 @@
-// Goal: store-independent guarantees hold in all four stores, including alongside processes of older releases. Method: one server
-// of each kind, which 46ded5b uses first, so that every test runs on the tables and keys that it created.
+// Goal: store-independent guarantees hold in all four stores, including alongside processes of older releases. Method:
+// one server of each kind, which 46ded5b uses first, so that every test runs on the tables and keys that it created.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LeaseHolder, RunOnceOptions, TickLease } from '@hearsay/lease'
 import { afterAll, beforeAll, describe, it, type TestContext, vi } from 'vitest'
@@ -233,8 +233,8 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
     const loop = (async () => {
       while (isLooping) await looper.run('busy', () => sleep(100).then(() => jobs++))
     })()
-    // Measures the wait in the other process's jobs instead of time, which a busy machine would stretch. A turn has three or four
-    // jobs.
+    // Measures the wait in the other process's jobs instead of time, which a busy machine would stretch. A turn has
+    // three or four jobs.
     const overtaken: number[] = []
     for (let round = 0; round < 6; round++) {
       const former = jobs

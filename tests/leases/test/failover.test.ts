@@ -1,5 +1,6 @@
-// Goal: what a failover that loses the last writes does to leases. Method: the network between a primary and its replica is cut, a process takes a lease,
-// the primary dies, and the replica is promoted. Clients reach both through one address.
+// Goal: what a failover that loses the last writes does to leases. Method: the network between a primary and its
+// replica is cut, a process takes a lease, the primary dies, and the replica is promoted. Clients reach both through
+// one address.
 import { createLeases, fencedTransaction, type LeaseStore, postgresLeases, redisLeases } from '@hearsay/lease'
 import { Redis } from 'ioredis'
 import { afterAll, expect, it, vi } from 'vitest'
@@ -26,8 +27,8 @@ interface Pair {
 }
 
 /**
- * Runs a failover, after which two processes hold the lease until the first one renews. `write` goes to a resource that rejects older
- * fences.
+ * Runs a failover, after which two processes hold the lease until the first one renews. `write` goes to a resource that
+ * rejects older fences.
  */
 async function failOver(
   { primary, replica, replication, promote, durationMs, open }: Pair,

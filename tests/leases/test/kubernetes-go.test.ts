@@ -1,4 +1,5 @@
-// Goal: hearsay and a Go program that uses client-go leader election compete for one lease, and never hold it at the same time.
+// Goal: hearsay and a Go program that uses client-go leader election compete for one lease, and never hold it at the
+// same time.
 import { existsSync, mkdirSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -206,8 +206,8 @@ describe('a watch', () => {
     await until(() => watches() === 2)
     await open().acquire(ask('watched', 'a'))
     await until(() => heard.every((states) => states.at(-1)!.holder === 'a'))
-    // A watch that closes immediately must not cause a retry storm. On a busy machine the second watch may last long enough for one
-    // retry.
+    // A watch that closes immediately must not cause a retry storm. On a busy machine the second watch may last long
+    // enough for one retry.
     const before = watches()
     const ending = setInterval(() => proxy.endWatches(), 5)
     await expect(Promise.all(watching)).rejects.toThrow('closed a watch immediately')

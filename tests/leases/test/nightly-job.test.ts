@@ -1,6 +1,6 @@
 // Goal: the nightly job of examples/job-runner never completes a night twice, whatever happens to its processes.
-// Method: four processes, one PostgreSQL server, and nights of 300 ms. At random times a process is killed and restarted, or paused
-// for longer than its lease. Half the time it is the process that is running the job.
+// Method: four processes, one PostgreSQL server, and nights of 300 ms. At random times a process is killed and
+// restarted, or paused for longer than its lease. Half the time it is the process that is running the job.
 //
 //   npm run leases -- nightly-job                       60 nights
 //   HEARSAY_NIGHTS=1000 npm run leases -- nightly-job   a thousand

@@ -1,4 +1,5 @@
-// Goal: the rows of unused leases are deleted from PostgreSQL while fences keep growing, also for processes of older releases.
+// Goal: the rows of unused leases are deleted from PostgreSQL while fences keep growing, also for processes of older
+// releases.
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   createLeases,
@@ -100,7 +101,8 @@ describe.concurrent('cleanup of unused lease rows', () => {
       const { postgresLeases: releasedLeases } = await releasedPostgres(release)
       const sweeperPool = database.open()
       await useMany(releasedLeases(sweeperPool), 1)
-      // These rows stay the most recent ones, so every sweep deletes the contested names. Their fences are ahead of the clock.
+      // These rows stay the most recent ones, so every sweep deletes the contested names. Their fences are ahead of the
+      // clock.
       await database.admin.query(`UPDATE hearsay_leases SET fence = fence + 1e9; INSERT INTO hearsay_leases
       SELECT 'recent:' || n, NULL, 1, 0, '1 s', now() + interval '1 day' FROM generate_series(1, 100) AS n`)
       const fences = new Map<string, number>()

@@ -1,4 +1,5 @@
-// Goal: the record of a lease in PostgreSQL is an atomic, durable value that needs no privilege beyond those for leases.
+// Goal: the record of a lease in PostgreSQL is an atomic, durable value that needs no privilege beyond those for
+// leases.
 import { postgresLeases, postgresLeasesSql } from '@hearsay/lease'
 import type pg from 'pg'
 import { afterAll, beforeAll, expect, it } from 'vitest'

@@ -1,4 +1,5 @@
-// Goal: neither the load on the application's pool nor the session state of its connections affects leases in PostgreSQL.
+// Goal: neither the load on the application's pool nor the session state of its connections affects leases in
+// PostgreSQL.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createLeases, fencedTransaction, postgresLeases, postgresLeasesSql } from '@hearsay/lease'
 import type pg from 'pg'

@@ -1,4 +1,5 @@
-// Goal: a holder that is killed or stopped is replaced within durationMs and a second, and its open transaction never commits.
+// Goal: a holder that is killed or stopped is replaced within durationMs and a second, and its open transaction never
+// commits.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { rmSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -67,7 +68,8 @@ describe.concurrent('a lease takeover', () => {
         logger: false,
       })
       const next = leases.hold('job', { waitMs: 30_000 })
-      // The worst moment is just after a renewal. The second case also outlasts the five seconds in which a waiter tests notifications.
+      // The worst moment is just after a renewal. The second case also outlasts the five seconds in which a waiter
+      // tests notifications.
       const renewals = async () => (await database.column('SELECT renewals::int FROM hearsay_leases'))[0] as number
       const last = (await renewals()) + (stop === 'SIGSTOP' && task === 'hold' ? 7 : 1)
       await vi.waitFor(async () => expect(await renewals()).toBeGreaterThanOrEqual(last), {

@@ -1,5 +1,5 @@
-// Goal: the README's programs for node-cron and NestJS run each tick on one of three replicas. Method: their text, with a schedule of every
-// second, as three processes on one PostgreSQL.
+// Goal: the README's programs for node-cron and NestJS run each tick on one of three replicas. Method: their text, with
+// a schedule of every second, as three processes on one PostgreSQL.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'

@@ -33,7 +33,9 @@ export class Crowd {
     this.#count = count
   }
 
-  /** Starts the cluster, and resolves when all members know each other. `join` lists the addresses of existing members. */
+  /**
+   * Starts the cluster, and resolves when all members know each other. `join` lists the addresses of existing members.
+   */
   static async gather(count: number, processes: number, join: readonly string[] = []): Promise<Crowd> {
     const crowd = new Crowd(count)
     const seeds = [...join]
@@ -54,7 +56,10 @@ export class Crowd {
     }
   }
 
-  /** Waits for convergence, and reports the costs since the cluster formed. `others` is the number of members outside this crowd. */
+  /**
+   * Waits for convergence, and reports the costs since the cluster formed. `others` is the number of members outside
+   * this crowd.
+   */
   async judge(others = 0): Promise<Outcome> {
     const livedMs = performance.now() - this.#resetAt
     const costs = await this.#reports()

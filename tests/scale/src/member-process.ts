@@ -1,4 +1,7 @@
-/** Runs several members in one process. They write periodically, and report their views and their resource usage on request. */
+/**
+ * Runs several members in one process. They write periodically, and report their views and their resource usage on
+ * request.
+ */
 import { createHash } from 'node:crypto'
 import { createNode, type HearsayNode, lastWriterMap, profiles } from '@hearsay/node'
 

@@ -1,4 +1,6 @@
-/** Runs a week of ordinary operations on real daemons, one scenario per day. A day ends when the members have converged. */
+/**
+ * Runs a week of ordinary operations on real daemons, one scenario per day. A day ends when the members have converged.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -7,7 +9,10 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** How long members may take to agree after a change. No longer than the push/pull interval, so that repair cannot stand in for dissemination. */
+/**
+ * How long members may take to agree after a change. No longer than the push/pull interval, so that repair cannot stand
+ * in for dissemination.
+ */
 const AGREEMENT_MS = 30_000
 /** Time limit for an expected warning to appear. */
 const WARNING_MS = 60_000

@@ -39,7 +39,10 @@ export class Client {
     await disconnected
   }
 
-  /** Connects again, as if a load balancer had picked the server at `url`. Resolves with whether the session was recovered. */
+  /**
+   * Connects again, as if a load balancer had picked the server at `url`. Resolves with whether the session was
+   * recovered.
+   */
   async reconnect(url: string): Promise<boolean> {
     const connected = this.next('connect')
     Object.assign(this.socket.io, { uri: url })

@@ -99,7 +99,10 @@ export interface Outcomes<Outcome> {
   readonly theirs: Outcome
 }
 
-/** Starts a Redis server for a test file. Returns a function that runs a scenario with our adapter and with the reference. */
+/**
+ * Starts a Redis server for a test file. Returns a function that runs a scenario with our adapter and with the
+ * reference.
+ */
 export function comparisonWith(reference: 'redis' | 'streams'): <T>(scenario: Scenario<T>) => Promise<Outcomes<T>> {
   let redis: RedisProcess
   beforeAll(async () => {

@@ -1,4 +1,7 @@
-/** A Socket.IO server in a child process, controlled over IPC. It is bundled with the current packages or with those of a release. */
+/**
+ * A Socket.IO server in a child process, controlled over IPC. It is bundled with the current packages or with those of
+ * a release.
+ */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'

@@ -1,4 +1,5 @@
-// Goal: the emitter behaves like `@socket.io/redis-emitter`, and does not count as a server. Method: the same calls on both.
+// Goal: the emitter behaves like `@socket.io/redis-emitter`, and does not count as a server. Method: the same calls on
+// both.
 import { expect, it } from 'vitest'
 import { both, comparisonWith, flush } from '../src/deployment.ts'
 

@@ -1,4 +1,5 @@
-// Goal: each operation of Socket.IO has the same outcome as with the Redis adapter. Method: the same scenario with both, on three servers.
+// Goal: each operation of Socket.IO has the same outcome as with the Redis adapter. Method: the same scenario with
+// both, on three servers.
 import { expect, it } from 'vitest'
 import { both, comparisonWith, flush, type Pair, range } from '../src/deployment.ts'
 

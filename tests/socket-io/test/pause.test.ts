@@ -1,4 +1,5 @@
-// Goal: a server that is paused for long enough to be declared dead misses nothing. Method: SIGSTOP, with the Redis adapter and with ours.
+// Goal: a server that is paused for long enough to be declared dead misses nothing. Method: SIGSTOP, with the Redis
+// adapter and with ours.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { both, comparisonWith, flush, range, withHearsay } from '../src/deployment.ts'

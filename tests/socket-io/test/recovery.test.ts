@@ -1,4 +1,5 @@
-// Goal: connection state recovery works across servers. Method: the same scenario with the Redis Streams adapter and with ours.
+// Goal: connection state recovery works across servers. Method: the same scenario with the Redis Streams adapter and
+// with ours.
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it } from 'vitest'
 import type { Client } from '../src/client.ts'

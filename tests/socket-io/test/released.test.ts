@@ -1,4 +1,5 @@
-// Goal: a rolling upgrade from a released adapter works. Method: one released server and two current ones, tested in both directions.
+// Goal: a rolling upgrade from a released adapter works. Method: one released server and two current ones, tested in
+// both directions.
 import { expect, it } from 'vitest'
 import { flush, withHearsay } from '../src/deployment.ts'
 

@@ -1,5 +1,6 @@
-// Goal: a value reaches the clients of other servers as it reaches those of the server that emits it, with either parser.
-// Method: Socket.IO itself defines what a local client gets. The Redis adapter is run beside ours, and its deviations are listed.
+// Goal: a value reaches the clients of other servers as it reaches those of the server that emits it, with either
+// parser. Method: Socket.IO itself defines what a local client gets. The Redis adapter is run beside ours, and its
+// deviations are listed.
 import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { both, comparisonWith, flush } from '../src/deployment.ts'
@@ -7,7 +8,10 @@ import { PARSERS, VALUES } from '../src/values.ts'
 
 const compare = comparisonWith('redis')
 
-/** The values that the Redis adapter changes on their way to other servers, because it passes them through its own MessagePack encoding. */
+/**
+ * The values that the Redis adapter changes on their way to other servers, because it passes them through its own
+ * MessagePack encoding.
+ */
 const CHANGED_BY_REDIS: Record<string, readonly string[]> = {
   default: ['invalid Date', 'Float32Array', 'DataView'],
   msgpack: [

@@ -1,5 +1,5 @@
-// Goal: two members with a broken link keep every guarantee through a relay, report the link, and use it again when it heals.
-// Method: whole nodes with default timing on virtual time.
+// Goal: two members with a broken link keep every guarantee through a relay, report the link, and use it again when it
+// heals. Method: whole nodes with default timing on virtual time.
 import { expect, it } from 'vitest'
 import { relayTrial, scenarios } from '../../experiments/src/relays/scenarios.ts'
 

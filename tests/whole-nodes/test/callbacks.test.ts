@@ -1,5 +1,6 @@
-// Goal: nothing that a callback does, and no abort or close, ends the process, and no callback gets an unrelated caller's context.
-// Method: a table of all callbacks against all kinds of failure, and a table of all calls against an interruption after each step.
+// Goal: nothing that a callback does, and no abort or close, ends the process, and no callback gets an unrelated
+// caller's context. Method: a table of all callbacks against all kinds of failure, and a table of all calls against an
+// interruption after each step.
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { setImmediate } from 'node:timers/promises'
@@ -154,7 +155,8 @@ async function microtasks(count: number): Promise<void> {
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 
 /**
- * Interruption points: before the calls, after each of their first awaits, and in each millisecond of waiting for timers or the network.
+ * Interruption points: before the calls, after each of their first awaits, and in each millisecond of waiting for
+ * timers or the network.
  */
 const moments: readonly { readonly ms?: number; readonly turns: number }[] = [
   { turns: -1 },

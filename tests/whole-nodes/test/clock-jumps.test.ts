@@ -1,4 +1,5 @@
-// Goal: rings and published state do not depend on a steady wall clock. Method: whole nodes in the simulator, whose hosts' clocks jump.
+// Goal: rings and published state do not depend on a steady wall clock. Method: whole nodes in the simulator, whose
+// hosts' clocks jump.
 import { InstanceDesc, lastWriterMap, partitionRingDesc, ringDesc } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { RingCluster } from './ring-cluster.ts'

@@ -1,4 +1,5 @@
-// Goal: every member reports a skewed clock, without false positives. Method: idle whole nodes in the simulator, with per-host clocks.
+// Goal: every member reports a skewed clock, without false positives. Method: idle whole nodes in the simulator, with
+// per-host clocks.
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'

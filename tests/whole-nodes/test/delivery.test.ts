@@ -1,4 +1,5 @@
-// Goal: a node loses no message silently. Method: whole nodes with default options on virtual time, with pauses, partitions and dropped flows.
+// Goal: a node loses no message silently. Method: whole nodes with default options on virtual time, with pauses,
+// partitions and dropped flows.
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'

@@ -1,5 +1,6 @@
-// Goal: a rate limiter with a key for each client ends with flat memory on every member, also over a restart from `dataDir`.
-// Method: whole nodes in the simulator, so that replication, anti-entropy, push/pulls and snapshots all have their chance to bring a key back.
+// Goal: a rate limiter with a key for each client ends with flat memory on every member, also over a restart from
+// `dataDir`. Method: whole nodes in the simulator, so that replication, anti-entropy, push/pulls and snapshots all have
+// their chance to bring a key back.
 import { counter, createNode } from '@hearsay/node'
 import { Host, World } from '@hearsay/simulator'
 import { expect, it } from 'vitest'

@@ -1,4 +1,5 @@
-// Goal: every loss is followed by a gap, even if the sender is gone, and nothing else causes a gap. Method: whole nodes on virtual time.
+// Goal: every loss is followed by a gap, even if the sender is gone, and nothing else causes a gap. Method: whole nodes
+// on virtual time.
 import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, upTo } from './topic-cluster.ts'
 

@@ -1,4 +1,5 @@
-// Goal: leave() finishes the work that has started, takes no longer than that work, and loses nothing silently. Method: whole nodes on virtual time.
+// Goal: leave() finishes the work that has started, takes no longer than that work, and loses nothing silently. Method:
+// whole nodes on virtual time.
 import { register } from '@hearsay/kv'
 import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'

@@ -1,4 +1,7 @@
-/** Most members of a ring fail at once, so that few are left to confirm a suspicion. Uses whole nodes with default options. */
+/**
+ * Most members of a ring fail at once, so that few are left to confirm a suspicion. Uses whole nodes with default
+ * options.
+ */
 import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, upTo } from './topic-cluster.ts'
 

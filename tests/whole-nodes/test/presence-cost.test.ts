@@ -1,4 +1,5 @@
-// Goal: a login costs under 1 kB for each receiver at any size, and churn takes no memory. Method: whole nodes on virtual time.
+// Goal: a login costs under 1 kB for each receiver at any size, and churn takes no memory. Method: whole nodes on
+// virtual time.
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import type { HearsayNode, PresenceHandle } from '@hearsay/node'
@@ -8,7 +9,10 @@ import { Cluster } from './presence-cluster.ts'
 const RECEIVERS = 2
 const user = (index: number) => ({ key: `user-${100_000 + index}`, meta: { name: `User ${index}`, status: 'online' } })
 
-/** Gives the owner `size` users, and returns a function that adds one and a function that counts those that a member sees. */
+/**
+ * Gives the owner `size` users, and returns a function that adds one and a function that counts those that a member
+ * sees.
+ */
 type Method = (owner: HearsayNode, size: number) => { login(index: number): void; count(node: HearsayNode): number }
 
 const presence: Method = (owner, size) => {

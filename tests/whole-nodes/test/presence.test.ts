@@ -1,4 +1,5 @@
-// Goal: every member sees the entries of exactly the live members. Method: whole nodes with default options on virtual time.
+// Goal: every member sees the entries of exactly the live members. Method: whole nodes with default options on virtual
+// time.
 import { Memberlist } from '@hearsay/membership'
 import type { Presence, PresenceDiff } from '@hearsay/node'
 import { Host } from '@hearsay/simulator'

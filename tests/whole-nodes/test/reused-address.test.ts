@@ -1,5 +1,6 @@
-// Goal: when a member of another cluster gets the address of a dead member, the two unlabelled clusters stay apart, in every profile.
-// Method: whole nodes in the simulator. The address is reused while the dead member still gets gossip, or after it is forgotten.
+// Goal: when a member of another cluster gets the address of a dead member, the two unlabelled clusters stay apart, in
+// every profile. Method: whole nodes in the simulator. The address is reused while the dead member still gets gossip,
+// or after it is forgotten.
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { Host, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'

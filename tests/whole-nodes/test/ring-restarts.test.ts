@@ -1,4 +1,5 @@
-// Goal: after a crash every key has one live owner, and requests that were never sent reach it. Method: whole nodes in the simulator.
+// Goal: after a crash every key has one live owner, and requests that were never sent reach it. Method: whole nodes in
+// the simulator.
 import { createNode, ringDesc } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { KEYS, RingCluster, type WorkerOptions } from './ring-cluster.ts'

@@ -1,4 +1,5 @@
-// Goal: the bounds of a sharded state, and what it does when the application's callbacks fail. Method: whole nodes on virtual time.
+// Goal: the bounds of a sharded state, and what it does when the application's callbacks fail. Method: whole nodes on
+// virtual time.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { shardedState } from '@hearsay/sharding'
 import { describe, expect, it } from 'vitest'

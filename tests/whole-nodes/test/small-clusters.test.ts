@@ -1,5 +1,6 @@
-// Goal: members of a small cluster find each other soon after a partition, however it cut them, without seeds or options.
-// Method: simulated clusters of each size, a hundred in a full run, are cut in two for 90 s, which is longer than failed members are remembered.
+// Goal: members of a small cluster find each other soon after a partition, however it cut them, without seeds or
+// options. Method: simulated clusters of each size, a hundred in a full run, are cut in two for 90 s, which is longer
+// than failed members are remembered.
 import { Cluster, isUp } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

@@ -22,7 +22,9 @@ export class Cluster {
     this.network = this.world.network({ delayMs: () => 0.2 + random() })
   }
 
-  /** Starts a process, reusing the host of an earlier one with the same name. The caller must advance time meanwhile. */
+  /**
+   * Starts a process, reusing the host of an earlier one with the same name. The caller must advance time meanwhile.
+   */
   async spawn(name: string, seed?: Member): Promise<Member> {
     const host = this.#hosts.get(name) ?? new Host(this.world, this.network, `10.0.0.${this.#hosts.size + 1}:7946`)
     this.#hosts.set(name, host)

@@ -1,4 +1,5 @@
-// Goal: no call of topics waits longer than documented, and no wait ends with a silent loss. Method: whole nodes on virtual time.
+// Goal: no call of topics waits longer than documented, and no wait ends with a silent loss. Method: whole nodes on
+// virtual time.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { PassThrough } from 'node:stream'
 import { defineTopic, type HearsayNode } from '@hearsay/node'
@@ -102,7 +103,9 @@ describe('a job that publishes its first message and leaves while a subscriber i
   })
 })
 
-/** Ways in which a listener on `node` can reach `publish`. All but the first lose the listener's asynchronous context. */
+/**
+ * Ways in which a listener on `node` can reach `publish`. All but the first lose the listener's asynchronous context.
+ */
 type Publish = (body: unknown) => Promise<unknown>
 const detours: Record<string, (node: HearsayNode, topic: string, other: HearsayNode) => Publish> = {
   directly: (node, topic) => (body) => node.topic(topic).publish(body),

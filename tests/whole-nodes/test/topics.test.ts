@@ -1,4 +1,5 @@
-// Goal: a subscription misses nothing silently, and costs others nothing. Method: whole nodes on virtual time, with pauses and partitions.
+// Goal: a subscription misses nothing silently, and costs others nothing. Method: whole nodes on virtual time, with
+// pauses and partitions.
 import { defineTopic } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'

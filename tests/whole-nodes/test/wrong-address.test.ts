@@ -1,5 +1,6 @@
-// Goal: a member that advertises an incorrect address reports it, although its outgoing connections carry packets in both directions.
-// Method: whole nodes in the simulator. Short pauses make probes late, so that the member is also asked to relay them.
+// Goal: a member that advertises an incorrect address reports it, although its outgoing connections carry packets in
+// both directions. Method: whole nodes in the simulator. Short pauses make probes late, so that the member is also
+// asked to relay them.
 import { createNode } from '@hearsay/node'
 import { Host, World } from '@hearsay/simulator'
 import { expect, it } from 'vitest'

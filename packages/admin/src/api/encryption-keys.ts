@@ -29,9 +29,9 @@ export function encryptionKeysJson({ keyring, encryption }: AdminNode): KeysJson
 }
 
 /**
- * Adds a key, makes an installed key the primary, or removes a key, on this node only. The body has exactly one of `add`, `use` and
- * `remove`; the last two also accept a fingerprint. Removing an unknown key has no effect. Throws a {@link ProblemError}, which never
- * quotes the body.
+ * Adds a key, makes an installed key the primary, or removes a key, on this node only. The body has exactly one of
+ * `add`, `use` and `remove`; the last two also accept a fingerprint. Removing an unknown key has no effect. Throws a
+ * {@link ProblemError}, which never quotes the body.
  */
 export async function changeKeys(node: AdminNode, request: Request, maxBodyBytes: number): Promise<KeyAction> {
   const body = await readJson(request, maxBodyBytes).catch(withoutExcerpt)

@@ -36,9 +36,9 @@ export function getValue(node: AdminNode, key: string, request: Request): Respon
 }
 
 /**
- * Merges a value or, with If-Match, replaces it by compare-and-set. The response has an ETag only if the key now holds exactly what was
- * sent (RFC 9110, 9.3.4). Otherwise a client could send the ETag of a merged value with only its own entries, and so remove the entries of
- * other writers.
+ * Merges a value or, with If-Match, replaces it by compare-and-set. The response has an ETag only if the key now holds
+ * exactly what was sent (RFC 9110, 9.3.4). Otherwise a client could send the ETag of a merged value with only its own
+ * entries, and so remove the entries of other writers.
  *
  * @param body The body of `request`, parsed.
  * @param nowMs The wall clock.
@@ -102,8 +102,8 @@ export async function deleteValue(node: AdminNode, key: string, ifMatch: string 
 }
 
 /**
- * Streams the current value, unless `lastEventId` matches its version, and then every change. For a slow client, several changes are
- * coalesced into one event with the newest value.
+ * Streams the current value, unless `lastEventId` matches its version, and then every change. For a slow client,
+ * several changes are coalesced into one event with the newest value.
  */
 export function watchValue(
   node: AdminNode,
@@ -126,7 +126,8 @@ async function* valueThenChanges(
   if (entry && lastEventId !== idOf(node, entry.version)) yield valueEvent(node, entry)
   let shownVersion = entry?.version
   for await (const change of changes) {
-    // Skip a change that the initial value already included. Stop comparing after the first new change, as a purge resets versions.
+    // Skip a change that the initial value already included. Stop comparing after the first new change, as a purge
+    // resets versions.
     if (change.version === shownVersion) continue
     shownVersion = undefined
     yield changeEvent(node, change)
@@ -214,7 +215,10 @@ function assertNoFutureTimestamps(ring: unknown, nowMs: number): void {
       }
 }
 
-/** Replaces a value by compare-and-set. It makes a single attempt, because the client asked to replace exactly this version. */
+/**
+ * Replaces a value by compare-and-set. It makes a single attempt, because the client asked to replace exactly this
+ * version.
+ */
 async function replace(node: AdminNode, key: string, type: AnyValueType, state: unknown, version: number) {
   try {
     return await node.kv.cas(key, type, () => state, { attempts: 1, expectVersion: version })

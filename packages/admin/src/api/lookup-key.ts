@@ -1,4 +1,7 @@
-/** Parses the key of a ring lookup: a string, a token, or a tenant's labels, hashed as the distributors of Loki and Mimir do. */
+/**
+ * Parses the key of a ring lookup: a string, a token, or a tenant's labels, hashed as the distributors of Loki and
+ * Mimir do.
+ */
 import { ProblemError } from '../http/requests.ts'
 
 /** Maximum length of a label set, in characters. */
@@ -8,7 +11,10 @@ type Label = readonly [name: string, value: string]
 
 const invalid = (detail: string): ProblemError => new ProblemError('query-invalid', detail)
 
-/** Returns the string to hash, or a ring token. Throws a {@link ProblemError} unless the query specifies exactly one key. */
+/**
+ * Returns the string to hash, or a ring token. Throws a {@link ProblemError} unless the query specifies exactly one
+ * key.
+ */
 export function lookupKey(query: URLSearchParams): string | number {
   const [key, token, labels] = [query.get('key'), query.get('token'), query.get('labels')]
   if ([key, token, labels].filter((each) => each !== null).length !== 1)

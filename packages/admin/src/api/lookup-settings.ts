@@ -16,7 +16,10 @@ export interface DistributorSettings {
 
 export interface LookupSettings {
   readonly reading: Reading
-  /** The tenant's shuffle shard, in which Mimir looks keys up. Even at size 0 it differs from the ring: it omits read-only instances. */
+  /**
+   * The tenant's shuffle shard, in which Mimir looks keys up. Even at size 0 it differs from the ring: it omits
+   * read-only instances.
+   */
   readonly shard: { readonly tenant: string; readonly size: number } | undefined
   /** Unknown settings that can change the result, each as the query parameter with its assumed value. */
   readonly assumed: readonly string[]
@@ -42,7 +45,8 @@ export function lookupSettings(
   if (hash !== null || tokenCount === 0) assertNoIngestStorage(node, key, distributors)
 
   const hasZones = zones.some((zone) => zone !== '')
-  // Zone awareness is off by default. Without the servers' configuration file, assume that it is on if the ring has zones.
+  // Zone awareness is off by default. Without the servers' configuration file, assume that it is on if the ring has
+  // zones.
   const usualZoneAwareness = distributors === undefined && hasZones
   const extendedMs = timeoutMs === undefined ? assumedTimeoutMs(node, key) : undefined
   const size = shardSize ?? distributors?.shardSize ?? 0

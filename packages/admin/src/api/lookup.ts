@@ -22,13 +22,20 @@ export interface LookupJson {
   readonly skipped?: readonly (ReplicaJson & { readonly reason: string })[]
   /** How many of the healthy replicas may fail without the operation failing. */
   readonly maxErrors: number
-  /** Explains the result: the first token and its owner, the following replicas, and the instances that were skipped. */
+  /**
+   * Explains the result: the first token and its owner, the following replicas, and the instances that were skipped.
+   */
   readonly why: string
-  /** Settings of the servers that can change the result and had to be assumed, such as `rf=3`. Absent for the `key` parameter. */
+  /**
+   * Settings of the servers that can change the result and had to be assumed, such as `rf=3`. Absent for the `key`
+   * parameter.
+   */
   readonly assumed?: readonly string[]
 }
 
-/** Looks a key up as the ring's clients do. Throws a {@link ProblemError} if the query is invalid or the lookup fails. */
+/**
+ * Looks a key up as the ring's clients do. Throws a {@link ProblemError} if the query is invalid or the lookup fails.
+ */
 export function lookup(
   node: AdminNode,
   ringKey: string,
@@ -50,7 +57,8 @@ export function lookup(
   const view = shardOf(reading) ?? ring.view(reading)
   const owner = view.owner(key)
   if (!owner) throw new ProblemError('lookup-failed', 'no instance of the ring holds a token')
-  // Repeat the lookup with all states allowed and no heartbeat timeout, to find the unhealthy replicas that were skipped.
+  // Repeat the lookup with all states allowed and no heartbeat timeout, to find the unhealthy replicas that were
+  // skipped.
   const lenient = { ...reading, followsMembership: false, heartbeatTimeoutMs: Number.POSITIVE_INFINITY }
   const candidates = explained(
     () => find(operationMasks[op] | operationMasks.reporting, lenient),

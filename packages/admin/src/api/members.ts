@@ -16,7 +16,10 @@ export interface MemberJson {
   readonly meta: string
   /** Version of the membership protocol; 0 when the member did not announce one. */
   readonly protocol: number
-  /** Round-trip time in milliseconds. `null` for the local member and for members that never acknowledged a direct probe. */
+  /**
+   * Round-trip time in milliseconds. `null` for the local member and for members that never acknowledged a direct
+   * probe.
+   */
   readonly rttMs: number | null
 }
 
@@ -61,8 +64,8 @@ export interface ReadyJson {
 }
 
 /**
- * Returns the body of `GET /ready`. A node is ready once it is listening and has tried each seed; with `requiresJoin`, it must also have
- * joined one. A node that could not join because another live member has its name is never ready.
+ * Returns the body of `GET /ready`. A node is ready once it is listening and has tried each seed; with `requiresJoin`,
+ * it must also have joined one. A node that could not join because another live member has its name is never ready.
  */
 export function readiness(node: AdminNode | undefined, requiresJoin: boolean): ReadyJson {
   if (!node) return { ready: false, joined: false, seeds: [] }

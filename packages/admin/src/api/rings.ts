@@ -106,8 +106,8 @@ export interface ReplicaJson {
 export type ForgetLog = (fields: { readonly ring: string; readonly instance: string; readonly force: boolean }) => void
 
 /**
- * Handles `POST /api/v1/rings/{key}/forget` with the body `{"instance", "force"?}`. Responds with 204, or throws a {@link ProblemError}:
- * 404 for an unknown instance, 409 for a running one.
+ * Handles `POST /api/v1/rings/{key}/forget` with the body `{"instance", "force"?}`. Responds with 204, or throws a
+ * {@link ProblemError}: 404 for an unknown instance, 409 for a running one.
  */
 export async function forget(
   node: AdminNode,
@@ -127,7 +127,10 @@ export async function forget(
   return new Response(null, { status: 204 })
 }
 
-/** Removes an instance. Throws a {@link ProblemError} if it is unknown, or if it seems to be running and `force` is not set. */
+/**
+ * Removes an instance. Throws a {@link ProblemError} if it is unknown, or if it seems to be running and `force` is not
+ * set.
+ */
 export async function forgetInstance(
   node: AdminNode,
   key: string,
@@ -137,7 +140,8 @@ export async function forgetInstance(
 ): Promise<void> {
   const view = viewOf(node, key)
   const instance = view.instances.find((each) => each.id === id)
-  // Exclude this member, which is often named after the instance's host. Its own instances are protected by recent heartbeats.
+  // Exclude this member, which is often named after the instance's host. Its own instances are protected by recent
+  // heartbeats.
   const others = node
     .members()
     .filter(({ name, status }) => name !== node.name && (status === 'alive' || status === 'suspect'))

@@ -6,12 +6,18 @@ import type { MemberFacts, RingFacts } from './facts.ts'
 import { byUrgency, type Finding, limited } from './findings.ts'
 import { memberFinder } from './member-finder.ts'
 
-/** Tolerance for heartbeat timestamps in the future. Rapid updates of one entry can advance its timestamp by a few seconds. */
+/**
+ * Tolerance for heartbeat timestamps in the future. Rapid updates of one entry can advance its timestamp by a few
+ * seconds.
+ */
 const CLOCK_TOLERANCE_MS = 30_000
 /** dskit's default heartbeat timeout. */
 const USUAL_TIMEOUT_MS = 60_000
 
-/** Reports clocks that are ahead. A process that is in several rings is reported once, for the ring with the most urgent finding. */
+/**
+ * Reports clocks that are ahead. A process that is in several rings is reported once, for the ring with the most urgent
+ * finding.
+ */
 export function checkClocks(rings: readonly RingFacts[]): readonly Finding[] {
   const ingesterRings = rings.filter(({ key }) => isIngesterRing(key))
   const ahead = new Map(
@@ -31,8 +37,8 @@ export function checkClocks(rings: readonly RingFacts[]): readonly Finding[] {
 const leadOf = ({ view }: RingFacts, { heartbeatAtMs }: InstanceView): number => heartbeatAtMs - view.wallNow
 
 /**
- * Whether the stale heartbeats of a ring are best explained by this machine's clock: all instances with a live member seem to have stopped
- * at the same time, and no ring has a recent heartbeat.
+ * Whether the stale heartbeats of a ring are best explained by this machine's clock: all instances with a live member
+ * seem to have stopped at the same time, and no ring has a recent heartbeat.
  */
 export function isOwnClockSuspect(
   ring: RingFacts,
@@ -53,7 +59,8 @@ export function isOwnClockSuspect(
 
 function clockAhead(ring: RingFacts, ahead: readonly InstanceView[], ingesterRings: readonly RingFacts[]): Finding {
   const clockMs = ahead.reduce((latest, { heartbeatAtMs }) => Math.max(latest, heartbeatAtMs), 0)
-  // Include the ingester rings, because a distributor evaluates their heartbeats against its own clock without being in them.
+  // Include the ingester rings, because a distributor evaluates their heartbeats against its own clock without being in
+  // them.
   const misjudged = [...ingesterRings, ring].find(({ view, heartbeatTimeoutMs = USUAL_TIMEOUT_MS }) =>
     view.instances.some((each) => each.isHeartbeatHealthy && clockMs - each.heartbeatAtMs > heartbeatTimeoutMs),
   )

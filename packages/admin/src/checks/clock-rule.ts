@@ -1,4 +1,7 @@
-/** Prevents the API and the page from forgetting an instance when this member's clock is too far ahead to timestamp the removal. */
+/**
+ * Prevents the API and the page from forgetting an instance when this member's clock is too far ahead to timestamp the
+ * removal.
+ */
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { memberFinder } from './member-finder.ts'
 
@@ -6,8 +9,9 @@ import { memberFinder } from './member-finder.ts'
 const OLD_HEARTBEAT_MS = 4 * 60_000
 
 /**
- * Returns an error message if this member's clock seems far ahead, or `undefined`. A tombstone with the cluster's time would then expire
- * immediately in the local store, and one with the local time would prevent the instance from registering again.
+ * Returns an error message if this member's clock seems far ahead, or `undefined`. A tombstone with the cluster's time
+ * would then expire immediately in the local store, and one with the local time would prevent the instance from
+ * registering again.
  */
 export function whyClockSeemsAhead(ring: RingFacts, otherMembers: readonly MemberFacts[]): string | undefined {
   const memberOf = memberFinder(ring, otherMembers)

@@ -7,7 +7,10 @@ export const prefixOf = (key: string): string => key.slice(0, key.lastIndexOf('/
 
 export const isIngesterRing = (key: string): boolean => baseName(key) === 'ring' && !key.startsWith('rulers/')
 
-/** Components that use their ring only for discovery or work sharding, and therefore need one healthy replica instead of a quorum. */
+/**
+ * Components that use their ring only for discovery or work sharding, and therefore need one healthy replica instead of
+ * a quorum.
+ */
 const withoutQuorum: ReadonlySet<string> = new Set([
   'backend-worker',
   'compactor',
@@ -50,7 +53,9 @@ const productsByRing: ReadonlyMap<string, string> = new Map([
 /** Returns the product that uses this ring key, or `undefined` if several or none do. */
 export const productOf = (key: string): string | undefined => productsByRing.get(baseName(key))
 
-/** Strips the random per-start suffix from a member name. By default, the result is the ID of the member's instances. */
+/**
+ * Strips the random per-start suffix from a member name. By default, the result is the ID of the member's instances.
+ */
 export const stableName = (name: string): string => name.replace(/-[0-9a-f]{8}$/, '')
 
 export const hostOf = (address: string): string => address.replace(/:\d+$/, '')

@@ -18,7 +18,10 @@ export interface RingFacts {
   readonly zoneAwareness?: boolean | undefined
   /** The zone of each recently removed instance, which may be restarting, or `undefined` if removals are unknown. */
   readonly removedFromZones?: readonly string[] | undefined
-  /** The configured heartbeat timeout, or `undefined` for dskit's default. The view may extend a timeout that is only assumed. */
+  /**
+   * The configured heartbeat timeout, or `undefined` for dskit's default. The view may extend a timeout that is only
+   * assumed.
+   */
   readonly heartbeatTimeoutMs?: number | undefined
   /** The assumed settings, each written as the `doctor` option that sets it. */
   readonly assumed?: readonly string[] | undefined
@@ -75,7 +78,10 @@ export interface SurveyedRing extends RingFacts {
   readonly entries: ReadonlyMap<string, EntryFacts>
 }
 
-/** The `multi` stores that are assumed to be primary, because the runtime configuration that selects them cannot be read. */
+/**
+ * The `multi` stores that are assumed to be primary, because the runtime configuration that selects them cannot be
+ * read.
+ */
 export interface AssumedPrimary {
   readonly stores: readonly string[]
   readonly reason: string
@@ -90,7 +96,10 @@ export interface Survey {
   readonly hasDskit: boolean
   readonly views: readonly MemberView[]
   readonly silences: readonly Silence[]
-  /** Whether the seeds come from a file that stores its rings outside memberlist, so that they are not expected to respond. */
+  /**
+   * Whether the seeds come from a file that stores its rings outside memberlist, so that they are not expected to
+   * respond.
+   */
   readonly areSeedsUnused: boolean
   /** Number of addresses that were not queried because the address limit was reached. */
   readonly unaskedCount: number

@@ -1,4 +1,7 @@
-/** The results of the cluster checks. The checks are pure functions of facts that `hearsay doctor` or the live page collects. */
+/**
+ * The results of the cluster checks. The checks are pure functions of facts that `hearsay doctor` or the live page
+ * collects.
+ */
 
 export const findingCodes = [
   'LABEL_MISSING',
@@ -28,8 +31,8 @@ export const findingCodes = [
 ] as const
 
 /**
- * The code of a finding. {@link findingCodes} lists them in report order: first a missing label and clock errors, which explain other
- * findings, and then the rest by urgency.
+ * The code of a finding. {@link findingCodes} lists them in report order: first a missing label and clock errors, which
+ * explain other findings, and then the rest by urgency.
  */
 export type FindingCode = (typeof findingCodes)[number]
 

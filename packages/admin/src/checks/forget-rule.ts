@@ -7,8 +7,8 @@ import { memberFinder } from './member-finder.ts'
 import { extendedTimeoutMs } from './slow-heartbeats.ts'
 
 /**
- * Returns why an instance seems to be running, or `undefined` if it may be forgotten. A stale heartbeat alone proves nothing, since the
- * instance may have a longer heartbeat period than the reader assumes.
+ * Returns why an instance seems to be running, or `undefined` if it may be forgotten. A stale heartbeat alone proves
+ * nothing, since the instance may have a longer heartbeat period than the reader assumes.
  */
 export function whyNotForgettable(
   ring: RingFacts & { readonly isTimeoutAssumed?: boolean | undefined },

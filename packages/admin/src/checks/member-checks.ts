@@ -19,8 +19,8 @@ function latest(records: readonly MemberFacts[]): readonly MemberFacts[] {
 }
 
 /**
- * Returns the members that responded, plus those that are unreachable from this machine but listed as alive by the others. A firewall must
- * not make an instance look abandoned.
+ * Returns the members that responded, plus those that are unreachable from this machine but listed as alive by the
+ * others. A firewall must not make an instance look abandoned.
  */
 export function liveMembersOf({ views, silences }: Pick<Survey, 'views' | 'silences'>): readonly MemberFacts[] {
   const silent = new Set(silences.map(({ address }) => address))
@@ -103,7 +103,10 @@ function checkSilences({ views, silences, areSeedsUnused }: Survey): Finding[] {
   return findings
 }
 
-/** Reports members that respond to this machine but do not list each other, which indicates a network fault between them. */
+/**
+ * Reports members that respond to this machine but do not list each other, which indicates a network fault between
+ * them.
+ */
 export function checkConnections(survey: Survey): Finding[] {
   const views = survey.views.filter(({ isIdentified }) => isIdentified)
   const listed = new Map(

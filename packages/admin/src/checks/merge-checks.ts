@@ -40,7 +40,10 @@ function mixedProducts(rings: readonly RingFacts[]): string[] {
   return [`there are rings of ${names(products.map(([product, [ring]]) => `${product} (${ring?.key})`))}`]
 }
 
-/** Reports instance IDs used on several hosts. Two clusters deployed from one Helm chart share IDs and overwrite each other's entries. */
+/**
+ * Reports instance IDs used on several hosts. Two clusters deployed from one Helm chart share IDs and overwrite each
+ * other's entries.
+ */
 function repeatedIds({ views, rings }: Survey): string[] {
   const ids = new Set(rings.flatMap(({ view }) => view.instances.map(({ id }) => id)))
   return [...groupBy(views, ({ name }) => stableName(name))].flatMap(([id, group]) => {
@@ -50,8 +53,8 @@ function repeatedIds({ views, rings }: Survey): string[] {
 }
 
 /**
- * Groups instances whose IDs differ only in digits into families. Two families in one zone that also differ in token count, port or
- * registration time indicate two deployments.
+ * Groups instances whose IDs differ only in digits into families. Two families in one zone that also differ in token
+ * count, port or registration time indicate two deployments.
  */
 function mixedFamilies(ring: RingFacts): string[] {
   const families = [...groupBy(healthyIn(ring), ({ id }) => id.replace(/\d+/g, 'N'))]

@@ -6,7 +6,9 @@ import { prefixOf } from './components.ts'
 import { partitionRingNames } from './partition-checks.ts'
 import { extendedTimeoutMs } from './slow-heartbeats.ts'
 
-/** Returns the heartbeat timeout to assume for a ring without a configured one, or `undefined` if the default suffices. */
+/**
+ * Returns the heartbeat timeout to assume for a ring without a configured one, or `undefined` if the default suffices.
+ */
 export function assumedTimeoutMs(node: AdminNode, key: string): number | undefined {
   const alive = node.members().filter(({ status }) => status === 'alive')
   return extendedTimeoutMs({ key, view: node.ring(key).view() }, alive)
@@ -15,7 +17,9 @@ export function assumedTimeoutMs(node: AdminNode, key: string): number | undefin
 /** The key in `versions` that marks hearsay's entries in rings that other programs may share. */
 const ORIGIN_COMPONENT = 0x6865_6173n
 
-/** Whether hearsay runs every instance. Unmarked entries from older releases are recognized by their member's address. */
+/**
+ * Whether hearsay runs every instance. Unmarked entries from older releases are recognized by their member's address.
+ */
 export function areAllOfHearsay(node: AdminNode, instances: readonly InstanceView[]): boolean {
   const unmarked = instances.filter(
     ({ memberMark, versions }) => memberMark === undefined && !versions.has(ORIGIN_COMPONENT),
@@ -27,7 +31,10 @@ export function areAllOfHearsay(node: AdminNode, instances: readonly InstanceVie
   return unmarked.every(({ address }) => addresses.has(address))
 }
 
-/** Returns the gossiped partition rings under these rings' prefixes or the default one. The store may be too large to scan. */
+/**
+ * Returns the gossiped partition rings under these rings' prefixes or the default one. The store may be too large to
+ * scan.
+ */
 export function partitionRingsOf(node: AdminNode, ringKeys: readonly string[]): ReadonlyMap<string, PartitionRingDesc> {
   const prefixes = new Set([...ringKeys.map(prefixOf), 'collectors/'])
   const keys = [...prefixes].flatMap((prefix) => partitionRingNames.map((name) => prefix + name))

@@ -40,7 +40,10 @@ export function partitionRingOf(
 export const usesPartitions = ({ ingestStorage, partitionRing }: RingFacts): boolean =>
   ingestStorage ?? partitionRing !== undefined
 
-/** Checks the active partitions. Pending partitions have no data yet, and inactive ones may lack owners after a scale-down. */
+/**
+ * Checks the active partitions. Pending partitions have no data yet, and inactive ones may lack owners after a
+ * scale-down.
+ */
 export function checkPartitions({ key: ringKey, view, partitionRing, assumed = [] }: RingFacts): Finding[] {
   if (!partitionRing) return []
   const { key, desc } = partitionRing

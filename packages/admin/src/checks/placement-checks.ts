@@ -99,7 +99,10 @@ function checkPrimary({ assumedPrimary }: Survey): Finding[] {
   ]
 }
 
-/** Compares each member's copy of a ring with the merged copy. Heartbeats always lag, so only differences in health or presence count. */
+/**
+ * Compares each member's copy of a ring with the merged copy. Heartbeats always lag, so only differences in health or
+ * presence count.
+ */
 function checkCopies({ nowMs, views }: Survey, ring: SurveyedRing): Finding[] {
   const { key, view, entries, heartbeatTimeoutMs, isTimeoutAssumed } = ring
   // With slow heartbeats, a copy that missed only the latest one is already a full period old, so allow for that age.

@@ -13,7 +13,8 @@ export function quorumOf(ring: RingFacts): Quorum | undefined {
   const { key, view, replicationFactor } = ring
   if (!needsQuorum(key) || usesPartitions(ring) || replicationFactor === 1 || view.tokenCount === 0) return undefined
   if (ring.isOwnerOnly || !view.get || !view.replicationSet) return undefined
-  // Testing the key just before each token of a failing instance finds any loss of quorum. Key 0 covers a ring with too few instances.
+  // Testing the key just before each token of a failing instance finds any loss of quorum. Key 0 covers a ring with too
+  // few instances.
   const failing = view.instances.filter((instance) => !instance.serves(write))
   const keys = [0, ...failing.flatMap(({ tokens }) => Array.from(tokens, (token) => (token - 1) >>> 0))]
   return {

@@ -37,7 +37,10 @@ export function checkRings(rings: readonly RingFacts[], liveMembers: readonly Me
 
 const ageOf = ({ view }: RingFacts, { heartbeatAtMs }: InstanceView): number => view.wallNow - heartbeatAtMs
 
-/** Whether an instance has stopped sending heartbeats. A heartbeat far in the future is reported as a clock fault instead. */
+/**
+ * Whether an instance has stopped sending heartbeats. A heartbeat far in the future is reported as a clock fault
+ * instead.
+ */
 const isStale = (ring: RingFacts, instance: InstanceView): boolean =>
   !instance.isHeartbeatHealthy && (instance.isDead || ageOf(ring, instance) >= 0)
 
@@ -151,7 +154,10 @@ function instancesUnhealthy(
   }
 }
 
-/** Reports an empty ingester ring. Other components may be scaled to zero on purpose, and partition owners need no tokens. */
+/**
+ * Reports an empty ingester ring. Other components may be scaled to zero on purpose, and partition owners need no
+ * tokens.
+ */
 function checkEmpty(ring: RingFacts): Finding[] {
   const isEmpty = usesPartitions(ring) ? ring.view.instances.length === 0 : ring.view.tokenCount === 0
   return isIngesterRing(ring.key) && isEmpty ? [ringEmpty(ring)] : []

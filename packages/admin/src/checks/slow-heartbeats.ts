@@ -13,8 +13,8 @@ const USUAL_HEARTBEAT_AGE_MS = 30_000
 const MARGIN_MS = 1000
 
 /**
- * Returns a longer heartbeat timeout under which the running instances are healthy, or `undefined` if the current timeout suffices.
- * Instances whose member is gone are ignored, as is a single very old heartbeat among recent ones.
+ * Returns a longer heartbeat timeout under which the running instances are healthy, or `undefined` if the current
+ * timeout suffices. Instances whose member is gone are ignored, as is a single very old heartbeat among recent ones.
  */
 export function extendedTimeoutMs(ring: RingFacts, liveMembers: readonly MemberFacts[]): number | undefined {
   const { instances, wallNow } = ring.view

@@ -22,7 +22,10 @@ export const checkSurvey = (survey: Survey): readonly Finding[] =>
     ]),
   )
 
-/** Nests partition and divergence findings under LABEL_MISSING, which causes them. Their own remedies would be misleading. */
+/**
+ * Nests partition and divergence findings under LABEL_MISSING, which causes them. Their own remedies would be
+ * misleading.
+ */
 function withConsequences(survey: Survey, findings: readonly Finding[]): readonly Finding[] {
   const cause = findings.find(({ code }) => code === 'LABEL_MISSING')
   if (!cause) return findings

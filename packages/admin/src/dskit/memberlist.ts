@@ -1,4 +1,6 @@
-/** The dskit-compatible `/memberlist` route: JSON with dskit's field names, an HTML page, and views of single values. */
+/**
+ * The dskit-compatible `/memberlist` route: JSON with dskit's field names, an HTML page, and views of single values.
+ */
 import type { AnyValueType, KvMessage } from '@hearsay/kv'
 import type { Member } from '@hearsay/membership'
 import type { AdminNode } from '../admin-node.ts'
@@ -7,10 +9,14 @@ import { ProblemError } from '../http/requests.ts'
 import { type Html, html, page, table } from '../page/html.ts'
 import { UNKNOWN_TIME } from './rings.ts'
 
-/** memberlist's numeric member states. dskit reports 0 for every member, whereas this route reports the actual state. */
+/**
+ * memberlist's numeric member states. dskit reports 0 for every member, whereas this route reports the actual state.
+ */
 const stateNumbers = { alive: 0, suspect: 1, dead: 2, left: 3 } as const
 
-/** Returns the alive and suspect members, and the store's keys without values. Sizes are those of the cached encodings. */
+/**
+ * Returns the alive and suspect members, and the store's keys without values. Sizes are those of the cached encodings.
+ */
 export function memberlistJson(node: AdminNode, wallNowMs: number) {
   const entries = [...node.kv.entries()].sort((left, right) => (left.key < right.key ? -1 : 1))
   return {
@@ -147,8 +153,8 @@ const links = (parameter: 'viewKey' | 'viewMsg', value: string): Html =>
   html`<a href="?${parameter}=${encodeURIComponent(value)}&amp;format=json">json</a> <a href="?${parameter}=${encodeURIComponent(value)}&amp;format=json-pretty">json-pretty</a>`
 
 /**
- * Handles a request for a single value or message. As in dskit, the parameters take precedence in the order `downloadKey`, `viewKey`,
- * `viewMsg`, `deleteMessages`. Returns `undefined` if the request is for the page itself.
+ * Handles a request for a single value or message. As in dskit, the parameters take precedence in the order
+ * `downloadKey`, `viewKey`, `viewMsg`, `deleteMessages`. Returns `undefined` if the request is for the page itself.
  */
 export function memberlistView(node: AdminNode, parameters: URLSearchParams): Response | undefined {
   const format = parameters.get('format') ?? ''
@@ -167,7 +173,9 @@ export function memberlistView(node: AdminNode, parameters: URLSearchParams): Re
   return undefined
 }
 
-/** `POST /memberlist?deleteMessages=true`: clears the history of sent and received messages, and redirects to the page. */
+/**
+ * `POST /memberlist?deleteMessages=true`: clears the history of sent and received messages, and redirects to the page.
+ */
 export function memberlistAction(node: AdminNode, parameters: URLSearchParams): Response {
   if (parameters.get('deleteMessages') !== 'true')
     throw new ProblemError('query-invalid', 'POST needs ?deleteMessages=true')

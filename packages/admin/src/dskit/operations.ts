@@ -1,5 +1,6 @@
 /**
- * dskit's ring operations. They are duplicated because this package imports only types from `@hearsay/ring`; the type keeps them equal.
+ * dskit's ring operations. They are duplicated because this package imports only types from `@hearsay/ring`; the type
+ * keeps them equal.
  */
 import type { operations } from '@hearsay/ring'
 

@@ -1,11 +1,17 @@
-/** The dskit-compatible `/rings/{key}` route for rings and partition rings: JSON with dskit's field names, and an HTML page with forms. */
+/**
+ * The dskit-compatible `/rings/{key}` route for rings and partition rings: JSON with dskit's field names, and an HTML
+ * page with forms.
+ */
 import type { InstanceView, OwnershipShare, PartitionRingDesc } from '@hearsay/ring'
 import type { AdminNode } from '../admin-node.ts'
 import { type ForgetLog, forgetInstance, viewOf } from '../api/rings.ts'
 import { ProblemError, readText } from '../http/requests.ts'
 import { type Html, html, page, table } from '../page/html.ts'
 
-/** Responds with a ring or partition ring, as JSON or HTML. Throws a {@link ProblemError} if the key does not hold a ring. */
+/**
+ * Responds with a ring or partition ring, as JSON or HTML. Throws a {@link ProblemError} if the key does not hold a
+ * ring.
+ */
 export function ringStatus(node: AdminNode, key: string, asJson: boolean): Response {
   if (isPartitionRing(node, key))
     return asJson ? Response.json({ partitions: partitionsOf(node, key) }) : partitionPage(node, key)
@@ -15,7 +21,9 @@ export function ringStatus(node: AdminNode, key: string, asJson: boolean): Respo
   return Response.json({ shards, now: new Date(wallNow).toISOString() })
 }
 
-/** Handles a form submitted from a ring or partition ring page. Throws a {@link ProblemError} if the change is rejected. */
+/**
+ * Handles a form submitted from a ring or partition ring page. Throws a {@link ProblemError} if the change is rejected.
+ */
 export async function ringAction(
   node: AdminNode,
   key: string,
@@ -61,8 +69,8 @@ ${table(
 }
 
 /**
- * Handles the Forget form, which sends `force=false`, plus `force=true` if its checkbox is ticked. A request without `force` removes any
- * instance, as on dskit's page and in earlier releases.
+ * Handles the Forget form, which sends `force=false`, plus `force=true` if its checkbox is ticked. A request without
+ * `force` removes any instance, as on dskit's page and in earlier releases.
  */
 async function forget(node: AdminNode, key: string, form: URLSearchParams, log: ForgetLog): Promise<void> {
   const id = form.get('forget')

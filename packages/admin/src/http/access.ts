@@ -28,8 +28,8 @@ const forwardingHeaders = [
 ]
 
 /**
- * Throws a {@link ProblemError} if the request's host name is not allowed. IP addresses are always accepted. Without this check, any web
- * page could read the API by pointing its own name at this address (DNS rebinding).
+ * Throws a {@link ProblemError} if the request's host name is not allowed. IP addresses are always accepted. Without
+ * this check, any web page could read the API by pointing its own name at this address (DNS rebinding).
  */
 export function checkHost(request: Request, options: AccessOptions): void {
   const host = request.headers.get('host') ?? new URL(request.url).host
@@ -96,7 +96,10 @@ function holdsToken(request: Request, token: string): boolean {
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
 
-/** Returns the host name from a Host header, in lower case and with IPv6 brackets, or `undefined` if the header is invalid. */
+/**
+ * Returns the host name from a Host header, in lower case and with IPv6 brackets, or `undefined` if the header is
+ * invalid.
+ */
 function hostName(host: string): string | undefined {
   if (!/^[A-Za-z0-9._\-:[\]]+$/.test(host) || !URL.canParse(`http://${host}`)) return undefined
   return new URL(`http://${host}`).hostname.replace(/\.$/, '')

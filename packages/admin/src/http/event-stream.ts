@@ -1,13 +1,21 @@
-/** Server-sent events: a bounded number of streams with backpressure, and an event log from which clients can resume. */
+/**
+ * Server-sent events: a bounded number of streams with backpressure, and an event log from which clients can resume.
+ */
 import { whenAborted } from '@hearsay/runtime'
 import type { AdminSystem } from '../system.ts'
 import { ProblemError } from './requests.ts'
 
 /** Maximum number of open event streams, across all routes. */
 export const MAX_STREAMS = 64
-/** Interval between heartbeat comments on an event stream. They detect dead connections and stop proxies from closing idle ones. */
+/**
+ * Interval between heartbeat comments on an event stream. They detect dead connections and stop proxies from closing
+ * idle ones.
+ */
 export const HEARTBEAT_MS = 15_000
-/** A stream is closed when its client reads nothing for this many heartbeats while events are pending. The client can reconnect and resume. */
+/**
+ * A stream is closed when its client reads nothing for this many heartbeats while events are pending. The client can
+ * reconnect and resume.
+ */
 export const MAX_MISSED_HEARTBEATS = 4
 
 /** One event of a stream. */
@@ -31,8 +39,8 @@ export class EventStreams {
   }
 
   /**
-   * Returns a response that streams events until either side closes it. The next event is pulled only when the client can accept it.
-   * Throws a {@link ProblemError} if {@link MAX_STREAMS} streams are already open.
+   * Returns a response that streams events until either side closes it. The next event is pulled only when the client
+   * can accept it. Throws a {@link ProblemError} if {@link MAX_STREAMS} streams are already open.
    */
   respond(request: Request, events: Events): Response {
     if (this.#closed) throw new ProblemError('not-started', 'the node is leaving')
@@ -62,7 +70,8 @@ export class EventStreams {
     const start = (controller: ReadableStreamDefaultController<Uint8Array>): void => {
       controller.enqueue(bytes('retry: 2000\n\n'))
       const stopHeartbeats = this.#system.every(HEARTBEAT_MS, () => {
-        // Send a heartbeat only if the buffer is empty. Otherwise the client is not reading, which counts as a missed heartbeat.
+        // Send a heartbeat only if the buffer is empty. Otherwise the client is not reading, which counts as a missed
+        // heartbeat.
         if ((controller.desiredSize ?? 0) > 0) controller.enqueue(bytes(': alive\n\n'))
         else if (++missed >= MAX_MISSED_HEARTBEATS) stop.abort()
       })
@@ -112,8 +121,8 @@ export const MAX_KEPT_EVENTS = 1024
 export const LOST = 'lost'
 
 /**
- * A buffer of recent events that all readers share, so that a slow reader costs only its position. The event streams of `@hearsay/runtime`
- * are not used, because they keep a queue per reader and cannot resume.
+ * A buffer of recent events that all readers share, so that a slow reader costs only its position. The event streams of
+ * `@hearsay/runtime` are not used, because they keep a queue per reader and cannot resume.
  */
 export class EventLog {
   readonly #maxKept: number
@@ -143,8 +152,8 @@ export class EventLog {
   }
 
   /**
-   * Yields the events appended after this call, or after the event with `lastEventId`. Evicted events are replaced by one {@link LOST}
-   * event with their `count`. The count is `null` if the ID belongs to another run of the node.
+   * Yields the events appended after this call, or after the event with `lastEventId`. Evicted events are replaced by
+   * one {@link LOST} event with their `count`. The count is `null` if the ID belongs to another run of the node.
    */
   read(signal: AbortSignal, bootId = '', lastEventId: string | null = null): AsyncGenerator<ServerEvent> {
     return this.#follow(lastEventId === null ? this.#end : positionOf(bootId, lastEventId, this.#end), signal)
@@ -173,7 +182,10 @@ export class EventLog {
   }
 }
 
-/** Returns the log position after the event with this ID, or `undefined` if the ID is invalid or from another run of the node. */
+/**
+ * Returns the log position after the event with this ID, or `undefined` if the ID is invalid or from another run of the
+ * node.
+ */
 function positionOf(bootId: string, id: string, end: number): number | undefined {
   const position = id.startsWith(`${bootId}-`) ? id.slice(bootId.length + 1) : ''
   return /^\d{1,15}$/.test(position) && Number(position) <= end ? Number(position) : undefined

@@ -2,7 +2,10 @@
 
 /** Returns the source text and path of the first number that parsing would alter. `json` must be well-formed. */
 export function changedNumber(json: string): { readonly path: string; readonly number: string } | undefined {
-  /** Path of the next value. Each level is an array index or a property name, or `undefined` until the name has been read. */
+  /**
+   * Path of the next value. Each level is an array index or a property name, or `undefined` until the name has been
+   * read.
+   */
   const place: (number | string | undefined)[] = []
   for (const [token] of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|[[\]{},]/g)) {
     const last = place.length - 1

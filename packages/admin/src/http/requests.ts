@@ -15,7 +15,10 @@ type Handler = (context: Context<AdminEnv>) => Response | Promise<Response>
 /** The handlers of a resource, by HTTP method. */
 export type Handlers = Readonly<Partial<Record<'GET' | 'PUT' | 'POST' | 'DELETE', Handler>>>
 
-/** Registers a resource. Every method except GET requires write permission. HEAD is handled like GET, and other methods get 405. */
+/**
+ * Registers a resource. Every method except GET requires write permission. HEAD is handled like GET, and other methods
+ * get 405.
+ */
 export function route(app: Hono<AdminEnv>, path: string, handlers: Handlers): void {
   for (const [method, handler] of Object.entries(handlers))
     app.on(method, path, (context) => {
@@ -85,7 +88,10 @@ export async function readText(request: Request, maxBytes: number): Promise<stri
   }
 }
 
-/** Returns the ETag `"bootId-version"`. It includes the boot ID because versions are comparable only until the node restarts. */
+/**
+ * Returns the ETag `"bootId-version"`. It includes the boot ID because versions are comparable only until the node
+ * restarts.
+ */
 export const etagOf = (bootId: string, version: number): string => `"${bootId}-${version}"`
 
 /** Whether an If-Match header matches an ETag. `*` matches any existing value. */
@@ -96,11 +102,17 @@ export function matchesIfMatch(header: string, etag: string | undefined): boolea
   return tags.includes(etag)
 }
 
-/** Whether an If-None-Match header matches an ETag. Weak tags match too, as compressing proxies weaken them (RFC 9110, 13.1.2). */
+/**
+ * Whether an If-None-Match header matches an ETag. Weak tags match too, as compressing proxies weaken them (RFC 9110,
+ * 13.1.2).
+ */
 export const matchesIfNoneMatch = (header: string, etag: string | undefined): boolean =>
   matchesIfMatch(header.replaceAll('W/"', '"'), etag)
 
-/** The kinds of problems (RFC 9457), with status and title. The type is `urn:hearsay:problem:` and the name, and never changes. */
+/**
+ * The kinds of problems (RFC 9457), with status and title. The type is `urn:hearsay:problem:` and the name, and never
+ * changes.
+ */
 const kinds = {
   'not-found': { status: 404, title: 'Resource not found' },
   'method-not-allowed': { status: 405, title: 'Method not allowed' },

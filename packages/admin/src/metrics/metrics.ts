@@ -21,9 +21,9 @@ export interface MetricRegistry {
 }
 
 /**
- * Adds a node's metrics to an application's own prom-client registry, under the same names as `GET /metrics`. The values are read at each
- * scrape. Register only one node per registry, because prom-client rejects duplicate names. With `metricsOf`, the metrics are also
- * exported under that program's names.
+ * Adds a node's metrics to an application's own prom-client registry, under the same names as `GET /metrics`. The
+ * values are read at each scrape. Register only one node per registry, because prom-client rejects duplicate names.
+ * With `metricsOf`, the metrics are also exported under that program's names.
  */
 export const registerMetrics = (
   registry: MetricRegistry,
@@ -69,7 +69,10 @@ export function registerAll(
 
 const client = 'memberlist_client_'
 
-/** Initial zeros for the events that alerts watch. Prometheus sees no increase in a series that first appears with the value 1. */
+/**
+ * Initial zeros for the events that alerts watch. Prometheus sees no increase in a series that first appears with the
+ * value 1.
+ */
 const noEvents = { join: 0, leave: 0, fail: 0 }
 
 const membershipMetrics: readonly Definition[] = [
@@ -124,7 +127,8 @@ const membershipMetrics: readonly Definition[] = [
     'hearsay_ignored_messages_total',
     'Valid messages that were ignored, by cause; reason is the former code of the cause',
     ({ membership }) => {
-      // `ignoredMessages` and `ignored` list their keys in the same order. Nodes written for an earlier release have only `ignored`.
+      // `ignoredMessages` and `ignored` list their keys in the same order. Nodes written for an earlier release have
+      // only `ignored`.
       const causes = Object.keys(membership.ignoredMessages ?? membership.ignored)
       return Object.entries(membership.ignored).map(
         ([reason, count], at): Sample => [{ reason, cause: causes[at] ?? reason }, count],

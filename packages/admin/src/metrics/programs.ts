@@ -1,4 +1,7 @@
-/** Exports metrics under the names that Mimir, Loki or Tempo use, so that their dashboards and alerts include a hearsay member. */
+/**
+ * Exports metrics under the names that Mimir, Loki or Tempo use, so that their dashboards and alerts include a hearsay
+ * member.
+ */
 import { type Definition, gauge, type Sample } from './definition.ts'
 
 /** Each program's name prefix for `memberlist_*` metrics, and its prefix for all other metrics. */
@@ -21,7 +24,10 @@ const ringNames: Readonly<Record<string, string>> = {
 }
 const ringName = (key: string): string => ringNames[key] ?? key.slice(key.lastIndexOf('/') + 1)
 
-/** Returns the metrics that a program also exports, renamed to its names. Metrics whose names would not change are omitted. */
+/**
+ * Returns the metrics that a program also exports, renamed to its names. Metrics whose names would not change are
+ * omitted.
+ */
 export function definitionsOf(program: MetricsProgram, definitions: readonly Definition[]): readonly Definition[] {
   const { memberlist, others } = prefixes[program]
   const shared = definitions.flatMap((definition): readonly Definition[] => {
@@ -46,7 +52,10 @@ const labelled = (samples: Iterable<Sample>, nameOf: (name: string | undefined) 
     return [name === undefined ? labels : { ...labels, name }, ...rest]
   })
 
-/** Replaces ring keys with ring names in the labels. On a collision the key is kept, because Prometheus would drop one series. */
+/**
+ * Replaces ring keys with ring names in the labels. On a collision the key is kept, because Prometheus would drop one
+ * series.
+ */
 function withRingNames(samples: Iterable<Sample>): Sample[] {
   const keys = new Map<string, string>()
   return labelled(samples, (key) => {

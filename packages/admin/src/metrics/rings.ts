@@ -1,4 +1,7 @@
-/** Hash ring and partition ring metrics under dskit's names. They are computed at each scrape, whereas dskit updates them on change. */
+/**
+ * Hash ring and partition ring metrics under dskit's names. They are computed at each scrape, whereas dskit updates
+ * them on change.
+ */
 import type { ParticipationMetrics, PartitionOwnerMetrics, PartitionRingDesc } from '@hearsay/ring'
 import type { AdminRingView } from '../admin-node.ts'
 import {
@@ -27,7 +30,10 @@ const ofRings =
         ),
       )
 
-/** Returns one sample per instance state, computed from the heartbeat times (Unix seconds) in that state, optionally for one zone. */
+/**
+ * Returns one sample per instance state, computed from the heartbeat times (Unix seconds) in that state, optionally for
+ * one zone.
+ */
 function byState(view: AdminRingView, read: (heartbeats: readonly number[]) => number, zone?: string): Sample[] {
   const heartbeats = new Map<string, number[]>(instanceStates.map((state) => [state, []]))
   for (const instance of view.instances) {
@@ -54,7 +60,10 @@ const ofParticipation =
 /** Bucket bounds of the shutdown duration histogram in seconds, as in dskit. */
 const shutdownBucketsS = [10, 20, 40, 80, 160, 320, 640, 1280]
 
-/** Reads two samples from each partition ring in which this node is an owner: for its own partitions and for unowned ones. */
+/**
+ * Reads two samples from each partition ring in which this node is an owner: for its own partitions and for unowned
+ * ones.
+ */
 const ofPartitions =
   (read: (metrics: PartitionOwnerMetrics) => readonly [owned: number, others: number]): Read =>
   ({ node }) =>

@@ -8,7 +8,9 @@ const MAX_READ_BYTES = 64 * 1024
 export const MAX_SHOWN_FIELDS = 20
 /** Maximum number of changes in the overview. */
 export const MAX_SHOWN_CHANGES = 60
-/** Maximum number of fields that the overview caches across all keys. The least recently changed keys are evicted first. */
+/**
+ * Maximum number of fields that the overview caches across all keys. The least recently changed keys are evicted first.
+ */
 export const MAX_REMEMBERED_FIELDS = 100_000
 /** Maximum number of keys that the overview tracks. Without it, short-lived keys would accumulate forever. */
 export const MAX_REMEMBERED_KEYS = 100_000
@@ -107,7 +109,10 @@ export class FieldMemory {
     return this.#size < MAX_REMEMBERED_FIELDS
   }
 
-  /** Records a key without caching its value. An entry of that key is not reported as new when it is first seen, as it may be old. */
+  /**
+   * Records a key without caching its value. An entry of that key is not reported as new when it is first seen, as it
+   * may be old.
+   */
   skip(key: string): void {
     this.#keys.set(key, { fields: new Map(), entries: new Set() })
   }
@@ -179,7 +184,10 @@ function digest(items: readonly unknown[]): string {
 export interface SpreadJson {
   /** Number of timestamped changes in the sample. */
   readonly count: number
-  /** Whether the timestamps have millisecond precision. Ring timestamps are in seconds, so the true delays may be shorter. */
+  /**
+   * Whether the timestamps have millisecond precision. Ring timestamps are in seconds, so the true delays may be
+   * shorter.
+   */
   readonly exact: boolean
   /** Median delay. */
   readonly medianMs: number

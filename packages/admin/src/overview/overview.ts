@@ -1,6 +1,6 @@
 /**
- * `GET /api/v1/overview`: the data of the live page. List rows have keys, so an update contains only the new or changed rows and the keys
- * of removed rows.
+ * `GET /api/v1/overview`: the data of the live page. List rows have keys, so an update contains only the new or changed
+ * rows and the keys of removed rows.
  */
 import type { AdminNode, AdminNodeMetrics, SeedStatus } from '../admin-node.ts'
 import { type KeyJson, latestKeysJson } from '../api/kv.ts'
@@ -30,7 +30,9 @@ export interface NodeJson {
   readonly findings?: readonly FindingJson[] | undefined
   /** The local health score: 0 is healthy, and higher values mean that this process is responding too slowly. */
   readonly healthScore: number
-  /** Number of keys in the store, including deleted ones. The overview's `keys` lists only the most recently changed. */
+  /**
+   * Number of keys in the store, including deleted ones. The overview's `keys` lists only the most recently changed.
+   */
   readonly keyCount: number
   readonly spread: SpreadJson
 }
@@ -109,7 +111,10 @@ export class Overview {
   #readers = 0
   #idleTicks = 0
 
-  /** `events` is the log of membership events. `onEnd` is called when the overview stops; a later client needs a new instance. */
+  /**
+   * `events` is the log of membership events. `onEnd` is called when the overview stops; a later client needs a new
+   * instance.
+   */
   constructor(node: AdminNode, system: AdminSystem, events: EventLog, onEnd: () => void) {
     this.#node = node
     this.#system = system
@@ -226,8 +231,8 @@ export class Overview {
 }
 
 /**
- * Returns the traffic totals since startup, including persistent connections. For the transport, it counts the bytes of all connections if
- * that figure is available, and otherwise packet bytes only.
+ * Returns the traffic totals since startup, including persistent connections. For the transport, it counts the bytes of
+ * all connections if that figure is available, and otherwise packet bytes only.
  */
 const totals = ({ membership, transport, messaging, kv }: AdminNodeMetrics, at: number): TrafficJson => ({
   at,

@@ -27,7 +27,8 @@ export function ringFacts(node: AdminNode): readonly RingFacts[] {
       zoneAwareness: zoneAwareness ?? ring.view().zones.some((zone) => zone !== ''),
       heartbeatTimeoutMs: heartbeatTimeoutMs ?? assumedTimeoutMs(node, key),
     })
-    // `ring.owner` and `ring.request` need only one healthy instance. Applications that need a quorum set a replication factor.
+    // `ring.owner` and `ring.request` need only one healthy instance. Applications that need a quorum set a replication
+    // factor.
     const isOwnerOnly =
       replicationFactor === undefined && !isComponentRing(key) && areAllOfHearsay(node, view.instances)
     const partitionRing = partitionRingOf(key, partitionRings, keys)

@@ -12,9 +12,15 @@ const MAX_SHOWN_RINGS = 16
 /** An instance in the ring diagram. */
 export interface RingShareJson extends Pick<InstanceJson, 'id' | 'zone' | 'state' | 'healthy'> {
   readonly tokens: number
-  /** The share of the key space that the instance's tokens cover, from 0 to 1. In a ring with zones, it is relative to the zone. */
+  /**
+   * The share of the key space that the instance's tokens cover, from 0 to 1. In a ring with zones, it is relative to
+   * the zone.
+   */
   readonly ownership: number
-  /** Like `ownership`, but as lookups route keys: they skip instances that are unhealthy or not ACTIVE. Absent in earlier releases. */
+  /**
+   * Like `ownership`, but as lookups route keys: they skip instances that are unhealthy or not ACTIVE. Absent in
+   * earlier releases.
+   */
   readonly effectiveOwnership?: number
 }
 
@@ -23,13 +29,22 @@ export interface RingPictureJson {
   readonly key: string
   /** The instances, sorted by zone and then by ID. */
   readonly instances: readonly RingShareJson[]
-  /** Owners of the 720 segments of the key space, starting at 0: pairs of an index into `instances` and a count of consecutive segments. */
+  /**
+   * Owners of the 720 segments of the key space, starting at 0: pairs of an index into `instances` and a count of
+   * consecutive segments.
+   */
   readonly arcs: readonly (readonly [instance: number, pieces: number])[]
-  /** Like `arcs`, for the owners that lookups find. Empty if no instance is healthy and ACTIVE. Absent in earlier releases. */
+  /**
+   * Like `arcs`, for the owners that lookups find. Empty if no instance is healthy and ACTIVE. Absent in earlier
+   * releases.
+   */
   readonly effectiveArcs?: RingPictureJson['arcs']
 }
 
-/** Returns the ring diagrams, sorted by key. If there are too many rings, those in `faultyKeys` and ingester rings take priority. */
+/**
+ * Returns the ring diagrams, sorted by key. If there are too many rings, those in `faultyKeys` and ingester rings take
+ * priority.
+ */
 export function ringPictures(
   rings: readonly RingFacts[],
   faultyKeys: readonly (string | undefined)[],
@@ -48,7 +63,8 @@ function ringPicture(key: string, view: RingFacts['view']): RingPictureJson {
   const shares = view.ownership()
   const skipped = new Set(view.instances.filter((instance) => !takesKeys(instance)).map(({ id }) => id))
   const effectiveShares = view.without?.(skipped).ownership() ?? shares
-  // Use per-zone shares, because the tokens of different zones may be adjacent, which gives one zone nearly the whole ring.
+  // Use per-zone shares, because the tokens of different zones may be adjacent, which gives one zone nearly the whole
+  // ring.
   const of = view.zones.some((zone) => zone !== '') ? 'zone' : 'ring'
   const instances = [...view.instances].sort((a, b) => compare(a.zone, b.zone) || compare(a.id, b.id))
   const tokenArcs = arcs(instances.map(({ tokens }) => tokens))
@@ -73,7 +89,10 @@ function ringPicture(key: string, view: RingFacts['view']): RingPictureJson {
 
 const compare = (left: string, right: string): number => (left < right ? -1 : left > right ? 1 : 0)
 
-/** Returns the run-length encoded owners of the segments. A segment belongs to the instance with the first token after its midpoint. */
+/**
+ * Returns the run-length encoded owners of the segments. A segment belongs to the instance with the first token after
+ * its midpoint.
+ */
 function arcs(tokensOf: readonly Uint32Array[]): readonly (readonly [instance: number, pieces: number])[] {
   const pieceSize = 2 ** 32 / PIECES
   const distances = new Array<number>(PIECES).fill(Number.POSITIVE_INFINITY)

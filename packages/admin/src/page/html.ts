@@ -28,7 +28,10 @@ export const escapeHtml = (text: string): string => text.replace(/[&<>"']/g, (c)
 interface PageParts {
   readonly title: string
   readonly body: Html
-  /** Relative path from the page to the handler's mount point. Links are relative so that any mount point works. Default `''`. */
+  /**
+   * Relative path from the page to the handler's mount point. Links are relative so that any mount point works. Default
+   * `''`.
+   */
   readonly root?: string
   readonly script?: string
   readonly className?: string

@@ -1,4 +1,7 @@
-/** `GET /`: the HTML skeleton of the live page, which its script populates. Without JavaScript it shows a table of the members. */
+/**
+ * `GET /`: the HTML skeleton of the live page, which its script populates. Without JavaScript it shows a table of the
+ * members.
+ */
 
 import type { AdminNode } from '../admin-node.ts'
 import { membersJson } from '../api/members.ts'

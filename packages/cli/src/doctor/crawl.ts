@@ -1,4 +1,7 @@
-/** Queries the seeds, and then every member that a response lists. Requests carry no member name or state, so they change nothing. */
+/**
+ * Queries the seeds, and then every member that a response lists. Requests carry no member name or state, so they
+ * change nothing.
+ */
 import {
   hostOf,
   isListedAsRunning,
@@ -20,7 +23,9 @@ import { entriesOf, membersIn, partitionRingsIn, ringsIn } from './member-state.
 const MAX_ASKED_ADDRESSES = 5000
 /** Maximum number of requests in flight. Each one holds a member's full state in memory. */
 const MAX_CONCURRENT_REQUESTS = 32
-/** The maximum date, passed to merges as the current time so that entries with future timestamps are kept, as in dskit. */
+/**
+ * The maximum date, passed to merges as the current time so that entries with future timestamps are kept, as in dskit.
+ */
 const END_OF_TIME = asUnixMs(8.64e15)
 
 /** The combined responses of all members. */
@@ -70,7 +75,10 @@ class Crawler implements Crawl {
   options: FetchOptions
   readonly #connection: Connection
   readonly #queried = new Set<string>()
-  /** The members that are listed at each address, except those that have left. Names lack their random suffix, which a restart changes. */
+  /**
+   * The members that are listed at each address, except those that have left. Names lack their random suffix, which a
+   * restart changes.
+   */
   readonly #listed = new Map<string, Set<string>>()
 
   constructor(connection: Connection) {
@@ -128,7 +136,10 @@ class Crawler implements Crawl {
     this.#add(address, members, answer.state, !first.ok)
   }
 
-  /** Whether a response comes from this cluster. Another cluster may have reused a dead member's address, and must be excluded. */
+  /**
+   * Whether a response comes from this cluster. Another cluster may have reused a dead member's address, and must be
+   * excluded.
+   */
   #belongs(address: string, members: readonly MemberFacts[], state: PushPull, lead: Lead): boolean {
     if (
       members.some(
@@ -137,7 +148,8 @@ class Crawler implements Crawl {
     )
       return true
     if (lead === 'member') return false
-    // After a long partition, the other side no longer lists our members. Recognize it by a ring instance that is stale in our copy.
+    // After a long partition, the other side no longer lists our members. Recognize it by a ring instance that is stale
+    // in our copy.
     return [...(ringsIn(state, this.rings) ?? [])].some(([key, ring]) =>
       this.#staleInstances(key).some(({ id, addr, registeredTimestamp }) => {
         const theirs = typeof ring === 'string' ? undefined : ring.get(id)
@@ -182,9 +194,9 @@ class Crawler implements Crawl {
   }
 
   /**
-   * Returns addresses at which the other side of a partition may respond. Members reap each other within a minute or two of a partition,
-   * after which only stale instances point to the other side. If all members gossip on the same port, the hosts of those instances are
-   * queried on that port.
+   * Returns addresses at which the other side of a partition may respond. Members reap each other within a minute or
+   * two of a partition, after which only stale instances point to the other side. If all members gossip on the same
+   * port, the hosts of those instances are queried on that port.
    */
   #hostsWithoutMember(): readonly string[] {
     const [port, otherPort] = new Set([...this.#listed.keys()].map((address) => address.slice(hostOf(address).length)))

@@ -30,7 +30,9 @@ interface Reported extends Finding {
   readonly commands: readonly string[]
 }
 
-/** Runs `hearsay doctor` and returns its report and exit status. Rejects with a `CommandError` if no member responds. */
+/**
+ * Runs `hearsay doctor` and returns its report and exit status. Rejects with a `CommandError` if no member responds.
+ */
 export async function doctor(
   connection: Connection,
   flags: DoctorFlags,
@@ -57,14 +59,18 @@ async function examine(
   // Also query members found by the first survey, because the seeds may have restarted since then.
   const seeds = [...connection.seeds, ...first.survey.views.slice(0, 3).map(({ address }) => address)]
   const { survey } = await takeSurvey({ ...connection, seeds }, expectedRings)
-  // Match findings by member, since a fault's code can change between surveys, as when an unreachable member becomes suspect.
+  // Match findings by member, since a fault's code can change between surveys, as when an unreachable member becomes
+  // suspect.
   const before = new Set(suspected.filter(mayPass).flatMap(({ members = [] }) => members))
   const isConfirmed = (finding: Finding): boolean =>
     !mayPass(finding) || (finding.members ?? []).some((name) => before.has(name))
   return { survey, findings: checkSurvey(survey).filter(isConfirmed) }
 }
 
-/** Returns the `hearsay forget` commands for a finding. They repeat the connection options, except for keys, which are secret. */
+/**
+ * Returns the `hearsay forget` commands for a finding. They repeat the connection options, except for keys, which are
+ * secret.
+ */
 function commandsFor({ ring, instances = [] }: Finding, { views }: Survey, flags: DoctorFlags): readonly string[] {
   const { config, label, keyFile, profile, transport, key } = flags
   const options = Object.entries({

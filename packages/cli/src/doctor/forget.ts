@@ -23,7 +23,10 @@ export interface ForgetRequest {
   readonly force: boolean
 }
 
-/** Maximum number of attempts to confirm a removal. A member responds before it merges, so only a later response can confirm it. */
+/**
+ * Maximum number of attempts to confirm a removal. A member responds before it merges, so only a later response can
+ * confirm it.
+ */
 const MAX_ATTEMPTS = 4
 const RETRY_DELAY_MS = 200
 
@@ -42,8 +45,8 @@ export async function forgetThroughDaemon(client: Client, { ring, instance, forc
 }
 
 /**
- * Removes an instance without a daemon. Queries all members first, because an instance that is unhealthy for one may be healthy for the
- * others. Rejects with a {@link CommandError}.
+ * Removes an instance without a daemon. Queries all members first, because an instance that is unhealthy for one may be
+ * healthy for the others. Rejects with a {@link CommandError}.
  */
 export async function forget(connection: Connection, request: ForgetRequest): Promise<void> {
   const { survey, crawled, stored } = await takeSurvey(connection)
@@ -66,7 +69,10 @@ async function removeFromMembers(
   if (!isKept && date < wallNow()) await spreadTombstone(survey, options, request, entry, wallNow())
 }
 
-/** Removes an instance from etcd or Consul. With `multi`, the next heartbeat of any instance mirrors this to the secondary store. */
+/**
+ * Removes an instance from etcd or Consul. With `multi`, the next heartbeat of any instance mirrors this to the
+ * secondary store.
+ */
 async function removeFromStore(
   block: KvstoreSettings,
   { ring: key, instance: id, force }: ForgetRequest,
@@ -101,8 +107,9 @@ function assertForgettable(survey: Survey, { ring: key, instance: id, force }: F
 }
 
 /**
- * Sends the tombstone, and nothing else, to the members that hold the entry. Gossip brings it to those that cannot be reached from here.
- * Returns whether any member keeps it: an expired tombstone removes the entry, but is neither stored nor forwarded.
+ * Sends the tombstone, and nothing else, to the members that hold the entry. Gossip brings it to those that cannot be
+ * reached from here. Returns whether any member keeps it: an expired tombstone removes the entry, but is neither stored
+ * nor forwarded.
  */
 async function spreadTombstone(
   { views }: Survey,

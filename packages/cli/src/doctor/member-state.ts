@@ -16,9 +16,9 @@ export const membersIn = ({ nodes }: PushPull): readonly MemberFacts[] =>
   })
 
 /**
- * Returns a member's rings by key, with an error message in place of an unreadable ring, or `undefined` if the member replicates no store.
- * A `KvStore` is not used, because it rejects the future-dated entries that doctor must report. Entries that are equal to those in `known`
- * are reused instead of being decoded.
+ * Returns a member's rings by key, with an error message in place of an unreadable ring, or `undefined` if the member
+ * replicates no store. A `KvStore` is not used, because it rejects the future-dated entries that doctor must report.
+ * Entries that are equal to those in `known` are reused instead of being decoded.
  */
 export function ringsIn(
   { userState }: PushPull,

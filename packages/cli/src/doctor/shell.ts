@@ -12,7 +12,10 @@ function shellWord(text: string): string {
   return `$'${escaped.join('')}'`
 }
 
-/** Builds a command line from `[name, value]` options and operands. If an operand starts with a dash, the operands follow `--`. */
+/**
+ * Builds a command line from `[name, value]` options and operands. If an operand starts with a dash, the operands
+ * follow `--`.
+ */
 export function commandLine(
   command: string,
   options: readonly (readonly [string, string])[],

@@ -16,7 +16,10 @@ import { surveyedRing } from './surveyed-ring.ts'
 
 /** Maximum number of failed seeds listed in an error message. */
 const MAX_NAMED_SEEDS = 10
-/** Maximum heartbeat lag between the two stores of `multi` while mirroring is active. It equals dskit's default heartbeat period. */
+/**
+ * Maximum heartbeat lag between the two stores of `multi` while mirroring is active. It equals dskit's default
+ * heartbeat period.
+ */
 const MAX_MIRROR_LAG_MS = 15_000
 
 /** A survey, and the responses that it was built from. */
@@ -26,10 +29,13 @@ export interface Surveyed {
   readonly stored: Stored
 }
 
-/** Queries all members and the configured stores once. Rejects with a {@link CommandError} if there is no data to check. */
+/**
+ * Queries all members and the configured stores once. Rejects with a {@link CommandError} if there is no data to check.
+ */
 export async function takeSurvey(connection: Connection, namedRings: readonly string[] = []): Promise<Surveyed> {
   const { seeds, config, options } = connection
-  // Take the time first, so that waiting for an unresponsive member does not make the heartbeats that were already read look older.
+  // Take the time first, so that waiting for an unresponsive member does not make the heartbeats that were already read
+  // look older.
   const nowMs = wallNow()
   const [crawled, configured, switched] = await Promise.all([
     crawl(connection),
@@ -45,7 +51,8 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
   const isGossiped = ([key]: readonly [string, unknown]): boolean => stored.blockOf(key) === undefined
   const found = ringsOf(stored, crawled)
   const keys = [...found.keys()].sort()
-  // Mimir configures its partition ring separately, so it may be in memberlist even if another store's prefix covers its key.
+  // Mimir configures its partition ring separately, so it may be in memberlist even if another store's prefix covers
+  // its key.
   const partitionRings = new Map([...crawled.partitionRings, ...stored.partitionRings])
   const product = connection.overrides.product ?? config.servers?.product ?? productOfRings(keys)
   const context = {
@@ -87,7 +94,9 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
 const ringsOf = (stored: Stored, { rings }: Crawl): ReadonlyMap<string, RingDesc> =>
   new Map([...[...rings].filter(([key]) => stored.blockOf(key) === undefined), ...stored.rings])
 
-/** Whether a ring has later heartbeats in `candidate`. Servers that have switched stores leave an outdated copy behind. */
+/**
+ * Whether a ring has later heartbeats in `candidate`. Servers that have switched stores leave an outdated copy behind.
+ */
 function hasNewerHeartbeats(candidate: Stored, other: Stored, crawled: Crawl): boolean {
   const newestMs = (ring: RingDesc | undefined): number =>
     [...(ring ? entriesOf(ring).values() : [])].reduce((ms, { heartbeatAtMs }) => Math.max(ms, heartbeatAtMs), 0)
@@ -110,7 +119,10 @@ function noAnswer(seeds: readonly string[], silences: Survey['silences']): Comma
   )
 }
 
-/** Returns the keys of the rings that the configured servers require. Other blocks in a file may belong to unused components. */
+/**
+ * Returns the keys of the rings that the configured servers require. Other blocks in a file may belong to unused
+ * components.
+ */
 function configuredRings({ kvstores = [], values }: Config): readonly string[] {
   const ingesters = kvstores.flatMap(({ keys }) => keys.filter(isIngesterRing))
   const common = kvstores.find(({ place }) => place.startsWith('common.ring.'))
@@ -118,12 +130,18 @@ function configuredRings({ kvstores = [], values }: Config): readonly string[] {
   return [...ingesters, ...inherited, ...(values['ring.key'] ? [values['ring.key']] : [])]
 }
 
-/** Returns `tempo` if the ring keys identify Tempo. Mimir and Loki need no detection, because they have the same defaults. */
+/**
+ * Returns `tempo` if the ring keys identify Tempo. Mimir and Loki need no detection, because they have the same
+ * defaults.
+ */
 function productOfRings(keys: readonly string[]): Product | undefined {
   const products = new Set(keys.flatMap((key) => productOf(key) ?? []))
   return products.size === 1 && products.has('Tempo') ? 'tempo' : undefined
 }
 
-/** Whether the configuration puts every ring that it mentions into etcd or Consul. The servers then never start to gossip. */
+/**
+ * Whether the configuration puts every ring that it mentions into etcd or Consul. The servers then never start to
+ * gossip.
+ */
 const avoidsGossip = ({ kvstores = [] }: Config): boolean =>
   kvstores.length > 0 && kvstores.every(({ store }) => store === 'etcd' || store === 'consul')

@@ -25,11 +25,18 @@ export interface Flag<T> {
   readonly option?: OptionPath
   /** Whether the flag exists only for compatibility with Mimir. Setting it has no effect and logs a warning. */
   readonly isIgnored?: boolean
-  /** Whether the flag selects an action other than running a member, such as `-help`. Such flags are command-line only. */
+  /**
+   * Whether the flag selects an action other than running a member, such as `-help`. Such flags are command-line only.
+   */
   readonly isCommand?: boolean
-  /** The path in the YAML file, or `false` if the flag cannot be set there. Default: the flag's name with underscores. */
+  /**
+   * The path in the YAML file, or `false` if the flag cannot be set there. Default: the flag's name with underscores.
+   */
   readonly yaml?: string | false
-  /** Whether this is a security setting. An empty environment variable is then an error, because it would disable the protection. */
+  /**
+   * Whether this is a security setting. An empty environment variable is then an error, because it would disable the
+   * protection.
+   */
   readonly isGuard?: boolean
   /** Validates a parsed value. Returns an error message, or `undefined` if the value is valid. */
   check?(value: T): string | undefined
@@ -62,11 +69,16 @@ type Fields = Readonly<Record<string, unknown>> | undefined
 /** The prefix of every environment variable of hearsayd. */
 export const ENVIRONMENT_PREFIX = 'HEARSAY_'
 
-/** Returns a flag's environment variable, such as `HEARSAY_MEMBERLIST_JOIN`, or `undefined` if the flag is command-line only. */
+/**
+ * Returns a flag's environment variable, such as `HEARSAY_MEMBERLIST_JOIN`, or `undefined` if the flag is command-line
+ * only.
+ */
 export const environmentName = (name: string, { isCommand }: Pick<Flag<unknown>, 'isCommand'>): string | undefined =>
   isCommand ? undefined : ENVIRONMENT_PREFIX + name.toUpperCase().replace(/[.-]/g, '_')
 
-/** Returns a flag's YAML path, such as `memberlist.join_members`, or `undefined` if the flag cannot be set in a file. */
+/**
+ * Returns a flag's YAML path, such as `memberlist.join_members`, or `undefined` if the flag cannot be set in a file.
+ */
 export const yamlPath = (
   name: string,
   { isCommand, yaml }: Pick<Flag<unknown>, 'isCommand' | 'yaml'>,
@@ -128,7 +140,10 @@ export interface FlagProblem {
   readonly message: string
 }
 
-/** An unknown setting that may belong to another program. It is ignored under the mimir profile, and is an error otherwise. */
+/**
+ * An unknown setting that may belong to another program. It is ignored under the mimir profile, and is an error
+ * otherwise.
+ */
 export interface Elsewhere {
   readonly setting: string
   readonly problem: FlagProblem

@@ -102,7 +102,10 @@ export const list: Kind<readonly string[]> = {
   show: (value) => value.join(','),
 }
 
-/** A list of secrets. Empty items are kept so that validation rejects them: an unset variable must not silently disable encryption. */
+/**
+ * A list of secrets. Empty items are kept so that validation rejects them: an unset variable must not silently disable
+ * encryption.
+ */
 export const secrets: Kind<readonly string[]> = {
   ...list,
   placeholder: 'key',
@@ -172,7 +175,10 @@ const MAX_DURATION_MS = 9_223_372_036_854.775
 const part = /(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g
 const whole = new RegExp(`^([+-])?(${part.source})+$`)
 
-/** Parses a Go duration, such as `1m30s`, to milliseconds. Returns `undefined` if the text is invalid. `0` needs no unit. */
+/**
+ * Parses a Go duration, such as `1m30s`, to milliseconds. Returns `undefined` if the text is invalid. `0` needs no
+ * unit.
+ */
 export function parseDuration(text: string): number | undefined {
   if (/^[+-]?0$/.test(text)) return 0
   const sign = whole.exec(text)

@@ -2,7 +2,10 @@
 import { type Flag, flagGroup } from './flag.ts'
 import { type Kind, text } from './kinds.ts'
 
-/** A flag type that stays unparsed until its store is selected, so that the settings of an unused store cannot prevent startup. */
+/**
+ * A flag type that stays unparsed until its store is selected, so that the settings of an unused store cannot prevent
+ * startup.
+ */
 const textAs = (placeholder: string): Kind<string> => ({ ...text, placeholder })
 const boolText: Kind<string> = { ...textAs('bool'), isBoolean: true }
 const listText: Kind<string> = { ...textAs('list'), fold: (values) => values.join() }

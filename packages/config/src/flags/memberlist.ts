@@ -1,4 +1,7 @@
-/** The membership flags: dskit's `-memberlist.` flags with the same names and defaults, plus a few that are specific to hearsay. */
+/**
+ * The membership flags: dskit's `-memberlist.` flags with the same names and defaults, plus a few that are specific to
+ * hearsay.
+ */
 import { cidrProblem, ipProblem, seedProblem, toldIpProblem } from '@hearsay/node'
 import { keysProblem } from '../secrets.ts'
 import { flagGroup } from './flag.ts'
@@ -18,7 +21,10 @@ import {
 } from './kinds.ts'
 
 const MAX_LABEL_BYTES = 255
-/** Maximum length of `-memberlist.nodename`. Names are limited to 255 bytes, and `-memberlist.randomize-node-name` adds nine. */
+/**
+ * Maximum length of `-memberlist.nodename`. Names are limited to 255 bytes, and `-memberlist.randomize-node-name` adds
+ * nine.
+ */
 const MAX_NAME_BYTES = 255 - 9
 const MAX_COUNT = 1_000_000
 

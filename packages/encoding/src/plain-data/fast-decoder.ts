@@ -8,12 +8,15 @@ const MAX_NUMBER = 2n ** 53n
 /** The latest time that a `Date` can represent, in seconds. */
 const LAST_DATE_SECOND = 8_640_000_000_000
 
-/** Scratch space for assembling floats and 64-bit integers, which is cheaper than creating a `DataView` for each input. */
+/**
+ * Scratch space for assembling floats and 64-bit integers, which is cheaper than creating a `DataView` for each input.
+ */
 const words = new DataView(new ArrayBuffer(8))
 
 /**
- * Decodes the single value from `start` to `end`, which must be within `bytes`. Returns `undefined` for invalid or unusual input, which
- * the caller passes to the reference codec. Objects and fields are not counted, so the caller must limit the length.
+ * Decodes the single value from `start` to `end`, which must be within `bytes`. Returns `undefined` for invalid or
+ * unusual input, which the caller passes to the reference codec. Objects and fields are not counted, so the caller must
+ * limit the length.
  */
 export function fastDecode(bytes: Uint8Array, start: number, end: number): PlainValue | undefined {
   const decoder = new Decoder(bytes, start, end)
@@ -26,7 +29,10 @@ class Decoder {
   at: number
   readonly #bytes: Uint8Array
   readonly #end: number
-  /** Allocation budget shared by all arrays, at one element per input byte, so that nested arrays cannot each claim the whole input. */
+  /**
+   * Allocation budget shared by all arrays, at one element per input byte, so that nested arrays cannot each claim the
+   * whole input.
+   */
   #elementsLeft: number
 
   constructor(bytes: Uint8Array, start: number, end: number) {

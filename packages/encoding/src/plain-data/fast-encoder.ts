@@ -1,14 +1,17 @@
 /**
  * Validates and encodes plain data in one pass, with the same output as the reference codec.
  *
- * Each function writes to `bytes` between `at` and `limit`. It returns the offset after the written data, or one of the negative
- * results {@link BUFFER_FULL} and {@link DECLINED}.
+ * Each function writes to `bytes` between `at` and `limit`. It returns the offset after the written data, or one of the
+ * negative results {@link BUFFER_FULL} and {@link DECLINED}.
  */
 import { MAX_VALUE_DEPTH, TIMESTAMP_TYPE, wellFormed } from './values.ts'
 
 /** The result when the encoded value does not fit before the limit. */
 export const BUFFER_FULL = -1
-/** The result for an invalid or unusual value, such as an object from another realm, which is left to the reference codec. */
+/**
+ * The result for an invalid or unusual value, such as an object from another realm, which is left to the reference
+ * codec.
+ */
 const DECLINED = -2
 
 const TWO_TO_32 = 0x1_0000_0000
@@ -19,7 +22,9 @@ const SHORT_TEXT_LENGTH = 64
 const { utf8Write } = Buffer.prototype as {
   utf8Write(this: Uint8Array, text: string, at: number, size: number): number
 }
-/** Scratch space for splitting numbers into 32-bit words, which is cheaper than creating a `DataView` for each target. */
+/**
+ * Scratch space for splitting numbers into 32-bit words, which is cheaper than creating a `DataView` for each target.
+ */
 const words = new DataView(new ArrayBuffer(8))
 
 /** Encodes a value. `depth` is the number of enclosing arrays and objects. */
@@ -66,7 +71,8 @@ function writeObject(
     bytes[start] = 0x80 | count
     return at
   }
-  // Shift the contents to fit a longer header. The count was not known earlier, since `undefined` properties are omitted.
+  // Shift the contents to fit a longer header. The count was not known earlier, since `undefined` properties are
+  // omitted.
   const extraBytes = count < 0x1_0000 ? 2 : 4
   if (at + extraBytes > limit) return BUFFER_FULL
   bytes.copyWithin(start + 1 + extraBytes, start + 1, at)
@@ -150,7 +156,10 @@ function writeBigInt(value: bigint, bytes: Uint8Array, at: number, limit: number
   return write64(isSigned ? 0xd3 : 0xcf, words.getInt32(0), words.getInt32(4), bytes, at, limit)
 }
 
-/** Writes a date in the shortest of the three timestamp formats. As in the reference codec, the two short ones end at 2^32 seconds. */
+/**
+ * Writes a date in the shortest of the three timestamp formats. As in the reference codec, the two short ones end at
+ * 2^32 seconds.
+ */
 function writeDate(date: Date, bytes: Uint8Array, at: number, limit: number): number {
   const time = date.getTime()
   if (Number.isNaN(time)) return DECLINED

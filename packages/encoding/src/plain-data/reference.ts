@@ -1,8 +1,8 @@
 /// <reference path="./msgpackr-no-eval.d.ts" />
 
 /**
- * The reference codec, which validates a value and then calls msgpackr. It defines the encoding and the error messages, handles the
- * input that the fast paths decline, and serves as their test oracle.
+ * The reference codec, which validates a value and then calls msgpackr. It defines the encoding and the error messages,
+ * handles the input that the fast paths decline, and serves as their test oracle.
  */
 
 import { isUtf8 } from 'node:buffer'
@@ -225,10 +225,16 @@ const unpackr = new Unpackr({
   int64AsType: 'auto' as 'number',
 })
 
-/** Small values are copied here for decoding, since msgpackr creates a `DataView` for each new array, which costs more than the copy. */
+/**
+ * Small values are copied here for decoding, since msgpackr creates a `DataView` for each new array, which costs more
+ * than the copy.
+ */
 const scratch = new Uint8Array(1024)
 
-/** Encodes plain data as standard MessagePack. For any other value, the error gives the problem's location, starting with `path`. */
+/**
+ * Encodes plain data as standard MessagePack. For any other value, the error gives the problem's location, starting
+ * with `path`.
+ */
 export function referenceEncode(value: unknown, path: string, invalid: InvalidData): Uint8Array {
   // Copy the result, since msgpackr returns a view of a large buffer that it reuses.
   const bytes = new Uint8Array(packr.pack(prepare(value, path, 0, invalid)))
@@ -238,8 +244,8 @@ export function referenceEncode(value: unknown, path: string, invalid: InvalidDa
 }
 
 /**
- * Decodes one MessagePack value. The result does not reference `encoded`. Safe for untrusted input: throws unless the input is exactly
- * one plain value.
+ * Decodes one MessagePack value. The result does not reference `encoded`. Safe for untrusted input: throws unless the
+ * input is exactly one plain value.
  */
 export function referenceDecode(encoded: Uint8Array, invalid: InvalidData): PlainValue {
   const scan = new Scan(encoded, 0, invalid)
@@ -254,7 +260,10 @@ export function referenceDecode(encoded: Uint8Array, invalid: InvalidData): Plai
   return unpackr.unpack(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)) as PlainValue
 }
 
-/** Returns a copy in which each of the given strings starts with an extra byte order mark, which the decoder then strips. */
+/**
+ * Returns a copy in which each of the given strings starts with an extra byte order mark, which the decoder then
+ * strips.
+ */
 function withDoubledBoms(bytes: Uint8Array, texts: readonly TextSpan[]): Uint8Array {
   const parts: Uint8Array[] = []
   let copiedTo = 0
@@ -268,12 +277,18 @@ function withDoubledBoms(bytes: Uint8Array, texts: readonly TextSpan[]): Uint8Ar
   return Buffer.concat(parts)
 }
 
-/** Returns whether a prototype is the `Object.prototype` of any realm. Jest, for example, runs each test file in its own realm. */
+/**
+ * Returns whether a prototype is the `Object.prototype` of any realm. Jest, for example, runs each test file in its own
+ * realm.
+ */
 const isObjectPrototype = (prototype: object): boolean =>
   prototype === Object.prototype ||
   (Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, 'isPrototypeOf'))
 
-/** Checks that a value is plain, and returns it in the form that the encoder writes correctly. The value itself is not changed. */
+/**
+ * Checks that a value is plain, and returns it in the form that the encoder writes correctly. The value itself is not
+ * changed.
+ */
 function prepare(value: unknown, path: string, depth: number, invalid: InvalidData): unknown {
   switch (typeof value) {
     case 'boolean':
@@ -350,7 +365,9 @@ function prepareObject(
   return prepared
 }
 
-/** Returns whether `value` is a safe integer outside the 32-bit range, which msgpackr would otherwise encode as a float. */
+/**
+ * Returns whether `value` is a safe integer outside the 32-bit range, which msgpackr would otherwise encode as a float.
+ */
 const needs64Bits = (value: number): boolean =>
   Number.isSafeInteger(value) && (value > 0xffff_ffff || value < -0x8000_0000)
 

@@ -1,7 +1,8 @@
 /** Strings and property names for the fast decoder. */
 import { isUtf8 } from 'node:buffer'
 
-// Unlike `Buffer.toString`, `utf8Slice` works on any `Uint8Array`. It keeps a byte order mark, and yields U+FFFD for invalid bytes.
+// Unlike `Buffer.toString`, `utf8Slice` works on any `Uint8Array`. It keeps a byte order mark, and yields U+FFFD for
+// invalid bytes.
 const { utf8Slice } = Buffer.prototype as { utf8Slice(this: Uint8Array, start: number, end: number): string }
 
 /** Maximum string length that {@link shortAscii} supports. */
@@ -65,7 +66,10 @@ const keys: string[] = Array.from({ length: MAX_CACHED_KEYS }, () => '')
 const keyLengths = new Uint8Array(MAX_CACHED_KEYS)
 const keyBytes = new Uint8Array(MAX_CACHED_KEYS * MAX_CACHED_KEY_BYTES)
 
-/** Like {@link readString}, but also returns `undefined` for `__proto__`. A cache hit avoids allocating and internalizing the name. */
+/**
+ * Like {@link readString}, but also returns `undefined` for `__proto__`. A cache hit avoids allocating and
+ * internalizing the name.
+ */
 export function readKey(bytes: Uint8Array, start: number, length: number): string | undefined {
   if (length > MAX_CACHED_KEY_BYTES) return readString(bytes, start, length)
   let hash = length

@@ -1,7 +1,12 @@
-/** Compile-time checks for plain data. Unlike `PlainValue` itself, they accept types that are declared as interfaces. */
+/**
+ * Compile-time checks for plain data. Unlike `PlainValue` itself, they accept types that are declared as interfaces.
+ */
 import type { PlainValue } from './values.ts'
 
-/** `T` with `never` in place of each function and symbol in it. Maps, sets and class instances are caught by their methods. */
+/**
+ * `T` with `never` in place of each function and symbol in it. Maps, sets and class instances are caught by their
+ * methods.
+ */
 type PlainParts<T> = unknown extends T
   ? T
   : // biome-ignore lint/suspicious/noConfusingVoidType: a request without a body or an answer is declared with void
@@ -20,8 +25,9 @@ interface MustBePlainData {
 }
 
 /**
- * A constraint that accepts plain data, including types declared as interfaces: `<T extends PlainData<T>>`. It rejects a type that
- * contains a function, a `Map`, a `Set` or a class instance with methods. Parts of type `unknown` are only checked at run time.
+ * A constraint that accepts plain data, including types declared as interfaces: `<T extends PlainData<T>>`. It rejects
+ * a type that contains a function, a `Map`, a `Set` or a class instance with methods. Parts of type `unknown` are only
+ * checked at run time.
  */
 export type PlainData<T> = [T] extends [PlainParts<T>] ? unknown : MustBePlainData
 

@@ -20,8 +20,8 @@ interface Waiting {
 }
 
 /**
- * A queue that mostly dequeues the newest change, so that old changes do not delay new ones, and periodically the oldest, so that
- * none starves. A change supersedes a queued change to the same parts of the same key.
+ * A queue that mostly dequeues the newest change, so that old changes do not delay new ones, and periodically the
+ * oldest, so that none starves. A change supersedes a queued change to the same parts of the same key.
  */
 export class Backlog {
   /** Changes in arrival order, starting at `#first`. Includes removed changes until the next compaction. */

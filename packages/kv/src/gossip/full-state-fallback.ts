@@ -1,6 +1,6 @@
 /**
- * Falls back to full-state exchanges after a burst of changes. Gossip sends a few hundred small changes per second, which is too
- * slow for thousands, so the store exchanges its full state with a few members, one at a time.
+ * Falls back to full-state exchanges after a burst of changes. Gossip sends a few hundred small changes per second,
+ * which is too slow for thousands, so the store exchanges its full state with a few members, one at a time.
  */
 
 import type { Disarm, KvSystem } from '../system.ts'
@@ -10,7 +10,9 @@ import { type SentChanges, stateReceivers } from './queue.ts'
 export const BURST_AFTER_MS = 500
 /** Delay between two full-state exchanges, because encoding a large state is expensive. */
 const NEXT_EXCHANGE_MS = 50
-/** Minimum size of the backlog as a fraction of the full state. Below it, gossip is faster than merging the full state. */
+/**
+ * Minimum size of the backlog as a fraction of the full state. Below it, gossip is faster than merging the full state.
+ */
 const MIN_SHARE_OF_STATE = 1 / 20
 /** Pause after a burst of full-state exchanges, per byte sent: 2 s per MiB, which takes about 0.5 s to merge. */
 const PAUSE_MS_PER_BYTE = 2000 / 1024 / 1024

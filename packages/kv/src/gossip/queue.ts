@@ -1,4 +1,7 @@
-/** Tracks the changes that the store has queued for gossip, and falls back to full-state exchanges when gossip is too slow. */
+/**
+ * Tracks the changes that the store has queued for gossip, and falls back to full-state exchanges when gossip is too
+ * slow.
+ */
 import { whenAborted } from '@hearsay/runtime'
 import type { KvBroadcastEnd, KvHost, QueuedBroadcast } from '../delegate.ts'
 import type { Counters } from '../metrics.ts'
@@ -41,8 +44,8 @@ export class SentChanges {
   host: KvHost | undefined
 
   /**
-   * `maxGossipedBytes` limits the total size of the changes in the gossip queue. The queue sends long messages first, so without a
-   * limit a short one could wait behind thousands of others.
+   * `maxGossipedBytes` limits the total size of the changes in the gossip queue. The queue sends long messages first,
+   * so without a limit a short one could wait behind thousands of others.
    */
   constructor(counters: Counters, maxGossipedBytes: number) {
     this.#counters = counters
@@ -105,7 +108,9 @@ export class SentChanges {
     this.host?.broadcast({ ...item, onFinished })
   }
 
-  /** Bytes of new local changes that are in the backlog or were dropped, or 0 if they would fit into the gossip queue. */
+  /**
+   * Bytes of new local changes that are in the backlog or were dropped, or 0 if they would fit into the gossip queue.
+   */
   get lateBytes(): number {
     const newBytes = this.#backlog.newBytes + this.#droppedBytes
     return newBytes > this.#maxGossipedBytes ? newBytes : 0
@@ -122,7 +127,10 @@ export class SentChanges {
     return { local: this.#queued.local, gossip: this.#queued.relayed }
   }
 
-  /** Waits until no local change is queued or the signal aborts. Resolves to true if none is queued and none was dropped. */
+  /**
+   * Waits until no local change is queued or the signal aborts. Resolves to true if none is queued and none was
+   * dropped.
+   */
   async flushed(signal?: AbortSignal): Promise<boolean> {
     if (this.#queued.local > 0 && !signal?.aborted)
       await new Promise<void>((resolve) => {
@@ -136,8 +144,8 @@ export class SentChanges {
   }
 
   /**
-   * Exchanges full states with some of the members, and resolves when all of them have responded or the signal aborts. The
-   * response of a member with an empty store is not reported, so the exchange is retried.
+   * Exchanges full states with some of the members, and resolves when all of them have responded or the signal aborts.
+   * The response of a member with an empty store is not reported, so the exchange is retried.
    */
   async exchange(
     members: readonly string[],

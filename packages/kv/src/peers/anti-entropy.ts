@@ -1,8 +1,8 @@
 /**
- * Anti-entropy (Demers et al., 1987) as a state machine without I/O: finds the keys on which two stores differ, and sends each
- * store what it lacks. The stores compare digests of all values, then of the buckets that differ, then of the keys in those
- * buckets. Each message is answered from the current contents of the store, so the responder is stateless, and leads only to a
- * message of the next kind.
+ * Anti-entropy (Demers et al., 1987) as a state machine without I/O: finds the keys on which two stores differ, and
+ * sends each store what it lacks. The stores compare digests of all values, then of the buckets that differ, then of
+ * the keys in those buckets. Each message is answered from the current contents of the store, so the responder is
+ * stateless, and leads only to a message of the next kind.
  */
 import type { AnyValueType } from '../contract.ts'
 import { encodeFullState } from '../replication/codec.ts'
@@ -97,7 +97,9 @@ export type ComparisonInput =
 
 export type ComparisonEffect =
   | { readonly kind: 'send'; readonly member: string; readonly payload: Uint8Array }
-  /** A locally started comparison has finished. `differences` counts the keys that differed, excluding disagreements. */
+  /**
+   * A locally started comparison has finished. `differences` counts the keys that differed, excluding disagreements.
+   */
   | { readonly kind: 'compared'; readonly member: string; readonly differences: number }
   /** Whole values were sent to repair a member. */
   | { readonly kind: 'repaired'; readonly member: string; readonly count: number }
@@ -136,7 +138,10 @@ export class AntiEntropy {
   #round: Round | undefined
   #nextAt: number | undefined
   #gapMs = FIRST_GAP_MS
-  /** Messages waiting for a reply. Each member has at most two: one for a local comparison, and one for a comparison that it started. */
+  /**
+   * Messages waiting for a reply. Each member has at most two: one for a local comparison, and one for a comparison
+   * that it started.
+   */
   readonly #requests = new Map<string, { readonly member: string; readonly request: ComparisonMessage | undefined }>()
   #work: Iterator<void, void> | undefined
   readonly #repairs = new Map<string, Repair>()
@@ -290,7 +295,10 @@ export class AntiEntropy {
     this.#endRound()
   }
 
-  /** Finishes a comparison. If it found differences, another one follows soon, because other members may lack the same data. */
+  /**
+   * Finishes a comparison. If it found differences, another one follows soon, because other members may lack the same
+   * data.
+   */
   #compared(member: string, differences: number): void {
     if (this.#round?.member !== member) return
     const { isCut } = this.#round
@@ -436,8 +444,8 @@ export class AntiEntropy {
   }
 
   /**
-   * Schedules a follow-up comparison after in-flight changes have had time to arrive. It is rate-limited, because under load some
-   * changes are always in flight.
+   * Schedules a follow-up comparison after in-flight changes have had time to arrive. It is rate-limited, because under
+   * load some changes are always in flight.
    */
   #compareWhenSettled(): void {
     if (this.#now < this.#settlesAgainAt) return
@@ -446,7 +454,10 @@ export class AntiEntropy {
     this.#nextAt = Math.min(this.#nextAt ?? at, at)
   }
 
-  /** Records an attempt to repair a key. Returns false if earlier attempts have repeatedly failed to change either digest. */
+  /**
+   * Records an attempt to repair a key. Returns false if earlier attempts have repeatedly failed to change either
+   * digest.
+   */
   #mayAgree(member: string, place: number, a: number, b: number): boolean {
     if (this.#attempts.size >= MAX_DISAGREEMENTS) this.#attempts.clear()
     const name = `${member} ${place} ${Math.min(a, b)} ${Math.max(a, b)}`
@@ -456,7 +467,9 @@ export class AntiEntropy {
     return true
   }
 
-  /** Returns a function that finds the bucket of a key among `buckets`. It runs for every key, so it allocates nothing. */
+  /**
+   * Returns a function that finds the bucket of a key among `buckets`. It runs for every key, so it allocates nothing.
+   */
   #bucketFinder<Bucket extends BucketKeys>(
     buckets: readonly Bucket[],
   ): (codecId: string, place: number) => Bucket | undefined {

@@ -1,4 +1,7 @@
-/** Packs changes into batches. Changes of one key are merged by the sender, so that not every receiver has to merge each of them. */
+/**
+ * Packs changes into batches. Changes of one key are merged by the sender, so that not every receiver has to merge each
+ * of them.
+ */
 import { encodeFullState, encodePair } from '../replication/codec.ts'
 import { NEVER } from '../replication/entry.ts'
 import type { ChangedPart } from '../replication/inputs-effects.ts'

@@ -1,8 +1,8 @@
 /**
- * Broadcast over the overlay (El-Ansary et al., 2003). The sender of a batch splits a range of member names among its peers in
- * that range, and each of them does the same with its subrange. Each member therefore receives the batch once, and every name has
- * a responsible relay even if membership views differ. A relay reports when it has covered its range; otherwise the sender
- * reassigns the range.
+ * Broadcast over the overlay (El-Ansary et al., 2003). The sender of a batch splits a range of member names among its
+ * peers in that range, and each of them does the same with its subrange. Each member therefore receives the batch once,
+ * and every name has a responsible relay even if membership views differ. A relay reports when it has covered its
+ * range; otherwise the sender reassigns the range.
  */
 import { encodeBatch, type ReceiptMessage } from './messages.ts'
 import { hopsFor, type NameRange, type Overlay, type Span } from './overlay.ts'
@@ -19,15 +19,22 @@ const LARGE_BATCH_BYTES = 16 * 1024
 export interface Batch {
   /** The pairs, encoded in the full-state layout. */
   readonly pairs: Uint8Array
-  /** Whether the broadcast tree covers every member. If false, recipients forward the pairs as if they had arrived by gossip. */
+  /**
+   * Whether the broadcast tree covers every member. If false, recipients forward the pairs as if they had arrived by
+   * gossip.
+   */
   readonly isRouted: boolean
-  /** Whether a member that did not acknowledge may be reached indirectly, through a peer outside the batch's name range. */
+  /**
+   * Whether a member that did not acknowledge may be reached indirectly, through a peer outside the batch's name range.
+   */
   readonly mayDetour?: boolean | undefined
   /** The member that the batch came from, which is never chosen as an intermediate hop. */
   readonly sender?: string | undefined
   /** If set, each direct recipient is asked for a receipt. Called with the receipt, or `undefined` if none arrived. */
   readonly onReceipt?: ((member: string, receipt: ReceiptMessage | undefined) => void) | undefined
-  /** Called when a member may not receive the batch in time. Without a name, it applies to several unspecified members. */
+  /**
+   * Called when a member may not receive the batch in time. Without a name, it applies to several unspecified members.
+   */
   readonly onUnreached?: ((member?: string) => void) | undefined
   /** Called once every target member has received the batch or has been reported to `onUnreached`. */
   readonly onRouted?: (() => void) | undefined
@@ -56,15 +63,18 @@ export class BroadcastTree {
   #lastReceipt = 0
 
   /**
-   * `hasName` is true if the store knows the local member's name. Without it the store cannot build a tree, and sends to each member
-   * directly.
+   * `hasName` is true if the store knows the local member's name. Without it the store cannot build a tree, and sends
+   * to each member directly.
    */
   constructor(links: PeerLinks, hasName: boolean) {
     this.#links = links
     this.#hasName = hasName
   }
 
-  /** Sends a batch to all members in the given name ranges, through relays where possible. Returns the direct recipients. */
+  /**
+   * Sends a batch to all members in the given name ranges, through relays where possible. Returns the direct
+   * recipients.
+   */
   broadcast(batch: Batch, spans: readonly Span[]): ReadonlySet<string> {
     const { overlay } = this.#links
     return this.#run(batch, (broadcast) => {
@@ -109,8 +119,8 @@ export class BroadcastTree {
   }
 
   /**
-   * Selects the relays for a name range, as positions in `members`: its healthy peers or, if there are none, its first eligible
-   * member.
+   * Selects the relays for a name range, as positions in `members`: its healthy peers or, if there are none, its first
+   * eligible member.
    */
   #relaysIn({ members, peers }: Overlay, { start, end }: Span, reroute: Reroute | undefined): number[] {
     if (!this.#hasName || (reroute?.count ?? 0) > MAX_REROUTES) return []
@@ -142,8 +152,8 @@ export class BroadcastTree {
   }
 
   /**
-   * Reports a member as unreached and retries through another peer, in case only the direct link is broken. Unlike gossip, this also
-   * works for large batches.
+   * Reports a member as unreached and retries through another peer, in case only the direct link is broken. Unlike
+   * gossip, this also works for large batches.
    */
   #unacknowledged(broadcast: Broadcast, member: string): void {
     const links = this.#links
@@ -164,7 +174,8 @@ export class BroadcastTree {
     const wantsReceipt = relayHops > 0 || onReceipt !== undefined || pairs.length >= LARGE_BATCH_BYTES
     if (wantsReceipt) this.#lastReceipt = (this.#lastReceipt % 0xffff_fffe) + 1
     const receipt = wantsReceipt ? this.#lastReceipt : 0
-    // Do not wait for a member that is known to be slow, because that would delay this relay's receipt to the upstream sender.
+    // Do not wait for a member that is known to be slow, because that would delay this relay's receipt to the upstream
+    // sender.
     const link = this.#links.find(member)
     let isAwaited = !link?.isStalled && !link?.isWindowFull
     const finishWaiting = (): void => {

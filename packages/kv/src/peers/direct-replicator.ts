@@ -1,7 +1,7 @@
 /**
- * Replication over persistent connections. Composes the links, dissemination and anti-entropy of one store, and dispatches
- * messages from other stores. Members without such connections, such as Go memberlist members, are reached by gossip and
- * push/pull.
+ * Replication over persistent connections. Composes the links, dissemination and anti-entropy of one store, and
+ * dispatches messages from other stores. Members without such connections, such as Go memberlist members, are reached
+ * by gossip and push/pull.
  */
 import { Driver, unlessAborted, whenAborted } from '@hearsay/runtime'
 import type { KvHost, KvPeers } from '../delegate.ts'
@@ -31,7 +31,10 @@ import { PeerLinks } from './peer-links.ts'
 /** Polling interval while an anti-entropy comparison waits for the state transfer of a join to finish. */
 const STATE_POLL_MS = 250
 
-/** Number of repaired keys from which a repair counts as large: gossip may not finish spreading it before a leaving member exits. */
+/**
+ * Number of repaired keys from which a repair counts as large: gossip may not finish spreading it before a leaving
+ * member exits.
+ */
 const LARGE_REPAIR_KEYS = 32
 
 /** An encoded key-value pair that members are asked to merge and acknowledge. */
@@ -52,7 +55,10 @@ export interface DirectReplicatorOptions {
   readonly maySend: (codecId: string) => boolean
   /** Merges pairs received from a member. The callee may keep the bytes. */
   readonly merge: (message: PairsMessage, member: string, onMerged: (refused: readonly number[]) => void) => void
-  /** Merges part of a member's deletion log, which is borrowed. `log` is `undefined` if the member's release keeps no log. */
+  /**
+   * Merges part of a member's deletion log, which is borrowed. `log` is `undefined` if the member's release keeps no
+   * log.
+   */
   readonly mergeLog: (log: Uint8Array | undefined) => void
   /** Resolves when everything that was received so far is merged. */
   readonly idle: () => Promise<void>
@@ -71,11 +77,14 @@ export class DirectReplicator {
   readonly #behind = new Set<string>()
   readonly #whenSent = new Set<() => void>()
   /**
-   * Whether a member's state has arrived while other members were already connected. Those members may lack that data, which is not
-   * the case for the state fetched during the initial join.
+   * Whether a member's state has arrived while other members were already connected. Those members may lack that data,
+   * which is not the case for the state fetched during the initial join.
    */
   #isEstablished = false
-  /** Number of keys changed by recent repairs, and when that count expires: one anti-entropy interval after the last repair. */
+  /**
+   * Number of keys changed by recent repairs, and when that count expires: one anti-entropy interval after the last
+   * repair.
+   */
   readonly #repair = { keyCount: 0, endsAt: 0 }
   #isWorking = false
   #cancelPoll: Disarm | undefined
@@ -122,8 +131,8 @@ export class DirectReplicator {
   }
 
   /**
-   * Resolves to whether a large repair has arrived that anti-entropy may not have spread yet. Waits for its merge until `signal`
-   * aborts.
+   * Resolves to whether a large repair has arrived that anti-entropy may not have spread yet. Waits for its merge until
+   * `signal` aborts.
    */
   async hasUnspreadRepair(signal: AbortSignal): Promise<boolean> {
     if (!this.#isEstablished || this.#links.hasGossipOnlyMember) return false
@@ -175,8 +184,9 @@ export class DirectReplicator {
   }
 
   /**
-   * Sends tombstones to a member that sent deleted data. If the sender is unknown and all members have direct connections, this is
-   * left to anti-entropy, so that a returning member does not make the whole cluster gossip every deletion that it missed.
+   * Sends tombstones to a member that sent deleted data. If the sender is unknown and all members have direct
+   * connections, this is left to anti-entropy, so that a returning member does not make the whole cluster gossip every
+   * deletion that it missed.
    */
   correct(member: string | undefined, codecId: string, item: KvBroadcast): void {
     if (member !== undefined && this.isReplicatedDirectly(member))
@@ -184,7 +194,10 @@ export class DirectReplicator {
     else if (member !== undefined || this.#links.hasGossipOnlyMember) this.#options.gossip(item)
   }
 
-  /** Waits until the local changes so far are no longer queued or in flight, or the signal aborts. Resolves to true if all were sent. */
+  /**
+   * Waits until the local changes so far are no longer queued or in flight, or the signal aborts. Resolves to true if
+   * all were sent.
+   */
   async flushed(signal?: AbortSignal): Promise<boolean> {
     const { dissemination } = this
     const count = dissemination.localCount
@@ -239,7 +252,9 @@ export class DirectReplicator {
     })
   }
 
-  /** Sends the differing log records, one message per event loop turn. The next comparison makes up for a lost message. */
+  /**
+   * Sends the differing log records, one message per event loop turn. The next comparison makes up for a lost message.
+   */
   #sendLog(member: string, message: LogBucketsMessage): void {
     const { store, system, idle } = this.#options
     if (store.log === undefined) return
@@ -263,7 +278,10 @@ export class DirectReplicator {
     if (added !== undefined) this.dissemination.connected(added)
   }
 
-  /** Forwards the pairs first, so that merging them here does not delay other members. The receipt is sent when both are done. */
+  /**
+   * Forwards the pairs first, so that merging them here does not delay other members. The receipt is sent when both are
+   * done.
+   */
   #takePairs(message: PairsMessage, member: string): void {
     const { pairs, range, receipt } = message
     if (pairs.length === 0 && range !== undefined) this.#links.greetedBy(member, true)
@@ -329,7 +347,8 @@ export class DirectReplicator {
 
   #sliceWhenMerged(): void {
     const { host, system, idle } = this.#options
-    // During a join, a comparison would find the incoming state missing and transfer it a second time over the same link.
+    // During a join, a comparison would find the incoming state missing and transfer it a second time over the same
+    // link.
     if (host.isReceivingState?.()) this.#cancelPoll = system.arm(STATE_POLL_MS, () => this.#sliceWhenMerged())
     else void idle().then(() => this.#slice())
   }

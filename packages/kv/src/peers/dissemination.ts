@@ -1,6 +1,7 @@
 /**
- * Chooses the route of each change. A local change is broadcast over connections, with gossip as the fallback. Gossip starts as
- * soon as any member finds that another may not be reached, and then retransmits as often as it would without connections.
+ * Chooses the route of each change. A local change is broadcast over connections, with gossip as the fallback. Gossip
+ * starts as soon as any member finds that another may not be reached, and then retransmits as often as it would without
+ * connections.
  */
 import type { KvHost } from '../delegate.ts'
 import { FullStateReader, MAX_STATE_PAIRS } from '../replication/codec.ts'
@@ -20,13 +21,15 @@ const PACE_MS_PER_PEER = 1
  * more.
  */
 export const MAX_HEDGED_PAIRS = 8
-/** Delay before a batch of more than {@link MAX_HEDGED_PAIRS} pairs falls back to gossip, if its link is still stalled. */
+/**
+ * Delay before a batch of more than {@link MAX_HEDGED_PAIRS} pairs falls back to gossip, if its link is still stalled.
+ */
 const STALL_CONFIRMATION_MS = 2000
 /** Time without a repaired key after which a large repair is considered finished. */
 const REPAIR_GAP_MS = 500
 /**
- * Maximum size of the recent changes sent to a newly connected successor. It gets most of them in the join's push/pull too, and gossips
- * and forwards those that are new to it, so a burst would cross its link several times.
+ * Maximum size of the recent changes sent to a newly connected successor. It gets most of them in the join's push/pull
+ * too, and gossips and forwards those that are new to it, so a burst would cross its link several times.
  */
 const MAX_CATCH_UP_BYTES = 32 * 1024
 
@@ -80,7 +83,10 @@ export class Dissemination {
   #largeRepairEndsAt = Number.NEGATIVE_INFINITY
   #cancelFlush: Disarm | undefined
   #isClosed = false
-  /** Whether a caller is awaiting a flush. If so, local batches request receipts, and stay in flight until they are merged. */
+  /**
+   * Whether a caller is awaiting a flush. If so, local batches request receipts, and stay in flight until they are
+   * merged.
+   */
   isFlushing = false
   /** Whether a value is too large for a direct message, so that members also need push/pulls. */
   hasOversizedValue = false
@@ -93,18 +99,21 @@ export class Dissemination {
 
   /** Sends or forwards a change that was new to this store, by the route that suits its source. */
   disseminate({ key, names, version, class: broadcastClass, payload, part }: KvBroadcast, source: ChangeSource): void {
-    // Only the next batch needs the decoded change. Retaining its objects for gossip would dominate the cost of garbage collection.
+    // Only the next batch needs the decoded change. Retaining its objects for gossip would dominate the cost of garbage
+    // collection.
     const change = { key, names, version, class: broadcastClass, payload }
     const { gossip, scheduleAntiEntropy, system } = this.#options
     const isOversized = change.payload.length > MAX_PAIR_BYTES
     this.hasOversizedValue ||= isOversized
     if (source === 'repair') {
-      // Our peers may have missed the change too. Anti-entropy detects that without sending the whole value to each of them.
+      // Our peers may have missed the change too. Anti-entropy detects that without sending the whole value to each of
+      // them.
       scheduleAntiEntropy()
       if (isOversized || !(this.#isLeftToAntiEntropy() || this.#isConnectedToAll)) gossip(change)
     } else if (isOversized) gossip(change)
     else if (source === 'unrouted') {
-      // No broadcast tree covers this change. Gossip it, and also forward it to the successor, which reaches members that gossip misses.
+      // No broadcast tree covers this change. Gossip it, and also forward it to the successor, which reaches members
+      // that gossip misses.
       gossip(change) // mutant: retransmit-gossip
       this.#unrouted.push(change)
       this.#flushSoon()
@@ -117,18 +126,19 @@ export class Dissemination {
   }
 
   /**
-   * Handles a pair received by gossip. If it arrived over a connection earlier, it is gossiped now as if it were new. Otherwise
-   * the members that already have the change would stop the epidemic before it reaches the rest.
+   * Handles a pair received by gossip. If it arrived over a connection earlier, it is gossiped now as if it were new.
+   * Otherwise the members that already have the change would stop the epidemic before it reaches the rest.
    */
   receivedByGossip(payload: Uint8Array): void {
-    // Skip this if the queue is full: a backlog of changes that most members have would keep gossip busy long after the fault.
+    // Skip this if the queue is full: a backlog of changes that most members have would keep gossip busy long after the
+    // fault.
     if (!this.#options.isGossipSaturated()) this.#gossipRecent(payload) // mutant: join-epidemic
   }
 
   /**
-   * Forwards a received batch to the range of member names that its sender assigned. `whenMerged` defers work until the batch is
-   * merged locally. `onRouted` is called once every member in the range has the batch or the gossip fallback has started. Returns
-   * false if this member cannot act as the relay.
+   * Forwards a received batch to the range of member names that its sender assigned. `whenMerged` defers work until the
+   * batch is merged locally. `onRouted` is called once every member in the range has the batch or the gossip fallback
+   * has started. Returns false if this member cannot act as the relay.
    */
   relay(
     { pairs, range, passTo }: PairsMessage,
@@ -149,7 +159,8 @@ export class Dissemination {
       whenMerged(() => {
         for (const payload of payloadsOf(pairs, MAX_STATE_PAIRS)) this.#gossipRecent(payload)
       })
-    // A range that excludes this member is an indirect delivery around a broken link. It is not rerouted again, and is confirmed at once.
+    // A range that excludes this member is an indirect delivery around a broken link. It is not rerouted again, and is
+    // confirmed at once.
     const isDetour = !this.#links.overlay.includesSelf(range)
     if (isDetour) onRouted()
     const onUnreached = this.#fallback(pairs, gossip)
@@ -178,7 +189,10 @@ export class Dissemination {
     this.#sendUnrouted(recent.slice(lastOmitted + 1), [member]) // mutant: catch-up
   }
 
-  /** Requests confirmation that members have merged a pair. The pair is sent separately unless the next batch contains it. */
+  /**
+   * Requests confirmation that members have merged a pair. The pair is sent separately unless the next batch contains
+   * it.
+   */
   requestConfirmation(members: readonly string[], pair: Packable, onSettled: OnSettled): void {
     const request = { key: pair.key, payload: pair.payload, members, onSettled }
     const outgoing = this.#lastOutgoing.get(pair.key)
@@ -204,8 +218,8 @@ export class Dissemination {
   }
 
   /**
-   * Whether a repair is too large to gossip and is left to anti-entropy. Without this check, a new member would spend minutes
-   * gossiping data that all others already have.
+   * Whether a repair is too large to gossip and is left to anti-entropy. Without this check, a new member would spend
+   * minutes gossiping data that all others already have.
    */
   #isLeftToAntiEntropy(): boolean {
     if (this.#links.hasGossipOnlyMember) return false
@@ -238,7 +252,8 @@ export class Dissemination {
       this.#cancelFlush = system.arm(delayMs, () => this.#flush())
       return
     }
-    // Avoid a timer, because the process would go to sleep, and on a busy machine would have to wait to be scheduled again.
+    // Avoid a timer, because the process would go to sleep, and on a busy machine would have to wait to be scheduled
+    // again.
     this.#cancelFlush = () => {}
     system.afterIo(() => this.#isClosed || this.#flush())
   }
@@ -256,7 +271,10 @@ export class Dissemination {
     this.#sendRequests(requests)
   }
 
-  /** Broadcasts local changes. Confirmation requests for members that are reached through a relay are appended to `unsent`. */
+  /**
+   * Broadcasts local changes. Confirmation requests for members that are reached through a relay are appended to
+   * `unsent`.
+   */
   #sendLocal(outgoing: readonly Outgoing[], unsent: ConfirmationRequest[]): void {
     const { system, gossip, onProgress } = this.#options
     for (const { changes, pairs, positions } of packBatches(outgoing, system.wallNow())) {
@@ -309,7 +327,10 @@ export class Dissemination {
       }
   }
 
-  /** Returns the next members in name order, up to the first healthy one that forwards changes. Older releases do not forward. */
+  /**
+   * Returns the next members in name order, up to the first healthy one that forwards changes. Older releases do not
+   * forward.
+   */
   #successors(): string[] {
     const links = this.#links
     const successors: string[] = []
@@ -323,7 +344,10 @@ export class Dissemination {
     return successors
   }
 
-  /** Returns the handler for a member that may miss a batch: it starts gossip once, and sends the member the pairs as packets. */
+  /**
+   * Returns the handler for a member that may miss a batch: it starts gossip once, and sends the member the pairs as
+   * packets.
+   */
   #fallback(pairs: Uint8Array, gossip?: () => void): NonNullable<Batch['onUnreached']> {
     const { host, system } = this.#options
     let isGossiped = false
@@ -333,7 +357,8 @@ export class Dissemination {
     }
     return (member) => {
       const link = member === undefined ? undefined : this.#links.find(member)
-      // Gossip-only members get no direct packets, because among Go members zone-aware routing decides which members communicate.
+      // Gossip-only members get no direct packets, because among Go members zone-aware routing decides which members
+      // communicate.
       if (link === undefined || link.status === 'unsupported') return gossipOnce()
       const payloads = payloadsOf(pairs, MAX_HEDGED_PAIRS + 1)
       const isHedged = payloads.length <= MAX_HEDGED_PAIRS
@@ -364,8 +389,8 @@ function payloadsOf(pairs: Uint8Array, maxCount: number): Uint8Array[] {
 }
 
 /**
- * Returns a function that resolves a batch's confirmation requests from its receipt. `positions` maps each change to its index in
- * the batch.
+ * Returns a function that resolves a batch's confirmation requests from its receipt. `positions` maps each change to
+ * its index in the batch.
  */
 const settling =
   (requests: readonly (readonly ConfirmationRequest[])[], positions: readonly number[]) =>

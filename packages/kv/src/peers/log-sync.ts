@@ -1,6 +1,7 @@
 /**
- * Synchronizes the deletion logs of two members. Every anti-entropy comparison starts with `totals`, which carries the log's
- * digest under an id that no value type has. Older releases ignore that id, and are never sent the messages that follow.
+ * Synchronizes the deletion logs of two members. Every anti-entropy comparison starts with `totals`, which carries the
+ * log's digest under an id that no value type has. Older releases ignore that id, and are never sent the messages that
+ * follow.
  */
 import type { DeletionLog } from '../replication/deletion-log.ts'
 import { digestOf, totalOf } from '../replication/digests.ts'

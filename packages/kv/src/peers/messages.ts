@@ -1,6 +1,6 @@
 /**
- * The messages that stores exchange over a connection. The first byte is the kind. Unknown kinds are ignored, so that later
- * versions can add more. Integers are big-endian, and a digest has six bytes.
+ * The messages that stores exchange over a connection. The first byte is the kind. Unknown kinds are ignored, so that
+ * later versions can add more. Integers are big-endian, and a digest has six bytes.
  */
 import { ByteReader, ByteWriter, encodeText } from '@hearsay/encoding'
 import { BUCKETS, type BucketSums } from '../replication/digests.ts'
@@ -35,7 +35,9 @@ export interface PairsMessage {
   readonly kind: 'pairs'
   /** Whether the pairs are the sender's whole values, as opposed to deltas. */
   readonly isWhole: boolean
-  /** Whether a broadcast tree delivers these changes to every other member, so that the receiver need not gossip them. */
+  /**
+   * Whether a broadcast tree delivers these changes to every other member, so that the receiver need not gossip them.
+   */
   readonly isRouted: boolean
   /** The range of member names to which the receiver must relay the batch. */
   readonly range?: NameRange | undefined
@@ -49,7 +51,10 @@ export interface PairsMessage {
 
 /** Confirms that the pairs of a message have been merged. */
 export interface ReceiptMessage {
-  /** `relayed` also confirms that the batch was forwarded to its name range. A plain `receipt` means that it was not relayed. */
+  /**
+   * `relayed` also confirms that the batch was forwarded to its name range. A plain `receipt` means that it was not
+   * relayed.
+   */
   readonly kind: 'receipt' | 'relayed'
   readonly receipt: number
   /** Positions of the rejected pairs. */
@@ -118,8 +123,8 @@ export type StoreMessage =
 const WHOLE = 1
 const ROUTED = 2
 /**
- * Flag that marks the name list as the two bounds of a name range, each prefixed with NUL. An older release finds no members with
- * those names, so it only merges the pairs and replies with a plain receipt.
+ * Flag that marks the name list as the two bounds of a name range, each prefixed with NUL. An older release finds no
+ * members with those names, so it only merges the pairs and replies with a plain receipt.
  */
 const RANGE = 4
 
@@ -142,7 +147,10 @@ export function encodeBatch(
   return out.finish()
 }
 
-/** The handshake message of a connection: an empty batch for an empty name range. A member that can relay replies with `relayed`. */
+/**
+ * The handshake message of a connection: an empty batch for an empty name range. A member that can relay replies with
+ * `relayed`.
+ */
 export const GREETING: Uint8Array = encodeBatch(new Uint8Array(0), {
   isWhole: false,
   isRouted: true,
@@ -198,7 +206,10 @@ export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>)
   return out.finish()
 }
 
-/** Decodes a message, or returns `undefined` for an unknown kind. The pairs are a view of `payload`. Throws a DecodeError if malformed. */
+/**
+ * Decodes a message, or returns `undefined` for an unknown kind. The pairs are a view of `payload`. Throws a
+ * DecodeError if malformed.
+ */
 export function decodeStoreMessage(payload: Uint8Array): StoreMessage | undefined {
   const reader = new ByteReader(payload)
   const kind = reader.u8()

@@ -1,11 +1,17 @@
 /**
- * Peer selection. Members form a circle in the order of their names. Each member keeps connections to its nearest neighbours and to a few
- * members at growing distances, so that both its connections and the hops of a broadcast grow with the logarithm of the cluster size.
+ * Peer selection. Members form a circle in the order of their names. Each member keeps connections to its nearest
+ * neighbours and to a few members at growing distances, so that both its connections and the hops of a broadcast grow
+ * with the logarithm of the cluster size.
  */
 
-/** Number of successors, and of predecessors, that are peers. A cluster of up to 33 members is therefore a full mesh. */
+/**
+ * Number of successors, and of predecessors, that are peers. A cluster of up to 33 members is therefore a full mesh.
+ */
 export const NEIGHBOURS = 16
-/** Distant peers are selected at 2, 3 and 4 times a base distance, which starts at {@link NEIGHBOURS} and grows by this factor. */
+/**
+ * Distant peers are selected at 2, 3 and 4 times a base distance, which starts at {@link NEIGHBOURS} and grows by this
+ * factor.
+ */
 const RADIX = 4
 
 /** The names from `from` up to but excluding `to`. The range wraps around when `to` sorts before `from`. */
@@ -20,7 +26,10 @@ export interface Span extends NameRange {
   readonly end: number
 }
 
-/** One member's immutable view of the overlay: all members in circular name order. Each membership change creates a new view. */
+/**
+ * One member's immutable view of the overlay: all members in circular name order. Each membership change creates a new
+ * view.
+ */
 export class Overlay {
   /** The other members in circular name order, starting with the first name after the local member's. */
   readonly members: readonly string[]
@@ -31,8 +40,8 @@ export class Overlay {
   readonly #self: string
 
   /**
-   * Distant peers of the `previous` view are kept if they are near their ideal position, so that a join does not replace many
-   * connections.
+   * Distant peers of the `previous` view are kept if they are near their ideal position, so that a join does not
+   * replace many connections.
    */
   constructor(self: string, others: readonly string[], previous?: Overlay) {
     this.#self = self
@@ -55,7 +64,10 @@ export class Overlay {
     return this.#precedes(to, from)
   }
 
-  /** Splits a name range into subranges that exclude the local member. The range shrinks with every hop, so a broadcast cannot loop. */
+  /**
+   * Splits a name range into subranges that exclude the local member. The range shrinks with every hop, so a broadcast
+   * cannot loop.
+   */
   spans(range: NameRange): Span[] {
     const { from, to } = range
     const { everyone } = this

@@ -1,6 +1,6 @@
 /**
- * The state of replication to one member: a send window, the deliveries that are overdue, and what is known about the member's ability to
- * relay. The owner supplies the time and does the I/O.
+ * The state of replication to one member: a send window, the deliveries that are overdue, and what is known about the
+ * member's ability to relay. The owner supplies the time and does the I/O.
  */
 import { Fifo } from '@hearsay/runtime'
 import type { AckTimeout } from './ack-timeout.ts'
@@ -41,7 +41,9 @@ export interface Pending {
   isOverdue: boolean
 }
 
-/** A link is `new` until its first acknowledgement, and `unsupported` if the member speaks only the memberlist protocol. */
+/**
+ * A link is `new` until its first acknowledgement, and `unsupported` if the member speaks only the memberlist protocol.
+ */
 export type LinkStatus = 'new' | 'up' | 'down' | 'unsupported'
 
 export class PeerLink {
@@ -57,7 +59,10 @@ export class PeerLink {
   #queuedBytes = 0
   readonly #inFlight = new Set<Pending>()
   #inFlightBytes = 0
-  /** When the oldest pending delivery was last acknowledged. Timeouts count from here, so that a backlog is not mistaken for a stall. */
+  /**
+   * When the oldest pending delivery was last acknowledged. Timeouts count from here, so that a backlog is not mistaken
+   * for a stall.
+   */
   #progressAt = 0
 
   /** `transmit` sends a payload, and must eventually result in a call of {@link acknowledged} or {@link fail}. */

@@ -1,4 +1,7 @@
-/** Manages a store's links: tracks membership, sends handshakes to the selected peers, retries with backoff, and runs the timeouts. */
+/**
+ * Manages a store's links: tracks membership, sends handshakes to the selected peers, retries with backoff, and runs
+ * the timeouts.
+ */
 import type { KvHost, KvPeers } from '../delegate.ts'
 import type { Counters } from '../metrics.ts'
 import { type Disarm, type KvSystem, randomBelow } from '../system.ts'
@@ -9,12 +12,17 @@ import { type Delivery, PeerLink, type Pending } from './peer-link.ts'
 
 /** Delay before peers are selected again, so that a burst of membership changes causes one selection. */
 const SELECTION_DELAY_MS = 10
-/** Handshake delay for the member with the greater name, so that two members do not dial each other at the same time. */
+/**
+ * Handshake delay for the member with the greater name, so that two members do not dial each other at the same time.
+ */
 const SECOND_GREETER_DELAY_MS = 500
 /** Backoff for a peer that cannot be reached or has stopped relaying. It doubles with each attempt. */
 const FIRST_RETRY_MS = 1000
 const MAX_RETRY_MS = 30_000
-/** Interval between handshakes with a peer that only gossips or does not relay, since it may have been upgraded in place. */
+/**
+ * Interval between handshakes with a peer that only gossips or does not relay, since it may have been upgraded in
+ * place.
+ */
 const UPGRADE_CHECK_MS = 300_000
 /** Event loop turns per round trip, used to extend acknowledgement timeouts when the event loop is slow. */
 const TURNS_PER_ROUND_TRIP = 4
@@ -79,7 +87,8 @@ export class PeerLinks {
 
   /** The overlay for the current membership. */
   get overlay(): Overlay {
-    // Compare the member count, because membership events arrive late, and the host need not emit them for gossip-only members.
+    // Compare the member count, because membership events arrive late, and the host need not emit them for gossip-only
+    // members.
     if (this.#options.host.memberCount() !== this.#memberCount) this.membersChanged()
     if (this.#isStale) this.#refresh()
     return this.#overlay
@@ -95,14 +104,16 @@ export class PeerLinks {
     return [...this.#links.values()].filter(({ link }) => link.status === 'up').map(({ link }) => link.member)
   }
 
-  /** Returns the link to a member. Links exist for selected peers, and for members that messages were exchanged with. */
+  /**
+   * Returns the link to a member. Links exist for selected peers, and for members that messages were exchanged with.
+   */
   find(member: string): PeerLink | undefined {
     return this.#links.get(member)?.link
   }
 
   /**
-   * Queues a delivery, connecting if necessary. Returns false, without calling any of its callbacks, if the member is unreachable
-   * or its queue is full.
+   * Queues a delivery, connecting if necessary. Returns false, without calling any of its callbacks, if the member is
+   * unreachable or its queue is full.
    */
   send(member: string, delivery: Delivery): boolean {
     const known = this.#links.get(member) ?? (this.#overlay.has(member) ? this.#add(member) : undefined)
@@ -176,7 +187,8 @@ export class PeerLinks {
     if (this.#isClosed || (!link.isUsable && link.isBusy)) return
     const onEnd = (): void => {
       if (link.status !== 'up') return
-      // Assume that the member cannot relay until its `relayed` receipt arrives, which may be after the acknowledgement.
+      // Assume that the member cannot relay until its `relayed` receipt arrives, which may be after the
+      // acknowledgement.
       link.canRelay ??= false
       if (!link.canRelay) retry.at = Math.min(retry.at, this.#system.now() + UPGRADE_CHECK_MS)
       this.#greetings.setBy(retry.at)
@@ -200,8 +212,8 @@ export class PeerLinks {
     transmit(link.member, pending.delivery.payload).then(
       () => {
         if (!isCurrent()) return
-        // As in Karn's algorithm, skip the RTT sample if the delivery waited for a new connection. It would inflate the timeout of all
-        // links.
+        // As in Karn's algorithm, skip the RTT sample if the delivery waited for a new connection. It would inflate the
+        // timeout of all links.
         if (peers.connectionId?.(link.member) === connectionId)
           this.#ackTimeout.sample(this.#system.now() - pending.sentAt, this.#overlay.peers.length)
         this.#acknowledged(link, pending)
@@ -261,7 +273,8 @@ export class PeerLinks {
   #checkTimeouts(dueAt: number): void {
     if (this.#isClosed) return
     const now = this.#system.now()
-    // If this timer fired late, the local process was paused or overloaded, so extend the timeouts instead of marking peers as stalled.
+    // If this timer fired late, the local process was paused or overloaded, so extend the timeouts instead of marking
+    // peers as stalled.
     const graceMs = Math.min(TURNS_PER_ROUND_TRIP * Math.max(0, now - dueAt), MAX_ACK_TIMEOUT_MS)
     this.#graceUntil = now + graceMs
     for (const link of [...this.#busy]) {

@@ -3,7 +3,9 @@ import { Fifo } from '@hearsay/runtime'
 import { digestOf } from '../replication/digests.ts'
 import type { KvBroadcast } from '../replication/inputs-effects.ts'
 
-/** How long a change is kept. It exceeds both the broadcast timeouts and the time that gossip needs to reach a member. */
+/**
+ * How long a change is kept. It exceeds both the broadcast timeouts and the time that gossip needs to reach a member.
+ */
 const RETENTION_MS = 5000
 /** Maximum total size of the recent changes kept. The oldest are discarded first. */
 export const MAX_RECENT_BYTES = 4 * 1024 * 1024
@@ -19,7 +21,10 @@ interface Recent {
 }
 
 export class RecentChanges {
-  /** Changes that have not been hashed yet. Hashing is deferred until gossip arrives, so that a healthy cluster avoids the cost. */
+  /**
+   * Changes that have not been hashed yet. Hashing is deferred until gossip arrives, so that a healthy cluster avoids
+   * the cost.
+   */
   readonly #unindexed = new Fifo<Recent>()
   readonly #indexed = new Fifo<Recent>()
   readonly #byDigest = new Map<number, Recent>()

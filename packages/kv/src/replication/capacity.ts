@@ -1,4 +1,7 @@
-/** Enforces a store's key and size limits. Expired keys are evicted first, and rings and published state have reserved capacity. */
+/**
+ * Enforces a store's key and size limits. Expired keys are evicted first, and rings and published state have reserved
+ * capacity.
+ */
 import { LENGTH_BYTES } from './codec.ts'
 import type { EntryTable } from './entries.ts'
 import { type Entry, hasVisible } from './entry.ts'
@@ -82,7 +85,8 @@ export class Capacity {
     if (entries.totalBytes + addedBytes + LENGTH_BYTES <= this.#maxBytes) return true
     for (const key of entries.unencoded) entries.measure(key)
     const growth = entry.encoded.length + LENGTH_BYTES - (entries.byKey.get(entry.key)?.sentBytes ?? 0)
-    // Always allow an edit that does not grow the store, even if keys in reserved capacity have pushed the total above the limit.
+    // Always allow an edit that does not grow the store, even if keys in reserved capacity have pushed the total above
+    // the limit.
     if (growth <= 0 || entries.totalBytes + growth <= this.#maxBytes) return true
     const reserve = reserveOf(entry.key, entry.type.codecId)
     if (reserve === undefined) return false

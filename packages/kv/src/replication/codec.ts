@@ -62,7 +62,10 @@ const { latin1Slice, latin1Write } = Buffer.prototype as {
 /** The bytes of a pair, or the result of {@link packBytes}. */
 export type EncodedPair = Uint8Array | string
 
-/** Copies bytes into a string with one character per byte. A string has 16 bytes of overhead, and a typed array with its buffer about 200. */
+/**
+ * Copies bytes into a string with one character per byte. A string has 16 bytes of overhead, and a typed array with its
+ * buffer about 200.
+ */
 export const packBytes = (bytes: Uint8Array): string => latin1Slice.call(bytes, 0, bytes.length)
 
 /** The inverse of {@link packBytes}. A small result is a view of Node's buffer pool. */
@@ -93,8 +96,8 @@ const SLAB_BYTES = 8192
 let slab = new ByteWriter(0)
 
 /**
- * Like {@link encodePair}, but a small result is a view of a shared buffer, because allocating costs more than encoding. The view retains
- * that buffer, so use it for messages and not for stored pairs.
+ * Like {@link encodePair}, but a small result is a view of a shared buffer, because allocating costs more than
+ * encoding. The view retains that buffer, so use it for messages and not for stored pairs.
  */
 export function encodePooledPair(pair: KvPair): Uint8Array {
   const sizeBytes = pairBytes(pair)
@@ -117,8 +120,8 @@ function writePair(out: ByteWriter, pair: KvPair): void {
 }
 
 /**
- * Decodes a pair, or returns `undefined` if it is malformed. Fields may be in any order, the last occurrence of a repeated field
- * wins, and unknown fields are skipped. An empty key is accepted here.
+ * Decodes a pair, or returns `undefined` if it is malformed. Fields may be in any order, the last occurrence of a
+ * repeated field wins, and unknown fields are skipped. An empty key is accepted here.
  */
 export function decodePair(bytes: Uint8Array): KvPair | undefined {
   try {
@@ -129,8 +132,8 @@ export function decodePair(bytes: Uint8Array): KvPair | undefined {
 }
 
 /**
- * Whether a message is the canonical encoding of the pair decoded from it, so that it can be stored and forwarded unchanged.
- * Always false for deleted pairs, whose exact size is not known.
+ * Whether a message is the canonical encoding of the pair decoded from it, so that it can be stored and forwarded
+ * unchanged. Always false for deleted pairs, whose exact size is not known.
  */
 export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
   return (
@@ -144,7 +147,9 @@ export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
   )
 }
 
-/** Returns an upper bound of the size of an encoded pair. It is exact unless the pair has a timestamp or an empty field. */
+/**
+ * Returns an upper bound of the size of an encoded pair. It is exact unless the pair has a timestamp or an empty field.
+ */
 export function pairBytes({ key, value, codecId, deleted, updateTimeMs, savedAtMs, deletionLog }: KvPair): number {
   return (
     delimitedSize(KEY, textSize(key)) +
@@ -208,7 +213,10 @@ function readPair(fields: FieldReader): KvPair {
   return savedAt ? { ...pair, savedAtMs: asTime(savedAt) } : pair
 }
 
-/** Converts a decoded timestamp. One outside the safe integer range could not be forwarded unchanged, so it is treated as unset. */
+/**
+ * Converts a decoded timestamp. One outside the safe integer range could not be forwarded unchanged, so it is treated
+ * as unset.
+ */
 function asTime(updateTime: bigint): UnixMs {
   const time = Number(updateTime)
   return asUnixMs(Number.isSafeInteger(time) ? time : 0)
@@ -254,7 +262,10 @@ export function encodeFullState(pairs: readonly EncodedPair[]): Uint8Array {
   return state
 }
 
-/** Prepends a pair with a deletion log, given as `chunks`, to a full state. The chunks are copied only once, as they may be megabytes. */
+/**
+ * Prepends a pair with a deletion log, given as `chunks`, to a full state. The chunks are copied only once, as they may
+ * be megabytes.
+ */
 export function prependLog(state: Uint8Array, pair: KvPair, chunks: readonly Uint8Array[]): Uint8Array {
   const logBytes = chunks.reduce((total, { length }) => total + length, 0)
   const fields = new ByteWriter(pairBytes(pair) + 2 * MAX_VARINT_BYTES)

@@ -1,7 +1,8 @@
 /**
- * The deletion log: a fixed-size record of each deletion, which outlives the tombstone. A member that was offline for longer than the
- * tombstone retention still has the deleted data, and the log distinguishes that data from writes that the others have not seen yet.
- * Data is removed only if a record covers it, so a missing or truncated log can resurrect data, but cannot lose any.
+ * The deletion log: a fixed-size record of each deletion, which outlives the tombstone. A member that was offline for
+ * longer than the tombstone retention still has the deleted data, and the log distinguishes that data from writes that
+ * the others have not seen yet. Data is removed only if a record covers it, so a missing or truncated log can resurrect
+ * data, but cannot lose any.
  *
  * The log is a CRDT: records with the same id merge by taking the maximum, and so does the horizon.
  *
@@ -35,7 +36,10 @@ export const EMPTY_LOG: Uint8Array = new Uint8Array(TIME_BYTES)
 /** A removal as stored in the log, without the name of its part. */
 export type LoggedRemoval = Omit<Removal, 'part'>
 
-/** A hash bucket: the records whose ids have the same first byte. They are sorted by id, so that the encoding is canonical. */
+/**
+ * A hash bucket: the records whose ids have the same first byte. They are sorted by id, so that the encoding is
+ * canonical.
+ */
 interface Bucket {
   bytes: Buffer
   /** Bytes in use. */
@@ -43,7 +47,9 @@ interface Bucket {
   digest: number | undefined
 }
 
-/** Reads a record's time. An eviction does this twice per record, and the methods of `Buffer` are several times slower. */
+/**
+ * Reads a record's time. An eviction does this twice per record, and the methods of `Buffer` are several times slower.
+ */
 function timeAt(bytes: Buffer, offset: number): number {
   const at = offset + TIME_OFFSET
   const high = (bytes[at]! << 16) | (bytes[at + 1]! << 8) | bytes[at + 2]!
@@ -51,7 +57,10 @@ function timeAt(bytes: Buffer, offset: number): number {
 }
 const upToAt = (bytes: Buffer, offset: number): number => bytes.readDoubleBE(offset + UP_TO_OFFSET)
 
-/** Returns a record id. The hash is cryptographic, because names may come from users and a collision would remove live data. */
+/**
+ * Returns a record id. The hash is cryptographic, because names may come from users and a collision would remove live
+ * data.
+ */
 const idOf = (key: string, part: string): Buffer => hash('sha256', encodeText(`${key.length} ${key}${part}`), 'buffer')
 
 export class DeletionLog {
@@ -119,7 +128,10 @@ export class DeletionLog {
     this.#changedIds = undefined
   }
 
-  /** Merges all or part of an encoded log. Returns the hashes (`placeOf`) of the affected keys, or `undefined` if it is malformed. */
+  /**
+   * Merges all or part of an encoded log. Returns the hashes (`placeOf`) of the affected keys, or `undefined` if it is
+   * malformed.
+   */
   merge(encoded: Uint8Array, wallNow: UnixMs): ReadonlySet<number> | undefined {
     if (!isValidLog(encoded)) return undefined
     const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length)
@@ -134,7 +146,10 @@ export class DeletionLog {
     return places
   }
 
-  /** Copies an encoded log, omitting the buckets that this log already has. For a rejoining member, that is most of them. */
+  /**
+   * Copies an encoded log, omitting the buckets that this log already has. For a rejoining member, that is most of
+   * them.
+   */
   withoutKnown(encoded: Uint8Array): Uint8Array {
     if (!isValidLog(encoded)) return new Uint8Array(encoded)
     const kept: Uint8Array[] = []
@@ -161,8 +176,9 @@ export class DeletionLog {
   }
 
   /**
-   * Returns the horizon and the records changed since the last call, as an encoded log. Returns `undefined` if the whole log must
-   * be saved: on the first call, after too many changes, and after a record was removed other than by eviction.
+   * Returns the horizon and the records changed since the last call, as an encoded log. Returns `undefined` if the
+   * whole log must be saved: on the first call, after too many changes, and after a record was removed other than by
+   * eviction.
    */
   takeChanges(): Uint8Array | undefined {
     const ids = this.#changedIds
@@ -179,7 +195,9 @@ export class DeletionLog {
     return this.#withHorizon([records.subarray(0, length)])
   }
 
-  /** Yields the records in the buckets that differ from `sums`, as one or more encoded logs of at most `maxBytes` each. */
+  /**
+   * Yields the records in the buckets that differ from `sums`, as one or more encoded logs of at most `maxBytes` each.
+   */
   *encodeUnlike(sums: BucketSums, maxBytes: number): Generator<Uint8Array, void> {
     const own = this.sums()
     const records = Buffer.concat(this.#records((index) => own[index] !== sums[index]))
@@ -239,7 +257,9 @@ export class DeletionLog {
     return true
   }
 
-  /** Evicts the oldest eighth of a full log, so that the cost of scanning all records is amortized over many deletions. */
+  /**
+   * Evicts the oldest eighth of a full log, so that the cost of scanning all records is amortized over many deletions.
+   */
   #evict(): void {
     if (this.size <= this.#maxSize) return
     const times = new Float64Array(this.size)
@@ -269,7 +289,10 @@ export function isValidLog({ length }: Uint8Array): boolean {
   return Number.isInteger(count) && count <= MAX_LOGGED_DELETIONS
 }
 
-/** Splits an encoded log into one or more logs of at most {@link RECORDS_PER_STEP} records. A malformed log is not split. */
+/**
+ * Splits an encoded log into one or more logs of at most {@link RECORDS_PER_STEP} records. A malformed log is not
+ * split.
+ */
 export function* splitLog(encoded: Uint8Array): Generator<Uint8Array, void> {
   const stepBytes = RECORDS_PER_STEP * RECORD_BYTES
   if (encoded.length <= TIME_BYTES + stepBytes || !isValidLog(encoded)) return yield encoded
@@ -282,8 +305,8 @@ export const concatLogs = (earlier: Uint8Array, later: Uint8Array): Uint8Array =
   Buffer.concat([later, earlier.subarray(TIME_BYTES)])
 
 /**
- * Returns the time at index `rank` in sorted order, by radix selection with 16 bits per pass, which is several times faster than
- * sorting.
+ * Returns the time at index `rank` in sorted order, by radix selection with 16 bits per pass, which is several times
+ * faster than sorting.
  */
 function timeOfRank(times: Float64Array, rank: number): number {
   let from = 0
@@ -319,7 +342,10 @@ function keepAfter({ bytes, length }: Bucket, horizonMs: number): number {
   return kept
 }
 
-/** Returns the offset of the record whose id is at `start` of `source`, or the bitwise complement of its insertion point. */
+/**
+ * Returns the offset of the record whose id is at `start` of `source`, or the bitwise complement of its insertion
+ * point.
+ */
 function search({ bytes, length }: Bucket, source: Buffer, start: number): number {
   const [high, low] = [source.readUInt32BE(start), source.readUInt32BE(start + 4)]
   let from = 0

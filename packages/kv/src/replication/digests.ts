@@ -1,6 +1,6 @@
 /**
- * Digests that let two stores find their differences without sending values: one per value type, one per bucket, and one per key.
- * Only visible data counts, because members purge tombstones and deleted keys at different times.
+ * Digests that let two stores find their differences without sending values: one per value type, one per bucket, and
+ * one per key. Only visible data counts, because members purge tombstones and deleted keys at different times.
  */
 import { hash } from 'node:crypto'
 import { addDigests, subtractDigests } from '../values/common.ts'
@@ -31,8 +31,8 @@ export function placeOf(key: string): number {
 export const bucketOf = (place: number): number => place % BUCKETS
 
 /**
- * Sets the digest of an entry, which is 0 if it has no visible data or its type cannot encode it. If the type computes digests in steps,
- * returns the steps that remain to be run.
+ * Sets the digest of an entry, which is 0 if it has no visible data or its type cannot encode it. If the type computes
+ * digests in steps, returns the steps that remain to be run.
  */
 function startDigest(entry: Entry): Generator<void, void> | undefined {
   if (entry.digest !== undefined) return undefined
@@ -73,7 +73,10 @@ const ENTRIES_PER_STEP = 256
 /** The per-bucket digests of a store. They are updated lazily, and only for the keys that have changed. */
 export class BucketDigests {
   readonly #sums = new Map<string, BucketSums>()
-  /** The stored entries that are not counted in the sums. Each knows its index, so that it is replaced without a lookup by key. */
+  /**
+   * The stored entries that are not counted in the sums. Each knows its index, so that it is replaced without a lookup
+   * by key.
+   */
   #pending: Entry[] = []
 
   /** Must be called when an entry is stored. `before` is the version that it replaces. */

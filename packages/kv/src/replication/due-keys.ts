@@ -5,7 +5,9 @@ interface Item {
   position: number
 }
 
-/** A priority queue of keys by time: an indexed binary min-heap, in which a key is added, moved or removed in O(log n). */
+/**
+ * A priority queue of keys by time: an indexed binary min-heap, in which a key is added, moved or removed in O(log n).
+ */
 export class DueKeys {
   readonly #heap: Item[] = []
   readonly #byKey = new Map<string, Item>()

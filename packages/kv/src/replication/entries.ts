@@ -25,7 +25,9 @@ export interface TombstoneCount {
 
 /** The result of sweeping one key. */
 export type Swept =
-  /** `change` holds the expired parts, if any. `isSetBack` is true if the clock is earlier than the entry's last change. */
+  /**
+   * `change` holds the expired parts, if any. `isSetBack` is true if the clock is earlier than the entry's last change.
+   */
   | { readonly kind: 'changed'; readonly entry: Entry; readonly change: unknown; readonly isSetBack: boolean }
   /** The value was empty, so the key was removed. */
   | { readonly kind: 'purged'; readonly entry: Entry }
@@ -35,7 +37,10 @@ export type Swept =
 /** Minimum delay before a sweep, so that a type that reports an expiry but expires nothing cannot cause a busy loop. */
 const LEAST_WAIT_MS = 1
 
-/** Maximum delay before a sweep. Expiry follows the wall clock but timers do not, so this bounds the time to notice a clock jump. */
+/**
+ * Maximum delay before a sweep. Expiry follows the wall clock but timers do not, so this bounds the time to notice a
+ * clock jump.
+ */
 const CLOCK_CHECK_MS = 1000
 
 /** Maximum number of keys swept per event-loop turn, which takes a few milliseconds. */
@@ -44,15 +49,19 @@ const MAX_SWEPT_KEYS = 512
 /** Maximum number of small values that stay decoded after a read. All are released when it is reached. */
 export const MAX_DECODED_KEYS = 8192
 
-/** Initial backoff before sweeping a key again when its tombstones are too new to drop because of clock skew. It doubles each time. */
+/**
+ * Initial backoff before sweeping a key again when its tombstones are too new to drop because of clock skew. It doubles
+ * each time.
+ */
 const FIRST_RETRY_MS = 1000
 
 /**
  * The entries of a store by key. Deleted entries stay until they are purged.
  *
- * Values of types with `writtenAfter` are swept: their old tombstones are dropped without another write, and the key is removed
- * with the last one. This is not a deletion and is not replicated, so it cannot remove a write that this store has not seen. A
- * copy that arrives later consists of old tombstones, or turns into them when it is merged, and does not recreate the key.
+ * Values of types with `writtenAfter` are swept: their old tombstones are dropped without another write, and the key is
+ * removed with the last one. This is not a deletion and is not replicated, so it cannot remove a write that this store
+ * has not seen. A copy that arrives later consists of old tombstones, or turns into them when it is merged, and does
+ * not recreate the key.
  */
 export class EntryTable {
   readonly byKey = new Map<string, Entry>()
@@ -81,8 +90,8 @@ export class EntryTable {
   readonly #orderNowOf: (type: AnyValueType) => UnixMs
 
   /**
-   * Deleted keys are purged after `purgeAfterMs`, and tombstones inside values are dropped after `retentionOf` their type. 0 means
-   * never. Tombstone ages are measured against `orderNowOf` their type.
+   * Deleted keys are purged after `purgeAfterMs`, and tombstones inside values are dropped after `retentionOf` their
+   * type. 0 means never. Tombstone ages are measured against `orderNowOf` their type.
    */
   constructor(
     purgeAfterMs: number,
@@ -96,7 +105,8 @@ export class EntryTable {
 
   /** Stores the result of a merge. `addedBytes` is the size of the encoded change, or 0 if it is not sent. */
   set(entry: Entry, tombstones: TombstoneCount | undefined, addedBytes: number, now: number, wallNow: UnixMs): void {
-    // Skip unknown expired keys. A new member receives many of them, and each would add a label value to the tombstone metrics.
+    // Skip unknown expired keys. A new member receives many of them, and each would add a label value to the tombstone
+    // metrics.
     if (tombstones && (!entry.isExpired || this.byKey.has(entry.key))) this.#countTombstones(entry.key, tombstones)
     this.#put(entry, now, addedBytes)
     this.#schedule(entry, tombstones?.remainingCount ?? 0, wallNow)
@@ -138,9 +148,9 @@ export class EntryTable {
   }
 
   /**
-   * Evicts the earliest expired key other than `needed` before its retention ends, and returns it. Expiry tombstones are
-   * expendable, because a late copy of the value expires by itself. Removal tombstones are not, so a key that has any is never
-   * evicted.
+   * Evicts the earliest expired key other than `needed` before its retention ends, and returns it. Expiry tombstones
+   * are expendable, because a late copy of the value expires by itself. Removal tombstones are not, so a key that has
+   * any is never evicted.
    */
   evict(needed: string): string | undefined {
     if (this.#evictable.first === needed) {
@@ -153,8 +163,8 @@ export class EntryTable {
   }
 
   /**
-   * Removes and returns the keys that were deleted longer ago than the timeout. It runs once per timeout while there are deleted
-   * keys, so a deleted key is kept for one to two timeouts.
+   * Removes and returns the keys that were deleted longer ago than the timeout. It runs once per timeout while there
+   * are deleted keys, so a deleted key is kept for one to two timeouts.
    */
   purge(now: number, wallNow: UnixMs): readonly string[] {
     const purged: string[] = []
@@ -189,7 +199,10 @@ export class EntryTable {
     return swept
   }
 
-  /** After the wall clock was set back, schedules a sweep of the keys that changed at a later time, which may have expired too early. */
+  /**
+   * After the wall clock was set back, schedules a sweep of the keys that changed at a later time, which may have
+   * expired too early.
+   */
   revisit(wallNow: UnixMs): void {
     for (const { key, type, updatedAt } of this.byKey.values()) {
       if (updatedAt <= wallNow || type.writtenAfter === undefined) continue
@@ -222,7 +235,8 @@ export class EntryTable {
       const left =
         retentionMs > 0 ? type.dropTombstones(state, asUnixMs(this.#orderNowOf(type) - retentionMs)) : undefined
       const kept = left ? left.state : state
-      // Never purge a key in the sweep that expires it, even after a clock jump, so that watchers can still read the change.
+      // Never purge a key in the sweep that expires it, even after a clock jump, so that watchers can still read the
+      // change.
       if (left && change === undefined && isEmpty(type, kept)) {
         this.#remove(key)
         swept.push({ kind: 'purged', entry: before })
@@ -245,14 +259,17 @@ export class EntryTable {
   }
 
   /**
-   * Returns the tombstone retention that a sweep applies to an entry, or 0 to keep all tombstones. dskit types drop tombstones only
-   * in merges, and deleted keys are purged as a whole.
+   * Returns the tombstone retention that a sweep applies to an entry, or 0 to keep all tombstones. dskit types drop
+   * tombstones only in merges, and deleted keys are purged as a whole.
    */
   #retentionOfSwept({ type, deleted }: Entry): number {
     return deleted || type.writtenAfter === undefined ? 0 : this.#retentionOf(type)
   }
 
-  /** Schedules the next sweep of a key: at its next expiry, or when the tombstones of its last change are old enough to be dropped. */
+  /**
+   * Schedules the next sweep of a key: at its next expiry, or when the tombstones of its last change are old enough to
+   * be dropped.
+   */
   #schedule(entry: Entry, tombstoneCount: number, wallNow: UnixMs): void {
     const { key, expiresAt = NONE } = entry
     const retentionMs = tombstoneCount > 0 || entry.isEmpty ? this.#retentionOfSwept(entry) : 0
@@ -319,15 +336,17 @@ export class EntryTable {
 }
 
 /**
- * Whether a deleted key is old enough to be purged. Its age counts from its last update if the deletion time is implausible, or if
- * the value has tombstones newer than the deletion, which must be kept until other members have received them.
+ * Whether a deleted key is old enough to be purged. Its age counts from its last update if the deletion time is
+ * implausible, or if the value has tombstones newer than the deletion, which must be kept until other members have
+ * received them.
  */
 function isPurgeable(entry: Entry, wallNow: UnixMs, orderNow: UnixMs, afterMs: number): boolean {
   const { type, state, deletedAt, updatedAt } = entry
   const isIdle = wallNow - updatedAt > afterMs
   if (!isPlausible(deletedAt, asUnixMs(Math.max(wallNow, orderNow)))) return isIdle
   if (type.writtenAfter === undefined || isEmpty(type, state)) return orderNow - deletedAt > afterMs
-  // Keep the key while it has recent tombstones. Clock skew can date them after the deletion, and the deletion log applies only later.
+  // Keep the key while it has recent tombstones. Clock skew can date them after the deletion, and the deletion log
+  // applies only later.
   return isIdle && !hasTombstonesSince(type, state, asUnixMs(orderNow - afterMs)) // mutant: purge-future-tombstones
 }
 

@@ -22,15 +22,18 @@ interface EntryFields {
   readonly deletedAt: UnixMs
   /** The local wall clock at the last merge that changed something. */
   readonly updatedAt: UnixMs
-  /** Whether a state without visible parts counts as expired. Otherwise an edit has emptied it, and readers get the empty value. */
+  /**
+   * Whether a state without visible parts counts as expired. Otherwise an edit has emptied it, and readers get the
+   * empty value.
+   */
   readonly isExpired?: boolean | undefined
 }
 
 /**
  * One version of one key. Its content is immutable, so its bytes and its visible value are computed once.
  *
- * A {@link pack}ed entry keeps only its encoded pair, which takes a fraction of the memory of the objects. It is decoded on demand, and
- * stays decoded only while it is {@link retain}ed.
+ * A {@link pack}ed entry keeps only its encoded pair, which takes a fraction of the memory of the objects. It is
+ * decoded on demand, and stays decoded only while it is {@link retain}ed.
  */
 export class Entry implements EntryFields {
   /** The most recently used packed entry. It stays decoded, so that one merge or sweep decodes its key only once. */
@@ -50,7 +53,9 @@ export class Entry implements EntryFields {
   readonly deleted: boolean
   readonly deletedAt: UnixMs
   readonly updatedAt: UnixMs
-  /** Whether the last part of the value has expired, or only tombstones were ever received. Never true for a dskit type. */
+  /**
+   * Whether the last part of the value has expired, or only tombstones were ever received. Never true for a dskit type.
+   */
   readonly isExpired: boolean
   /** Whether the entry has expired, or has only tombstones without being deleted. Never true for a dskit type. */
   readonly isEmpty: boolean
@@ -89,12 +94,18 @@ export class Entry implements EntryFields {
     return this.#visible
   }
 
-  /** Whether the key appears absent to readers and writers. A deleted value of a dskit type stays readable until the purge. */
+  /**
+   * Whether the key appears absent to readers and writers. A deleted value of a dskit type stays readable until the
+   * purge.
+   */
   get isGone(): boolean {
     return this.isExpired || (this.deleted && this.type.writtenAfter !== undefined)
   }
 
-  /** Returns the entry with expiry applied as of `wallNow`, because the expiry timer may be late or the wall clock may have jumped. */
+  /**
+   * Returns the entry with expiry applied as of `wallNow`, because the expiry timer may be late or the wall clock may
+   * have jumped.
+   */
   at(wallNow: UnixMs): Entry {
     if (this.expiresAt === undefined || this.expiresAt > wallNow) return this
     try {
@@ -141,7 +152,10 @@ export class Entry implements EntryFields {
     return this.#pair !== undefined
   }
 
-  /** Whether the entry is stored only as encoded bytes. Such an entry has no tombstones, so its state is its visible value. */
+  /**
+   * Whether the entry is stored only as encoded bytes. Such an entry has no tombstones, so its state is its visible
+   * value.
+   */
   get isPacked(): boolean {
     return typeof this.#pair === 'string'
   }
@@ -191,8 +205,9 @@ export class Entry implements EntryFields {
   }
 
   /**
-   * Saves memory by replacing the decoded state with its encoding, if decoding is fast and lossless. `pair`, if given, must encode this
-   * entry with a value of `sizeBytes`. Without it, throws if the type cannot encode the state. Returns whether it packed the entry.
+   * Saves memory by replacing the decoded state with its encoding, if decoding is fast and lossless. `pair`, if given,
+   * must encode this entry with a value of `sizeBytes`. Without it, throws if the type cannot encode the state. Returns
+   * whether it packed the entry.
    */
   pack(pair?: Uint8Array, sizeBytes: number = this.sizeBytes): boolean {
     const { type } = this
@@ -246,7 +261,9 @@ export class Entry implements EntryFields {
   }
 }
 
-/** Maximum size of a value that may be decoded repeatedly. A larger one stays decoded once it is read or partly changed. */
+/**
+ * Maximum size of a value that may be decoded repeatedly. A larger one stays decoded once it is read or partly changed.
+ */
 export const SMALL_VALUE_BYTES = 2048
 
 /** The results of {@link Entry.at}, so that repeated reads do not repeat the work. */
@@ -312,7 +329,10 @@ export function entryInfo(entry: Entry): KvEntryInfo {
   return { ...facts, sizeBytes, deletedAt: deleted ? deletedAt : undefined }
 }
 
-/** Returns the next version of an entry after an expiry. A previously deleted key that is left empty is marked as deleted again. */
+/**
+ * Returns the next version of an entry after an expiry. A previously deleted key that is left empty is marked as
+ * deleted again.
+ */
 export function afterExpiry(entry: Entry, state: unknown, wallNow: UnixMs): Entry {
   const { key, type, deletedAt } = entry
   const deleted = type.writtenAfter ? deletedAt > NEVER && !hasVisible(type, state) : entry.deleted

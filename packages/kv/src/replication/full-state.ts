@@ -23,10 +23,10 @@ export class FullStates {
   }
 
   /**
-   * Encodes the full state. Entries that cannot be encoded are omitted and reported to `onSkipped`. Entries beyond the size limit
-   * are omitted too, and the next state starts with them: concurrent writers can exceed the limit together, and a peer would
-   * reject an oversized state entirely. Rings and published state are always included, so that a new member has them once it has
-   * joined.
+   * Encodes the full state. Entries that cannot be encoded are omitted and reported to `onSkipped`. Entries beyond the
+   * size limit are omitted too, and the next state starts with them: concurrent writers can exceed the limit together,
+   * and a peer would reject an oversized state entirely. Rings and published state are always included, so that a new
+   * member has them once it has joined.
    */
   encode(onSkipped?: OnSkipped, wants?: (codecId: string) => boolean): Uint8Array {
     const entries = this.encodable(onSkipped, wants)

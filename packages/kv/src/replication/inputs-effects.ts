@@ -23,13 +23,15 @@ export type ChangeSource = 'local' | 'routed' | 'unrouted' | 'repair'
 /** Returns a previously decoded state, or rethrows the decoder's error. */
 export type Content = () => unknown
 
-/** An input to the store's state machine. Pairs are passed one at a time, so that a driver can yield between any two. */
+/**
+ * An input to the store's state machine. Pairs are passed one at a time, so that a driver can yield between any two.
+ */
 export type KvInput =
   /** Registers a value type. */
   | { readonly kind: 'declare'; readonly type: AnyValueType }
   /**
-   * A local edit, which merges a state, or replaces the stored one so that missing parts become tombstones. If `expectedVersion`
-   * is above 0, the edit applies only to that version. Produces one `settled` effect.
+   * A local edit, which merges a state, or replaces the stored one so that missing parts become tombstones. If
+   * `expectedVersion` is above 0, the edit applies only to that version. Produces one `settled` effect.
    */
   | {
       readonly kind: 'write'
@@ -57,15 +59,24 @@ export type KvInput =
       /** Whether `content` is only one part of the value. */
       readonly isPart?: boolean | undefined
     }
-  /** Restores a snapshot. Pairs are merged immediately, but in a stale snapshot, types not covered by the deletion log become hints. */
+  /**
+   * Restores a snapshot. Pairs are merged immediately, but in a stale snapshot, types not covered by the deletion log
+   * become hints.
+   */
   | { readonly kind: 'restore'; readonly pairs: readonly KvPair[]; readonly takenAt: UnixMs }
   /** Merges the hints of a key that is about to be written, or all hints. */
   | { readonly kind: 'use-hints'; readonly key: string | undefined }
-  /** All or part of another member's deletion log, borrowed for the call. `log` is `undefined` if the member's release keeps none. */
+  /**
+   * All or part of another member's deletion log, borrowed for the call. `log` is `undefined` if the member's release
+   * keeps none.
+   */
   | {
       readonly kind: 'remote-log'
       readonly log: Uint8Array | undefined
-      /** Set while further parts follow. It collects the hashes of the affected keys, instead of a `log-changed` effect for each part. */
+      /**
+       * Set while further parts follow. It collects the hashes of the affected keys, instead of a `log-changed` effect
+       * for each part.
+       */
       readonly places?: Set<number> | undefined
     }
   /** Removes from a key the data that the deletion log marks as deleted. */

@@ -3,7 +3,10 @@ import { type DeletionLog, splitLog } from './deletion-log.ts'
 import { placeOf } from './digests.ts'
 import type { Entry } from './entry.ts'
 
-/** Number of stored keys that are checked against new records per step, which takes a few milliseconds if all of them match. */
+/**
+ * Number of stored keys that are checked against new records per step, which takes a few milliseconds if all of them
+ * match.
+ */
 export const KEYS_PER_STEP = 2048
 
 /** The parts of a store that {@link mergeLogInSteps} depends on. */

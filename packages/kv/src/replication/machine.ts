@@ -85,8 +85,8 @@ export class KvMachine {
   readonly #hintGraceMs: number
   readonly #writer: string
   /**
-   * The writer name used for counters. It changes when the clock is set back, so that later increments do not inherit an expiry time
-   * computed from the incorrect clock.
+   * The writer name used for counters. It changes when the clock is set back, so that later increments do not inherit
+   * an expiry time computed from the incorrect clock.
    */
   #countWriter: string
   #setBackCount = 0
@@ -136,8 +136,8 @@ export class KvMachine {
   }
 
   /**
-   * Handles one input. `now` is monotonic milliseconds, `wallNow` the wall clock, and `cluster` compares that with the clocks of
-   * other members. Never throws because of bytes from a peer.
+   * Handles one input. `now` is monotonic milliseconds, `wallNow` the wall clock, and `cluster` compares that with the
+   * clocks of other members. Never throws because of bytes from a peer.
    */
   handle(input: KvInput, now: number, wallNow: UnixMs, cluster?: ClusterClock): readonly KvEffect[] {
     const effects: KvEffect[] = []
@@ -146,7 +146,8 @@ export class KvMachine {
     this.#effects = effects
     const step = this.#clock.set(now, wallNow, cluster)
     if (step) this.#clockStepped(step.setBackMs)
-    // Expire the key first, so that no merge or edit sees expired parts if the timer is late. An edit starts with `use-hints`.
+    // Expire the key first, so that no merge or edit sees expired parts if the timer is late. An edit starts with
+    // `use-hints`.
     const key = input.kind === 'remote-pair' ? input.pair.key : input.kind === 'use-hints' ? input.key : undefined
     if (key !== undefined && this.#entries.needsSweep(key, wallNow))
       this.#report(this.#entries.sweepKey(key, now, wallNow))
@@ -253,7 +254,10 @@ export class KvMachine {
     return [...this.#types.values()]
   }
 
-  /** Returns an incremental decoder for a pair with a large value, or `undefined` if {@link handle} can decode it in one step. */
+  /**
+   * Returns an incremental decoder for a pair with a large value, or `undefined` if {@link handle} can decode it in one
+   * step.
+   */
   reading({ key, codecId, value, deleted }: KvPair): Reading | undefined {
     const type = this.#types.get(codecId)
     if (value.length < LARGE_VALUE_BYTES || type === undefined || this.#storedAs(type, key, value)) return undefined
@@ -283,7 +287,10 @@ export class KvMachine {
     return this.#pendingChanges.size
   }
 
-  /** Returns the pairs for a snapshot: the deletion log, the encodable entries, and the unmerged pairs of the previous snapshot. */
+  /**
+   * Returns the pairs for a snapshot: the deletion log, the encodable entries, and the unmerged pairs of the previous
+   * snapshot.
+   */
   pairs(onSkipped?: (key: string, cause: unknown) => void, log = this.staleData.pair()): readonly Uint8Array[] {
     return this.encodedPairs(onSkipped, log).map((pair) => (typeof pair === 'string' ? unpackBytes(pair) : pair))
   }
@@ -368,7 +375,10 @@ export class KvMachine {
     return { keyDeletedAt, find, latestMs, afterMs }
   }
 
-  /** Returns an error if a local edit adds a far-future timestamp. Stored ones are allowed, since the clock may have been set back. */
+  /**
+   * Returns an error if a local edit adds a far-future timestamp. Stored ones are allowed, since the clock may have
+   * been set back.
+   */
   #timeProblem(key: string, type: AnyValueType, state: unknown): Error | undefined {
     if (!type.withoutImplausible) return undefined
     const { plausibleNow } = this.#clock.timesOf(type)
@@ -400,7 +410,8 @@ export class KvMachine {
     const { outcome, cause, state } = this.#mergePair(input)
     if (outcome === 'stored') this.#snapshot.takeHints(key)
     const type = this.#types.get(codecId)
-    // A member with a stale snapshot omits types that the deletion log covers. Receiving one proves that the sender is up to date.
+    // A member with a stale snapshot omits types that the deletion log covers. Receiving one proves that the sender is
+    // up to date.
     if (channel === 'full-state' && isLogged(type)) this.staleData.release()
     const deletedAt = pair.deleted || type?.writtenAfter ? pair.updateTimeMs || undefined : undefined
     const report =
@@ -426,7 +437,8 @@ export class KvMachine {
       if (channel === 'full-state' && codecId !== '') this.undeclared.set(pair, this.#wallNow)
       return { outcome: 'unknown-codec' }
     }
-    // Apply the deletion log first, because the key deletion alone would also remove concurrent local increments of a counter.
+    // Apply the deletion log first, because the key deletion alone would also remove concurrent local increments of a
+    // counter.
     if (type.changesInPlace && deletedAt > (this.entry(key)?.deletedAt ?? deletedAt)) this.#applyLog(key)
     let state: unknown
     let live: unknown
@@ -462,8 +474,8 @@ export class KvMachine {
   }
 
   /**
-   * Logs the deletions in a peer's value, and returns its state without deleted data. Emits a correction for the peer if it sent
-   * any. Propagates errors from the value type.
+   * Logs the deletions in a peer's value, and returns its state without deleted data. Emits a correction for the peer
+   * if it sent any. Propagates errors from the value type.
    */
   #withoutDeleted(key: string, value: Correction): unknown {
     const { type } = value
@@ -484,7 +496,8 @@ export class KvMachine {
       this.#effects.push({ kind: 'correction', codecId: type.codecId, item })
     }
     const state = theirs ? corrected(value.state, theirs, times) : value.state
-    // Also apply the log to the local value, because an old tombstone alone would remove later local increments of a counter.
+    // Also apply the log to the local value, because an old tombstone alone would remove later local increments of a
+    // counter.
     const ours = hasEffectiveRemoval && current?.type === type && this.staleData.correctionOf(key, current, logNow)
     return ours ? corrected(state, ours, times) : state
   }
@@ -501,7 +514,10 @@ export class KvMachine {
     }
   }
 
-  /** Applies the deletion log to a key. The resulting tombstones are replicated, so that they also reach members without a log. */
+  /**
+   * Applies the deletion log to a key. The resulting tombstones are replicated, so that they also reach members without
+   * a log.
+   */
   #applyLog(key: string): void {
     const current = this.entry(key)
     if (current === undefined) return
@@ -526,8 +542,8 @@ export class KvMachine {
   }
 
   /**
-   * Merges a state into a key. `received` is the pair that carried the state, or `undefined` for a local edit. `isWhole` is true if
-   * `incoming` is that pair's complete value.
+   * Merges a state into a key. `received` is the pair that carried the state, or `undefined` for a local edit.
+   * `isWhole` is true if `incoming` is that pair's complete value.
    */
   #merge(
     key: string,
@@ -590,7 +606,8 @@ export class KvMachine {
     const incoming = current === undefined ? this.#deletions.applyBefore(key, given, this.#wallNow) : given
     const merged = mergeEntry(key, current, incoming, times, this.#tombstoneTimeoutOf(type))
     if (known === undefined || usesMergeContext(type)) return merged
-    // A custom type may ignore the merge context. If a logged deletion would remove its edit, merge again with a later timestamp.
+    // A custom type may ignore the merge context. If a logged deletion would remove its edit, merge again with a later
+    // timestamp.
     const coveredAt = (result: Merge | NoMerge): number | undefined =>
       typeof result === 'string'
         ? undefined
@@ -599,7 +616,8 @@ export class KvMachine {
     if (afterMs === undefined) return merged
     const later = { ...incoming, known: { ...known, afterMs: Math.max(afterMs, known.afterMs) } }
     const again = mergeEntry(key, current, later, times, this.#tombstoneTimeoutOf(type))
-    // Reject an edit that the log would still remove, unless the type is like a counter, whose entries can be removed concurrently.
+    // Reject an edit that the log would still remove, unless the type is like a counter, whose entries can be removed
+    // concurrently.
     return type.changesInPlace || coveredAt(again) === undefined ? again : 'deleted'
   }
 
@@ -616,7 +634,8 @@ export class KvMachine {
         this.#effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause: swept.cause } })
       else {
         if (swept.change !== undefined) this.#notify(swept.entry, swept.change, 'expiry')
-        // If setting the clock back has revived an expired entry, check the deletion log: the entry may have been deleted in the meantime.
+        // If setting the clock back has revived an expired entry, check the deletion log: the entry may have been
+        // deleted in the meantime.
         if (swept.change !== undefined && swept.isSetBack) this.#applyLog(key)
       }
     }
@@ -663,7 +682,9 @@ export class KvMachine {
       this.staleData.withhold(this.#now + this.#hintGraceMs)
   }
 
-  /** Merges a pair from a snapshot without replicating it. A pair that cannot be merged is kept for the next snapshot. */
+  /**
+   * Merges a pair from a snapshot without replicating it. A pair that cannot be merged is kept for the next snapshot.
+   */
   #restore(pair: SavedPair): void {
     const { key, codecId } = pair
     const type = this.#types.get(codecId)
@@ -721,7 +742,10 @@ export class KvMachine {
   }
 }
 
-/** Encodes a change for replication. `received` is the pair that it arrived in, if the change is all of that pair's value. */
+/**
+ * Encodes a change for replication. `received` is the pair that it arrived in, if the change is all of that pair's
+ * value.
+ */
 function payloadOf(entry: Entry, value: Uint8Array, received: RemotePair | undefined): Uint8Array {
   if (received === undefined) return encodePooledPair(pairOf(entry, value))
   const { pair, message } = received

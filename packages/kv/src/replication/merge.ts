@@ -2,8 +2,8 @@
  * Merges a received value or a local edit into an entry. There are two rules for deletions.
  *
  * In dskit a deletion is sticky: it overrides every write until the key is purged. For types that timestamp their parts
- * (`writtenAfter`), a deletion removes only what was written up to its time. Both the value and the deletion time then merge by
- * taking the later one, so the order in which changes arrive does not matter.
+ * (`writtenAfter`), a deletion removes only what was written up to its time. Both the value and the deletion time then
+ * merge by taking the later one, so the order in which changes arrive does not matter.
  */
 import type { AnyValueType, KnownDeletions, MergeContext, Merged } from '../contract.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
@@ -43,7 +43,9 @@ export const END_OF_TIME: UnixMs = asUnixMs(MAX_TIMESTAMP_MS)
 
 /** The result of a merge that changed the entry, which must be stored and reported to watchers. */
 export interface Merge {
-  /** `shrunk` means that a tombstone removed a visible part, but was too old to keep. Such a change is not replicated. */
+  /**
+   * `shrunk` means that a tombstone removed a visible part, but was too old to keep. Such a change is not replicated.
+   */
   readonly outcome: 'stored' | 'shrunk'
   readonly entry: Entry
   /** The delta to replicate to other members. */
@@ -58,7 +60,10 @@ export interface Merge {
 /** The reason why a merge changed nothing. */
 export type NoMerge = 'unchanged' | 'type-mismatch' | 'deleted'
 
-/** Merges a state into an entry. A `tombstoneTimeoutMs` of 0 keeps tombstones forever. Propagates errors from the value type. */
+/**
+ * Merges a state into an entry. A `tombstoneTimeoutMs` of 0 keeps tombstones forever. Propagates errors from the value
+ * type.
+ */
 export function mergeEntry(
   key: string,
   current: Entry | undefined,
@@ -146,7 +151,8 @@ function joinDated(current: Entry | undefined, incoming: Incoming, times: Times)
   if (sides === undefined) return 'type-mismatch'
   const { type, before } = sides
   const base = deletedAt > applied ? remaining(type, before, deletedAt, plausibleNow) : before
-  // Keep future timestamps if the type has `withoutImplausible`: peer input has been filtered already, so they come from a snapshot.
+  // Keep future timestamps if the type has `withoutImplausible`: peer input has been filtered already, so they come
+  // from a snapshot.
   const latest = type.withoutImplausible ? END_OF_TIME : plausibleNow
   const merged =
     incoming.writer === undefined
@@ -171,8 +177,8 @@ export const mergeAt = (type: AnyValueType, base: unknown, state: unknown, times
   type.merge(base, state, times.plausibleNow, undefined, { expiryNow: times.wallNow, stampMs: times.orderNow })
 
 /**
- * Applies a local edit, with a timestamp later than every known deletion of its key even if the clock is behind. Returns `undefined`
- * if the edit contains entries older than a deletion and the type did not give them new timestamps.
+ * Applies a local edit, with a timestamp later than every known deletion of its key even if the clock is behind.
+ * Returns `undefined` if the edit contains entries older than a deletion and the type did not give them new timestamps.
  */
 function applyEdit(
   type: AnyValueType,
@@ -196,8 +202,8 @@ const visibleCount = (type: AnyValueType, state: unknown): number =>
   type.names(type.dropTombstones(state, undefined).state).length
 
 /**
- * Resolves the type of the stored and the incoming state. A state without visible data adopts the other's type. Returns `undefined`
- * if the types conflict.
+ * Resolves the type of the stored and the incoming state. A state without visible data adopts the other's type. Returns
+ * `undefined` if the types conflict.
  */
 function sidesOfOneType(current: Entry | undefined, incoming: Incoming, deletedAt: UnixMs, times: Times) {
   const { type, state } = incoming
@@ -221,7 +227,10 @@ const remaining = (type: AnyValueType, state: unknown, deletedAt: UnixMs, wallNo
 const plausibleTime = (deletedAt: UnixMs, wallNow: UnixMs): UnixMs =>
   isPlausible(deletedAt, wallNow) ? deletedAt : NEVER
 
-/** Builds a local deletion. A dskit type resends its whole value. Other types remove all parts, including those from faster clocks. */
+/**
+ * Builds a local deletion. A dskit type resends its whole value. Other types remove all parts, including those from
+ * faster clocks.
+ */
 export function deletionOf({ type, state, deletedAt }: Entry, writer: string, times: Times, known?: Known): Incoming {
   const now = Math.floor(times.orderNow)
   if (type.writtenAfter === undefined)
@@ -231,7 +240,10 @@ export function deletionOf({ type, state, deletedAt }: Entry, writer: string, ti
   return { type, state: type.empty(), mode: 'replace', writer, deleted: true, deletedAt: later }
 }
 
-/** Merges a snapshot's pair as if a peer had sent it, except that deleted keys are also created. Propagates errors from the value type. */
+/**
+ * Merges a snapshot's pair as if a peer had sent it, except that deleted keys are also created. Propagates errors from
+ * the value type.
+ */
 export function restoreEntry(
   pair: KvPair,
   type: AnyValueType,
@@ -245,7 +257,8 @@ export function restoreEntry(
   const { key, deleted, updateTimeMs: deletedAt } = pair
   const isDeletedKey = current === undefined && deleted
   const saved = type.decode(valueBytes(pair))
-  // Keep future timestamps, because the local clock may be behind. Only dskit values drop such entries, since their owners rewrite them.
+  // Keep future timestamps, because the local clock may be behind. Only dskit values drop such entries, since their
+  // owners rewrite them.
   const latest = type.writtenAfter ? END_OF_TIME : asUnixMs(Math.max(wallNow, takenAt)) // mutant: restore-future
   const state = type.implausible?.(saved, latest).length ? (type.withoutImplausible?.(saved, latest) ?? saved) : saved
   const given = { type, state, mode: 'merge', writer: undefined, deleted: deleted && !isDeletedKey, deletedAt } as const
@@ -266,8 +279,8 @@ const MAX_DELETIONS = 65_536
 const MAX_DELETED_KEY_LENGTH = 1024
 
 /**
- * Remembers deletions of keys that this store does not have. dskit ignores them, so a stale copy that arrives later recreates the
- * key. Here such a copy is deleted on arrival.
+ * Remembers deletions of keys that this store does not have. dskit ignores them, so a stale copy that arrives later
+ * recreates the key. Here such a copy is deleted on arrival.
  */
 export class Deletions {
   readonly #timeoutMs: number
@@ -299,7 +312,10 @@ export class Deletions {
     return isNewer ? { ...incoming, deletedAt } : incoming
   }
 
-  /** Marks a new entry as deleted if a deletion of its key is remembered. The entry then replaces the remembered deletion. */
+  /**
+   * Marks a new entry as deleted if a deletion of its key is remembered. The entry then replaces the remembered
+   * deletion.
+   */
   applyAfter(merged: Merge, wallNow: UnixMs): Merge {
     const { key, deletedAt: known } = merged.entry
     const deletedAt = this.#deletedAt.get(key)

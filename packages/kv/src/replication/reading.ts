@@ -5,7 +5,9 @@ export const LARGE_VALUE_BYTES = 64 * 1024
 
 /** An incremental decoder for a large value. The store may change between steps. */
 export class Reading {
-  /** Whether each step yields a part to merge immediately. Otherwise only the last step yields content: the whole value. */
+  /**
+   * Whether each step yields a part to merge immediately. Otherwise only the last step yields content: the whole value.
+   */
   readonly isInParts: boolean
   /** Whether decoding has finished or failed. */
   isDone = false
@@ -18,7 +20,9 @@ export class Reading {
     this.isInParts = isInParts
   }
 
-  /** Decodes one step, and returns any content that it completed. A decoder error is returned as content that throws. */
+  /**
+   * Decodes one step, and returns any content that it completed. A decoder error is returned as content that throws.
+   */
   step(): Content | undefined {
     try {
       this.#steps ??= this.#begin()

@@ -12,13 +12,21 @@ import { type Entry, NEVER } from './entry.ts'
 import { END_OF_TIME, type Incoming, mergeAt } from './merge.ts'
 import type { Times } from './store-clock.ts'
 
-/** The part name under which the deletion of a whole key is logged. It cannot collide, because other part names start with a digit. */
+/**
+ * The part name under which the deletion of a whole key is logged. It cannot collide, because other part names start
+ * with a digit.
+ */
 const WHOLE_KEY = ''
 
-/** The member downtime that the deletion log should cover. A warning is logged if evictions leave it with a shorter history. */
+/**
+ * The member downtime that the deletion log should cover. A warning is logged if evictions leave it with a shorter
+ * history.
+ */
 const EXPECTED_ABSENCE_MS = 7 * 24 * 3_600_000
 
-/** The pair that carries the log. A member that does not know the log field reads it as the deletion of an unknown key. */
+/**
+ * The pair that carries the log. A member that does not know the log field reads it as the deletion of an unknown key.
+ */
 export const LOG_PAIR: KvPair = {
   key: 'hearsay/deletions',
   codecId: register.codecId,
@@ -42,11 +50,15 @@ export interface Correction {
 /** Whether the log covers every way in which data is removed from values of a type. */
 export function isLogged(type: AnyValueType | undefined): boolean {
   if (!type?.writtenAfter || !type.removals || !type.tombstonesFor) return false
-  // Exclude a custom type that has copied `removals` from a built-in type but has its own `merge`, and so may have different states.
+  // Exclude a custom type that has copied `removals` from a built-in type but has its own `merge`, and so may have
+  // different states.
   return !builtInTypes.some(({ removals, merge }) => removals === type.removals && merge !== type.merge)
 }
 
-/** Whether a type uses a built-in merge, which timestamps edits after the deletions in its `MergeContext`. Custom types may not. */
+/**
+ * Whether a type uses a built-in merge, which timestamps edits after the deletions in its `MergeContext`. Custom types
+ * may not.
+ */
 export const usesMergeContext = (type: AnyValueType): boolean =>
   builtInTypes.some(({ merge, replace }) => merge === type.merge && replace === type.replace)
 
@@ -54,7 +66,10 @@ const partOf = ({ codecId }: AnyValueType, part: string): string => `${codecId.l
 
 export class StaleData {
   readonly log: DeletionLog = new DeletionLog()
-  /** Keys with deletion log records that do not apply yet. The store periodically applies the log to them again, and clears this set. */
+  /**
+   * Keys with deletion log records that do not apply yet. The store periodically applies the log to them again, and
+   * clears this set.
+   */
   readonly pending = new Set<string>()
   readonly #tombstoneTimeoutOf: (type: AnyValueType) => number
   /** The time of a restored stale snapshot, kept until a peer's log shows how far back the cluster's log reaches. */
@@ -68,8 +83,8 @@ export class StaleData {
   }
 
   /**
-   * Logs the deletions in a state that is merged into `current`. Returns true if one of them was new to the log and is old enough
-   * to be in effect already. Propagates errors from the value type.
+   * Logs the deletions in a state that is merged into `current`. Returns true if one of them was new to the log and is
+   * old enough to be in effect already. Propagates errors from the value type.
    */
   record(key: string, { type, state, deletedAt }: Correction, current: Entry | undefined, wallNow: UnixMs): boolean {
     if (type.writtenAfter === undefined) return false
@@ -86,8 +101,8 @@ export class StaleData {
   }
 
   /**
-   * Returns the change that removes logged deletions from a value, or `undefined` if the value has no deleted data. Key deletions up
-   * to `value.deletedAt` count as already applied. Propagates errors from the value type.
+   * Returns the change that removes logged deletions from a value, or `undefined` if the value has no deleted data. Key
+   * deletions up to `value.deletedAt` count as already applied. Propagates errors from the value type.
    */
   correctionOf(key: string, value: Correction, wallNow: UnixMs): Correction | undefined {
     if (this.log.size === 0) return undefined
@@ -109,7 +124,10 @@ export class StaleData {
     return { keyDeletedAt, find: (part) => this.#findPart(key, type, part, wallNow), latestMs: this.log.latestMs }
   }
 
-  /** Returns the time of the latest logged deletion that would make other members drop part of a local change, if there is one. */
+  /**
+   * Returns the time of the latest logged deletion that would make other members drop part of a local change, if there
+   * is one.
+   */
   coveredAt(key: string, { type, deletedAt }: Entry, change: unknown, wallNow: UnixMs): number | undefined {
     let latestMs = 0
     const correction = this.#correctionOf(key, { type, state: change, deletedAt }, wallNow, ({ atMs }) => {
@@ -130,8 +148,9 @@ export class StaleData {
   }
 
   /**
-   * Omits the deletion log and the values that it covers from full states, until {@link release} or the monotonic time `until`.
-   * Otherwise a joining member, or one without a log, would receive data that has been deleted since the stale snapshot was taken.
+   * Omits the deletion log and the values that it covers from full states, until {@link release} or the monotonic time
+   * `until`. Otherwise a joining member, or one without a log, would receive data that has been deleted since the stale
+   * snapshot was taken.
    */
   withhold(until: number): void {
     this.#withheldUntil = until
@@ -146,7 +165,10 @@ export class StaleData {
     return now < this.#withheldUntil
   }
 
-  /** Called after a peer's log was merged, or the peer has none. Returns, at most once, why a stale snapshot may hold deleted data. */
+  /**
+   * Called after a peer's log was merged, or the peer has none. Returns, at most once, why a stale snapshot may hold
+   * deleted data.
+   */
   checkSnapshot(hasLog: boolean): UnknownDeletions | undefined {
     const sinceMs = this.#awaySinceMs
     this.#awaySinceMs = undefined
@@ -193,9 +215,9 @@ export class StaleData {
   }
 
   /**
-   * Looks up a deletion record, ignoring far-future ones. Such a record was logged before the clock was set back, and other members
-   * have either rejected it or have their own copy. It is removed as soon as it matches stored data, which it would otherwise delete
-   * later. Until then it is kept, because the local clock may be the incorrect one.
+   * Looks up a deletion record, ignoring far-future ones. Such a record was logged before the clock was set back, and
+   * other members have either rejected it or have their own copy. It is removed as soon as it matches stored data,
+   * which it would otherwise delete later. Until then it is kept, because the local clock may be the incorrect one.
    */
   #find(key: string, part: string, wallNow: UnixMs, covers = (_atMs: number) => true): LoggedRemoval | undefined {
     const removal = this.log.size === 0 ? undefined : this.log.find(key, part)
@@ -205,8 +227,8 @@ export class StaleData {
   }
 
   /**
-   * Looks up the deletion record of one entry. Sets and counters remove only observed writes, so their records skip the timestamp
-   * check.
+   * Looks up the deletion record of one entry. Sets and counters remove only observed writes, so their records skip the
+   * timestamp check.
    */
   #findPart(
     key: string,
@@ -220,10 +242,10 @@ export class StaleData {
   }
 
   /**
-   * Whether a logged removal of a part applies yet. A recent removal is left to its tombstone, and the log takes over halfway
-   * through the tombstone's retention, so that clock skew leaves no gap. A removal dated well into the future applies immediately,
-   * because its writer may have purged the tombstone before its clock was corrected. Key deletions always apply immediately, since
-   * a member that never had the key keeps no tombstone to forward.
+   * Whether a logged removal of a part applies yet. A recent removal is left to its tombstone, and the log takes over
+   * halfway through the tombstone's retention, so that clock skew leaves no gap. A removal dated well into the future
+   * applies immediately, because its writer may have purged the tombstone before its clock was corrected. Key deletions
+   * always apply immediately, since a member that never had the key keeps no tombstone to forward.
    */
   #isInEffect(type: AnyValueType, { atMs }: LoggedRemoval, wallNow: UnixMs): boolean {
     const timeoutMs = this.#tombstoneTimeoutOf(type)
@@ -237,7 +259,10 @@ export function corrected(state: unknown, { type, state: tombstones, deletedAt }
   return deletedAt > NEVER && type.writtenAfter ? type.writtenAfter(merged, deletedAt, times.plausibleNow) : merged
 }
 
-/** Adds the live additions of re-added set elements to a peer's correction, because the tombstones alone would hide those elements. */
+/**
+ * Adds the live additions of re-added set elements to a peer's correction, because the tombstones alone would hide
+ * those elements.
+ */
 export function withReplacements(correction: Correction, current: Entry | undefined, times: Times): Correction {
   const { type, state, deletedAt } = correction
   if (type.merge !== orSet.merge || current?.type !== type || deletedAt > NEVER) return correction
@@ -253,7 +278,10 @@ export const asIncoming = (correction: Correction): Incoming => ({
   deleted: correction.deletedAt > NEVER,
 })
 
-/** Converts a correction to an ordinary pair, which members of every release understand. Propagates errors from the value type. */
+/**
+ * Converts a correction to an ordinary pair, which members of every release understand. Propagates errors from the
+ * value type.
+ */
 export const correctionPair = (key: string, { type, state, deletedAt }: Correction): KvPair => ({
   key,
   codecId: type.codecId,

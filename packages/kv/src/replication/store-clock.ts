@@ -1,10 +1,14 @@
-/** The clocks of a store. Expiry follows the local wall clock. Writes are ordered by a separate time that tolerates a wrong wall clock. */
+/**
+ * The clocks of a store. Expiry follows the local wall clock. Writes are ordered by a separate time that tolerates a
+ * wrong wall clock.
+ */
 import type { AnyValueType } from '../contract.ts'
 import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from '../system.ts'
 
 /**
- * Maximum offset from the cluster time at which a member still timestamps writes with its own clock. Beyond it, the member uses the
- * cluster time, so that any two members stay within {@link MAX_CLOCK_SKEW_MS} and accept each other's writes.
+ * Maximum offset from the cluster time at which a member still timestamps writes with its own clock. Beyond it, the
+ * member uses the cluster time, so that any two members stay within {@link MAX_CLOCK_SKEW_MS} and accept each other's
+ * writes.
  */
 const MAX_ORDER_SKEW_MS = MAX_CLOCK_SKEW_MS / 2
 
@@ -18,8 +22,8 @@ export interface Times {
   /** The time used for timestamps and for the age of tombstones. */
   readonly orderNow: UnixMs
   /**
-   * The reference for rejecting future timestamps. It is earlier than `wallNow` only if the local clock is clearly wrong, so that
-   * peers with slow clocks cannot invalidate stored data.
+   * The reference for rejecting future timestamps. It is earlier than `wallNow` only if the local clock is clearly
+   * wrong, so that peers with slow clocks cannot invalidate stored data.
    */
   readonly plausibleNow: UnixMs
 }
@@ -57,7 +61,8 @@ export class StoreClock {
     this.#now = now
     this.times = timesIn(cluster, wallNow)
     const { orderNow, plausibleNow } = this.times
-    // Advance the high-water mark at half speed: a clock that was set back can catch up, and successive timestamps still differ.
+    // Advance the high-water mark at half speed: a clock that was set back can catch up, and successive timestamps
+    // still differ.
     this.#latestMs += (elapsedMs || 0) / 2
     if (this.#latestMs < orderNow || this.#latestMs > orderNow + MAX_ORDER_SKEW_MS) this.#latestMs = orderNow
     const isStep = (fromMs: number, toMs: number): boolean => Math.abs(toMs - fromMs - elapsedMs) >= MIN_STEP_MS
@@ -77,16 +82,16 @@ export class StoreClock {
   }
 
   /**
-   * The current time for applying the deletion log. It does not go back with the clock, because tombstones may already have been
-   * purged.
+   * The current time for applying the deletion log. It does not go back with the clock, because tombstones may already
+   * have been purged.
    */
   get logNow(): UnixMs {
     return asUnixMs(Math.max(this.#latestMs, this.times.plausibleNow)) // mutant: log-time-set-back
   }
 
   /**
-   * Returns an upper bound of the timestamps of purged tombstones. It is ahead of the clock only after the clock was set back,
-   * when a write must still win over purged tombstones that other members hold.
+   * Returns an upper bound of the timestamps of purged tombstones. It is ahead of the clock only after the clock was
+   * set back, when a write must still win over purged tombstones that other members hold.
    */
   purgedUpTo(retentionMs: number): number {
     return retentionMs > 0 ? this.#latestMs - retentionMs : 0

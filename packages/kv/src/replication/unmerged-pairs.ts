@@ -70,12 +70,12 @@ export interface KvHint {
 export type SavedPair = KvPair & { readonly savedAtMs: UnixMs }
 
 /**
- * The unmerged pairs of a snapshot. A snapshot older than the tombstone retention would resurrect entries removed since, unless
- * the deletion log covers their type. Pairs of other types, such as rings, are therefore kept as hints until the key is written
- * locally or the grace period ends without a peer sending it.
+ * The unmerged pairs of a snapshot. A snapshot older than the tombstone retention would resurrect entries removed
+ * since, unless the deletion log covers their type. Pairs of other types, such as rings, are therefore kept as hints
+ * until the key is written locally or the grace period ends without a peer sending it.
  *
- * Pairs whose type is undeclared or fails to decode them are kept as well. The next snapshot includes them, so that starting
- * without a type loses no data.
+ * Pairs whose type is undeclared or fails to decode them are kept as well. The next snapshot includes them, so that
+ * starting without a type loses no data.
  */
 export class SnapshotPairs {
   /** Hints by key. Values of several types may have been saved for one key. */
@@ -106,7 +106,10 @@ export class SnapshotPairs {
     return [...this.#kept.values(), ...this.hints]
   }
 
-  /** Adds the pairs of a snapshot. Returns those that can be merged immediately: recent ones, and those that the deletion log covers. */
+  /**
+   * Adds the pairs of a snapshot. Returns those that can be merged immediately: recent ones, and those that the
+   * deletion log covers.
+   */
   add(
     pairs: readonly KvPair[],
     takenAt: UnixMs,

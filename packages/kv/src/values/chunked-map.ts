@@ -1,6 +1,7 @@
 /**
- * A persistent map with structural sharing, so that the cost of a new version depends on the size of the change, not of the map.
- * Entries are kept in chunks, which are the leaves of a radix tree over their slots. A write copies one path of the tree.
+ * A persistent map with structural sharing, so that the cost of a new version depends on the size of the change, not of
+ * the map. Entries are kept in chunks, which are the leaves of a radix tree over their slots. A write copies one path
+ * of the tree.
  */
 
 /** Base-2 logarithm of the number of entries per chunk, and of children per inner node. */
@@ -13,13 +14,18 @@ interface NameIndex {
   readonly names: string[]
 }
 
-/** The times by which entries are indexed, so that they can be found without a scan. `Infinity` or absent if there is no such time. */
+/**
+ * The times by which entries are indexed, so that they can be found without a scan. `Infinity` or absent if there is no
+ * such time.
+ */
 interface Times {
   readonly earliestExpiryMs?: number
   readonly oldestTombstoneMs?: number
 }
 
-/** A tree node, with the minimum timestamps of its subtree. `NaN` marks a draft: a copy that `with` is still modifying. */
+/**
+ * A tree node, with the minimum timestamps of its subtree. `NaN` marks a draft: a copy that `with` is still modifying.
+ */
 interface TreeNode {
   /** The entries of a chunk, or the children of an inner node. */
   readonly items: (object | undefined)[]
@@ -159,8 +165,8 @@ export class ChunkedMap<V extends object> {
       if (slot === undefined || slot >= slotCount) {
         if (value === undefined) continue
         slot ??= index.names.length
-        // Copy the shared index if this map is empty or other versions have added many names. Otherwise this version would be mostly
-        // unused slots.
+        // Copy the shared index if this map is empty or other versions have added many names. Otherwise this version
+        // would be mostly unused slots.
         if (slotCount === 0 || slot > 2 * slotCount + CHUNK_SIZE) {
           index = copyIndex(index, slotCount)
           slot = slotCount
@@ -238,8 +244,8 @@ const draftOf = (items: TreeNode['items']): TreeNode => ({
 const isDraft = (node: TreeNode): boolean => Number.isNaN(node.earliestExpiryMs)
 
 /**
- * Copy-on-write: returns a draft node as it is, and copies any other. A new array starts with one item, because V8 reserves 17 slots
- * on the first push to an empty array.
+ * Copy-on-write: returns a draft node as it is, and copies any other. A new array starts with one item, because V8
+ * reserves 17 slots on the first push to an empty array.
  */
 const writable = (node: TreeNode): TreeNode =>
   isDraft(node) ? node : draftOf(node === emptyNode ? [undefined] : node.items.slice())

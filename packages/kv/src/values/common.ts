@@ -13,7 +13,10 @@ export const MAX_TIMESTAMP_MS = 8.64e15
 /** Maximum length of a writer name, in characters. */
 export const MAX_WRITER_LENGTH = 512
 
-/** Maximum length of a writer name before it is shortened. It leaves space for the prefix that a counter's `clear` adds to the name. */
+/**
+ * Maximum length of a writer name before it is shortened. It leaves space for the prefix that a counter's `clear` adds
+ * to the name.
+ */
 const UNSHORTENED_WRITER_LENGTH = 480
 
 /** Returns a writer name that every reader accepts and decodes unchanged. Distinct names stay distinct. */
@@ -33,7 +36,10 @@ export interface WriteOptions {
   readonly ttlMs?: number | undefined
 }
 
-/** Returns the TTL in whole milliseconds. Throws VALUE_INVALID if it is below 1, and OPTION_INVALID for any other option. */
+/**
+ * Returns the TTL in whole milliseconds. Throws VALUE_INVALID if it is below 1, and OPTION_INVALID for any other
+ * option.
+ */
 export function lifetimeOf(options: WriteOptions): UnixMs | undefined {
   checkCallOptions(options, callChecks.write)
   return durationOf(options.ttlMs, 'ttlMs')
@@ -47,7 +53,9 @@ export function durationOf(given: unknown, option: string): UnixMs | undefined {
   throw new KvError('VALUE_INVALID', `${option}: must be at least 1 millisecond, not ${shown(given)}`)
 }
 
-/** Converts a number or a numeric string, such as an environment variable, to a number. Returns `NaN` for anything else. */
+/**
+ * Converts a number or a numeric string, such as an environment variable, to a number. Returns `NaN` for anything else.
+ */
 export function numberOf(given: unknown): number {
   if (typeof given === 'number') return given
   return typeof given === 'string' && given.trim() !== '' ? Number(given) : Number.NaN
@@ -57,7 +65,10 @@ export function numberOf(given: unknown): number {
 export const expiryOf = (ttlMs: number, wallNow: UnixMs): UnixMs =>
   asUnixMs(Math.min(MAX_TIMESTAMP_MS, Math.floor(wallNow) + ttlMs))
 
-/** Returns the timestamp for a write: now, but after the write that it replaces, so that a slow clock does not lose its own edits. */
+/**
+ * Returns the timestamp for a write: now, but after the write that it replaces, so that a slow clock does not lose its
+ * own edits.
+ */
 export const timeAfter = (last: number, wallNow: UnixMs): UnixMs =>
   asUnixMs(Math.min(MAX_TIMESTAMP_MS, Math.max(Math.floor(wallNow), last + 1)))
 
@@ -72,7 +83,9 @@ export function encodeNumbers(writer: string, numbers: readonly number[]): reado
   return [writer, ...numbers.slice(0, length)]
 }
 
-/** The inverse of {@link encodeNumbers}. Throws VALUE_INVALID if the row has no writer, or more than `maxCount` numbers. */
+/**
+ * The inverse of {@link encodeNumbers}. Throws VALUE_INVALID if the row has no writer, or more than `maxCount` numbers.
+ */
 export function decodeNumbers(row: PlainValue | undefined, maxCount: number): [writer: string, numbers: PlainValue[]] {
   const [writer, ...numbers] = Array.isArray(row) ? (row as readonly PlainValue[]) : []
   if (typeof writer !== 'string' || writer.length > MAX_WRITER_LENGTH || numbers.length > maxCount)
@@ -93,9 +106,13 @@ export function jsonObject(json: unknown, path: string): { readonly [name: strin
 /** Creates the error for malformed JSON at a path. */
 export const malformedJson = (path: string, what: string): KvError => new KvError('VALUE_INVALID', `${path}: ${what}`)
 
-/** Makes a value type usable both directly, as `orSet`, and with a type argument, as `orSet<string>()`. Both have the same methods. */
+/**
+ * Makes a value type usable both directly, as `orSet`, and with a type argument, as `orSet<string>()`. Both have the
+ * same methods.
+ */
 export function callable<Type extends object, Call extends () => unknown>(type: Type): Type & Call {
-  // `Object.assign` would put the function into V8's dictionary mode, in which every call of a method needs a hash lookup.
+  // `Object.assign` would put the function into V8's dictionary mode, in which every call of a method needs a hash
+  // lookup.
   return Object.defineProperties(() => type, Object.getOwnPropertyDescriptors(type)) as unknown as Type & Call
 }
 

@@ -51,7 +51,9 @@ const windowEnd = (windowMs: number, wallNow: UnixMs): UnixMs =>
 const longer = (a: number | undefined, b: number | undefined): number | undefined =>
   a === undefined || b === undefined ? (a ?? b) : Math.max(a, b)
 
-/** Applies a pending edit to a writer's count. If the previous count was reset or has expired, the new one starts at 0. */
+/**
+ * Applies a pending edit to a writer's count. If the previous count was reset or has expired, the new one starts at 0.
+ */
 function countMore(last: Count | undefined, pending: PendingCount, context: MergeContext): Count {
   const { expiryNow } = context
   const { added, subtracted, ttlMs, windowMs } = pending
@@ -161,7 +163,10 @@ function changedCounts({ counts }: Counter, change: (count: Count, writer: strin
   return changed
 }
 
-/** Applies changed counts. It reuses objects, so that the store can keep and forward the `received` bytes without encoding them again. */
+/**
+ * Applies changed counts. It reuses objects, so that the store can keep and forward the `received` bytes without
+ * encoding them again.
+ */
 function withCounts(state: Counter, changed: Counts, received?: Counter): Merged<Counter> {
   if (changed.size === 0) return { state, change: undefined }
   let isAllNew = received?.counts.size === changed.size
@@ -239,7 +244,10 @@ function keep(state: Counter, keeps: (count: Count) => boolean): Counter {
   return kept.length === 0 && !state.pending ? empty : new Counter(new Map(kept), state.pending)
 }
 
-/** The start of a tombstone's retention. It is at least the epoch, so that a count created after the purge has a later epoch. */
+/**
+ * The start of a tombstone's retention. It is at least the epoch, so that a count created after the purge has a later
+ * epoch.
+ */
 const retainedFrom = ({ resetAtMs, expiresAtMs, epochMs }: Count): number => Math.max(resetAtMs || expiresAtMs, epochMs)
 
 function dropTombstones(state: Counter, olderThan: UnixMs | undefined): Trimmed<Counter> {
@@ -336,7 +344,8 @@ const type: ValueType<Counter, CounterJson> = {
     return changed.size === 0 ? undefined : new Counter(changed)
   },
   changesInPlace: true,
-  // Individual adds have no timestamps, so a count that started before `time` is removed with everything added to it since.
+  // Individual adds have no timestamps, so a count that started before `time` is removed with everything added to it
+  // since.
   writtenAfter: (state, time) => keep(state, ({ epochMs }) => epochMs > time),
   nextExpiry,
   expire: (state, wallNow) =>

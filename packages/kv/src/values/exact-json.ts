@@ -1,4 +1,7 @@
-/** Lossless JSON. JSON shows dates, bytes, large integers and `NaN` as strings, so the original encoding is kept to restore them. */
+/**
+ * Lossless JSON. JSON shows dates, bytes, large integers and `NaN` as strings, so the original encoding is kept to
+ * restore them.
+ */
 import { decodeValue, encodeJsonAt, encodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
 
 const isContainer = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -16,7 +19,9 @@ function withOriginals(json: unknown, original: unknown): unknown {
   return Object.fromEntries(Object.entries(json).map(([name, item]) => [name, withOriginals(item, original[name])]))
 }
 
-/** Encodes a JSON value. `base64` is the encoding of the value that it was made from, if known. Throws VALUE_INVALID. */
+/**
+ * Encodes a JSON value. `base64` is the encoding of the value that it was made from, if known. Throws VALUE_INVALID.
+ */
 export function encodeExactJson(json: unknown, base64: string | undefined, path: string): Uint8Array {
   const bytes = encodeJsonAt(json, path)
   if (base64 === undefined) return bytes

@@ -13,8 +13,8 @@ import { removalOf, tombstoneFor } from './removals.ts'
 import { editResult } from './unused-edits.ts'
 
 /**
- * Normalizes an entry name to the form that other members decode. A non-string from plain JavaScript is unchanged, and matches
- * nothing.
+ * Normalizes an entry name to the form that other members decode. A non-string from plain JavaScript is unchanged, and
+ * matches nothing.
  */
 const storedName = (name: string): string => (typeof name === 'string' ? wellFormed(name) : name)
 

@@ -1,4 +1,6 @@
-/** A last-writer-wins value with its timestamp and writer: the content of `register`, and one entry of `lastWriterMap`. */
+/**
+ * A last-writer-wins value with its timestamp and writer: the content of `register`, and one entry of `lastWriterMap`.
+ */
 
 import { compareBytes } from '@hearsay/encoding'
 import { scanMsgpack } from '@hearsay/encoding/plain-data'
@@ -65,7 +67,10 @@ export class Written<T> implements Part<Written<T>> {
     return this.bytes === undefined
   }
 
-  /** When the value was removed or expired. It is never before the timestamp, so that a write after the purge has a later timestamp. */
+  /**
+   * When the value was removed or expired. It is never before the timestamp, so that a write after the purge has a
+   * later timestamp.
+   */
   get buriedAtMs(): UnixMs {
     return asUnixMs(Math.max(this.expiresAtMs ?? 0, this.timestampMs)) // mutant: outlast-stamp
   }
@@ -124,7 +129,8 @@ export class Written<T> implements Part<Written<T>> {
     name = '',
   ): Written<T> | undefined {
     const { expiryNow } = context
-    // Ignore a tombstone from a peer whose fast clock expired the write early, unless there is an older write for it to replace.
+    // Ignore a tombstone from a peer whose fast clock expired the write early, unless there is an older write for it to
+    // replace.
     if (current === undefined && this.isStamped && isExpiredEarly(this, expiryNow)) return undefined
     const next = this.expiryAt(expiryNow) ?? this
     const stamped =
@@ -143,8 +149,8 @@ export class Written<T> implements Part<Written<T>> {
     context: MergeContext = contextAt(wallNow),
   ): Written<T> | undefined {
     if (this.isTombstone || next !== undefined) return undefined
-    // The tombstone that watchers get for a key deletion has no writer. It must not be later than the deletion, or it would win against
-    // the next write.
+    // The tombstone that watchers get for a key deletion has no writer. It must not be later than the deletion, or it
+    // would win against the next write.
     const isAtDeletion = writer === '' && context.deletions === undefined && this.timestampMs === context.stampMs
     const timestampMs = isAtDeletion ? this.timestampMs : stampAfter(plausibleStamp(this, wallNow), context)
     return new Written<T>(timestampMs, writer, undefined)
@@ -245,7 +251,10 @@ export interface WrittenJson {
   readonly ttlMs?: number
 }
 
-/** The timestamp that a write over `current` must exceed. A far-future timestamp is ignored, because it loses every conflict. */
+/**
+ * The timestamp that a write over `current` must exceed. A far-future timestamp is ignored, because it loses every
+ * conflict.
+ */
 const plausibleStamp = (current: Written<unknown> | undefined, wallNow: UnixMs): number =>
   current && isPlausible(current.timestampMs, wallNow) ? current.timestampMs : 0
 
@@ -254,8 +263,8 @@ const isExpiredEarly = ({ bytes, expiresAtMs }: Written<unknown>, expiryNow: Uni
   bytes === undefined && (expiresAtMs ?? 0) > expiryNow
 
 /**
- * Gives a local write a timestamp later than every known write and deletion of its entry. A previously stored value keeps its
- * timestamp, unless a known deletion would remove it, and always keeps its expiry time.
+ * Gives a local write a timestamp later than every known write and deletion of its entry. A previously stored value
+ * keeps its timestamp, unless a known deletion would remove it, and always keeps its expiry time.
  */
 function afterKnown<T>(
   written: Written<T>,
@@ -275,9 +284,9 @@ function afterKnown<T>(
 }
 
 /**
- * Compares two writes, and returns a positive number if `a` wins. The criteria, in order: a plausible timestamp, the later
- * timestamp, a tombstone (unless from an expiry that the local clock has not reached), the greater bytes, the greater writer, the
- * later expiry. This is a total order over all encoded fields, so all members agree.
+ * Compares two writes, and returns a positive number if `a` wins. The criteria, in order: a plausible timestamp, the
+ * later timestamp, a tombstone (unless from an expiry that the local clock has not reached), the greater bytes, the
+ * greater writer, the later expiry. This is a total order over all encoded fields, so all members agree.
  */
 function compare(a: Written<unknown>, b: Written<unknown>, wallNow: UnixMs, expiryNow: UnixMs): number {
   const plausible = Number(isPlausible(a.timestampMs, wallNow)) - Number(isPlausible(b.timestampMs, wallNow))

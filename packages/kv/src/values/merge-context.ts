@@ -3,15 +3,22 @@ import type { MergeContext } from '../contract.ts'
 import type { UnixMs } from '../system.ts'
 import { timeAfter } from './common.ts'
 
-/** Returns the default context for a merge outside a store: `wallNow` is used for timestamps and expiry, and no deletions are known. */
+/**
+ * Returns the default context for a merge outside a store: `wallNow` is used for timestamps and expiry, and no
+ * deletions are known.
+ */
 export const contextAt = (wallNow: UnixMs): MergeContext => ({ expiryNow: wallNow, stampMs: wallNow })
 
-/** Returns the timestamp for a local write. It is later than `knownMs`, the last known write or removal of the same entry. */
+/**
+ * Returns the timestamp for a local write. It is later than `knownMs`, the last known write or removal of the same
+ * entry.
+ */
 export const stampAfter = (knownMs: number, { stampMs }: MergeContext): UnixMs => timeAfter(knownMs, stampMs)
 
 /**
- * Returns an entry's deletion watermark: writes up to this timestamp are known to be deleted or overwritten. Returns 0 if there are
- * none, or if the merge is not a local edit. To avoid hashing, the log is not searched if all its records predate `writtenAtMs`.
+ * Returns an entry's deletion watermark: writes up to this timestamp are known to be deleted or overwritten. Returns 0
+ * if there are none, or if the merge is not a local edit. To avoid hashing, the log is not searched if all its records
+ * predate `writtenAtMs`.
  */
 export function removedUpTo(part: string, writtenAtMs: number, { deletions }: MergeContext): number {
   if (deletions === undefined) return 0

@@ -1,4 +1,7 @@
-/** Plain data as the store keeps it: the codec of `@hearsay/encoding` with the store's errors, and conversion to and from JSON. */
+/**
+ * Plain data as the store keeps it: the codec of `@hearsay/encoding` with the store's errors, and conversion to and
+ * from JSON.
+ */
 import {
   decodeData,
   encodeData,
@@ -48,7 +51,10 @@ export function decodeValue(bytes: Uint8Array): PlainValue {
   return decodeData(bytes, invalidValue)
 }
 
-/** Like {@link encodeValueAt}, for a value parsed from JSON. Rejects infinite numbers, which result from overflow while parsing. */
+/**
+ * Like {@link encodeValueAt}, for a value parsed from JSON. Rejects infinite numbers, which result from overflow while
+ * parsing.
+ */
 export function encodeJsonAt(value: unknown, path: string): Uint8Array {
   // Encode first, because that also limits the nesting depth for the recursive check below.
   const bytes = encodeValueAt(value as PlainValue, path)
@@ -64,7 +70,9 @@ function assertFinite(value: unknown, path: string): void {
     for (const [name, item] of Object.entries(value)) assertFinite(item, `${path}.${name}`)
 }
 
-/** A decoded value with the properties of its objects in sorted order, so that equal values are encoded as equal bytes. */
+/**
+ * A decoded value with the properties of its objects in sorted order, so that equal values are encoded as equal bytes.
+ */
 export function withSortedProperties(value: PlainValue): PlainValue {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array || value instanceof Date) return value
   if (Array.isArray(value)) return value.map(withSortedProperties)

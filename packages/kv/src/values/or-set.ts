@@ -27,8 +27,9 @@ import { coveringRemoval, deletion, replacement } from './removals.ts'
 import { editResult } from './unused-edits.ts'
 
 /**
- * An encoding of an element other than the canonical one, typically with its properties in another order. Earlier releases identify an element
- * by its bytes, so each addition, and its removal, is sent with the bytes that it was made with.
+ * An encoding of an element other than the canonical one, typically with its properties in another order. Earlier
+ * releases identify an element by its bytes, so each addition, and its removal, is sent with the bytes that it was made
+ * with.
  */
 interface Variant {
   readonly bytes: Uint8Array
@@ -42,9 +43,9 @@ const keyOf = (writer: string, variant: Variant | undefined): string => (variant
 const writerOf = (key: string, { variant }: Addition): string => (variant ? key.slice(variant.name.length + 1) : key)
 
 /**
- * One writer's latest addition of an element, with times in milliseconds. Additions are ordered by the writer's clock, and a
- * removal records the latest one that it observed, so a concurrent addition survives. Two versions merge by taking the later
- * addition and the later removal.
+ * One writer's latest addition of an element, with times in milliseconds. Additions are ordered by the writer's clock,
+ * and a removal records the latest one that it observed, so a concurrent addition survives. Two versions merge by
+ * taking the later addition and the later removal.
  */
 interface AdditionTimes {
   /** The timestamp of the addition, always later than the writer's previous one. */
@@ -136,7 +137,9 @@ class Element implements Part<Element> {
   readonly oldestTombstoneMs: number
   readonly earliestExpiryMs: number
   readonly earliestWriteMs: number
-  /** Always 0: far-future timestamps are harmless, because additions are compared only with those of the same writer. */
+  /**
+   * Always 0: far-future timestamps are harmless, because additions are compared only with those of the same writer.
+   */
   readonly latestWriteMs = 0
   readonly itemCount: number
   #value: { readonly value: PlainValue } | undefined
@@ -187,7 +190,10 @@ class Element implements Part<Element> {
   ): Element | undefined {
     const { expiryNow } = context
     let news: Map<string, Addition> | undefined
-    /** The addition to record for the local writer: the pending edit, or the longest-lived removed addition that the edit restores. */
+    /**
+     * The addition to record for the local writer: the pending edit, or the longest-lived removed addition that the
+     * edit restores.
+     */
     let renewed: Addition | undefined
     for (const [from, addition] of this.additions) {
       const ours = current?.additions.get(from)
@@ -224,7 +230,8 @@ class Element implements Part<Element> {
       )
       const added = { ...last, addedAtMs, expiresAtMs }
       news ??= new Map<string, Addition>()
-      // Remove the known additions that expire no later than the new one. Otherwise the element would keep metadata for every past writer.
+      // Remove the known additions that expire no later than the new one. Otherwise the element would keep metadata for
+      // every past writer.
       for (const [key, ours] of current?.additions ?? []) {
         const seen = news.get(key) ?? ours
         if (isLive(seen) && lasts(seen) <= lasts(added)) news.set(key, remove(seen, context))
@@ -300,13 +307,15 @@ function remove(addition: Addition, { stampMs }: MergeContext): Addition {
 }
 
 /**
- * The start of a tombstone's retention. Expiries are not logged, so their tombstones are kept until the clock has passed the
- * addition's timestamp.
+ * The start of a tombstone's retention. Expiries are not logged, so their tombstones are kept until the clock has
+ * passed the addition's timestamp.
  */
 const retainedFrom = (addition: Addition): number =>
   isExpired(addition) ? Math.max(addition.buriedAtMs, addition.addedAtMs) : addition.buriedAtMs
 
-/** Returns the timestamp of a writer's latest removed addition, according to the stored element and the deletion log. */
+/**
+ * Returns the timestamp of a writer's latest removed addition, according to the stored element and the deletion log.
+ */
 const knownRemoval = (
   name: string,
   key: string,
@@ -316,8 +325,8 @@ const knownRemoval = (
 ): number => Math.max(stored?.removedUpToMs ?? 0, removedUpTo(loggedPart(name, key), atMs, context))
 
 /**
- * Reverts a premature expiry caused by a fast clock, when a peer sends the same addition. The peer's copy shows whether it was
- * removed.
+ * Reverts a premature expiry caused by a fast clock, when a peer sends the same addition. The peer's copy shows whether
+ * it was removed.
  */
 const beforeEarlyExpiry = (ours: Addition, theirs: Addition, expiryNow: UnixMs): Addition =>
   isExpiredEarly(ours, expiryNow) && theirs.addedAtMs === ours.addedAtMs
@@ -386,7 +395,8 @@ export class OrSet<T> extends PartMap<Element> {
     const ttlMs = lifetimeOf(options)
     const { name, bytes, variant } = identify(encodeValue(value as PlainValue))
     const before = this.parts.get(name)
-    // Keeps the existing encoding, because earlier releases identify an element by its bytes and would store a duplicate.
+    // Keeps the existing encoding, because earlier releases identify an element by its bytes and would store a
+    // duplicate.
     const pending = { ttlMs, variant: before?.isVisible ? before.variant : variant }
     return withElement(this, name, new Element(before?.bytes ?? bytes, before?.additions, pending))
   }
@@ -430,7 +440,10 @@ function itemsOf(_name: string, { bytes, additions, pending }: Element): readonl
   ])
 }
 
-/** Adds one decoded row to a set's elements. Rows with different encodings of the same value are combined into one element. */
+/**
+ * Adds one decoded row to a set's elements. Rows with different encodings of the same value are combined into one
+ * element.
+ */
 function addRow(
   elements: Map<string, Element>,
   { name, bytes, variant }: Identity,
@@ -515,8 +528,8 @@ function addFromJson(elements: Map<string, Element>, name: string, json: unknown
 const loggedPart = (name: string, writer: string): string => `${writer.length} ${writer}${name}`
 
 /**
- * Yields deletion log records for removed additions, and for additions overwritten with a shorter TTL. An ordinary expiry needs no
- * record.
+ * Yields deletion log records for removed additions, and for additions overwritten with a shorter TTL. An ordinary
+ * expiry needs no record.
  */
 function* removals({ parts }: Any, before: Any): Generator<Removal, void> {
   for (const [name, { additions }] of parts.entries())

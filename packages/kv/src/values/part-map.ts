@@ -1,4 +1,6 @@
-/** A value that is a map of named parts, each of which is merged on its own: the base of `lastWriterMap` and `orSet`. */
+/**
+ * A value that is a map of named parts, each of which is merged on its own: the base of `lastWriterMap` and `orSet`.
+ */
 import type { MergeContext, Merged, Trimmed, ValueType } from '../contract.ts'
 import { asUnixMs, isPlausible, MAX_CLOCK_SKEW_MS, type UnixMs } from '../system.ts'
 import { ChunkedMap } from './chunked-map.ts'
@@ -16,15 +18,18 @@ export interface Part<Self> {
   /** The earliest expiry, or `Infinity` if nothing expires. */
   readonly earliestExpiryMs: number
   /**
-   * The earliest write timestamp, or `Infinity` for a pending edit. For any earlier time, {@link writtenAfter} returns the part
-   * itself.
+   * The earliest write timestamp, or `Infinity` for a pending edit. For any earlier time, {@link writtenAfter} returns
+   * the part itself.
    */
   readonly earliestWriteMs: number
   /** Upper bound of the timestamps that must be checked for plausibility. */
   readonly latestWriteMs: number
   /** Number of MessagePack items in the part's encoding. */
   readonly itemCount: number
-  /** Returns the delta of this part against `current`, or `undefined` if nothing is new. Stamps edits with the time and the writer. */
+  /**
+   * Returns the delta of this part against `current`, or `undefined` if nothing is new. Stamps edits with the time and
+   * the writer.
+   */
   newsFor(
     current: Self | undefined,
     wallNow: UnixMs,
@@ -34,7 +39,10 @@ export interface Part<Self> {
   ): Self | undefined
   /** Returns this part merged with a delta from {@link newsFor}. */
   with(news: Self): Self
-  /** Returns the tombstone for an edit that replaces this part with `next`, or `undefined` if the edit does not remove it. */
+  /**
+   * Returns the tombstone for an edit that replaces this part with `next`, or `undefined` if the edit does not remove
+   * it.
+   */
   removalBy(next: Self | undefined, wallNow: UnixMs, writer: string, context?: MergeContext): Self | undefined
   /** Returns tombstones for the contents that have expired, or `undefined` if there are none. */
   expiryAt(wallNow: UnixMs): Self | undefined
@@ -64,7 +72,9 @@ const noTotals: Totals = {
   itemCount: 0,
 }
 
-/** An immutable map of parts. Its fields are own properties rather than getters, so that a spread copy includes them. */
+/**
+ * An immutable map of parts. Its fields are own properties rather than getters, so that a spread copy includes them.
+ */
 export class PartMap<P extends Part<P>> implements Totals {
   /** Every part, tombstones included. */
   readonly parts: ChunkedMap<P>
@@ -98,7 +108,10 @@ export class PartMap<P extends Part<P>> implements Totals {
 
 const noTombstones: unknown = ChunkedMap.empty()
 
-/** Computes `tombstones` lazily, because collecting them for each version would make an edit's cost depend on their number. */
+/**
+ * Computes `tombstones` lazily, because collecting them for each version would make an edit's cost depend on their
+ * number.
+ */
 const tombstonesOnRead: PropertyDescriptor = {
   enumerable: true,
   get<P extends Part<P>>(this: PartMap<P>): ChunkedMap<P> {
@@ -118,7 +131,10 @@ const makeLike = <P extends Part<P>, State extends PartMap<P>>(
   totals: Totals,
 ): State => new (state.constructor as new (parts: ChunkedMap<P>, totals: Totals) => State)(parts, totals)
 
-/** Returns the map with parts set, or removed where `undefined`. All new versions are created here, so that the totals stay correct. */
+/**
+ * Returns the map with parts set, or removed where `undefined`. All new versions are created here, so that the totals
+ * stay correct.
+ */
 export function withParts<P extends Part<P>, State extends PartMap<P>>(
   state: State,
   changes: News<P | undefined>,
@@ -272,7 +288,10 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
   return {
     empty: () => empty,
     merge,
-    /** Replaces the state with an edit. The edit started from the visible version, so only parts that differ from it are examined. */
+    /**
+     * Replaces the state with an edit. The edit started from the visible version, so only parts that differ from it are
+     * examined.
+     */
     replace: (state: State, next: State, wallNow: UnixMs, writer = '', context = contextAt(wallNow)): Merged<State> => {
       const before = visibleVersion<P, State>(state).parts
       const missing = before.entriesUnlike(next.parts)

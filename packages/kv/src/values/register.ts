@@ -58,7 +58,10 @@ type Any = Register<PlainValue>
 
 const empty: Any = new Register()
 
-/** Throws VALUE_INVALID unless `state` is a register. A plain value would look like an empty register, and remove the stored value. */
+/**
+ * Throws VALUE_INVALID unless `state` is a register. A plain value would look like an empty register, and remove the
+ * stored value.
+ */
 function assertRegister(state: unknown): void {
   const written = Object(state) === state && 'written' in (state as object) ? (state as Any).written : null
   if (written !== undefined && Object(written).timestampMs === undefined)

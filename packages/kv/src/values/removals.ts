@@ -11,10 +11,11 @@ const LIFETIME_STEPS = 2048
 const STEPS_PER_DOUBLING = 48
 
 /**
- * Creates a deletion log record for a write that was overwritten by one that expires sooner. An ordinary expiry is not logged, because every
- * copy expires by itself.
+ * Creates a deletion log record for a write that was overwritten by one that expires sooner. An ordinary expiry is not
+ * logged, because every copy expires by itself.
  *
- * Records merge by their maximum, so `upTo` has the timestamp in its high bits: the latest write wins, not the longest lifetime.
+ * Records merge by their maximum, so `upTo` has the timestamp in its high bits: the latest write wins, not the longest
+ * lifetime.
  */
 export function replacement(part: string, writtenAtMs: number, expiresAtMs: number): Removal {
   const steps = Math.floor(Math.log2(Math.max(1, expiresAtMs - writtenAtMs)) * STEPS_PER_DOUBLING)
@@ -22,15 +23,18 @@ export function replacement(part: string, writtenAtMs: number, expiresAtMs: numb
   return { part: `superseded ${part}`, upTo, atMs: writtenAtMs - 1 }
 }
 
-/** Decodes the expiry time from a {@link replacement} record, rounded down. Returns 0 if the write's timestamp was after its expiry. */
+/**
+ * Decodes the expiry time from a {@link replacement} record, rounded down. Returns 0 if the write's timestamp was after
+ * its expiry.
+ */
 function replacementExpiry(upTo: number): number {
   const steps = upTo % LIFETIME_STEPS
   return steps === 0 ? 0 : (upTo - steps) / LIFETIME_STEPS + 2 ** (steps / STEPS_PER_DOUBLING)
 }
 
 /**
- * Returns the deletion log record that removes a write, if there is one. An overwritten value is removed only after the newer write
- * has expired. Until then the newer write will still arrive, and the entry must not disappear in between.
+ * Returns the deletion log record that removes a write, if there is one. An overwritten value is removed only after the
+ * newer write has expired. Until then the newer write will still arrive, and the entry must not disappear in between.
  */
 export function coveringRemoval(
   part: string,
@@ -64,7 +68,9 @@ export function removalOf(
   return isOutlived ? replacement(part, timestampMs, expiresAtMs) : undefined
 }
 
-/** Returns a tombstone for a write that the deletion log marks as removed, or `undefined` if the write is not affected. */
+/**
+ * Returns a tombstone for a write that the deletion log marks as removed, or `undefined` if the write is not affected.
+ */
 export function tombstoneFor<T>(
   part: string,
   written: Written<T>,

@@ -1,6 +1,7 @@
 /**
- * Detects `map.set('a', 1); return map` in the function of an update: values are immutable, so that edit is lost. An edit counts as unused
- * if its result is neither returned nor read. A function that inspects a result and then decides against it has used it.
+ * Detects `map.set('a', 1); return map` in the function of an update: values are immutable, so that edit is lost. An
+ * edit counts as unused if its result is neither returned nor read. A function that inspects a result and then decides
+ * against it has used it.
  */
 
 /** One call of an update function. */
@@ -21,12 +22,16 @@ const origins = new WeakMap<object, Call>()
 function callEditing(value: object): Call | undefined {
   const call = running ?? origins.get(value)
   if (call) return call
-  // Concurrent updates share their input value. If the edit could belong to several of them, ignore it to avoid a false warning.
+  // Concurrent updates share their input value. If the edit could belong to several of them, ignore it to avoid a false
+  // warning.
   const calls = suspended.get(value)
   return calls?.size === 1 ? calls.values().next().value : undefined
 }
 
-/** A proxy handler that records the first property read. Defining accessors on the result instead would double the cost of an update. */
+/**
+ * A proxy handler that records the first property read. Defining accessors on the result instead would double the cost
+ * of an update.
+ */
 class FirstRead<Value extends object> implements ProxyHandler<Value> {
   #call: Call | undefined
 
@@ -42,7 +47,9 @@ class FirstRead<Value extends object> implements ProxyHandler<Value> {
   }
 }
 
-/** Returns the result of an edit of `from`. Within an update, it is wrapped in a transparent proxy that detects reads. */
+/**
+ * Returns the result of an edit of `from`. Within an update, it is wrapped in a transparent proxy that detects reads.
+ */
 export function editResult<Value extends object>(from: object, result: Value): Value {
   const call = callEditing(from)
   if (call === undefined) return result
@@ -51,7 +58,10 @@ export function editResult<Value extends object>(from: object, result: Value): V
   return watched
 }
 
-/** Detects promises by their `then` method, because those from other realms and libraries are not instances of `Promise`. */
+/**
+ * Detects promises by their `then` method, because those from other realms and libraries are not instances of
+ * `Promise`.
+ */
 const isThenable = <T>(value: T | PromiseLike<T>): value is PromiseLike<T> =>
   typeof (value as PromiseLike<T> | undefined)?.then === 'function'
 
@@ -67,7 +77,8 @@ export function checkingEdits<Input, Output>(
 ): Output | Promise<Output> {
   const call: Call = { unusedCount: 0 }
   const finish = (output: Output): Output => {
-    // The output already counts as read, because its `then` property was accessed, either below or by promise resolution.
+    // The output already counts as read, because its `then` property was accessed, either below or by promise
+    // resolution.
     if (call.unusedCount > 0) onUnused?.()
     return output
   }

@@ -9,7 +9,10 @@ interface Channel<Message> {
   readonly watchers: Set<(message: Message) => void>
 }
 
-/** Base class for a notification connection. A listener is not reused: when its connection fails, the store creates a new one. */
+/**
+ * Base class for a notification connection. A listener is not reused: when its connection fails, the store creates a
+ * new one.
+ */
 export abstract class ChangeListener<Message> {
   readonly #closing = new AbortController()
   readonly #channels = new Map<string, Channel<Message>>()

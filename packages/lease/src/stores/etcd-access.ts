@@ -38,7 +38,10 @@ export interface EtcdAccess {
   timeToLive(id: bigint, limits: Limits): Promise<number | undefined>
   /** Revokes an etcd lease. Resolves to whether it still existed. */
   revoke(id: bigint, limits: Limits): Promise<boolean>
-  /** Reports the key now and after each change, until `signal` aborts. Rejects when changes may be missed. `onKey` must not throw. */
+  /**
+   * Reports the key now and after each change, until `signal` aborts. Rejects when changes may be missed. `onKey` must
+   * not throw.
+   */
   watch(key: Buffer, onKey: (entry: StoredKey | undefined) => void, signal: AbortSignal): Promise<void>
   /** Returns the remedy for an error that no retry can fix, or `undefined` for any other error. */
   remedyFor(error: unknown): string | undefined

@@ -23,8 +23,8 @@ export function directAccess(client: EtcdClient): EtcdAccess {
           success: [{ type: 'put', key, value, lease }],
           failure: [{ type: 'range', key }],
         },
-        // The transaction is safe to retry: a duplicate fails the comparison and returns the first attempt's write, which the store
-        // recognizes.
+        // The transaction is safe to retry: a duplicate fails the comparison and returns the first attempt's write,
+        // which the store recognizes.
         { ...limits, repeatable: true },
       )
       if (succeeded) return { succeeded, revision }

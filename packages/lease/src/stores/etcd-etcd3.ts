@@ -195,8 +195,8 @@ export function etcd3Access(client: EtcdClient): EtcdAccess {
 }
 
 /**
- * Makes `etcd3` log in again, and returns whether that was possible. A change of any user or role outdates all JWTs, but `etcd3` keeps using its
- * token and has no public way to replace it.
+ * Makes `etcd3` log in again, and returns whether that was possible. A change of any user or role outdates all JWTs,
+ * but `etcd3` keeps using its token and has no public way to replace it.
  */
 function discardToken({ kv }: EtcdClient): boolean {
   const authenticator = Object(kv).client?.authenticator

@@ -1,6 +1,6 @@
 /**
- * Leases in etcd 3. Each lease is a key attached to an etcd lease, so the key is deleted on expiry. The fence is the revision that created
- * the key. etcd counts in seconds, so durations are rounded up.
+ * Leases in etcd 3. Each lease is a key attached to an etcd lease, so the key is deleted on expiry. The fence is the
+ * revision that created the key. etcd counts in seconds, so durations are rounded up.
  */
 import { unlessAborted } from '@hearsay/runtime'
 import { messageOf } from '@hearsay/runtime/internal'
@@ -20,14 +20,17 @@ import { type WatchedKey, watchWithRenewals } from './etcd-watch.ts'
 /** Maximum number of etcd keys that a process caches to avoid a read when it acquires or releases a lease. */
 const MAX_SEEN_KEYS = 10_000
 /**
- * Request timeout, as a fraction of the lease duration. It is just below the contender's timeout of one fifth, so that the warning
- * contains the client's error for each endpoint instead of a bare timeout.
+ * Request timeout, as a fraction of the lease duration. It is just below the contender's timeout of one fifth, so that
+ * the warning contains the client's error for each endpoint instead of a bare timeout.
  */
 const TIMEOUT_PART = 0.19
 /** Minimum request timeout. With a short lease, the caller's signal aborts the request first. */
 const SHORTEST_TIMEOUT_MS = 1500
 
-/** Separates records from leases below one prefix. The byte 0xff never occurs in UTF-8, so no lease name can collide with a record. */
+/**
+ * Separates records from leases below one prefix. The byte 0xff never occurs in UTF-8, so no lease name can collide
+ * with a record.
+ */
 const RECORDS = Buffer.from('\xffrecords/', 'latin1')
 
 const NOT_A_LEASE = 'the key holds something other than a lease'
@@ -49,7 +52,8 @@ export class EtcdStore implements LeaseStore {
   acquire(request: AcquireRequest): Promise<LeaseState> {
     return this.#run(request, async () => {
       const seen = this.#seen.get(request.lease)
-      // Skip the read if a watch has reported the deletion. If another process acquired the lease first, the transaction fails.
+      // Skip the read if a watch has reported the deletion. If another process acquired the lease first, the
+      // transaction fails.
       const isFree = seen !== undefined && seen.entry === undefined
       const entry = isFree ? undefined : await this.#read(request.lease, limitsOf(request))
       return entry === undefined ? this.#put(request, 0) : this.#extendIfOurs(request, entry)
@@ -62,7 +66,10 @@ export class EtcdStore implements LeaseStore {
     )
   }
 
-  /** Revokes the etcd lease, which deletes the key. A delayed request is harmless, because each holder has its own etcd lease. */
+  /**
+   * Revokes the etcd lease, which deletes the key. A delayed request is harmless, because each holder has its own etcd
+   * lease.
+   */
   release(request: ReleaseRequest): Promise<void> {
     const { lease, holder, signal } = request
     return this.#run(request, async () => {
@@ -152,13 +159,15 @@ export class EtcdStore implements LeaseStore {
     if (signal.aborted) await this.#etcd.revoke(id, {})
     signal.throwIfAborted()
     const value = Buffer.from(JSON.stringify({ holder, seconds: ttlSeconds }))
-    // Do not revoke the etcd lease on failure: if only the response was lost, the key exists and the next attempt relies on it.
+    // Do not revoke the etcd lease on failure: if only the response was lost, the key exists and the next attempt
+    // relies on it.
     const outcome = await this.#etcd.putIf(this.#leaseKey(lease), { createRevision }, value, id, limits)
     const entry = outcome.succeeded
       ? { value, lease: id, createRevision: createRevision || outcome.revision }
       : outcome.current
     this.#remember(lease, entry)
-    // The IDs also match if the client retried the transaction and the retry found the key that the first attempt wrote.
+    // The IDs also match if the client retried the transaction and the retry found the key that the first attempt
+    // wrote.
     if (entry?.lease === id) return stateOf(entry, ttlSeconds)
     await this.#etcd.revoke(id, {})
     // An earlier request of this holder may have created the key. Its time to live started then, so it must be renewed.
@@ -183,7 +192,8 @@ export class EtcdStore implements LeaseStore {
   async #liveStateOf(entry: StoredKey, limits: Limits): Promise<LeaseState | undefined> {
     const { seconds } = contentOf(entry)
     const ttlSeconds = await this.#etcd.timeToLive(entry.lease, limits)
-    // Add a second because etcd rounds down. Cap the value because etcd can report an unbounded TTL during a leader change.
+    // Add a second because etcd rounds down. Cap the value because etcd can report an unbounded TTL during a leader
+    // change.
     return ttlSeconds === undefined ? undefined : stateOf(entry, Math.min(ttlSeconds, seconds) + 1)
   }
 

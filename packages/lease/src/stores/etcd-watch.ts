@@ -3,7 +3,9 @@ import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime'
 import type { LeaseState } from '../lease-store.ts'
 import type { StoredKey } from './etcd-access.ts'
 
-/** Interval at which an idle watch is checked by reading the key, in case its etcd member has stopped delivering events. */
+/**
+ * Interval at which an idle watch is checked by reading the key, in case its etcd member has stopped delivering events.
+ */
 const COMPARE_MS = 100_000
 
 /** The key of one lease. */
@@ -15,8 +17,9 @@ export interface WatchedKey {
 }
 
 /**
- * Watches a lease key. etcd sends no events for renewals but deletes the key when they stop, so a renewal is reported at the usual
- * interval for as long as the key exists. Always rejects: with the reason of `signal`, or when changes may have been missed.
+ * Watches a lease key. etcd sends no events for renewals but deletes the key when they stop, so a renewal is reported
+ * at the usual interval for as long as the key exists. Always rejects: with the reason of `signal`, or when changes may
+ * have been missed.
  */
 export async function watchWithRenewals(
   key: WatchedKey,

@@ -41,7 +41,10 @@ const clusterChecks: Checks<EtcdClusterOptions> = {
 
 /** Creates a lease store in etcd 3.4 or newer. It fails over between the endpoints and does not need to be closed. */
 export function etcdLeases(options: EtcdClusterOptions): LeaseStore
-/** Creates a lease store in etcd 3.4 or newer, using a client from the `etcd3` package. That client does not fail over when a member hangs. */
+/**
+ * Creates a lease store in etcd 3.4 or newer, using a client from the `etcd3` package. That client does not fail over
+ * when a member hangs.
+ */
 export function etcdLeases(client: EtcdClient, options?: EtcdLeasesOptions): LeaseStore
 export function etcdLeases(target: EtcdClusterOptions | EtcdClient, options: EtcdLeasesOptions = {}): LeaseStore {
   if (isOptions(target)) return storeOfCluster({ ...target, ...options })

@@ -32,7 +32,10 @@ export interface ApiAnswer {
   readonly text: string
 }
 
-/** Maximum length of a Kubernetes response or watch event, in characters. The API server stores no object larger than 1.5 MB. */
+/**
+ * Maximum length of a Kubernetes response or watch event, in characters. The API server stores no object larger than
+ * 1.5 MB.
+ */
 const MAX_ANSWER_LENGTH = 4_000_000
 const SILENCE_MS = 30_000
 /** Keep-alive time of an idle connection. The API server closes idle connections after 90 s. */
@@ -40,10 +43,16 @@ const IDLE_MS = 80_000
 
 /** The agent for all requests of this process. Node.js pools connections separately by server and certificate. */
 const connections = new Agent({ keepAlive: true, timeout: IDLE_MS })
-/** A separate agent for watches. A watch would otherwise occupy the open connection, and the next request would have to reconnect. */
+/**
+ * A separate agent for watches. A watch would otherwise occupy the open connection, and the next request would have to
+ * reconnect.
+ */
 const watchConnections = new Agent({ keepAlive: true, timeout: IDLE_MS })
 
-/** Closes all idle connections after one has hung. The others are probably dead too, and a holder has no time to try each. */
+/**
+ * Closes all idle connections after one has hung. The others are probably dead too, and a holder has no time to try
+ * each.
+ */
 function closeIdle(): void {
   for (const { freeSockets } of [connections, watchConnections])
     for (const sockets of Object.values(freeSockets)) for (const socket of sockets ?? []) socket.destroy()

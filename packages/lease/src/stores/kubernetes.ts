@@ -1,4 +1,7 @@
-/** Stores leases as Kubernetes `Lease` objects in client-go's leader election format, so Go programs can compete for them. */
+/**
+ * Stores leases as Kubernetes `Lease` objects in client-go's leader election format, so Go programs can compete for
+ * them.
+ */
 import { nodeClock, OptionProblems, shown, whenAborted } from '@hearsay/runtime'
 import { assertValidOptions, LeaseError } from '../errors.ts'
 import type {
@@ -15,7 +18,9 @@ import { type CleanupOptions, cleanupChecks, keepMsOf, type NameRemover, UnusedN
 
 /** Options of {@link kubernetesLeases}. */
 export interface KubernetesLeasesOptions extends CleanupOptions {
-  /** Namespace of the `Lease` objects. Default: the namespace of the `KubeConfig`, which inside a cluster is the pod's. */
+  /**
+   * Namespace of the `Lease` objects. Default: the namespace of the `KubeConfig`, which inside a cluster is the pod's.
+   */
   readonly namespace?: string | undefined
 }
 
@@ -60,8 +65,8 @@ interface Watch {
 }
 
 /**
- * Annotation with the fence of a holder that has renewed its lease, as `TRANSITIONS:FENCE`. The transition count identifies the holder,
- * because client-go leaves the annotations of a former holder in place.
+ * Annotation with the fence of a holder that has renewed its lease, as `TRANSITIONS:FENCE`. The transition count
+ * identifies the holder, because client-go leaves the annotations of a former holder in place.
  */
 const FENCE_ANNOTATION = 'hearsay-fence'
 /** Annotation with the durable record of a lease. Older releases and client-go preserve unknown annotations. */
@@ -140,7 +145,8 @@ class KubernetesLeases implements LeaseStore {
   async release({ lease, holder, signal }: ReleaseRequest): Promise<void> {
     await this.#change(lease, signal, (seen) => {
       const last = seen?.object.spec
-      // The duration must be positive. That causes no delay, because all clients treat a lease without a holder as free.
+      // The duration must be positive. That causes no delay, because all clients treat a lease without a holder as
+      // free.
       return last?.holderIdentity === holder
         ? { ...renewed(last, 1), holderIdentity: '', acquireTime: timestamp() }
         : undefined
@@ -180,7 +186,9 @@ class KubernetesLeases implements LeaseStore {
     return { names: list.items.filter(isRemovable).map(({ metadata }) => metadata.name), isComplete: !this.#scanToken }
   }
 
-  /** Deletes an unused `Lease` object. Fencing tokens are resource versions, so they keep increasing after the deletion. */
+  /**
+   * Deletes an unused `Lease` object. Fencing tokens are resource versions, so they keep increasing after the deletion.
+   */
   async #remove(lease: string, signal: AbortSignal): Promise<number | undefined> {
     const seen = await this.#get(lease, signal)
     if (!seen || !isRemovable(seen.object)) return undefined
@@ -280,8 +288,8 @@ class KubernetesLeases implements LeaseStore {
   }
 
   /**
-   * Writes the spec that `next` returns, if any, and returns the resulting state. The server rejects a write that is based on a stale
-   * version, so the first attempt can use the cached version, and a delayed request has no effect.
+   * Writes the spec that `next` returns, if any, and returns the resulting state. The server rejects a write that is
+   * based on a stale version, so the first attempt can use the cached version, and a delayed request has no effect.
    */
   async #change(
     lease: string,
@@ -317,7 +325,8 @@ class KubernetesLeases implements LeaseStore {
     signal: AbortSignal,
     record?: Readonly<Record<string, string>>,
   ): Promise<Seen | undefined> {
-    // The server compares the version and the `uid` in the metadata. Without the `uid`, it would recreate a deleted object.
+    // The server compares the version and the `uid` in the metadata. Without the `uid`, it would recreate a deleted
+    // object.
     const isSameTerm = seen?.object.spec?.leaseTransitions === spec.leaseTransitions
     const annotations = seen && isSameTerm && { [FENCE_ANNOTATION]: `${spec.leaseTransitions ?? 0}:${seen.fence}` }
     const metadata = seen
@@ -336,7 +345,10 @@ class KubernetesLeases implements LeaseStore {
     return this.#observe(lease, JSON.parse(answer.text) as LeaseObject)
   }
 
-  /** Records when a version was first observed. Remote clocks are not trusted: a lease expires when it is unchanged for its duration. */
+  /**
+   * Records when a version was first observed. Remote clocks are not trusted: a lease expires when it is unchanged for
+   * its duration.
+   */
   #observe(lease: string, object: LeaseObject | undefined): Seen | undefined {
     const last = this.#seen.get(lease)
     if (object && last?.object.metadata.resourceVersion === object.metadata.resourceVersion) return last
@@ -352,7 +364,10 @@ class KubernetesLeases implements LeaseStore {
     return `${this.#path}/${encodeURIComponent(lease)}`
   }
 
-  /** Sends a request. A starting server returns 403 until it has loaded the roles, so a 403 is final only once the server is ready. */
+  /**
+   * Sends a request. A starting server returns 403 until it has loaded the roles, so a 403 is final only once the
+   * server is ready.
+   */
   async #request(request: ApiRequest): Promise<ApiAnswer> {
     const first = await ask(this.#config, request)
     if (first.status !== 403) return first
@@ -379,12 +394,16 @@ const timestamp = (): string => new Date(nodeClock.wallNow()).toISOString().repl
 
 const recordOf = (seen: Seen | undefined): string | undefined => seen?.object.metadata.annotations?.[RECORD_ANNOTATION]
 
-/** Whether an object is a plain hearsay lease. Objects with a record, a foreign holder or foreign metadata are not removed. */
+/**
+ * Whether an object is a plain hearsay lease. Objects with a record, a foreign holder or foreign metadata are not
+ * removed.
+ */
 function isRemovable({ metadata, spec }: LeaseObject): boolean {
   const { annotations = {}, labels, ownerReferences, finalizers } = metadata
   if (labels || ownerReferences || finalizers || Object.keys(annotations).some((key) => key !== FENCE_ANNOTATION))
     return false
-  // Require the fence annotation as proof that the last holder was a hearsay process. A holder writes it with its first renewal.
+  // Require the fence annotation as proof that the last holder was a hearsay process. A holder writes it with its first
+  // renewal.
   return annotations[FENCE_ANNOTATION]?.startsWith(`${spec?.leaseTransitions ?? 0}:`) ?? false
 }
 
@@ -404,8 +423,9 @@ function stateOf(seen: Seen | undefined): LeaseState {
 }
 
 /**
- * Returns the fence: the resource version of the write with which the current holder acquired the lease. Versions keep increasing even if
- * the object is recreated. A Go holder does not record its fence, so the first version that this process observed is used.
+ * Returns the fence: the resource version of the write with which the current holder acquired the lease. Versions keep
+ * increasing even if the object is recreated. A Go holder does not record its fence, so the first version that this
+ * process observed is used.
  */
 function fenceOf({ metadata, spec }: LeaseObject, last: Seen | undefined): number {
   const transitions = spec?.leaseTransitions ?? 0
@@ -439,8 +459,8 @@ function explanation(text: string): string {
 }
 
 /**
- * Creates a lease store in Kubernetes from a `KubeConfig` of `@kubernetes/client-node`. Go programs can compete for the same leases with
- * client-go's `leaderelection`.
+ * Creates a lease store in Kubernetes from a `KubeConfig` of `@kubernetes/client-node`. Go programs can compete for the
+ * same leases with client-go's `leaderelection`.
  */
 export function kubernetesLeases(
   config: KubeConfigLike,

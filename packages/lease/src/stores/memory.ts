@@ -24,7 +24,10 @@ class MemoryLeases implements LeaseStore {
   readonly #entries = new Map<string, Entry>()
   readonly #listeners = new Map<string, Set<(state: LeaseState) => void>>()
   readonly #records = new Map<string, string>()
-  /** The greatest fencing token of any released lease. Released entries are deleted, so all new tokens start above this value. */
+  /**
+   * The greatest fencing token of any released lease. Released entries are deleted, so all new tokens start above this
+   * value.
+   */
   #releasedFence = 0
 
   constructor(clock: { now(): number }) {

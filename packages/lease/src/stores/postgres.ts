@@ -1,6 +1,7 @@
 /**
- * Leases in a table of PostgreSQL. Each operation is one transaction, without locks or settings that outlive it, so that it also works behind a
- * pooler in transaction mode. A lease expires when waiters have seen no renewal for its whole duration: see {@link Silence}.
+ * Leases in a table of PostgreSQL. Each operation is one transaction, without locks or settings that outlive it, so
+ * that it also works behind a pooler in transaction mode. A lease expires when waiters have seen no renewal for its
+ * whole duration: see {@link Silence}.
  */
 import { type Logger, loggerOf, nodeClock, OptionProblems, ThrottledLogger } from '@hearsay/runtime'
 import { type Checks, callable, checkedLater, flag, loggerWith } from '@hearsay/runtime/internal'
@@ -33,9 +34,14 @@ import { type LeaseRecord, Silence } from './silence.ts'
 
 /** Options of {@link postgresLeases}. */
 export interface PostgresLeasesOptions {
-  /** The table name. Include the schema if it is not on the search path, as in `ops.leases`. Default `hearsay_leases`. */
+  /**
+   * The table name. Include the schema if it is not on the search path, as in `ops.leases`. Default `hearsay_leases`.
+   */
   readonly table?: string | undefined
-  /** A pool that connects directly, for notifications. Without one, waiters poll if the main pool goes through PgBouncer in transaction mode. */
+  /**
+   * A pool that connects directly, for notifications. Without one, waiters poll if the main pool goes through PgBouncer
+   * in transaction mode.
+   */
   readonly listenPool?: PostgresPool | PostgresJs | undefined
   /** Whether the rows of unused leases are deleted once there are more than 100. Default true. */
   readonly cleanup?: boolean | undefined
@@ -45,7 +51,9 @@ export interface PostgresLeasesOptions {
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
 }
 
-/** Lock timeout of an acquisition, as a fraction of the lease duration. It is shorter than the caller's request timeout. */
+/**
+ * Lock timeout of an acquisition, as a fraction of the lease duration. It is shorter than the caller's request timeout.
+ */
 const LOCK_WAIT_PART = 1 / 10
 const MIN_LOCK_WAIT_MS = 100
 /** Maximum number of attempts to acquire a lease that is found free again after each failed attempt. */
@@ -60,9 +68,9 @@ const checks: Checks<PostgresLeasesOptions> = {
 }
 
 /**
- * Creates a lease store in a PostgreSQL table, from a `pg` `Pool` or a `postgres` `sql` instance. The table is created on first use, or in
- * advance with {@link postgresLeasesSql}. The store opens its own connections with the pool's settings and closes them when the pool is
- * ended.
+ * Creates a lease store in a PostgreSQL table, from a `pg` `Pool` or a `postgres` `sql` instance. The table is created
+ * on first use, or in advance with {@link postgresLeasesSql}. The store opens its own connections with the pool's
+ * settings and closes them when the pool is ended.
  */
 export function postgresLeases(pool: PostgresPool | PostgresJs, options: PostgresLeasesOptions = {}): LeaseStore {
   const problems = new OptionProblems()
@@ -158,7 +166,8 @@ class PostgresLeases implements LeaseStore {
       return await this.#change(request, statement, { signal, access: 'write', lockTimeoutMs })
     } catch (cause) {
       if (sqlStateOf(cause) !== LOCK_NOT_AVAILABLE) throw cause
-      // Read the lease to start its local expiry timer, so that the former holder's transaction is terminated after one lease duration.
+      // Read the lease to start its local expiry timer, so that the former holder's transaction is terminated after one
+      // lease duration.
       await this.read(request)
       const remedy = mayEvict
         ? ', or another session has locked the table'
@@ -197,7 +206,10 @@ class PostgresLeases implements LeaseStore {
     return channelOf(this.#table.parts.at(-1)!, lease)
   }
 
-  /** Logs the likely cause when a request times out in a queue shared with the application. The caller sees only a timeout. */
+  /**
+   * Logs the likely cause when a request times out in a queue shared with the application. The caller sees only a
+   * timeout.
+   */
   async #reportingStalls(
     { lease, durationMs, signal }: AcquireRequest,
     run: () => Promise<LeaseState>,

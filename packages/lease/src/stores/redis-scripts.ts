@@ -4,10 +4,11 @@
 export const FORGOTTEN = 'a holder from before the start of Redis'
 
 /**
- * The prelude of the lease scripts. `KEYS[1]` is the lease, and `ARGV` is its channel followed by the operation's arguments. Operations
- * return the lease in the format that `recordOf` parses. A change is written before it is published, so watchers never see one that Redis
- * rejected, and is rolled back if publishing is denied. Versions are strictly increasing, and equal the time in milliseconds unless the
- * clock was set back, so they are not reused after Redis loses data.
+ * The prelude of the lease scripts. `KEYS[1]` is the lease, and `ARGV` is its channel followed by the operation's
+ * arguments. Operations return the lease in the format that `recordOf` parses. A change is written before it is
+ * published, so watchers never see one that Redis rejected, and is rolled back if publishing is denied. Versions are
+ * strictly increasing, and equal the time in milliseconds unless the clock was set back, so they are not reused after
+ * Redis loses data.
  */
 const PRELUDE = `
 local time = redis.call('TIME')
@@ -37,10 +38,11 @@ export const READ = `${PRELUDE}
 return record()`
 
 /**
- * Acquires a lease. `ARGV[4]` is the version whose holder has not renewed for the whole duration. A freshly started Redis may have lost
- * leases that are still in use, so it grants none until its uptime (in whole seconds) exceeds the duration. The fence increases even if
- * Redis has lost the previous one. `ARGV[5]` is the greatest fence of any removed name, which a new key must exceed even if the clock was
- * set back. If that argument is needed but empty, the script returns an empty string.
+ * Acquires a lease. `ARGV[4]` is the version whose holder has not renewed for the whole duration. A freshly started
+ * Redis may have lost leases that are still in use, so it grants none until its uptime (in whole seconds) exceeds the
+ * duration. The fence increases even if Redis has lost the previous one. `ARGV[5]` is the greatest fence of any removed
+ * name, which a new key must exceed even if the clock was set back. If that argument is needed but empty, the script
+ * returns an empty string.
  */
 export const ACQUIRE = `${PRELUDE}
 if holder == '' or string.format('%.0f', version) == ARGV[4] then
@@ -56,7 +58,10 @@ end
 duration = tonumber(ARGV[3])
 return store()`
 
-/** Renews a lease. A fence greater than the stored one means that Redis has lost later writes, so the caller's state is restored. */
+/**
+ * Renews a lease. A fence greater than the stored one means that Redis has lost later writes, so the caller's state is
+ * restored.
+ */
 export const RENEW = `${PRELUDE}
 local given = tonumber(ARGV[4])
 if given < fence or given == fence and holder ~= ARGV[2] then return record() end
@@ -75,7 +80,9 @@ const CREATE = `if version == 0 then redis.call('HSET', KEYS[1], 'fence', '0', '
 export const READ_RECORD = `${PRELUDE}
 return redis.call('HMGET', KEYS[1], 'record')[1] or ''`
 
-/** Compare-and-swap of the record. `ARGV[2]` is the expected record or an empty string, and `ARGV[3]` is the new record. */
+/**
+ * Compare-and-swap of the record. `ARGV[2]` is the expected record or an empty string, and `ARGV[3]` is the new record.
+ */
 export const SWAP_RECORD = `${PRELUDE}
 local stored = redis.call('HMGET', KEYS[1], 'record')[1] or ''
 if stored ~= ARGV[2] then return stored end
@@ -91,23 +98,27 @@ export const READ_REMOVABLE = `${PRELUDE}
 if ${IS_REMOVABLE} then return record() end
 return ''`
 
-/** Raises the high-water mark of removed fencing tokens to `ARGV[2]`. The `record` field protects the mark's key from removal. */
+/**
+ * Raises the high-water mark of removed fencing tokens to `ARGV[2]`. The `record` field protects the mark's key from
+ * removal.
+ */
 export const RAISE_FENCE = `${PRELUDE}
 ${CREATE}
 redis.call('HSET', KEYS[1], 'record', 'removed fences', 'version', '1', 'fence', string.format('%.0f', math.max(fence, tonumber(ARGV[2]))))
 return ''`
 
 /**
- * Deletes a lease that still has the version `ARGV[2]`. A key TTL would be unsafe, because older releases would not clear it on
- * acquisition.
+ * Deletes a lease that still has the version `ARGV[2]`. A key TTL would be unsafe, because older releases would not
+ * clear it on acquisition.
  */
 export const REMOVE = `${PRELUDE}
 if string.format('%.0f', version) == ARGV[2] and ${IS_REMOVABLE} then redis.call('DEL', KEYS[1]) end
 return ''`
 
 /**
- * One step of a scan on the server that has `KEYS[1]`. `ARGV[2]`: the name of that lease. `ARGV[3]`: the cursor. `ARGV[4]`: the number of keys to look
- * at. Returns the next cursor and the names, as JSON. Where `SCAN` is not allowed, it finds nothing.
+ * One step of a scan on the server that has `KEYS[1]`. `ARGV[2]`: the name of that lease. `ARGV[3]`: the cursor.
+ * `ARGV[4]`: the number of keys to look at. Returns the next cursor and the names, as JSON. Where `SCAN` is not
+ * allowed, it finds nothing.
  */
 export const SCAN = `
 local prefix = string.sub(KEYS[1], 1, #KEYS[1] - #ARGV[2])

@@ -1,6 +1,7 @@
 /**
- * Leases in Redis or Valkey. Each lease is a hash that never expires, so that no policy for expiring keys evicts it, and each operation is a script.
- * A lease expires when waiters have seen no renewal for its whole duration: see {@link Silence}.
+ * Leases in Redis or Valkey. Each lease is a hash that never expires, so that no policy for expiring keys evicts it,
+ * and each operation is a script. A lease expires when waiters have seen no renewal for its whole duration: see
+ * {@link Silence}.
  */
 import { OptionProblems, unlessAborted, whenAborted } from '@hearsay/runtime'
 import { text } from '@hearsay/runtime/internal'
@@ -47,8 +48,8 @@ const SCANNED_KEYS_PER_STEP = 1000
 const REMOVED_FENCES = ''
 
 /**
- * Creates a lease store in Redis 5 or newer, or in Valkey, from an `ioredis` or `redis` client. While a caller waits for a lease, the store
- * opens one extra connection for notifications.
+ * Creates a lease store in Redis 5 or newer, or in Valkey, from an `ioredis` or `redis` client. While a caller waits
+ * for a lease, the store opens one extra connection for notifications.
  */
 export function redisLeases(client: IoredisClient | NodeRedisClient, options: RedisLeasesOptions = {}): LeaseStore {
   const { prefix = 'hearsay:lease:' } = options
@@ -67,7 +68,10 @@ class RedisLeases implements LeaseStore {
   readonly #unused: UnusedNames
   #listener: RedisListener | undefined
   #lastReleased = REMOVED_FENCES
-  /** The scan in progress. In a cluster it runs on the server that has the lease `via`, so successive scans reach different servers. */
+  /**
+   * The scan in progress. In a cluster it runs on the server that has the lease `via`, so successive scans reach
+   * different servers.
+   */
   #scan: { readonly via: string; readonly cursor: string } | undefined
 
   constructor(client: IoredisClient | NodeRedisClient, prefix: string, keepUnusedMs: number) {
@@ -122,7 +126,8 @@ class RedisLeases implements LeaseStore {
     try {
       return await this.#unused.removeDue(signal)
     } catch (error) {
-      // Stop the cleanup silently if the client is closed, because an application may close it without calling `leases.close()`.
+      // Stop the cleanup silently if the client is closed, because an application may close it without calling
+      // `leases.close()`.
       if (isRefusal(error, /\b(Connection|The client) is closed\b/)) return Number.POSITIVE_INFINITY
       throw error
     }
@@ -141,13 +146,19 @@ class RedisLeases implements LeaseStore {
     }
   }
 
-  /** Returns the channel of a lease. It includes the database and `keyPrefix`, because neither applies to channels automatically. */
+  /**
+   * Returns the channel of a lease. It includes the database and `keyPrefix`, because neither applies to channels
+   * automatically.
+   */
   #channelOf(lease: string): string {
     const { keyPrefix = '', db, database = db ?? 0 } = optionsOf(this.#client)
     return `${keyPrefix}${this.#prefix}${lease}@${database}`
   }
 
-  /** Returns the greatest fence of any removed lease, or 0 if that key holds application data, in which case nothing was removed. */
+  /**
+   * Returns the greatest fence of any removed lease, or 0 if that key holds application data, in which case nothing was
+   * removed.
+   */
   async #removedFence(signal: AbortSignal): Promise<number> {
     try {
       return recordOf(await this.#eval(scripts.READ, REMOVED_FENCES, signal)).fence
@@ -166,8 +177,8 @@ class RedisLeases implements LeaseStore {
   }
 
   /**
-   * Removes a lease key that has been unused for `keepUnusedMs` by the server's clock. Older releases derive a new key's fencing
-   * token from that clock alone, so it must have passed the old token.
+   * Removes a lease key that has been unused for `keepUnusedMs` by the server's clock. Older releases derive a new
+   * key's fencing token from that clock alone, so it must have passed the old token.
    */
   async #remove(lease: string, signal: AbortSignal): Promise<number | undefined> {
     const text = await this.#eval(scripts.READ_REMOVABLE, lease, signal).catch((error) => {
@@ -268,7 +279,10 @@ interface NodeRedisConnection {
   disconnect(): Promise<void>
 }
 
-/** Listens on a duplicate of the client's connection. In a cluster any node works, because messages are forwarded to all nodes. */
+/**
+ * Listens on a duplicate of the client's connection. In a cluster any node works, because messages are forwarded to all
+ * nodes.
+ */
 class RedisListener extends ChangeListener<string> {
   readonly #subscriber: Promise<Subscriber>
 

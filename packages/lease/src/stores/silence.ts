@@ -1,6 +1,6 @@
 /**
- * Detects missed renewals with this process's monotonic clock. The server's clock may jump by hours, which would expire held leases or
- * keep dead ones indefinitely.
+ * Detects missed renewals with this process's monotonic clock. The server's clock may jump by hours, which would expire
+ * held leases or keep dead ones indefinitely.
  */
 import { nodeClock } from '@hearsay/runtime'
 import type { LeaseState } from '../lease-store.ts'

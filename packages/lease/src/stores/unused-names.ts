@@ -1,4 +1,6 @@
-/** Schedules the removal of unused names: those that this process has released, and those that a periodic scan finds. */
+/**
+ * Schedules the removal of unused names: those that this process has released, and those that a periodic scan finds.
+ */
 import { nodeClock } from '@hearsay/runtime'
 import { type Checks, count, flag } from '@hearsay/runtime/internal'
 
@@ -6,7 +8,10 @@ import { type Checks, count, flag } from '@hearsay/runtime/internal'
 export interface NameRemover {
   /** Returns the next names of a scan of the whole store, and whether the scan is complete. */
   scan(signal: AbortSignal): Promise<{ readonly names: readonly string[]; readonly isComplete: boolean }>
-  /** Removes a lease name if it is unused. Returns the delay before the next check, or `undefined` to stop tracking the name. */
+  /**
+   * Removes a lease name if it is unused. Returns the delay before the next check, or `undefined` to stop tracking the
+   * name.
+   */
   remove(name: string, signal: AbortSignal): Promise<number | undefined>
 }
 
@@ -26,7 +31,10 @@ const MAX_UNUSED_NAMES = 100_000
 const REMOVAL_CONCURRENCY = 8
 /** Minimum delay between two cleanup rounds. */
 const MIN_PAUSE_MS = 1000
-/** The pause between two scans, as a multiple of `keepUnusedMs`. A scan finds what crashed processes and older releases left behind. */
+/**
+ * The pause between two scans, as a multiple of `keepUnusedMs`. A scan finds what crashed processes and older releases
+ * left behind.
+ */
 const SCAN_PAUSE_FACTOR = 10
 
 export const cleanupChecks: Checks<CleanupOptions> = { cleanup: flag, keepUnusedMs: count(1000) }

@@ -44,7 +44,10 @@ const NICKNAMES: ReadonlyMap<string, string> = new Map([
   ['@hourly', '0 * * * *'],
 ])
 
-/** A cron expression with five fields, or six with seconds first. A local time is given as the timestamp that reads the same in UTC. */
+/**
+ * A cron expression with five fields, or six with seconds first. A local time is given as the timestamp that reads the
+ * same in UTC.
+ */
 export class CronExpression {
   /** The matching values of each field, in descending order. */
   readonly #seconds: readonly number[]
@@ -92,7 +95,8 @@ export class CronExpression {
     if (!this.#months.includes(date.getUTCMonth() + 1)) return false
     const isDay = this.#days.includes(date.getUTCDate())
     const isWeekday = this.#weekdays.includes(date.getUTCDay())
-    // Schedulers disagree on whether one or both of two restricted day fields must match. Accepting either covers every time at which any fires.
+    // Schedulers disagree on whether one or both of two restricted day fields must match. Accepting either covers every
+    // time at which any fires.
     return this.#days.length < 31 && this.#weekdays.length < 7 ? isDay || isWeekday : isDay && isWeekday
   }
 

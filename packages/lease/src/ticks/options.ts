@@ -6,13 +6,14 @@ import { scheduleChecks, type TickSchedule } from './schedule.ts'
 /** Options of `runOnce`. Every replica should pass the same ones. */
 export interface RunOnceOptions extends TickSchedule {
   /**
-   * What happens to a tick whose runner crashes, loses the lease or is interrupted. `'skip'`: it is not started again. `'retry'`: the calls of the
-   * other replicas wait until the run has ended, and one of them takes over if necessary, up to three attempts in all. Default `'skip'`.
+   * What happens to a tick whose runner crashes, loses the lease or is interrupted. `'skip'`: it is not started again.
+   * `'retry'`: the calls of the other replicas wait until the run has ended, and one of them takes over if necessary,
+   * up to three attempts in all. Default `'skip'`.
    */
   readonly onCrash?: 'skip' | 'retry' | undefined
   /**
-   * What happens to a tick while an earlier one is still running. `'skip'`: it is not run. `'wait'`: it runs afterwards, and of several waiting
-   * ticks only the latest does. Default `'skip'`.
+   * What happens to a tick while an earlier one is still running. `'skip'`: it is not run. `'wait'`: it runs
+   * afterwards, and of several waiting ticks only the latest does. Default `'skip'`.
    */
   readonly onOverlap?: 'skip' | 'wait' | undefined
   /** How long the store may fail before the call rejects with `STORE_UNREACHABLE`. Default 60,000. */

@@ -1,4 +1,7 @@
-/** Identifies the tick that a call belongs to. A tick is a scheduled time, so replicas agree on it even if their clocks differ. */
+/**
+ * Identifies the tick that a call belongs to. A tick is a scheduled time, so replicas agree on it even if their clocks
+ * differ.
+ */
 import { shown } from '@hearsay/runtime'
 import { type Checks, count, messageOf, must, text } from '@hearsay/runtime/internal'
 import { LeaseError } from '../errors.ts'
@@ -7,7 +10,10 @@ import { latestOccurrence, utcOffsetOf } from './time-zone.ts'
 
 /** When a job is due. Pass exactly one of `cron`, `everyMs` and `tick`. */
 export interface TickSchedule {
-  /** The cron expression that the scheduler uses: five fields, or six with seconds first. A call belongs to the latest time that matches. */
+  /**
+   * The cron expression that the scheduler uses: five fields, or six with seconds first. A call belongs to the latest
+   * time that matches.
+   */
   readonly cron?: string | undefined
   /** The IANA time zone of `cron`, such as `Europe/Berlin`. Default: that of the process. */
   readonly timeZone?: string | undefined
@@ -26,7 +32,8 @@ export const scheduleChecks: Checks<TickSchedule> = {
   cron: text(1, MAX_CRON_BYTES),
   timeZone: must('the name of an IANA time zone, such as "Europe/Berlin"', isTimeZone),
   everyMs: count(1),
-  // Require a whole second to catch `new Date()`, which differs between replicas and would make each of them run the job.
+  // Require a whole second to catch `new Date()`, which differs between replicas and would make each of them run the
+  // job.
   tick: must(
     'the scheduled time as a Date with a whole second (pass `cron` or `everyMs` if you only have the current time)',
     (value) => value instanceof Date && value.getTime() % 1000 === 0,
@@ -51,7 +58,10 @@ export function tickOf({ cron, timeZone, everyMs, tick }: TickSchedule, nowMs: n
   }
 }
 
-/** Returns the tick for a call at `nowMs`, allowing for early timers. `latest` returns the latest tick at or before a given time. */
+/**
+ * Returns the tick for a call at `nowMs`, allowing for early timers. `latest` returns the latest tick at or before a
+ * given time.
+ */
 function currentTick(latest: (atMs: number) => number, nowMs: number): number {
   let tick = latest(nowMs + MAX_EARLY_MS)
   while (tick > nowMs) {

@@ -1,8 +1,10 @@
 /**
- * The durable record of a scheduled job: which ticks (scheduled times) replicas have claimed, and the status of the latest run.
+ * The durable record of a scheduled job: which ticks (scheduled times) replicas have claimed, and the status of the
+ * latest run.
  *
- * A single high-water mark would let one replica with a clock in the future block the job until that time. So the record keeps ranges of claimed
- * ticks. Ranges never shrink, so no tick is claimed twice, and the ticks before a far-future one remain available.
+ * A single high-water mark would let one replica with a clock in the future block the job until that time. So the
+ * record keeps ranges of claimed ticks. Ranges never shrink, so no tick is claimed twice, and the ticks before a
+ * far-future one remain available.
  */
 import { LeaseError } from '../errors.ts'
 
@@ -26,9 +28,14 @@ export interface TickRecord {
   readonly latest: Claim | undefined
 }
 
-/** Maximum number of tick ranges in a scheduled job's record. Beyond it, the two least significant ranges are merged. */
+/**
+ * Maximum number of tick ranges in a scheduled job's record. Beyond it, the two least significant ranges are merged.
+ */
 const MAX_TICK_RANGES = 16
-/** Clock skew tolerance. A recorded tick further ahead of the local clock causes a warning, and does not supersede earlier ticks. */
+/**
+ * Clock skew tolerance. A recorded tick further ahead of the local clock causes a warning, and does not supersede
+ * earlier ticks.
+ */
 export const MAX_CLOCK_SKEW_MS = 60_000
 const FORMAT_VERSION = 1
 
@@ -58,7 +65,10 @@ export function decodeRecord(text: string | undefined, lease: string): TickRecor
 export const isClaimed = ({ claimed }: TickRecord, tick: number): boolean =>
   claimed.some(([first, last]) => first <= tick && tick <= last)
 
-/** Whether a later tick has already been started. Ticks more than {@link MAX_CLOCK_SKEW_MS} ahead of `nowMs` are ignored. */
+/**
+ * Whether a later tick has already been started. Ticks more than {@link MAX_CLOCK_SKEW_MS} ahead of `nowMs` are
+ * ignored.
+ */
 export const isSuperseded = ({ claimed }: TickRecord, tick: number, nowMs: number): boolean =>
   claimed.some(([first]) => first > tick && first <= nowMs + MAX_CLOCK_SKEW_MS) // mutant: future-tick
 
@@ -75,8 +85,8 @@ export function withClaim(record: TickRecord, claim: Claim, nowMs: number): Tick
 }
 
 /**
- * Selects the two adjacent tick ranges to merge, and returns the index of the first. It picks the smallest gap relative to its age,
- * because a wide or recent gap may contain ticks that another replica has yet to run.
+ * Selects the two adjacent tick ranges to merge, and returns the index of the first. It picks the smallest gap relative
+ * to its age, because a wide or recent gap may contain ticks that another replica has yet to run.
  */
 function leastUsefulGap(claimed: readonly Range[], nowMs: number): number {
   const values = claimed.slice(1).map(([end], index) => (end - claimed[index]![1]) / Math.max(1, nowMs - end))

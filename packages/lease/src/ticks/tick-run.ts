@@ -1,7 +1,7 @@
 /**
- * One call of `runOnce`. The lease prevents overlapping runs and shows whether the running process is alive. The job's durable
- * record decides which replica runs a tick. It is updated by compare-and-swap at the start and the end of a run, so a replaced
- * process cannot change it.
+ * One call of `runOnce`. The lease prevents overlapping runs and shows whether the running process is alive. The job's
+ * durable record decides which replica runs a tick. It is updated by compare-and-swap at the start and the end of a
+ * run, so a replaced process cannot change it.
  */
 import { droppable, whenAborted } from '@hearsay/runtime'
 import { backoff, pause } from '@hearsay/runtime/internal'
@@ -35,12 +35,20 @@ export interface TickRunSettings<Value> extends TickStoreSettings {
   runUnder<Result>(hold: Hold, work: () => Promise<Result>): Promise<Result>
 }
 
-/** Maximum number of attempts to run one tick, so that a job that crashes its process does not take down every replica in turn. */
+/**
+ * Maximum number of attempts to run one tick, so that a job that crashes its process does not take down every replica
+ * in turn.
+ */
 const MAX_TICK_ATTEMPTS = 3
-/** First pause between reads of the record while another process has the lease. It doubles up to a third of the lease's duration. */
+/**
+ * First pause between reads of the record while another process has the lease. It doubles up to a third of the lease's
+ * duration.
+ */
 const MIN_POLL_MS = 25
 
-/** Length of the UUID that ends a holder name. Only the UUID is stored, because a job record must be small and ASCII. */
+/**
+ * Length of the UUID that ends a holder name. Only the UUID is stored, because a job record must be small and ASCII.
+ */
 const RUNNER_ID_LENGTH = 36
 
 export class TickRun<Value> {
@@ -115,8 +123,8 @@ export class TickRun<Value> {
   }
 
   /**
-   * Throws if lease requests have failed for `storeTimeoutMs`. A store can serve reads and still fail every write, as a read-only
-   * replica does.
+   * Throws if lease requests have failed for `storeTimeoutMs`. A store can serve reads and still fail every write, as a
+   * read-only replica does.
    */
   #assertLeaseRequestsSucceed(): void {
     const { storeTimeoutMs, system } = this.#settings
@@ -145,8 +153,8 @@ export class TickRun<Value> {
       return options.onCrash === 'retry' && latest.attempt < MAX_TICK_ATTEMPTS ? undefined : 'taken' // mutant: may-retry
     if (isClaimed(record, tick)) return 'taken' // mutant: is-claimed
     if (isSuperseded(record, tick, wallNowOf(system))) return 'superseded'
-    // Skip a blocked call if a later one exists, so that calls do not pile up. Unblocked calls continue, or a slow store would starve them
-    // all.
+    // Skip a blocked call if a later one exists, so that calls do not pile up. Unblocked calls continue, or a slow
+    // store would starve them all.
     return this.#obstacle && hasLaterCall() ? 'superseded' : undefined
   }
 
@@ -193,7 +201,8 @@ export class TickRun<Value> {
     try {
       value = await this.#settings.job(lease)
     } catch (error) {
-      // Do not record a failure if the job was interrupted, so that the tick can be retried. Always rethrow the job's own error.
+      // Do not record a failure if the job was interrupted, so that the tick can be retried. Always rethrow the job's
+      // own error.
       if (!hold.loss && !hold.signal.aborted)
         await this.#finish(hold, record, { ...claim, status: 'failed' }).catch(() => {})
       throw error

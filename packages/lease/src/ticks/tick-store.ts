@@ -36,7 +36,10 @@ export class TickStore {
     return this.#request(signal, (store, request) => store.readRecord!(request))
   }
 
-  /** Compare-and-swap of the job record. Returns the resulting record. Retrying is safe, because record values never repeat. */
+  /**
+   * Compare-and-swap of the job record. Returns the resulting record. Retrying is safe, because record values never
+   * repeat.
+   */
   swapRecord(expected: string | undefined, value: string, signal: AbortSignal): Promise<string | undefined> {
     return this.#request(signal, (store, request) => store.swapRecord!({ ...request, expected, value }))
   }

@@ -4,7 +4,10 @@ import { type CronExpression, DAY_MS } from './cron.ts'
 /** The UTC offset of a time zone at an instant, in milliseconds. */
 export type UtcOffset = (atMs: number) => number
 
-/** Returns the offset function of a time zone, or of the process's zone for `undefined`. Throws a `RangeError` for an unknown zone. */
+/**
+ * Returns the offset function of a time zone, or of the process's zone for `undefined`. Throws a `RangeError` for an
+ * unknown zone.
+ */
 export function utcOffsetOf(timeZone: string | undefined): UtcOffset {
   if (timeZone === undefined) return (atMs) => -new Date(atMs).getTimezoneOffset() * 60_000
   const format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' })
@@ -15,9 +18,9 @@ export function utcOffsetOf(timeZone: string | undefined): UtcOffset {
 }
 
 /**
- * Returns the latest instant at or before `atMs` at which a cron expression is due. A local time skipped by daylight saving time is
- * due at the transition. A repeated local time is due only the first time, but an interval schedule continues through the repeated
- * hour.
+ * Returns the latest instant at or before `atMs` at which a cron expression is due. A local time skipped by daylight
+ * saving time is due at the transition. A repeated local time is due only the first time, but an interval schedule
+ * continues through the repeated hour.
  */
 export function latestOccurrence(cron: CronExpression, offsetAt: UtcOffset, atMs: number): number {
   const offsetMs = offsetAt(atMs)

@@ -27,7 +27,10 @@ export interface CarryingMember {
   readonly transport: Transport
   readonly probeTimeoutMs: number
   memberCount(): number
-  /** Returns the name of the live member at an address, or `undefined` if packets to that address must use the transport. */
+  /**
+   * Returns the name of the live member at an address, or `undefined` if packets to that address must use the
+   * transport.
+   */
   recipientAt(address: Address): string | undefined
   onPacket(from: Address, packet: Uint8Array): void
 }
@@ -53,8 +56,8 @@ export class CarriedPackets implements PacketEndpoint {
 
   /** Offers a packet to the carrier and returns whether it was accepted. */
   trySend(to: Address, packet: Uint8Array, lane: Lane, isPing: boolean): boolean {
-    // A connection opened by the peer does not verify its advertised address. If that address is unreachable, probes must fail so that
-    // the problem is reported.
+    // A connection opened by the peer does not verify its advertised address. If that address is unreachable, probes
+    // must fail so that the problem is reported.
     if (isPing && !this.#proven.has(to)) return false
     // The transport drops and counts a packet that exceeds its budget.
     if (packet.length > this.#member.transport.packetBudgetBytes) return false

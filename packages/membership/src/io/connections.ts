@@ -1,4 +1,7 @@
-/** Persistent streams between hearsay members. The handshake is memberlist's stream `ping` with one extra field that Go members ignore. */
+/**
+ * Persistent streams between hearsay members. The handshake is memberlist's stream `ping` with one extra field that Go
+ * members ignore.
+ */
 
 import { unlessAborted } from '@hearsay/runtime'
 import { messageOf } from '@hearsay/runtime/internal'
@@ -70,7 +73,9 @@ export class Connections {
     if (!this.#isOff) this.#network.takeOver = (opening) => this.#accept(opening)
   }
 
-  /** Opens a connection to a live member. Resolves with `undefined` if the member declines or connections are disabled. */
+  /**
+   * Opens a connection to a live member. Resolves with `undefined` if the member declines or connections are disabled.
+   */
   async open(
     member: string,
     greeting: Uint8Array,
@@ -184,8 +189,8 @@ export class Connections {
   }
 
   /**
-   * Accepts a ping that requests a connection and returns the handler for the rest of the stream. Returns `undefined` if the ping should
-   * be answered as an ordinary one.
+   * Accepts a ping that requests a connection and returns the handler for the rest of the stream. Returns `undefined`
+   * if the ping should be answered as an ordinary one.
    */
   #accept({ ping, stream, rest, label }: Opening): StreamHandler | undefined {
     const { self } = this.#members()
@@ -206,7 +211,10 @@ export class Connections {
     return following
   }
 
-  /** Returns whether the sender's claimed identity is plausible. Unknown names are allowed, since gossip about a new member may lag. */
+  /**
+   * Returns whether the sender's claimed identity is plausible. Unknown names are allowed, since gossip about a new
+   * member may lag.
+   */
   #mayConnect({ sourceNode, sourceAddress, sourcePort }: Ping): boolean {
     const known = this.#live(sourceNode)
     const isPossible =

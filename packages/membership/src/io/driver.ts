@@ -1,6 +1,6 @@
 /**
- * Drives the membership state machine. In addition to the shared driver loop, it limits the packets handled per event loop turn, and
- * drains pending input before the machine suspects a member or declares it dead.
+ * Drives the membership state machine. In addition to the shared driver loop, it limits the packets handled per event
+ * loop turn, and drains pending input before the machine suspects a member or declares it dead.
  */
 import { Driver, type DriverSystem } from '@hearsay/runtime'
 import { type Deadline, isVerdict } from '../protocol/deadlines.ts'
@@ -184,7 +184,8 @@ export class MembershipDriver extends Driver<Input, Effect> {
     const spentMs = this.system.now() - drain.startedAt
     if (spentMs < this.#probeTimeoutMs * DRAIN_SHARE && receivedBytes - drain.startedBytes < DRAIN_LIMIT_BYTES)
       return this.system.afterIo(() => this.#drainRound(drain))
-    // Some input is still unread. Report a lag of at least one probe timeout, which makes the current probe inconclusive.
+    // Some input is still unread. Report a lag of at least one probe timeout, which makes the current probe
+    // inconclusive.
     this.#reportLag(Math.max(this.#probeTimeoutMs, spentMs))
     const now = this.system.now()
     // Waiting here for the backlog would also delay gossip and probes, so only suspicions are postponed.

@@ -1,13 +1,16 @@
 /**
- * Rate-limits packets that decompress to many bytes or messages. A 30 kB datagram can expand to 39 MB, and a 1.5 kB one to 16,000
- * messages. A few of them would keep a member from answering probes.
+ * Rate-limits packets that decompress to many bytes or messages. A 30 kB datagram can expand to 39 MB, and a 1.5 kB one
+ * to 16,000 messages. A few of them would keep a member from answering probes.
  */
 import type { Address } from '@hearsay/transport'
 import { type Drop, type DropReason, decodePacket, type PacketMessage } from '@hearsay/wire'
 import type { System } from './driver.ts'
 import type { ReadingTurns } from './reading-turns.ts'
 
-/** Packets within these limits are decoded immediately. UDP members send at most 64 KiB, and no member sends over 255 messages. */
+/**
+ * Packets within these limits are decoded immediately. UDP members send at most 64 KiB, and no member sends over 255
+ * messages.
+ */
 export const PROMPT_LIMITS = { maxDecompressedBytes: 64 * 1024, maxMessages: 512 } as const
 /** Total decompressed size of large packets per second. dskit members send each other 15 packets of at most 10 MiB. */
 export const MAX_EXPANDED_BYTES = 192 * 1024 * 1024

@@ -1,5 +1,6 @@
 /**
- * Connects membership to the layer that routes around broken links. It only observes probes and dials, and never changes their outcome.
+ * Connects membership to the layer that routes around broken links. It only observes probes and dials, and never
+ * changes their outcome.
  */
 import type { Address } from '@hearsay/transport'
 import { formatAddress, type IndirectPing } from '@hearsay/wire'

@@ -21,8 +21,8 @@ export function addressesInHosts(text: string, host: string): readonly string[] 
 }
 
 /**
- * Returns the fully qualified candidates for a name in lookup order, given the text of `/etc/resolv.conf`. As in Go and glibc, a name
- * with fewer dots than `ndots` is tried with the search domains first.
+ * Returns the fully qualified candidates for a name in lookup order, given the text of `/etc/resolv.conf`. As in Go and
+ * glibc, a name with fewer dots than `ndots` is tried with the search domains first.
  */
 export function fullNames(text: string, name: string): readonly string[] {
   if (name.endsWith('.')) return [name]

@@ -61,8 +61,8 @@ export class Network implements TransportHandler {
   readonly turns: ReadingTurns
   readonly streams: Streams
   /**
-   * Called for each ping that requests a persistent stream. Returns the handler for the rest of the stream, or `undefined` to answer it
-   * as an ordinary ping.
+   * Called for each ping that requests a persistent stream. Returns the handler for the rest of the stream, or
+   * `undefined` to answer it as an ordinary ping.
    */
   takeOver: ((opening: Opening) => StreamHandler | undefined) | undefined
   /** If set, each outbound packet is offered to this carrier before the transport. */
@@ -147,8 +147,8 @@ export class Network implements TransportHandler {
   }
 
   /**
-   * Limits the pings per packet. Every ping is acknowledged, so a packet full of them would send thousands of acks to a possibly forged
-   * address.
+   * Limits the pings per packet. Every ping is acknowledged, so a packet full of them would send thousands of acks to a
+   * possibly forged address.
    */
   #limitPings(from: Address, messages: readonly PacketMessage[]): readonly PacketMessage[] {
     let count = 0

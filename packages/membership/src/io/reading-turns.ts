@@ -11,7 +11,10 @@ export interface Arrival {
   read(): void
 }
 
-/** Decodes inbound data immediately, or queues it if this turn's time budget is spent. The smallest queued item is decoded first. */
+/**
+ * Decodes inbound data immediately, or queues it if this turn's time budget is spent. The smallest queued item is
+ * decoded first.
+ */
 export class ReadingTurns {
   readonly #system: System
   readonly #waiting = new Set<Arrival>()

@@ -1,5 +1,6 @@
 /**
- * The streams of a member. Each carries one request and at most one reply. Outbound streams have positive IDs, inbound ones negative IDs.
+ * The streams of a member. Each carries one request and at most one reply. Outbound streams have positive IDs, inbound
+ * ones negative IDs.
  */
 import { messageOf, textProperty } from '@hearsay/runtime/internal'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
@@ -30,7 +31,10 @@ interface Incoming {
   readonly stream: TransportStream
   /** The cluster label of the request. Set once the request has been read. */
   label?: string
-  /** When this member began waiting for the peer to finish its request or read the reply. `undefined` while the request is processed. */
+  /**
+   * When this member began waiting for the peer to finish its request or read the reply. `undefined` while the request
+   * is processed.
+   */
   waitsSinceMs: number | undefined
   isPushPull: boolean
   /** Whether the request is a push/pull with an empty member list, as observers send. */
@@ -150,7 +154,8 @@ export class Streams {
       const result = reader.next()
       this.#hold(incoming, result.kind === 'need-more' ? reader.heldBytes : 0)
       if (result.kind === 'need-more') {
-        // A push/pull counts towards the limit from its first byte. Otherwise the number of incomplete ones would be unbounded.
+        // A push/pull counts towards the limit from its first byte. Otherwise the number of incomplete ones would be
+        // unbounded.
         if (reader.isPushPullUnderWay && !this.#admitPushPull(incoming)) answered = true
         return this.#boundMemory()
       }
@@ -219,7 +224,10 @@ export class Streams {
     this.#network.input({ kind: 'stream-request', exchange, from: incoming.stream.remote, message })
   }
 
-  /** Admits an inbound push/pull, evicting a stalled one at the limit. If none can be evicted, closes the stream and returns false. */
+  /**
+   * Admits an inbound push/pull, evicting a stalled one at the limit. If none can be evicted, closes the stream and
+   * returns false.
+   */
   #admitPushPull(incoming: Incoming): boolean {
     if (incoming.isPushPull) return true
     if (this.#pushPulls >= MAX_INBOUND_PUSH_PULLS) {
@@ -236,7 +244,9 @@ export class Streams {
     return true
   }
 
-  /** Returns the push/pull with the least progress among those that have waited on their peer beyond the grace period. */
+  /**
+   * Returns the push/pull with the least progress among those that have waited on their peer beyond the grace period.
+   */
   #stalledPushPull(): Incoming | undefined {
     const latestMs = this.#settings.system.now() - PUSH_PULL_GRACE_MS
     // A push/pull whose reply has been written is nearly complete, so it is evicted last.
@@ -260,7 +270,10 @@ export class Streams {
     incoming.heldBytes = heldBytes
   }
 
-  /** Enforces the memory limit for all incomplete requests together by closing the largest. Each stream also has its own limit. */
+  /**
+   * Enforces the memory limit for all incomplete requests together by closing the largest. Each stream also has its own
+   * limit.
+   */
   #boundMemory(): void {
     if (this.#heldBytes <= MAX_UNFINISHED_REQUEST_BYTES) return
     this.#counters.drops.add('too-many-unfinished-bytes')
@@ -342,8 +355,8 @@ export class Streams {
     })
     const header = labelHeader(label)
     const request = this.#network.encodeStreamMessage(effect.message, effect.to)
-    // An oversized push/pull is still sent, since it shows the peer that this member exists. An oversized user message would only be
-    // lost.
+    // An oversized push/pull is still sent, since it shows the peer that this member exists. An oversized user message
+    // would only be lost.
     if (!effect.expectReply && isFrameTooLarge(request))
       return finish(() => {
         stream.destroy()

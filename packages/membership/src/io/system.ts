@@ -67,8 +67,8 @@ const lookUpAll = (host: string) => untraced(() => lookup(host, { all: true }))
 const mayRead = (path: string): boolean => process.permission?.has('fs.read', path) ?? true
 
 /**
- * Resolves names through `/etc/hosts` and DNS. `dns.lookup` is the last resort: it consults further sources, but it cannot be cancelled,
- * and an unresponsive name server makes it block all lookups in the process.
+ * Resolves names through `/etc/hosts` and DNS. `dns.lookup` is the last resort: it consults further sources, but it
+ * cannot be cancelled, and an unresponsive name server makes it block all lookups in the process.
  */
 export function nameResolver({
   servers,
@@ -80,7 +80,8 @@ export function nameResolver({
   const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '')
 
   /**
-   * Queries each fully qualified candidate until one resolves. The system's DNS configuration is reread each time, since it may change.
+   * Queries each fully qualified candidate until one resolves. The system's DNS configuration is reread each time,
+   * since it may change.
    */
   async function query<T>(
     name: string,

@@ -23,12 +23,18 @@ export class TransferTimeout {
     this.#disarm = system.arm(timeoutMs, () => this.#check())
   }
 
-  /** Extends the timeout by the time needed to send the bytes at the minimum throughput, since streams do not report send progress. */
+  /**
+   * Extends the timeout by the time needed to send the bytes at the minimum throughput, since streams do not report
+   * send progress.
+   */
   sent(sizeBytes: number): void {
     this.#sentBytes += sizeBytes
   }
 
-  /** Records received bytes. They extend the timeout by at most one timeout period, so that a stalled peer is detected quickly. */
+  /**
+   * Records received bytes. They extend the timeout by at most one timeout period, so that a stalled peer is detected
+   * quickly.
+   */
   received(sizeBytes: number): void {
     // A reply shows that the peer has read the request.
     this.#sentBytes = 0

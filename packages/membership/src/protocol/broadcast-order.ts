@@ -126,8 +126,9 @@ export interface Aged<Item> {
 const NEAR = 4
 
 /**
- * A linked list of items of equal size, ordered by age. Items are sent newest first and enter the next tier in that order: at
- * one of the ends, or near the latest insertion. The two latest positions are remembered, so that searches are short.
+ * A linked list of items of equal size, ordered by age. Items are sent newest first and enter the next tier in that
+ * order: at one of the ends, or near the latest insertion. The two latest positions are remembered, so that searches
+ * are short.
  */
 export class AgeList<Item extends Aged<Item>> {
   newest: Item | undefined

@@ -1,6 +1,7 @@
 /**
- * The broadcast queue, which holds membership messages and application payloads waiting to be gossiped. Items are ordered by fewest
- * transmissions, then longest, then newest. Each item leaves the queue for exactly one reason, which is reported to its owner.
+ * The broadcast queue, which holds membership messages and application payloads waiting to be gossiped. Items are
+ * ordered by fewest transmissions, then longest, then newest. Each item leaves the queue for exactly one reason, which
+ * is reported to its owner.
  */
 import { MAX_STREAM_USER_BYTES, Part } from '@hearsay/wire'
 import { TransmitTier } from './broadcast-order.ts'
@@ -39,7 +40,10 @@ export interface Broadcast {
   readonly onFinished?: (end: BroadcastEnd) => void
 }
 
-/** A queued item. Only the queue modifies it, and only while it is not in a lane. Membership messages have an empty key and no names. */
+/**
+ * A queued item. Only the queue modifies it, and only while it is not in a lane. Membership messages have an empty key
+ * and no names.
+ */
 export interface QueuedItem {
   readonly class: BroadcastClass
   /** The member that a membership message is about; {@link NO_PEER} for a payload. */
@@ -121,7 +125,10 @@ export class BroadcastQueue {
     return there
   }
 
-  /** Like {@link control}, but for the local member: the message goes first in every packet until it reaches its transmit limit. */
+  /**
+   * Like {@link control}, but for the local member: the message goes first in every packet until it reaches its
+   * transmit limit.
+   */
   own(self: PeerIndex, part: Part, onFinished?: (end: BroadcastEnd) => void): void {
     this.#own = this.control(self, part, onFinished)
   }
@@ -141,8 +148,9 @@ export class BroadcastQueue {
   }
 
   /**
-   * Selects at most `maxParts` items that fit in `budgetBytes`, each with `overheadBytes` of framing. While both control and other items
-   * are queued, the others get `userShare` of the budget. If none of them fits, their share carries over to later packets.
+   * Selects at most `maxParts` items that fit in `budgetBytes`, each with `overheadBytes` of framing. While both
+   * control and other items are queued, the others get `userShare` of the budget. If none of them fits, their share
+   * carries over to later packets.
    */
   fill(
     budgetBytes: number,
@@ -155,8 +163,8 @@ export class BroadcastQueue {
   }
 
   /**
-   * Like {@link fill}, but fills several packets for one member without repeating an item. Packets are added while their total size is
-   * below `burstBytes`. `maxParts` applies to all packets together.
+   * Like {@link fill}, but fills several packets for one member without repeating an item. Packets are added while
+   * their total size is below `burstBytes`. `maxParts` applies to all packets together.
    */
   fillSeveral(
     burstBytes: number,
@@ -241,7 +249,10 @@ export class BroadcastQueue {
     return this.#byPeer.get(peer)?.part
   }
 
-  /** Removes the queued message about a member. Must be called before its record is removed, because the index is reused. */
+  /**
+   * Removes the queued message about a member. Must be called before its record is removed, because the index is
+   * reused.
+   */
   dropControl(peer: PeerIndex): void {
     const item = this.#byPeer.get(peer)
     if (item) this.#finish(item, 'pruned')
@@ -444,7 +455,10 @@ export class Supersession {
     if (ofKey?.size === 0) this.#byKey.delete(item.key)
   }
 
-  /** Returns the items that `newer` supersedes, in sending order: those with the same key, no higher version and a subset of its names. */
+  /**
+   * Returns the items that `newer` supersedes, in sending order: those with the same key, no higher version and a
+   * subset of its names.
+   */
   supersededBy(newer: Pick<QueuedItem, 'key' | 'names' | 'version'>): readonly QueuedItem[] {
     const ofKey = this.#byKey.get(newer.key)
     if (ofKey === undefined) return none

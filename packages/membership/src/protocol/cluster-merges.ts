@@ -1,4 +1,7 @@
-/** Detects the merge of two clusters, which may be accidental: without labels, one member that knows both is enough to cause it. */
+/**
+ * Detects the merge of two clusters, which may be accidental: without labels, one member that knows both is enough to
+ * cause it.
+ */
 import { startedAtMs } from './clock-incarnation.ts'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
@@ -6,13 +9,20 @@ import { indices, isLive } from './members.ts'
 
 /** Time for two merging clusters to discover each other's members. The merge is evaluated at the end of this window. */
 const MERGE_WINDOW_MS = 2000
-/** Minimum age of a member that counts towards a merge. A younger one may be unknown only because it has just joined. */
+/**
+ * Minimum age of a member that counts towards a merge. A younger one may be unknown only because it has just joined.
+ */
 const ESTABLISHED_MS = 2000
 /** Time that members of a starting cluster may need to find each other when new DNS names are slow to resolve. */
 const STARTING_MS = 60_000
-/** After a partition heals, members that joined the other side may be discovered up to this long after the lost members. */
+/**
+ * After a partition heals, members that joined the other side may be discovered up to this long after the lost members.
+ */
 const HEALING_MS = 60_000
-/** Minimum fraction of live members that counts as another cluster. In a large cluster, gossip about a few new members may lag. */
+/**
+ * Minimum fraction of live members that counts as another cluster. In a large cluster, gossip about a few new members
+ * may lag.
+ */
 const LEAST_SHARE = 0.25
 /** Member names listed in a cluster merge warning. */
 const MAX_NAMED = 5
@@ -27,9 +37,10 @@ export interface OtherCluster {
 }
 
 /**
- * Detects cluster merges. Within one cluster, every member knows all established members, and members lost in a partition are remembered.
- * Several established but unknown members therefore indicate another cluster. Go members are not counted, because their age is unknown. A
- * member that joined during a partition cannot distinguish the other side from another cluster.
+ * Detects cluster merges. Within one cluster, every member knows all established members, and members lost in a
+ * partition are remembered. Several established but unknown members therefore indicate another cluster. Go members are
+ * not counted, because their age is unknown. A member that joined during a partition cannot distinguish the other side
+ * from another cluster.
  */
 export class ClusterMerges {
   readonly #context: Context

@@ -1,4 +1,6 @@
-/** Handles application commands: leave, rejoin, metadata updates, messages and pings. Each request settles exactly once. */
+/**
+ * Handles application commands: leave, rejoin, metadata updates, messages and pings. Each request settles exactly once.
+ */
 import type { BroadcastEnd } from './broadcast-queue.ts'
 import type { Context } from './context.ts'
 import { DeadlineHeap, deadlineOrder, type Timed } from './deadlines.ts'
@@ -15,7 +17,10 @@ interface Announcement extends Timed {
   readonly request: RequestId
   readonly type: 'leave' | 'update-meta'
   readonly untilMs: number
-  /** Whether there were no other members when the request began. If so, the member count is rechecked before the timeout. */
+  /**
+   * Whether there were no other members when the request began. If so, the member count is rechecked before the
+   * timeout.
+   */
   readonly wasAlone: boolean
 }
 
@@ -67,7 +72,8 @@ export class Commands {
     if (isFirst) this.#leaveResult = undefined
     if (this.#leaveResult && !this.#leaveNotices.isPending)
       return this.#settle(request, { type: 'leave', result: this.#leaveResult })
-    // A peer in the middle of a push/pull with this member must receive the leave message, so wait one probe timeout for it to appear.
+    // A peer in the middle of a push/pull with this member must receive the leave message, so wait one probe timeout
+    // for it to appear.
     const wasAlone = this.#isAlone
     const waitMs = wasAlone ? Math.min(timeoutMs, this.#context.tuning.probe.timeoutMs) : timeoutMs
     this.#await({ request, type: 'leave', untilMs: now + timeoutMs, wasAlone }, now + waitMs)

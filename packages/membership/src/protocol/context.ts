@@ -120,7 +120,8 @@ export function makeContext(options: MachineOptions): Context {
   const research = options.research ? { ...noResearch, ...given(options.research) } : noResearch
   const policy = completePolicy(options.policy)
   const deadlines = new Deadlines()
-  // Start at a random value so that an attacker cannot guess sequence numbers. It is kept signed so that the engine stores it unboxed.
+  // Start at a random value so that an attacker cannot guess sequence numbers. It is kept signed so that the engine
+  // stores it unboxed.
   let seqNo = Math.floor(random() * 2 ** 32) | 0
   let exchange = 0
   const out = new Outbox(options.packet, table, queue, tuning.gossip, policy)

@@ -35,7 +35,10 @@ export interface Deadline {
   readonly reason: DeadlineReason
 }
 
-/** Returns whether this deadline treats a missing response as a failure. If so, all pending input must be read before it fires. */
+/**
+ * Returns whether this deadline treats a missing response as a failure. If so, all pending input must be read before it
+ * fires.
+ */
 export const isVerdict = (reason: DeadlineReason): boolean =>
   reason === 'probe-deadline' ||
   reason === 'suspicion' ||
@@ -48,7 +51,9 @@ export const isVerdict = (reason: DeadlineReason): boolean =>
 export const NEVER = Number.POSITIVE_INFINITY
 const reasons = Object.keys(deadlineOrder) as DeadlineReason[]
 
-/** All deadlines of a state machine. Each component updates its own deadline when it changes, so none has to be polled. */
+/**
+ * All deadlines of a state machine. Each component updates its own deadline when it changes, so none has to be polled.
+ */
 export class Deadlines {
   readonly #times = reasons.map(() => NEVER)
   #isNextKnown = true

@@ -1,6 +1,7 @@
 /**
- * Gossip: what goes into packets, when a change is sent, and to which members. `Outbox` fills packets with queued broadcasts,
- * `Gossip` sends them in rounds, `pickPeers` chooses random targets, and `ZoneRouting` restricts them by zones.
+ * Gossip: what goes into packets, when a change is sent, and to which members. `Outbox` fills packets with queued
+ * broadcasts, `Gossip` sends them in rounds, `pickPeers` chooses random targets, and `ZoneRouting` restricts them by
+ * zones.
  */
 import { MAX_COMPOUND_PARTS, MAX_PART_BYTES, type PacketMessage, Part } from '@hearsay/wire'
 import { type BroadcastQueue, type TransmitLimits, transmitLimit } from './broadcast-queue.ts'
@@ -26,9 +27,9 @@ const CHECKSUM_PROTOCOL = 5
 export const MAX_BURST_BYTES = 20 * 1024
 
 /**
- * Largest cluster in which gossip targets are chosen round-robin and every broadcast is sent to all members. With memberlist's four
- * random targets, one change in twenty misses one of eight members, which must then wait for a push/pull. From ten members on, the
- * transmit limit doubles.
+ * Largest cluster in which gossip targets are chosen round-robin and every broadcast is sent to all members. With
+ * memberlist's four random targets, one change in twenty misses one of eight members, which must then wait for a
+ * push/pull. From ten members on, the transmit limit doubles.
  */
 const SMALL_CLUSTER = 9
 
@@ -36,7 +37,10 @@ const SMALL_CLUSTER = 9
 export interface PacketSpace {
   /** The transport's packet budget, in bytes. */
   readonly budgetBytes: number
-  /** Size up to which messages are combined in a packet, at most `budgetBytes`. Only a single message exceeds it. Default `budgetBytes`. */
+  /**
+   * Size up to which messages are combined in a packet, at most `budgetBytes`. Only a single message exceeds it.
+   * Default `budgetBytes`.
+   */
   readonly fillBytes?: number | undefined
   /** Returns the label and encryption overhead in bytes. Called for each packet, since keys can change. */
   readonly overheadBytes: () => number
@@ -91,7 +95,8 @@ export class Outbox {
   get limits(): TransmitLimits {
     const { retransmitMultiplier } = this.#gossip
     const relayed = transmitLimit(retransmitMultiplier, this.#table.liveCount)
-    // Slightly more than the number of peers, since broadcasts piggybacked on probes may go to members that already have them.
+    // Slightly more than the number of peers, since broadcasts piggybacked on probes may go to members that already
+    // have them.
     const all = this.#policy.promptGossip && this.#table.size <= SMALL_CLUSTER ? this.#table.liveCount + 2 : 0
     const own = Math.max(relayed, all)
     const control = Math.max(transmitLimit(retransmitMultiplier, this.#table.size), all)
@@ -138,15 +143,18 @@ export class Outbox {
     this.#packet(to, checksum, parts, lane)
   }
 
-  /** Sends the queued broadcasts that fit: one packet, or several if `gossipBursts` is enabled and the queue is long. */
+  /**
+   * Sends the queued broadcasts that fit: one packet, or several if `gossipBursts` is enabled and the queue is long.
+   */
   gossip(to: string, peer: PeerIndex): void {
     const checksum = this.#supportsChecksum(peer)
     for (const parts of this.#takeRound(checksum)) this.#packet(to, checksum, parts, 'gossip')
   }
 
   /**
-   * Sends a dead member its own dead message instead of broadcasts. The broadcasts still count as transmitted: otherwise a partitioned
-   * member would retain its dead messages about all peers, and spread them when the partition heals.
+   * Sends a dead member its own dead message instead of broadcasts. The broadcasts still count as transmitted:
+   * otherwise a partitioned member would retain its dead messages about all peers, and spread them when the partition
+   * heals.
    */
   accuse(to: string, peer: PeerIndex): void {
     const table = this.#table
@@ -195,9 +203,9 @@ const isLarge = (part: Part): boolean => part.sizeBytes > MAX_PART_BYTES
 export const PROMPT_GOSSIP_MS = 5
 
 /**
- * Sends broadcasts in rounds at multiples of the interval, skipping rounds with nothing to send. With `promptGossip`, the first round
- * after an idle period runs almost immediately, and the next is skipped if it would follow within half an interval. The number of rounds
- * does not increase, but a change takes only milliseconds per hop.
+ * Sends broadcasts in rounds at multiples of the interval, skipping rounds with nothing to send. With `promptGossip`,
+ * the first round after an idle period runs almost immediately, and the next is skipped if it would follow within half
+ * an interval. The number of rounds does not increase, but a change takes only milliseconds per hop.
  */
 export class Gossip {
   readonly #context: Context
@@ -263,7 +271,10 @@ export class Gossip {
     return targets
   }
 
-  /** Returns whether a member is a gossip target. Recently dead members are included, so that they can refute a false declaration. */
+  /**
+   * Returns whether a member is a gossip target. Recently dead members are included, so that they can refute a false
+   * declaration.
+   */
   #isTarget(peer: PeerIndex, now: number): boolean {
     const { table, tuning } = this.#context
     if (peer === table.selfIndex) return false
@@ -275,8 +286,8 @@ export class Gossip {
   }
 
   /**
-   * Sends each broadcast that exceeds the packet size on its own stream. Streams cannot carry membership messages, so an oversized one is
-   * sent alone in a packet.
+   * Sends each broadcast that exceeds the packet size on its own stream. Streams cannot carry membership messages, so
+   * an oversized one is sent alone in a packet.
    */
   #sendOversize(to: string, isWithheld: boolean): void {
     const { queue, out, tuning } = this.#context
@@ -354,8 +365,8 @@ const SMALL_TABLE = 16
 const DRAWS_EACH = 8
 
 /**
- * Chooses `count` distinct members at random, or all if fewer are eligible. Each ordered choice is equally likely. When eligible
- * members are rare it reads the whole table, so that it never misses one.
+ * Chooses `count` distinct members at random, or all if fewer are eligible. Each ordered choice is equally likely. When
+ * eligible members are rare it reads the whole table, so that it never misses one.
  */
 export function pickPeers(
   table: PeerTable,
@@ -462,8 +473,8 @@ export interface ZoneRoutingMetrics {
 const noRestriction: RoundChoice = { isCandidate: () => true, preferred: NO_PEER }
 
 /**
- * Zone-aware gossip: members gossip within their zone, and only bridges gossip to the bridges of other zones. When a zone has
- * no live bridge, there is no restriction.
+ * Zone-aware gossip: members gossip within their zone, and only bridges gossip to the bridges of other zones. When a
+ * zone has no live bridge, there is no restriction.
  */
 export class ZoneRouting implements Routing {
   readonly #own: ZonePlace

@@ -1,4 +1,6 @@
-/** The inputs of the state machine, and the effects that it returns to the driver. Inbound messages are already decoded. */
+/**
+ * The inputs of the state machine, and the effects that it returns to the driver. Inbound messages are already decoded.
+ */
 import type { PacketMessage, Part, PushPull, StreamMessage } from '@hearsay/wire'
 import type { MessageSource } from '../delegates.ts'
 import type { Broadcast } from './broadcast-queue.ts'
@@ -31,7 +33,8 @@ export type Input =
   /** The reply on an outgoing stream. */
   | { readonly kind: 'stream-reply'; readonly exchange: ExchangeId; readonly message: StreamMessage }
   /**
-   * An outbound stream got no usable reply. `contacted` is true if it connected, and `isTooLarge` if the message was too large to send.
+   * An outbound stream got no usable reply. `contacted` is true if it connected, and `isTooLarge` if the message was
+   * too large to send.
    */
   | {
       readonly kind: 'stream-failed'

@@ -8,9 +8,10 @@ import { portOf } from './status-changes.ts'
 type OnAnswer = (state: PushPull | undefined, now: number) => void
 
 /**
- * Queries an address before it is joined. A former member's address may now belong to another cluster, and memberlist merges any state
- * that it receives. An inquiry is therefore a push/pull with no members and no application state, whose reply is not merged. A ping with
- * the expected name would be cheaper, but memberlist logs a warning for each ping addressed to another name.
+ * Queries an address before it is joined. A former member's address may now belong to another cluster, and memberlist
+ * merges any state that it receives. An inquiry is therefore a push/pull with no members and no application state,
+ * whose reply is not merged. A ping with the expected name would be cheaper, but memberlist logs a warning for each
+ * ping addressed to another name.
  */
 export class Inquiries {
   readonly #context: Context
@@ -28,7 +29,9 @@ export class Inquiries {
     out.push({ kind: 'open-stream', exchange, to, message, expectReply: true, timeoutMs: tuning.streamTimeoutMs })
   }
 
-  /** Handles the end of a stream. `reply` is `undefined` if it failed. Returns true if the stream belongs to an inquiry. */
+  /**
+   * Handles the end of a stream. `reply` is `undefined` if it failed. Returns true if the stream belongs to an inquiry.
+   */
   ended(exchange: number, reply: StreamMessage | undefined, now: number): boolean {
     const onAnswer = this.#inFlight.get(exchange)
     this.#inFlight.delete(exchange)
@@ -37,8 +40,9 @@ export class Inquiries {
   }
 
   /**
-   * Returns the named member's entry in a state received from `endpoint`, if that member is the sender. A sender lists itself as alive or
-   * left at its own address. The name alone is not sufficient, since two clusters may both have an `ingester-0`.
+   * Returns the named member's entry in a state received from `endpoint`, if that member is the sender. A sender lists
+   * itself as alive or left at its own address. The name alone is not sufficient, since two clusters may both have an
+   * `ingester-0`.
    */
   senderEntry(state: PushPull, name: string, endpoint: string): NodeState | undefined {
     for (const entry of state.nodes) {

@@ -1,4 +1,7 @@
-/** Joins a cluster through push/pulls with given addresses, and reconnects to lost members, for example after a partition. */
+/**
+ * Joins a cluster through push/pulls with given addresses, and reconnects to lost members, for example after a
+ * partition.
+ */
 import { OrderedMap } from '@hearsay/runtime'
 import type { Ping, PushPull } from '@hearsay/wire'
 import type { Context } from './context.ts'
@@ -53,11 +56,13 @@ export function join(
 }
 
 /**
- * Joins through one address, in up to two push/pulls. The peer sends its state before merging the local one, so only a second exchange
- * can confirm that it accepted this member. That exchange is also a join, so that the peer's application can veto it.
+ * Joins through one address, in up to two push/pulls. The peer sends its state before merging the local one, so only a
+ * second exchange can confirm that it accepted this member. That exchange is also a join, so that the peer's
+ * application can veto it.
  *
- * The first exchange identifies the peer's cluster. The application state, which may be large, is transferred in the second, with only
- * one member per cluster. If the peer lists this member's name at another address, that address is first checked for a live member.
+ * The first exchange identifies the peer's cluster. The application state, which may be large, is transferred in the
+ * second, with only one member per cluster. If the peer lists this member's name at another address, that address is
+ * first checked for a live member.
  */
 function contact(
   context: Context,
@@ -140,8 +145,9 @@ export class Rejoins {
   }
 
   /**
-   * Joins the sender of a ping addressed to this member, if this member is alone or has not yet received any peer's state. That means
-   * that it restarted after a crash. Its peers have not noticed, because it acknowledges their pings, so they would never reconnect.
+   * Joins the sender of a ping addressed to this member, if this member is alone or has not yet received any peer's
+   * state. That means that it restarted after a crash. Its peers have not noticed, because it acknowledges their pings,
+   * so they would never reconnect.
    */
   pingedBy(ping: Ping, from: string, now: number): void {
     const { policy, self, table, tuning } = this.#context
@@ -159,7 +165,10 @@ export class Rejoins {
     this.#join(to, onEnd)
   }
 
-  /** Like {@link attempt}, but reveals nothing about this cluster unless `mayJoin` accepts the member list at the address. */
+  /**
+   * Like {@link attempt}, but reveals nothing about this cluster unless `mayJoin` accepts the member list at the
+   * address.
+   */
   attemptIf(
     to: string,
     mayJoin: (state: PushPull, now: number) => boolean,
@@ -233,7 +242,10 @@ export class Rejoins {
   }
 }
 
-/** Remembers failed members, even after their records are reaped. Members that have rejoined stay listed until `removeOutdated`. */
+/**
+ * Remembers failed members, even after their records are reaped. Members that have rejoined stay listed until
+ * `removeOutdated`.
+ */
 export class FailedContacts {
   readonly #table: PeerTable
   /** Failed members in order of failure. `endpoint` is set only once the member's record has been removed. */

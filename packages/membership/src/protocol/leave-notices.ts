@@ -1,17 +1,22 @@
-/** Notifies peers directly that the local member is leaving: by packet, or over a stream if packets do not get through. */
+/**
+ * Notifies peers directly that the local member is leaving: by packet, or over a stream if packets do not get through.
+ */
 import type { Dead } from '@hearsay/wire'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
 import { isLivePeer, NO_PEER } from './members.ts'
 import type { PushPulls } from './push-pull.ts'
 
-/** Minimum timeout for the stream phase. A longer probe interval is used instead, since it indicates a slower network. */
+/**
+ * Minimum timeout for the stream phase. A longer probe interval is used instead, since it indicates a slower network.
+ */
 const MIN_STREAM_WAIT_MS = 1000
 
 /**
- * Sends the leave message directly and tracks its acknowledgement. Where UDP is blocked, members stay in the cluster through stream pings
- * but receive no gossip, so they would mistake a leave for a crash. Each leave message is therefore sent with a ping. A member that does
- * not acknowledge it gets a push/pull, the only way to announce a leave to memberlist over a stream.
+ * Sends the leave message directly and tracks its acknowledgement. Where UDP is blocked, members stay in the cluster
+ * through stream pings but receive no gossip, so they would mistake a leave for a crash. Each leave message is
+ * therefore sent with a ping. A member that does not acknowledge it gets a push/pull, the only way to announce a leave
+ * to memberlist over a stream.
  */
 export class LeaveNotices {
   readonly #context: Context
@@ -66,7 +71,9 @@ export class LeaveNotices {
     }
   }
 
-  /** Handles the timeout of the current phase: falls back from packets to streams, or gives up after the stream phase. */
+  /**
+   * Handles the timeout of the current phase: falls back from packets to streams, or gives up after the stream phase.
+   */
   expire(now: number): void {
     if (this.#phase === 'streams') return this.#finish()
     const { tuning, deadlines } = this.#context

@@ -12,10 +12,16 @@ export class LocalMember {
   refutations = 0
   readonly #context: Context
   #hasLeft = false
-  /** Number of pings that have carried the latest alive or leave message. Initially infinite, because there is nothing to announce. */
+  /**
+   * Number of pings that have carried the latest alive or leave message. Initially infinite, because there is nothing
+   * to announce.
+   */
   #introductions = Number.POSITIVE_INFINITY
   #onLeft: ((end: BroadcastEnd) => void) | undefined
-  /** The latest leave message. It may be repeated with a higher incarnation, and only the latest one's completion is reported. */
+  /**
+   * The latest leave message. It may be repeated with a higher incarnation, and only the latest one's completion is
+   * reported.
+   */
   #leaveMessage: Part | undefined
 
   /** Dead messages below this incarnation concern a previous process or have already been reported. */
@@ -41,7 +47,10 @@ export class LocalMember {
     return this.incarnation >= MAX_INCARNATION
   }
 
-  /** Records that this member was declared dead at an incarnation. Returns true if that concerns this process and was not yet known. */
+  /**
+   * Records that this member was declared dead at an incarnation. Returns true if that concerns this process and was
+   * not yet known.
+   */
   isNewDeath(incarnation: number): boolean {
     if (incarnation < this.#firstUnknownDeath || incarnation > this.incarnation) return false
     this.#firstUnknownDeath = incarnation + 1
@@ -75,7 +84,10 @@ export class LocalMember {
     this.#queue(new Part(this.statement()))
   }
 
-  /** Changes the status and queues the leave message in one step, so that no suspect or dead message is handled in between. */
+  /**
+   * Changes the status and queues the leave message in one step, so that no suspect or dead message is handled in
+   * between.
+   */
   leave(now: number, onFinished: (end: BroadcastEnd) => void): Dead {
     const { out, table } = this.#context
     this.#hasLeft = true
@@ -127,15 +139,19 @@ export class LocalMember {
     }
   }
 
-  /** Like {@link statement}, but returns `undefined` while the message is queued for gossip, since every packet then carries it anyway. */
+  /**
+   * Like {@link statement}, but returns `undefined` while the message is queued for gossip, since every packet then
+   * carries it anyway.
+   */
   unqueuedStatement(): Alive | Dead | undefined {
     const { table, queue, policy } = this.#context
     return policy.ownNewsFirst && queue.about(table.selfIndex) ? undefined : this.statement()
   }
 
   /**
-   * Returns the member's alive or leave message to piggyback on the next ping, until every member has been pinged since the latest
-   * change. Members that gossip missed would otherwise receive the change only by push/pull. See {@link unqueuedStatement}.
+   * Returns the member's alive or leave message to piggyback on the next ping, until every member has been pinged since
+   * the latest change. Members that gossip missed would otherwise receive the change only by push/pull. See
+   * {@link unqueuedStatement}.
    */
   introduction(): Alive | Dead | undefined {
     const { table, policy } = this.#context
@@ -172,8 +188,8 @@ export class LocalMember {
 }
 
 /**
- * Returns a predicate for whether a canonical `ip:port` belongs to the local member: its advertised address, its bound address, or, if it
- * listens on all interfaces, its port on any address of this host.
+ * Returns a predicate for whether a canonical `ip:port` belongs to the local member: its advertised address, its bound
+ * address, or, if it listens on all interfaces, its port on any address of this host.
  */
 export function ownEndpoints(
   { advertised, bound }: Pick<Listening, 'advertised' | 'bound'>,

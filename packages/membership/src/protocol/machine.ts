@@ -1,6 +1,6 @@
 /**
- * The membership protocol without I/O: SWIM with the extensions of Lifeguard and memberlist. Inputs and the time go in; effects
- * and the next deadline come out. This file passes each input to the part that handles it.
+ * The membership protocol without I/O: SWIM with the extensions of Lifeguard and memberlist. Inputs and the time go in;
+ * effects and the next deadline come out. This file passes each input to the part that handles it.
  */
 import { type PacketMessage, type Ping, parseAddress, type StreamMessage } from '@hearsay/wire'
 import type { BroadcastClass, QueueDepth } from './broadcast-queue.ts'
@@ -324,8 +324,8 @@ export class Machine {
   }
 
   /**
-   * Handles the messages of a packet. With the `hearings` policy, pings are handled last, so that the ack can refute a suspect or dead
-   * message in the same packet.
+   * Handles the messages of a packet. With the `hearings` policy, pings are handled last, so that the ack can refute a
+   * suspect or dead message in the same packet.
    */
   #packet(messages: readonly PacketMessage[], from: string, now: number): void {
     const pingsLast = messages.length > 1 && this.#context.policy.hearings
@@ -341,8 +341,8 @@ export class Machine {
   }
 
   /**
-   * Sends a refutation directly to the sender of a suspect or dead message if that sender is recorded as dead. Dead members receive no
-   * gossip about this member, but this one already knows of it and needs the refutation.
+   * Sends a refutation directly to the sender of a suspect or dead message if that sender is recorded as dead. Dead
+   * members receive no gossip about this member, but this one already knows of it and needs the refutation.
    */
   #answerDeadAccuser(from: string): void {
     const { table, policy, out } = this.#context

@@ -11,9 +11,10 @@ const CROWDED_CHAIN = 16
 export const NAME_KEYS = 256
 
 /**
- * Maps record indices to names and back, in half the memory of an array and a `Map`. It is a chained hash table with a multilinear hash:
- * each position in a name has a secret key, so that an attacker cannot construct colliding names (Dietzfelbinger 1996, for up to 2^17
- * chains). It hashes only as much of each name as is needed to keep the chains short.
+ * Maps record indices to names and back, in half the memory of an array and a `Map`. It is a chained hash table with a
+ * multilinear hash: each position in a name has a secret key, so that an attacker cannot construct colliding names
+ * (Dietzfelbinger 1996, for up to 2^17 chains). It hashes only as much of each name as is needed to keep the chains
+ * short.
  */
 export class NameIndex {
   readonly #keys: Int32Array
@@ -158,8 +159,8 @@ export class EndpointIndex {
   }
 
   /**
-   * Returns the first matching record with this hash within {@link MAX_CHAIN_STEPS} steps, or -1. A match moves to the front of its
-   * chain.
+   * Returns the first matching record with this hash within {@link MAX_CHAIN_STEPS} steps, or -1. A match moves to the
+   * front of its chain.
    */
   find(hash: number, matches: (index: number) => boolean): number {
     let index = this.#heads[hash & (this.#heads.length - 1)]!
@@ -340,8 +341,8 @@ const PAGE_KEYS = 1 << PAGE_SHIFT
 const PAGE_MASK = PAGE_KEYS - 1
 
 /**
- * A paged sparse array for small integer keys, such as record indices. It needs no hashing, stays fast when keys are frequently
- * deleted and reinserted, and allocates memory only for non-empty pages.
+ * A paged sparse array for small integer keys, such as record indices. It needs no hashing, stays fast when keys are
+ * frequently deleted and reinserted, and allocates memory only for non-empty pages.
  */
 export class PagedMap<Value extends object> {
   readonly #pages: ((Value | undefined)[] | undefined)[] = []

@@ -278,7 +278,10 @@ export class PeerColumns implements PeerTable {
 
 const INITIAL_BYTES = 1024
 
-/** Stores the metadata of all records in one buffer, since an object per record would outweigh its content. At most 65,535 bytes each. */
+/**
+ * Stores the metadata of all records in one buffer, since an object per record would outweigh its content. At most
+ * 65,535 bytes each.
+ */
 export class MetaColumn {
   #offsets: Uint32Array<ArrayBuffer> = new Uint32Array(0)
   #lengths: Uint16Array<ArrayBuffer> = new Uint16Array(0)
@@ -347,8 +350,8 @@ export class MetaColumn {
 export const MAX_VERSION_KINDS = 65_535
 
 /**
- * Interns protocol version combinations. A cluster has only a few, so each is stored once under a number and reference-counted. Number 0
- * means that no versions were received.
+ * Interns protocol version combinations. A cluster has only a few, so each is stored once under a number and
+ * reference-counted. Number 0 means that no versions were received.
  */
 export class VersionPool {
   readonly #kinds: (Versions | null)[] = [null]
@@ -358,7 +361,10 @@ export class VersionPool {
   readonly #numbers = new Map<number, number>()
   #latest = 0
 
-  /** Adds a reference to these versions and returns their number. Returns 0 beyond {@link MAX_VERSION_KINDS} distinct combinations. */
+  /**
+   * Adds a reference to these versions and returns their number. Returns 0 beyond {@link MAX_VERSION_KINDS} distinct
+   * combinations.
+   */
   put(versions: Versions | null): number {
     if (versions === null) return 0
     const latest = this.#kinds[this.#latest]

@@ -38,7 +38,10 @@ export interface FailedProbe {
 export interface Evidence {
   /** The first member to raise the suspicion. Set for `suspect`, `fail` and the `alive` that ends a suspicion. */
   readonly accuser?: string
-  /** For `suspect` and `fail`: the address that the suspect or dead message came from, which may be a member that forwarded it. */
+  /**
+   * For `suspect` and `fail`: the address that the suspect or dead message came from, which may be a member that
+   * forwarded it.
+   */
   readonly receivedFrom?: string
   /** Only for `suspect`, and only when a probe by the local member caused it. */
   readonly probe?: FailedProbe
@@ -106,7 +109,9 @@ export interface PeerTable {
   readonly size: number
   /** Number of alive or suspect members, including the local one. */
   readonly liveCount: number
-  /** 32-bit hash of the endpoints of members that are alive or suspect. Tables that agree on them have the same hash. */
+  /**
+   * 32-bit hash of the endpoints of members that are alive or suspect. Tables that agree on them have the same hash.
+   */
   readonly liveHash: number
   /** Exclusive upper bound of all indices. */
   readonly capacity: number
@@ -151,7 +156,9 @@ export interface PeerTable {
   setRtt(index: PeerIndex, rttMs: number): void
   /** Removes a record, unless it is the local member's. */
   remove(index: PeerIndex): void
-  /** Returns the alive and suspect members in a deterministic order that is the same in all tables. See `ProbeSchedule`. */
+  /**
+   * Returns the alive and suspect members in a deterministic order that is the same in all tables. See `ProbeSchedule`.
+   */
   circle(number: number): Circle
   /** Returns all records in push/pull format. The result stays valid when the table changes. */
   states(): NodeStates
@@ -203,7 +210,10 @@ export function* indices(table: PeerTable): Generator<PeerIndex, void> {
   for (let index = 0; index < table.capacity; index++) if (table.has(index)) yield index
 }
 
-/** Multiplier that packs a 32-bit circle position and a record index into one sortable number: `position * INDICES + index`. */
+/**
+ * Multiplier that packs a 32-bit circle position and a record index into one sortable number:
+ * `position * INDICES + index`.
+ */
 const INDICES = 2 ** 21
 
 /**

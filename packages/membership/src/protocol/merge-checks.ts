@@ -1,4 +1,7 @@
-/** Checks that run before a received state is merged: protocol version compatibility, and the application's approval of a join. */
+/**
+ * Checks that run before a received state is merged: protocol version compatibility, and the application's approval of
+ * a join.
+ */
 import type { NodeState, PushPull, Versions } from '@hearsay/wire'
 import type { Outbox } from './gossip.ts'
 import { memberOf, StateNumber, statuses } from './members.ts'
@@ -13,7 +16,9 @@ const noVersions: Versions = {
   delegateCurrent: 0,
 }
 
-/** For one protocol, the version range that all alive members support and the range of versions that they currently use. */
+/**
+ * For one protocol, the version range that all alive members support and the range of versions that they currently use.
+ */
 class Common {
   min = 0
   max = 255
@@ -60,8 +65,8 @@ export interface Disagreement {
 }
 
 /**
- * Compares the versions in a received state with those of the locally known alive members. Each member's current version must be in the
- * range that all others support. Dead and left members are ignored.
+ * Compares the versions in a received state with those of the locally known alive members. Each member's current
+ * version must be in the range that all others support. Dead and left members are ignored.
  */
 export function disagreement(remote: Iterable<NodeState>, alive: Iterable<Versions | null>): Disagreement {
   const offenders = new Set<NodeState>()
@@ -90,8 +95,8 @@ export function disagreement(remote: Iterable<NodeState>, alive: Iterable<Versio
 type SpokenVersions = { readonly isAlive: boolean; readonly versions: Versions | null }
 
 /**
- * memberlist's version check: every member on both sides, even a dead one, must be in the range that the alive members support. Returns
- * the reason for the first violation.
+ * memberlist's version check: every member on both sides, even a dead one, must be in the range that the alive members
+ * support. Returns the reason for the first violation.
  */
 export function strictDisagreement(remote: Iterable<NodeState>, local: readonly SpokenVersions[]): string | undefined {
   const all: (SpokenVersions & { readonly name?: string })[] = [

@@ -11,7 +11,10 @@ import { isLivePeer, NO_PEER, StateNumber } from './members.ts'
 export const SOON_MS = 2000
 /** How long a missing seed is retried every {@link SOON_MS}. After that, `tuning.rejoin.intervalMs` applies. */
 export const SOON_FOR_MS = 5 * 60_000
-/** Number of members or missing seeds above which the retry interval grows in proportion, since every member retries every seed. */
+/**
+ * Number of members or missing seeds above which the retry interval grows in proportion, since every member retries
+ * every seed.
+ */
 const SHARED_BY = 8
 /** Random variation of the retry interval, so that members missing the same seed do not all contact it at once. */
 const JITTER = 0.2
@@ -21,8 +24,8 @@ const UNNOTICED_MS = 60_000
 export const MAX_REJOIN_SEEDS = 256
 
 /**
- * Returns the retry interval for a member that has been missing for `missingForMs`. `count` is the number of members that are retrying or
- * missing.
+ * Returns the retry interval for a member that has been missing for `missingForMs`. `count` is the number of members
+ * that are retrying or missing.
  */
 export const attemptPauseMs = (intervalMs: number, missingForMs: number, count: number): number =>
   missingForMs >= SOON_FOR_MS ? intervalMs : Math.min(intervalMs, SOON_MS * Math.max(1, count / SHARED_BY))
@@ -40,8 +43,9 @@ interface Seed {
 }
 
 /**
- * Retries seeds that are not live members. A seed that left, failed or moved may return under any name and with no known peers, so only
- * members that list it as a seed can bring it back. Its address may also be reused by another cluster, which must not be joined.
+ * Retries seeds that are not live members. A seed that left, failed or moved may return under any name and with no
+ * known peers, so only members that list it as a seed can bring it back. Its address may also be reused by another
+ * cluster, which must not be joined.
  */
 export class MissingSeeds {
   readonly #context: Context
@@ -64,7 +68,9 @@ export class MissingSeeds {
     this.wake(now)
   }
 
-  /** Schedules an immediate check for missing seeds. Call it when the member count drops or the local member rejoins. */
+  /**
+   * Schedules an immediate check for missing seeds. Call it when the member count drops or the local member rejoins.
+   */
   wake(now: number): void {
     if (this.#isNeeded) this.#tickNext(Math.min(this.#tickAt, now))
   }
@@ -74,7 +80,8 @@ export class MissingSeeds {
     if (!this.#isNeeded) return
     const { intervalMs } = this.#context.tuning.rejoin
     const missing = [...this.#seeds].filter(([address, seed]) => this.#isMissing(address, seed))
-    // Also check periodically, because one member can replace another within a single input without changing the member count.
+    // Also check periodically, because one member can replace another within a single input without changing the member
+    // count.
     let nextAt = now + intervalMs
     for (const [address, seed] of missing) {
       if (seed.missingSinceMs === undefined) {
@@ -124,8 +131,9 @@ export class MissingSeeds {
   }
 
   /**
-   * Returns whether the state at a former member's address belongs to another cluster: it shares no member with this one and has members
-   * besides the sender. Members that started after the seed went missing are ignored, since they may have joined the restarted seed.
+   * Returns whether the state at a former member's address belongs to another cluster: it shares no member with this
+   * one and has members besides the sender. Members that started after the seed went missing are ignored, since they
+   * may have joined the restarted seed.
    */
   #isOtherCluster(state: PushPull, address: string, missingSinceMs: number, formerName: string | undefined): boolean {
     const { table, wallOffsetMs } = this.#context

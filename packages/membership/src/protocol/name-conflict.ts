@@ -1,7 +1,8 @@
 /**
- * Handles one name appearing at two addresses. If a member is recorded as left and its name is announced from another address, the old
- * address is pinged before the name moves. If the local member has restarted at a new address, it checks whether its previous address is
- * still in use. If not, it sends a leave message on behalf of its previous process, so that peers accept the new address.
+ * Handles one name appearing at two addresses. If a member is recorded as left and its name is announced from another
+ * address, the old address is pinged before the name moves. If the local member has restarted at a new address, it
+ * checks whether its previous address is still in use. If not, it sends a leave message on behalf of its previous
+ * process, so that peers accept the new address.
  */
 import { type Dead, formatAddress, type PacketMessage, type Ping } from '@hearsay/wire'
 import type { Context } from './context.ts'
@@ -43,8 +44,8 @@ export class AddressChanges {
   }
 
   /**
-   * Pings the old address, once per name, and returns a copy of the message. Returns `undefined` if too many changes are pending, if
-   * another address is pending for the same name, or if the message is not newer than the pending one.
+   * Pings the old address, once per name, and returns a copy of the message. Returns `undefined` if too many changes
+   * are pending, if another address is pending for the same name, or if the message is not newer than the pending one.
    */
   ask(
     peer: PeerIndex,
@@ -74,7 +75,10 @@ export class AddressChanges {
     return copy
   }
 
-  /** Handles an ack from the old address, which shows that the member is still there. Returns the cancelled change, if any. */
+  /**
+   * Handles an ack from the old address, which shows that the member is still there. Returns the cancelled change, if
+   * any.
+   */
   acked(seqNo: number): AddressChange | undefined {
     const change = [...this.#byName.values()].find((each) => each.seqNo === seqNo)
     if (change) this.#end(change)
@@ -111,7 +115,9 @@ const livenessCheck = (context: Context, node: string, incarnation: number, seqN
   { type: 'dead', incarnation, node, from: node },
 ]
 
-/** Returns the endpoints that receive leave messages directly: alive members, and those with a pending address change. */
+/**
+ * Returns the endpoints that receive leave messages directly: alive members, and those with a pending address change.
+ */
 export function leaveRecipients({ table, random }: Context, changes: AddressChanges): string[] {
   const isAlive = (peer: PeerIndex): boolean => isAlivePeer(table, peer)
   const members = pickPeers(table, MAX_DIRECT_LEAVE_MESSAGES, isAlive, random).map((peer) => table.endpoint(peer))
@@ -131,7 +137,8 @@ export const reportNameConflict = ({ table, out }: Context, peer: PeerIndex, cla
 export const MAX_NAME_CLAIMS = 256
 
 /**
- * Tracks member names announced from a second address. A conflict is confirmed only if the existing member responds afterwards.
+ * Tracks member names announced from a second address. A conflict is confirmed only if the existing member responds
+ * afterwards.
  */
 export class NameClaims {
   readonly #context: Context
@@ -158,7 +165,10 @@ export class NameClaims {
 
 /** Number of pings sent to the previous address, since packets may be lost. */
 const PING_ATTEMPTS = 3
-/** Number of times the leave message is sent. A member that misses it keeps the old address until it reaps the dead record. */
+/**
+ * Number of times the leave message is sent. A member that misses it keeps the old address until it reaps the dead
+ * record.
+ */
 const LEAVE_MESSAGES = 3
 /** Other restarted members that are notified directly. */
 const MAX_RESTARTED_MEMBERS = 1024
@@ -167,8 +177,8 @@ const MAX_RESTARTED_MEMBERS = 1024
 type HolderListener = (holder: string | undefined) => void
 
 /**
- * Checks whether another address with the local member's name is still in use, and if not, sends a leave message on its behalf. A join
- * waits for the result.
+ * Checks whether another address with the local member's name is still in use, and if not, sends a leave message on its
+ * behalf. A join waits for the result.
  */
 export class PreviousAddress {
   readonly #context: Context
@@ -185,8 +195,8 @@ export class PreviousAddress {
   /** Joins that wait for the result. */
   #listeners: HolderListener[] = []
   /**
-   * Whether a member has responded at another address before. If so, it is pinged without a leave message, which it would have to refute
-   * each time.
+   * Whether a member has responded at another address before. If so, it is pinged without a leave message, which it
+   * would have to refute each time.
    */
   #wasInUse = false
   /** A further address seen with the local member's name, and the ping that checks it. */
@@ -201,8 +211,8 @@ export class PreviousAddress {
   }
 
   /**
-   * Handles a report that the local member is at another address. `isAccused` is true if it is listed there as suspect or dead. Returns
-   * true if the report is known to be stale and peers have already been notified.
+   * Handles a report that the local member is at another address. `isAccused` is true if it is listed there as suspect
+   * or dead. Returns true if the report is known to be stale and peers have already been notified.
    */
   onReported(
     { address, port, incarnation }: Pick<CompleteAlive, 'address' | 'port' | 'incarnation'>,
@@ -230,8 +240,8 @@ export class PreviousAddress {
   }
 
   /**
-   * Records another member that was announced from a new address. If it crashed together with the local member, it was unknown when the
-   * leave messages were sent, and still lists the local member at its previous address.
+   * Records another member that was announced from a new address. If it crashed together with the local member, it was
+   * unknown when the leave messages were sent, and still lists the local member at its previous address.
    */
   addRestarted(endpoint: string): void {
     if ((this.#state !== 'asked' && this.#state !== 'gone') || this.#localMember.hasLeft) return
@@ -240,7 +250,9 @@ export class PreviousAddress {
     if (this.#state === 'gone') this.#sendTakeover(endpoint)
   }
 
-  /** Handles an ack. Returns true if it came from another address with this member's name, which is therefore in use. */
+  /**
+   * Handles an ack. Returns true if it came from another address with this member's name, which is therefore in use.
+   */
   acked(seqNo: number): boolean {
     if (seqNo === this.#other.seqNo) {
       reportNameConflict(this.#context, this.#context.table.selfIndex, this.#other.endpoint)
@@ -266,7 +278,8 @@ export class PreviousAddress {
   }
 
   /**
-   * Calls `listener` once it is known whether another live member has the local member's name, or immediately if no check is in flight.
+   * Calls `listener` once it is known whether another live member has the local member's name, or immediately if no
+   * check is in flight.
    */
   whenKnown(listener: HolderListener): void {
     if (this.#state === 'asked') this.#listeners.push(listener)
@@ -279,7 +292,8 @@ export class PreviousAddress {
     if (this.#pingsLeft > 0) return this.#ping(now)
     if (this.#state === 'gone') return this.#sendLeaveMessages(now)
     if (this.#localMember.incarnation <= this.#incarnation + LEAVE_MESSAGES) {
-      // First raise the incarnation above those of the leave messages, so that members that know the new address ignore them.
+      // First raise the incarnation above those of the leave messages, so that members that know the new address ignore
+      // them.
       this.#localMember.announceAbove(this.#incarnation + LEAVE_MESSAGES)
       return this.#wait(now)
     }
@@ -296,7 +310,9 @@ export class PreviousAddress {
     for (const listener of this.#listeners.splice(0)) listener(holder)
   }
 
-  /** Pings a further address that uses the local member's name. The result does not affect what this member announces. */
+  /**
+   * Pings a further address that uses the local member's name. The result does not affect what this member announces.
+   */
   #pingOther(endpoint: string, now: number): void {
     if (now < this.#other.askAgainAt) return
     const { out, self, tuning } = this.#context
@@ -322,8 +338,8 @@ export class PreviousAddress {
   }
 
   /**
-   * Builds the leave messages. memberlist ignores a leave from a dead member and keeps its name reserved, so a member listed as suspect
-   * or dead is announced as alive first.
+   * Builds the leave messages. memberlist ignores a leave from a dead member and keeps its name reserved, so a member
+   * listed as suspect or dead is announced as alive first.
    */
   #leaveMessages(): PacketMessage[] {
     const { name: node, versions } = this.#context.self

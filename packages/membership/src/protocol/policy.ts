@@ -1,7 +1,7 @@
 /**
- * The two protocol policies. `faithful` behaves like memberlist v0.7.0, and `improved` corrects those of its weaknesses that are visible
- * to other members. Each switch enables one correction. docs/reference/differences.md describes them, and the differences that have no
- * switch.
+ * The two protocol policies. `faithful` behaves like memberlist v0.7.0, and `improved` corrects those of its weaknesses
+ * that are visible to other members. Each switch enables one correction. docs/reference/differences.md describes them,
+ * and the differences that have no switch.
  */
 import { given, type Some } from '@hearsay/runtime'
 
@@ -113,7 +113,10 @@ export const faithful: Policy = {
   ...Object.fromEntries(Object.keys(improved).map((name) => [name, false])),
 }
 
-/** Fills in missing switches from {@link improved}. A complete policy is returned unchanged, so that state machines can share it. */
+/**
+ * Fills in missing switches from {@link improved}. A complete policy is returned unchanged, so that state machines can
+ * share it.
+ */
 export const completePolicy = (policy: Some<Policy> = improved): Policy =>
   Object.keys(improved).every((name) => policy[name as keyof Policy] !== undefined)
     ? (policy as Policy)
@@ -122,8 +125,8 @@ export const completePolicy = (policy: Some<Policy> = improved): Policy =>
 /** Switches that experiments use to measure the failure detectors of the SWIM and Lifeguard papers. */
 export interface Research {
   /**
-   * The local health score of `memberlist`, that of the Lifeguard `paper`, or none. In the paper it also scales the probe timeout,
-   * missing nacks count at most once, and it can reach the multiplier itself.
+   * The local health score of `memberlist`, that of the Lifeguard `paper`, or none. In the paper it also scales the
+   * probe timeout, missing nacks count at most once, and it can reach the multiplier itself.
    */
   readonly localHealth: 'memberlist' | 'paper' | 'off'
   /** Whether the suspicion timeout starts at its minimum. */

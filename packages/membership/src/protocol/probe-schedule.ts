@@ -35,7 +35,10 @@ export class ProbeTargets {
       this.#schedule = new ProbeSchedule({ table, intervalMs: tuning.probe.intervalMs, wallOffsetMs })
   }
 
-  /** Advances the schedule when a probe is due or skipped. Returns the time of the next probe, or `undefined` if there is no schedule. */
+  /**
+   * Advances the schedule when a probe is due or skipped. Returns the time of the next probe, or `undefined` if there
+   * is no schedule.
+   */
   plan(now: number): number | undefined {
     return this.#schedule?.next(now)
   }
@@ -56,8 +59,9 @@ export class ProbeTargets {
   }
 
   /**
-   * Returns the next target. Unless `isRegular` is true, only urgent members are considered. Two consecutive regular probes never both go
-   * to urgent members, so that forged messages, which can make members urgent, cannot starve the others.
+   * Returns the next target. Unless `isRegular` is true, only urgent members are considered. Two consecutive regular
+   * probes never both go to urgent members, so that forged messages, which can make members urgent, cannot starve the
+   * others.
    */
   next(isRegular: boolean): ProbeTarget | undefined {
     const urgent = isRegular && this.#wasUrgent ? undefined : this.#nextUrgent()
@@ -69,8 +73,8 @@ export class ProbeTargets {
   }
 
   /**
-   * Returns the next target in random order. Without `trueStagger`, dead members and the end of a pass can skip a probe, as in
-   * memberlist.
+   * Returns the next target in random order. Without `trueStagger`, dead members and the end of a pass can skip a
+   * probe, as in memberlist.
    */
   #nextInOrder(): PeerIndex {
     const { table, policy } = this.#context
@@ -104,7 +108,9 @@ export class ProbeTargets {
 
 /** Peer count up to which a probe round has one interval per peer. */
 export const MAX_WHOLE_ROUND = 64
-/** Intervals per round above {@link MAX_WHOLE_ROUND} peers. Short rounds limit the effect of member tables that differ. */
+/**
+ * Intervals per round above {@link MAX_WHOLE_ROUND} peers. Short rounds limit the effect of member tables that differ.
+ */
 const ROUND_INTERVALS = 16
 
 /** What a {@link ProbeSchedule} depends on. */
@@ -117,14 +123,14 @@ export interface ScheduleOptions {
 }
 
 /**
- * A probe schedule that members agree on without communicating: each derives it from the wall clock and the live members. In the first
- * interval of a round, each member probes its successor in the circle, in the second interval the next one, and so on. Every member is
- * thus probed once per interval, at a fixed phase and by a different member each time. A crash is detected after half an interval on
- * average and one at most. With random targets it takes one on average, and nearly five at the 99th percentile. Members whose tables or
- * clocks differ effectively probe at random.
+ * A probe schedule that members agree on without communicating: each derives it from the wall clock and the live
+ * members. In the first interval of a round, each member probes its successor in the circle, in the second interval the
+ * next one, and so on. Every member is thus probed once per interval, at a fixed phase and by a different member each
+ * time. A crash is detected after half an interval on average and one at most. With random targets it takes one on
+ * average, and nearly five at the 99th percentile. Members whose tables or clocks differ effectively probe at random.
  *
- * A member may skip probes while it waits for an ack. If a round covers all members, the least recently probed one then goes next, so
- * that none has to wait for another full round.
+ * A member may skip probes while it waits for an ack. If a round covers all members, the least recently probed one then
+ * goes next, so that none has to wait for another full round.
  */
 export class ProbeSchedule {
   readonly #options: ScheduleOptions
@@ -157,7 +163,8 @@ export class ProbeSchedule {
       this.#latest = this.#planned
       this.#target = this.#at(this.#latest)
       const following = this.#planned + 1
-      // Skip the intervals missed during a process pause or a clock jump. The margin of 2 allows for a timer that fires early.
+      // Skip the intervals missed during a process pause or a clock jump. The margin of 2 allows for a timer that fires
+      // early.
       this.#planned = following >= current && following <= current + 2 ? following : current + 1
     }
     return timeOf(this.#planned)
@@ -227,8 +234,8 @@ class LongestWaiting {
   }
 
   /**
-   * Whether some member would go unprobed for more than two rounds unless {@link first} is probed next. This cannot happen unless probes
-   * are skipped: at worst, a member is first in one round and last in the next.
+   * Whether some member would go unprobed for more than two rounds unless {@link first} is probed next. This cannot
+   * happen unless probes are skipped: at worst, a member is first in one round and last in the next.
    */
   get isLate(): boolean {
     let probesLeft = 2 * this.#probes.size - 1
@@ -241,8 +248,8 @@ class LongestWaiting {
 const MIN_HALF_BITS = 3
 
 /**
- * A random order of the table's indices that needs no memory for each member: a keyed permutation. Each pass has a new key and
- * contains every index once.
+ * A random order of the table's indices that needs no memory for each member: a keyed permutation. Each pass has a new
+ * key and contains every index once.
  */
 export class RandomOrder {
   readonly #random: () => number

@@ -1,6 +1,6 @@
 /**
- * Probes many members at once. When most members fail together, the regular detector takes minutes: it probes one member at a time, slows
- * down as its relays stop responding, and has no members left to confirm its suspicions.
+ * Probes many members at once. When most members fail together, the regular detector takes minutes: it probes one
+ * member at a time, slows down as its relays stop responding, and has no members left to confirm its suspicions.
  */
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
@@ -17,7 +17,10 @@ export const ENOUGH_WITNESSES = 2
 interface Target {
   readonly name: string
   readonly endpoint: string
-  /** The target's incarnation when the sweep began, so that the suspect message cannot affect a process that has restarted since. */
+  /**
+   * The target's incarnation when the sweep began, so that the suspect message cannot affect a process that has
+   * restarted since.
+   */
   readonly incarnation: number
   readonly seqNo: number
   readonly relays: string[]
@@ -29,15 +32,19 @@ interface Target {
 interface Sweep {
   readonly targets: readonly Target[]
   readonly startedAtMs: number
-  /** Whether a missing response is enough to suspect a target. True only if the caller has other evidence against each target. */
+  /**
+   * Whether a missing response is enough to suspect a target. True only if the caller has other evidence against each
+   * target.
+   */
   readonly suspectsSilent: boolean
   phase: 'direct' | 'stream' | 'indirect'
   hasLagged: boolean
 }
 
 /**
- * Runs one probe sweep at a time. Each target is pinged directly, then over a stream, then indirectly through members that responded, so
- * that a firewall rejecting one link does not cause a suspicion. A sweep never changes the local health score.
+ * Runs one probe sweep at a time. Each target is pinged directly, then over a stream, then indirectly through members
+ * that responded, so that a firewall rejecting one link does not cause a suspicion. A sweep never changes the local
+ * health score.
  */
 export class ProbeSweeps {
   readonly #context: Context
@@ -56,7 +63,9 @@ export class ProbeSweeps {
     this.#begin(() => true, false, now)
   }
 
-  /** Probes members from which the application has stopped receiving traffic, and suspects those that do not respond. */
+  /**
+   * Probes members from which the application has stopped receiving traffic, and suspects those that do not respond.
+   */
   check(names: readonly string[], now: number): void {
     const { table } = this.#context
     const wanted = new Set(names)
@@ -77,7 +86,10 @@ export class ProbeSweeps {
     return target !== undefined
   }
 
-  /** Handles the end of a stream ping. `seqNo` is that of its ack, if any. Returns true if the stream belongs to the sweep. */
+  /**
+   * Handles the end of a stream ping. `seqNo` is that of its ack, if any. Returns true if the stream belongs to the
+   * sweep.
+   */
   streamEnded(exchange: number, seqNo: number | undefined, isRefused = false): boolean {
     const target = this.#sweep?.targets.find((each) => each.exchange === exchange)
     if (!target) return false

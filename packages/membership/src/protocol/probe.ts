@@ -1,6 +1,7 @@
 /**
- * The failure detector. It probes one member at a time: with a direct ping, then through other members and over a stream. A member that
- * does not respond in time becomes suspect. This file also acknowledges pings and relays indirect pings.
+ * The failure detector. It probes one member at a time: with a direct ping, then through other members and over a
+ * stream. A member that does not respond in time becomes suspect. This file also acknowledges pings and relays indirect
+ * pings.
  */
 import { type Ack, type Bytes, formatAddress, type IndirectPing, isAddressText, type Ping } from '@hearsay/wire'
 import type { Context } from './context.ts'
@@ -32,7 +33,10 @@ interface Probe extends ExpectedNacks {
   /** Index of the target when the probe began. */
   readonly index: PeerIndex
   readonly name: string
-  /** The target's incarnation when the probe began, so that the suspect message is stale if the incarnation has increased since. */
+  /**
+   * The target's incarnation when the probe began, so that the suspect message is stale if the incarnation has
+   * increased since.
+   */
   readonly incarnation: number
   readonly isDecisive: boolean
   readonly startedAtMs: number
@@ -89,7 +93,10 @@ export class FailureDetector {
     this.#plan()
   }
 
-  /** Starts the regular probe that is due. If a probe is still in flight, the new one is deferred; at most one is deferred. */
+  /**
+   * Starts the regular probe that is due. If a probe is still in flight, the new one is deferred; at most one is
+   * deferred.
+   */
   tick(now: number): void {
     const { intervalMs } = this.#context.tuning.probe
     this.#tickNext(this.#targets.plan(now) ?? Math.max(this.#tickAt + intervalMs, now + intervalMs / 2))
@@ -110,7 +117,8 @@ export class FailureDetector {
     this.#plan()
     const { table, tuning, out, policy } = this.#context
     const target = this.#targetOf(probe)
-    // Go relays piggyback gossip on their pings, and gossip must not go to the address of a member that is no longer live.
+    // Go relays piggyback gossip on their pings, and gossip must not go to the address of a member that is no longer
+    // live.
     if (target < 0 || (policy.guardedGossip && !isLive(table, target))) return
     this.#sendIndirectPings(probe, target)
     if (!tuning.probe.streamFallback || (table.versions(target)?.protocolMax ?? 0) < 3) return
@@ -148,7 +156,10 @@ export class FailureDetector {
     return true
   }
 
-  /** Handles a nack from a relay that could not reach the target, counting each relay once. Returns true if it was expected. */
+  /**
+   * Handles a nack from a relay that could not reach the target, counting each relay once. Returns true if it was
+   * expected.
+   */
   nacked(seqNo: number, from: string): boolean {
     const waiting = [this.#probe, ...this.#settlements].find((each) => each?.seqNo === seqNo)
     if (!waiting || waiting.nackedBy.size >= waiting.expectedNacks) return false
@@ -179,9 +190,11 @@ export class FailureDetector {
       return this.#finish(-1, now)
     }
     if (this.#suggestsMassCrash(probe)) this.#sweeps.findCrashed(now)
-    // An ack may have been missed while the event loop was blocked, so raise the health score instead of suspecting the target.
+    // An ack may have been missed while the event loop was blocked, so raise the health score instead of suspecting the
+    // target.
     if (policy.lagAwareness && this.#lagMs > tuning.probe.timeoutMs / 2) {
-      // A name or address conflict triggers only one early probe. Repeat it, or a dead member would get the maximum suspicion timeout.
+      // A name or address conflict triggers only one early probe. Repeat it, or a dead member would get the maximum
+      // suspicion timeout.
       const target = probe.isDecisive ? this.#targetOf(probe) : -1
       if (target >= 0) this.#targets.addUrgent(target)
       return this.#finish(1, now)
@@ -253,8 +266,8 @@ export class FailureDetector {
   }
 
   /**
-   * Returns whether the target refused the connection while too few relays sent nacks. Always false in the smallest clusters, whose
-   * suspicions need no confirmations anyway.
+   * Returns whether the target refused the connection while too few relays sent nacks. Always false in the smallest
+   * clusters, whose suspicions need no confirmations anyway.
    */
   #suggestsMassCrash(probe: Probe): boolean {
     return (
@@ -319,7 +332,10 @@ export class FailureDetector {
   }
 }
 
-/** Acknowledges a ping. `isAccused` is true if the packet also accused the local member. `payload` supplies the ack's application data. */
+/**
+ * Acknowledges a ping. `isAccused` is true if the packet also accused the local member. `payload` supplies the ack's
+ * application data.
+ */
 export function answerPing(
   context: Context,
   localMember: LocalMember,
@@ -339,8 +355,8 @@ export function answerPing(
 }
 
 /**
- * Returns the reply address for a request: its stated source address if that is trusted, otherwise its sender. Returns `undefined` if the
- * stated address is malformed.
+ * Returns the reply address for a request: its stated source address if that is trusted, otherwise its sender. Returns
+ * `undefined` if the stated address is malformed.
  */
 export function replyAddress(
   { policy, table }: Context,
@@ -415,7 +431,9 @@ export class Relays {
     else out.sendWithBroadcasts(to, ping, 'probe')
   }
 
-  /** Forwards the target's ack to the origin, without its payload. Returns true if the ack belongs to a relayed ping. */
+  /**
+   * Forwards the target's ack to the origin, without its payload. Returns true if the ack belongs to a relayed ping.
+   */
   acked(seqNo: number): boolean {
     const relay = this.#bySeqNo.get(seqNo)
     if (!relay) return false
@@ -447,7 +465,10 @@ export class Relays {
     this.#bySeqNo.delete(relay.seqNo)
   }
 
-  /** Delay before a nack, short enough for it to arrive before the origin's probe ends. memberlist waits for the whole timeout. */
+  /**
+   * Delay before a nack, short enough for it to arrive before the origin's probe ends. memberlist waits for the whole
+   * timeout.
+   */
   get #nackAfterMs(): number {
     const { policy, tuning } = this.#context
     const { timeoutMs, intervalMs } = tuning.probe

@@ -1,6 +1,6 @@
 /**
- * Push/pull: two members exchange their complete states, and each merges what it received. This happens when a member joins,
- * periodically, and again soon after an exchange that found new members.
+ * Push/pull: two members exchange their complete states, and each merges what it received. This happens when a member
+ * joins, periodically, and again soon after an exchange that found new members.
  */
 import {
   formatAddress,
@@ -31,8 +31,9 @@ export function scaledIntervalMs(intervalMs: number, n: number): number {
 /** The result of a locally initiated push/pull. */
 export type ExchangeEnd =
   /**
-   * `remote` is the received state. `sawUs` is true if it lists the local member as alive at its address. `isStateKnown` is true if the
-   * application state of that cluster is being, or has just been, fetched from another member.
+   * `remote` is the received state. `sawUs` is true if it lists the local member as alive at its address.
+   * `isStateKnown` is true if the application state of that cluster is being, or has just been, fetched from another
+   * member.
    */
   | { readonly ok: true; readonly sawUs: boolean; readonly isStateKnown: boolean; readonly remote: PushPull }
   | { readonly ok: false; readonly reason: string }
@@ -98,7 +99,8 @@ export class PushPulls {
       repeats: (peer, address, port, incarnation) => changes.isRepeated(peer, address, port, incarnation),
     }
     this.catchUp = new CatchUp(context, (to) => {
-      // Catch-up only looks for members. The application state may be large, and arrives through gossip and periodic push/pulls.
+      // Catch-up only looks for members. The application state may be large, and arrives through gossip and periodic
+      // push/pulls.
       for (const partner of to === undefined ? this.#partners(1, undefined) : [to])
         this.begin({ to: partner, membersOnly: true })
     })
@@ -160,7 +162,10 @@ export class PushPulls {
     out.push({ kind: 'open-stream', exchange, to, message, expectReply: true, timeoutMs })
   }
 
-  /** Serves an inbound push/pull. The reply is built before the request is merged, so that it does not echo the request's entries. */
+  /**
+   * Serves an inbound push/pull. The reply is built before the request is merged, so that it does not echo the
+   * request's entries.
+   */
   serve(exchange: number, from: string, request: PushPull, now: number): void {
     this.#context.out.push({ kind: 'close-stream', exchange, reply: this.#state(request.join, request.membersOnly) })
     this.#admit({ remote: request, join: request.join, from, isAnswer: false, onEnd: undefined }, now)
@@ -221,7 +226,10 @@ export class PushPulls {
     return { type: 'push-pull', join, nodes, userState: this.#localState(join) }
   }
 
-  /** Returns whether the application state of the remote cluster is being, or has just been, fetched from another of its members. */
+  /**
+   * Returns whether the application state of the remote cluster is being, or has just been, fetched from another of its
+   * members.
+   */
   #isStateKnown(remote: PushPull, now: number): boolean {
     const source = this.#stateSource
     if (source === undefined || now > source.knownUntil) return false
@@ -377,7 +385,10 @@ export class PushPulls {
 const none: ReadonlySet<NodeState> = new Set()
 const noBytes = new Uint8Array(0)
 
-/** Returns entries that cover every version combination in `entries`. An encoded state may provide a small sufficient subset. */
+/**
+ * Returns entries that cover every version combination in `entries`. An encoded state may provide a small sufficient
+ * subset.
+ */
 const kindsOf = (entries: Iterable<NodeState>, states: NodeStates): Iterable<NodeState> =>
   entries === states ? (states.kinds ?? entries) : entries
 
@@ -390,11 +401,20 @@ function entryOf({ nodes }: PushPull, name: string): NodeState | undefined {
 /** Delay between a push/pull that found members and the next one. It doubles up to {@link LONGEST_GAP_MS}. */
 const FIRST_GAP_MS = 500
 const LONGEST_GAP_MS = 2000
-/** Random variation of the catch-up delay, so that members that receive the same change do not start push/pulls simultaneously. */
+/**
+ * Random variation of the catch-up delay, so that members that receive the same change do not start push/pulls
+ * simultaneously.
+ */
 const JITTER = 0.25
-/** Catch-up ends after this many push/pulls that find no members. One is not enough, since that peer may lack the same members. */
+/**
+ * Catch-up ends after this many push/pulls that find no members. One is not enough, since that peer may lack the same
+ * members.
+ */
 const EMPTY_EXCHANGES = 2
-/** Catch-up also starts after this many new members, if they are at least {@link WAVE_SHARE} of all, since others may have been missed. */
+/**
+ * Catch-up also starts after this many new members, if they are at least {@link WAVE_SHARE} of all, since others may
+ * have been missed.
+ */
 export const WAVE_MEMBERS = 8
 const WAVE_SHARE = 0.1
 
@@ -402,15 +422,17 @@ const WAVE_SHARE = 0.1
 export interface Findings {
   /** Number of members not previously known to be alive, excluding a peer that is joining. */
   readonly found: number
-  /** Number of members that the peer lists as alive but are dead locally. They count as found only after a refutation. */
+  /**
+   * Number of members that the peer lists as alive but are dead locally. They count as found only after a refutation.
+   */
   readonly contested: number
   /** The peer's endpoint, or `undefined` if the peer initiated the push/pull. */
   readonly from: string | undefined
 }
 
 /**
- * Repeats push/pulls at short intervals after one discovers new members. Both sides are then likely to be missing further members, as
- * after a mass join or a partition.
+ * Repeats push/pulls at short intervals after one discovers new members. Both sides are then likely to be missing
+ * further members, as after a mass join or a partition.
  */
 export class CatchUp {
   readonly #context: Context
@@ -432,7 +454,8 @@ export class CatchUp {
   /** Updates the catch-up schedule. Call it after every merge. */
   learned({ found, contested, from }: Findings, now: number): void {
     if (contested > 0 && from !== undefined) this.#to = from
-    // Members that are alive on the peer but dead locally do not prolong catch-up, since only this member may be unable to reach them.
+    // Members that are alive on the peer but dead locally do not prolong catch-up, since only this member may be unable
+    // to reach them.
     if (found > 0 || (contested > 0 && this.#left === 0)) return this.#begin(now)
     // Ignore an empty result while the next push/pull is already scheduled, because a join performs two in a row.
     if (from === undefined || this.#isDue) return

@@ -8,15 +8,21 @@ import type { Outbox } from './gossip.ts'
  */
 export type Reach = 'reached' | 'no-packets' | 'unreachable' | 'unknown'
 
-/** Consecutive indications that this member is unreachable required before reporting a problem, since a few packets may be lost. */
+/**
+ * Consecutive indications that this member is unreachable required before reporting a problem, since a few packets may
+ * be lost.
+ */
 export const UNREACHED_SIGNS = 3
-/** Probe intervals without an inbound ping, from the first indication, before a problem is reported. One ping is expected per interval. */
+/**
+ * Probe intervals without an inbound ping, from the first indication, before a problem is reported. One ping is
+ * expected per interval.
+ */
 export const UNREACHED_INTERVALS = 10
 
 /**
- * Tracks the local member's reachability. Peers ping every member at its advertised address, so an inbound ping proves that it is
- * reachable. A problem is reported if no ping arrives while peers respond on streams and list this member as suspect or dead, or not at
- * all.
+ * Tracks the local member's reachability. Peers ping every member at its advertised address, so an inbound ping proves
+ * that it is reachable. A problem is reported if no ping arrives while peers respond on streams and list this member as
+ * suspect or dead, or not at all.
  */
 export class Reachability {
   readonly #out: Outbox

@@ -1,4 +1,7 @@
-/** Reaps the records of dead and left members, and keeps tombstones with the incarnation that they must exceed to rejoin. */
+/**
+ * Reaps the records of dead and left members, and keeps tombstones with the incarnation that they must exceed to
+ * rejoin.
+ */
 import { OrderedMap } from '@hearsay/runtime'
 import type { Dead } from '@hearsay/wire'
 import type { Context } from './context.ts'
@@ -90,7 +93,10 @@ export class Reaper {
   }
 }
 
-/** Stores an entry under a name, then evicts expired entries and the oldest ones above the limit. `untilMs` must never decrease. */
+/**
+ * Stores an entry under a name, then evicts expired entries and the oldest ones above the limit. `untilMs` must never
+ * decrease.
+ */
 export function remember<Entry extends { readonly untilMs: number }>(
   entries: OrderedMap<string, Entry>,
   name: string,

@@ -1,6 +1,6 @@
 /**
- * Applies alive, suspect and dead messages: updates the member's record, rebroadcasts the message and notifies the application. The
- * messages come from gossip, push/pulls and the local failure detector.
+ * Applies alive, suspect and dead messages: updates the member's record, rebroadcasts the message and notifies the
+ * application. The messages come from gossip, push/pulls and the local failure detector.
  */
 import {
   type Alive,
@@ -43,7 +43,9 @@ export interface StatusChangeParts {
   readonly addressChanges: AddressChanges
   readonly previousAddress: PreviousAddress
   readonly clusterMerges: ClusterMerges
-  /** Returns whether a member has failed and is a candidate for reconnection. Its record may already have been reaped. */
+  /**
+   * Returns whether a member has failed and is a candidate for reconnection. Its record may already have been reaped.
+   */
   readonly isLost: (name: string) => boolean
   /** Called when a member is declared dead. */
   readonly onFailed: (peer: PeerIndex, now: number) => void
@@ -55,7 +57,10 @@ export interface StatusChangeParts {
 
 const noBytes = new Uint8Array(0)
 
-/** Returns the effective port for a port in a message. Port 0 means the local port, as does every port in protocol version 1. */
+/**
+ * Returns the effective port for a port in a message. Port 0 means the local port, as does every port in protocol
+ * version 1.
+ */
 export const portOf = ({ bindPort, self }: Context, port: number): number =>
   port === 0 || self.versions.protocolCurrent < 2 ? bindPort : port
 
@@ -64,7 +69,10 @@ export class StatusChanges {
   readonly #context: Context
   readonly #parts: StatusChangeParts
   readonly #reminders: Reminders
-  /** Rate-limited separately from `#reminders`, so that forwarding a name conflict cannot suppress a suspect or dead message. */
+  /**
+   * Rate-limited separately from `#reminders`, so that forwarding a name conflict cannot suppress a suspect or dead
+   * message.
+   */
   readonly #claimReminders: Reminders
   readonly #claims: NameClaims
   readonly #suspicionTimes: ReturnType<typeof suspicionTimetable>
@@ -100,7 +108,10 @@ export class StatusChanges {
     this.#accept(peer, message, source, now)
   }
 
-  /** Returns whether {@link alive} would just ignore this entry as `stale-alive`, as it does most entries of a push/pull. */
+  /**
+   * Returns whether {@link alive} would just ignore this entry as `stale-alive`, as it does most entries of a
+   * push/pull.
+   */
   isRepeated(peer: PeerIndex, address: Uint8Array, port: number, incarnation: number): boolean {
     const { table } = this.#context
     return (
@@ -113,8 +124,8 @@ export class StatusChanges {
   }
 
   /**
-   * Applies a suspect message. If `isDecisive` is true, the suspicion needs no confirmations, because the member was checked directly.
-   * `probe` describes the local member's failed probe, if that is the cause.
+   * Applies a suspect message. If `isDecisive` is true, the suspicion needs no confirmations, because the member was
+   * checked directly. `probe` describes the local member's failed probe, if that is the cause.
    */
   suspect(message: Suspect, source: Source, now: number, from?: string, isDecisive = false, probe?: FailedProbe): void {
     const { table, out, queue, suspicions, policy } = this.#context
@@ -187,7 +198,8 @@ export class StatusChanges {
     const peer = table.find(message.node)
     const port = portOf(this.#context, message.port)
     if (peer === NO_PEER) return this.#newMember(message, port, source, now)
-    // Drop the address change if a suspect, dead or leave message superseded it during the check. A running member will refute that.
+    // Drop the address change if a suspect, dead or leave message superseded it during the check. A running member will
+    // refute that.
     const latest = table.evidence(peer)
     if (latest > evidence && latest >= message.incarnation) out.ignored('stale-alive')
     else if (this.#mayMove(peer, now)) this.#move(peer, message, port, source, now)
@@ -209,7 +221,8 @@ export class StatusChanges {
   }
 
   /**
-   * Handles a push/pull entry that lists the local member's name as suspect or dead. At another address, it refers to a previous process.
+   * Handles a push/pull entry that lists the local member's name as suspect or dead. At another address, it refers to a
+   * previous process.
    */
   accusedElsewhere({ address, port, incarnation }: NodeState, now: number): void {
     const { table, isAllowed } = this.#context
@@ -279,8 +292,8 @@ export class StatusChanges {
     if (policy.provenTakeover && message.incarnation === 0) return out.ignored('incarnation-zero', from)
     if (policy.provenTakeover && table.status(peer) === 'left' && !this.#context.isAuthenticated()) {
       const asked = this.#parts.addressChanges.ask(peer, message, endpoint, source, now)
-      // Rebroadcast immediately, so that other members check the old address in parallel. Skip this if there are Go members, which would
-      // accept the change unchecked or log a conflict.
+      // Rebroadcast immediately, so that other members check the old address in parallel. Skip this if there are Go
+      // members, which would accept the change unchecked or log a conflict.
       if (!asked) out.ignored('address-change-pending', from)
       else if (!this.#isAmongGoMembers()) queue.control(peer, new Part(asked))
       return
@@ -289,8 +302,8 @@ export class StatusChanges {
   }
 
   /**
-   * Returns whether a live Go member is known. hearsay members are recognized by their clock-based incarnations, so this is always false
-   * if the local member's incarnation is not clock-based.
+   * Returns whether a live Go member is known. hearsay members are recognized by their clock-based incarnations, so
+   * this is always false if the local member's incarnation is not clock-based.
    */
   #isAmongGoMembers(): boolean {
     const { table } = this.#context
@@ -299,8 +312,8 @@ export class StatusChanges {
   }
 
   /**
-   * Forwards a conflicting alive message to the member that currently has the name. Rejected messages are not gossiped, so that member
-   * would not receive it otherwise.
+   * Forwards a conflicting alive message to the member that currently has the name. Rejected messages are not gossiped,
+   * so that member would not receive it otherwise.
    */
   #forwardNameClaim(peer: PeerIndex, message: CompleteAlive, now: number): void {
     const { table, policy } = this.#context
@@ -329,7 +342,8 @@ export class StatusChanges {
     // The member at the new address may have a lower incarnation.
     table.setEvidence(peer, message.incarnation)
     this.#accept(peer, message, source, now)
-    // Suspect and dead messages about the name's previous owner are still being gossiped, so send one to the new owner to refute.
+    // Suspect and dead messages about the name's previous owner are still being gossiped, so send one to the new owner
+    // to refute.
     if (policy.provenTakeover && message.incarnation <= evidence) {
       const from = left ? message.node : self.name
       out.send(table.endpoint(peer), [{ type: 'dead', incarnation: evidence, node: message.node, from }], 'gossip')
@@ -369,7 +383,8 @@ export class StatusChanges {
   }
 
   /**
-   * Returns the member's address bytes as first received. Reuses the copy in a queued alive message about the member, if there is one.
+   * Returns the member's address bytes as first received. Reuses the copy in a queued alive message about the member,
+   * if there is one.
    */
   #addressOf(peer: PeerIndex): Uint8Array {
     const { table, queue } = this.#context
@@ -409,7 +424,8 @@ export class StatusChanges {
   #accusedSelf({ type, incarnation, from: by }: Suspect | Dead, now: number, from?: string): void {
     const { localMember } = this.#parts
     const { out, reachability, self } = this.#context
-    // After a pause, the suspicion is read and refuted first. The dead message that follows is then stale, but must still be reported.
+    // After a pause, the suspicion is read and refuted first. The dead message that follows is then stale, but must
+    // still be reported.
     const isVerdict = type === 'dead' && by !== self.name && !localMember.hasLeft
     if (isVerdict && localMember.isNewDeath(incarnation)) out.push({ kind: 'declared-dead', by, incarnation })
     if (localMember.hasLeft || incarnation < localMember.incarnation)
@@ -425,7 +441,8 @@ export class StatusChanges {
       out.ignored(cause, from)
       return NO_PEER
     }
-    // Results of the local failure detector apply at any incarnation. Otherwise a member above the ceiling could never be declared dead.
+    // Results of the local failure detector apply at any incarnation. Otherwise a member above the ceiling could never
+    // be declared dead.
     const isReceived = source === 'gossip' || source === 'push-pull'
     if (policy.incarnationCeiling && isReceived && message.incarnation >= ACCUSATION_CEILING) {
       this.#ignoreAtCeiling(message, from)
@@ -480,8 +497,8 @@ const suspected = (accuser: string, source: Source, suspicion: Suspicion | undef
 export type Verdict = 'accept' | 'suspect' | 'confirm' | 'bury' | 'note' | 'stale'
 
 /**
- * Compares a message about another member with its record, by the rules of SWIM and memberlist. An alive message must have a
- * higher incarnation than all earlier messages. An accusation must not have a lower one than the record.
+ * Compares a message about another member with its record, by the rules of SWIM and memberlist. An alive message must
+ * have a higher incarnation than all earlier messages. An accusation must not have a lower one than the record.
  *
  * | record | newer alive | other alive | suspect | dead or left | older accusation |
  * |---|---|---|---|---|---|
@@ -525,5 +542,8 @@ function invalidReason({ address, versions, meta, node }: Alive): string | undef
 
 const isComplete = (message: Alive): message is CompleteAlive => invalidReason(message) === undefined
 
-/** Returns whether a name exceeds the byte limit. A code unit takes at most 4 bytes, so short names need not be measured. */
+/**
+ * Returns whether a name exceeds the byte limit. A code unit takes at most 4 bytes, so short names need not be
+ * measured.
+ */
 const isTooLong = (name: string): boolean => name.length > MAX_NAME_BYTES / 4 && nameSize(name) > MAX_NAME_BYTES

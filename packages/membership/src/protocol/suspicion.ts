@@ -1,7 +1,8 @@
 /**
- * Lifeguard's suspicion mechanism. A suspect is declared dead when its timeout expires, and the timeout shrinks from its maximum to its
- * minimum as other members confirm the suspicion. The suspect is probed again before that, since gossip may not have reached it. This
- * file also contains the local health score, and resends suspect and dead messages to live members that must refute them.
+ * Lifeguard's suspicion mechanism. A suspect is declared dead when its timeout expires, and the timeout shrinks from
+ * its maximum to its minimum as other members confirm the suspicion. The suspect is probed again before that, since
+ * gossip may not have reached it. This file also contains the local health score, and resends suspect and dead messages
+ * to live members that must refute them.
  */
 import { OrderedMap } from '@hearsay/runtime'
 import type { Alive, Dead, Suspect } from '@hearsay/wire'
@@ -25,8 +26,9 @@ const wantedConfirmations = (tuning: Tuning, research: Pick<Research, 'expectedC
   research.expectedConfirmations ?? tuning.suspicion.multiplier - 2
 
 /**
- * Returns whether too few members remain to confirm a suspicion, excluding those that left. Dead members are included: they may be
- * alive across a partition, and an isolated member must not shorten its suspicion timeouts as it declares its peers dead.
+ * Returns whether too few members remain to confirm a suspicion, excluding those that left. Dead members are included:
+ * they may be alive across a partition, and an isolated member must not shorten its suspicion timeouts as it declares
+ * its peers dead.
  */
 export function lacksConfirmers({ table, tuning, research }: Context, suspect: PeerIndex): boolean {
   let missing = wantedConfirmations(tuning, research)
@@ -37,7 +39,10 @@ export function lacksConfirmers({ table, tuning, research }: Context, suspect: P
   return missing > 0
 }
 
-/** Returns the suspicion timeouts for a cluster of `n` records. If `isDecisive` is true, the timeout starts at the minimum. */
+/**
+ * Returns the suspicion timeouts for a cluster of `n` records. If `isDecisive` is true, the timeout starts at the
+ * minimum.
+ */
 export function suspicionTimes(
   tuning: Tuning,
   n: number,
@@ -92,7 +97,8 @@ interface SuspectProbe extends Timed {
 }
 
 /**
- * When a suspect is probed again, as a fraction of the minimum timeout. This leaves equal time for gossip before and a refutation after.
+ * When a suspect is probed again, as a fraction of the minimum timeout. This leaves equal time for gossip before and a
+ * refutation after.
  */
 const PROBE_SHARE = 0.5
 
@@ -201,8 +207,9 @@ export class Suspicions {
 }
 
 /**
- * Probes the next suspect directly before it is declared dead. The ping carries a suspect message with the highest known incarnation,
- * because peers would ignore a refutation below that. All these pings share `seqNo`, since only the refutation matters, not the ack.
+ * Probes the next suspect directly before it is declared dead. The ping carries a suspect message with the highest
+ * known incarnation, because peers would ignore a refutation below that. All these pings share `seqNo`, since only the
+ * refutation matters, not the ack.
  */
 export function probeSuspect(context: Context, seqNo: number, now: number): void {
   const { suspicions, table, self, out } = context
@@ -213,10 +220,16 @@ export function probeSuspect(context: Context, seqNo: number, now: number): void
   out.send(table.endpoint(peer), [context.ping(node, seqNo), accusation], 'probe')
 }
 
-/** Minimum interval for resending a suspect or dead message, as a fraction of `gossip.toTheDeadMs`. Refuting raises the health score. */
+/**
+ * Minimum interval for resending a suspect or dead message, as a fraction of `gossip.toTheDeadMs`. Refuting raises the
+ * health score.
+ */
 const REMINDER_SHARE = 1 / 3
 
-/** Sends members the messages about them: suspect and dead messages to refute, and alive messages with their name at another address. */
+/**
+ * Sends members the messages about them: suspect and dead messages to refute, and alive messages with their name at
+ * another address.
+ */
 export class Reminders {
   readonly #context: Context
   /** For each name, the time until which further messages are suppressed. */
@@ -226,7 +239,10 @@ export class Reminders {
     this.#context = context
   }
 
-  /** Sends a message only to the member that it is about. If it were gossiped, peers would accept an outdated suspect or dead message. */
+  /**
+   * Sends a message only to the member that it is about. If it were gossiped, peers would accept an outdated suspect or
+   * dead message.
+   */
   send(claim: Suspect | Dead | Alive, endpoint: string, now: number): void {
     const { policy, tuning, out } = this.#context
     const { node } = claim
@@ -269,7 +285,9 @@ export class LocalHealth {
     return this.#kind === 'paper' ? this.scale(timeoutMs) : timeoutMs
   }
 
-  /** Returns the score increase for a failed probe. Missing nacks indicate that messages do not reach the local member. */
+  /**
+   * Returns the score increase for a failed probe. Missing nacks indicate that messages do not reach the local member.
+   */
   costOfFailure(expectedNacks: number, nackCount: number): number {
     const missing = Math.max(0, expectedNacks - nackCount) // mutant: missing-nacks
     if (this.#kind === 'paper') return 1 + Math.min(1, missing)

@@ -1,4 +1,7 @@
-/** Intervals, timeouts and limits of the protocol: the configurable ones with their presets and validation, and the fixed ones. */
+/**
+ * Intervals, timeouts and limits of the protocol: the configurable ones with their presets and validation, and the
+ * fixed ones.
+ */
 import type { OptionProblems, ProblemFields } from '@hearsay/runtime'
 import { type Check, type Checks, checkOptions, count, flag, group, number, required } from '@hearsay/runtime/internal'
 import type { Policy } from './policy.ts'
@@ -62,8 +65,8 @@ export interface Tuning {
     readonly forgetAfterMs: number
   }
   /**
-   * Timeout for connecting, and for each read or write step on a stream. A large state gets more time, as long as the link carries
-   * 100 kB per second.
+   * Timeout for connecting, and for each read or write step on a stream. A large state gets more time, as long as the
+   * link carries 100 kB per second.
    */
   readonly streamTimeoutMs: number
   /**

@@ -1,6 +1,7 @@
 /**
- * Finds out whether a handler or a topic listener awaits the current async function, from V8's async stack trace. An `AsyncLocalStorage` would
- * slow every promise before Node.js 24, and could not tell a callback that awaits a call from one that has only started it.
+ * Finds out whether a handler or a topic listener awaits the current async function, from V8's async stack trace. An
+ * `AsyncLocalStorage` would slow every promise before Node.js 24, and could not tell a callback that awaits a call from
+ * one that has only started it.
  */
 
 export type CallbackKind = 'handler' | 'listener'
@@ -9,8 +10,8 @@ export type CallbackKind = 'handler' | 'listener'
 const MAX_AWAIT_DEPTH = 200
 
 /**
- * Returns the kind of callback that awaits the caller. Must be called after an `await`. V8 follows only promises with a single consumer,
- * so a result of `undefined` is inconclusive.
+ * Returns the kind of callback that awaits the caller. Must be called after an `await`. V8 follows only promises with a
+ * single consumer, so a result of `undefined` is inconclusive.
  */
 export function awaitingCallback(): CallbackKind | undefined {
   const { stackTraceLimit, prepareStackTrace } = Error
@@ -20,7 +21,8 @@ export function awaitingCallback(): CallbackKind | undefined {
   const stack = String(new Error().stack)
   Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
   Reflect.set(Error, 'prepareStackTrace', prepareStackTrace)
-  // The methods of `Handlers` and `Subscriber` that await the application. Minifiers keep the names of methods, unless they begin with `#`.
+  // The methods of `Handlers` and `Subscriber` that await the application. Minifiers keep the names of methods, unless
+  // they begin with `#`.
   if (stack.includes('awaitHearsayHandler')) return 'handler'
   return stack.includes('awaitHearsayListener') ? 'listener' : undefined
 }

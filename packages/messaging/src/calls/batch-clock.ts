@@ -1,6 +1,7 @@
 /**
- * A cached clock for request metrics. Reading the time costs about as much as decoding a small request, so the frames of a batch share
- * timestamps: its answers arrive at the same time, and each handler starts when the previous one returns.
+ * A cached clock for request metrics. Reading the time costs about as much as decoding a small request, so the frames
+ * of a batch share timestamps: its answers arrive at the same time, and each handler starts when the previous one
+ * returns.
  */
 export class BatchClock {
   readonly #system: { now(): number }

@@ -18,12 +18,15 @@ const remoteCodes: Readonly<Record<string, MessagingErrorCode>> = {
 }
 
 /**
- * The error response of a leaving member. It uses NO_HANDLER because older releases ignore the cause, and their ring requests retry only
- * after that code.
+ * The error response of a leaving member. It uses NO_HANDLER because older releases ignore the cause, and their ring
+ * requests retry only after that code.
  */
 export const leavingRefusal: HandlerError = { code: 'NO_HANDLER', cause: 'LEAVING', message: 'the member is leaving' }
 
-/** The error response of a member that does not own the request's ring key. Only callers that support this code send ring keys. */
+/**
+ * The error response of a member that does not own the request's ring key. Only callers that support this code send
+ * ring keys.
+ */
 export const notOwnerRefusal: HandlerError = {
   code: 'NOT_OWNER',
   cause: '',
@@ -52,7 +55,10 @@ export function failureError(member: string, name: string, { code, cause, messag
   return new MessagingError(known, text, { cause: thrown })
 }
 
-/** Converts a send failure to an error. `isOfNode` is needed because only a node's `send` falls back to memberlist's protocol. */
+/**
+ * Converts a send failure to an error. `isOfNode` is needed because only a node's `send` falls back to memberlist's
+ * protocol.
+ */
 export function sendError(member: string, problem: SendProblem, detail: string, isOfNode: boolean): MessagingError {
   switch (problem) {
     case 'memberlist-only':
@@ -115,15 +121,16 @@ export function assertValidRequestName(name: unknown): void {
 }
 
 /**
- * Thrown when a request's ring key changes owner before the handler starts. A NOT_OWNER thrown by a handler is a `MessagingError` instead.
+ * Thrown when a request's ring key changes owner before the handler starts. A NOT_OWNER thrown by a handler is a
+ * `MessagingError` instead.
  */
 export class KeyMoved extends Error {
   readonly code = 'NOT_OWNER'
 }
 
 /**
- * The schema of a request rejected its body. This is not a `MessagingError`, so that it cannot be confused with a BODY_INVALID that a
- * handler got from a request of its own.
+ * The schema of a request rejected its body. This is not a `MessagingError`, so that it cannot be confused with a
+ * BODY_INVALID that a handler got from a request of its own.
  */
 export class InvalidBody extends Error {
   readonly code = 'BODY_INVALID'

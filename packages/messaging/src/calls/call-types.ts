@@ -5,8 +5,8 @@ import type { MessageHeaders } from '../wire/headers.ts'
 /** A message received from another member. */
 export interface NodeMessage extends Message {
   /**
-   * The bytes or plain data that the member sent. Bytes may be a view into a larger buffer, as with Node.js sockets. `payload` has its own buffer, at the
-   * cost of a copy.
+   * The bytes or plain data that the member sent. Bytes may be a view into a larger buffer, as with Node.js sockets.
+   * `payload` has its own buffer, at the cost of a copy.
    */
   readonly data: unknown
 }
@@ -23,19 +23,23 @@ export interface BroadcastResult {
   /** Members that did not acknowledge the message. They may still have received it. */
   readonly missed: readonly string[]
   /**
-   * Members that were declared dead within the last minute. Each receives the message if its process returns in time, or a `gap` event if it returns later.
-   * Present only if there are such members.
+   * Members that were declared dead within the last minute. Each receives the message if its process returns in time,
+   * or a `gap` event if it returns later. Present only if there are such members.
    */
   readonly retained?: readonly string[]
 }
 
 export interface NotifyOptions extends Abortable {
   /**
-   * Gives the notification the delivery guarantees of a broadcast. While the member is declared dead or unreachable, the call resolves and the notification
-   * is retained for a minute. If it is then discarded, the member receives a `gap` event. Default false.
+   * Gives the notification the delivery guarantees of a broadcast. While the member is declared dead or unreachable,
+   * the call resolves and the notification is retained for a minute. If it is then discarded, the member receives a
+   * `gap` event. Default false.
    */
   readonly retain?: boolean | undefined
-  /** Metadata for the handler's `context.headers`. The call fails with NOT_SUPPORTED if the member's release has no headers. Default: none. */
+  /**
+   * Metadata for the handler's `context.headers`. The call fails with NOT_SUPPORTED if the member's release has no
+   * headers. Default: none.
+   */
   readonly headers?: MessageHeaders | undefined
 }
 
@@ -57,13 +61,19 @@ export interface RequestContext {
   readonly from: string
   /** Aborts when the answer is no longer needed: the request was aborted or timed out, or the caller died or left. */
   readonly signal: AbortSignal
-  /** The caller's headers, including its trace context. Always set by hearsay, and optional only so that tests can build a context without it. */
+  /**
+   * The caller's headers, including its trace context. Always set by hearsay, and optional only so that tests can build
+   * a context without it.
+   */
   readonly headers?: MessageHeaders
 }
 
 /** The second argument of a handler that is registered through `rpc()`. */
 export interface HandlerContext extends RequestContext {
-  /** The caller's headers, including its trace context. The object has no prototype, and is empty if there are no headers. */
+  /**
+   * The caller's headers, including its trace context. The object has no prototype, and is empty if there are no
+   * headers.
+   */
   readonly headers: MessageHeaders
 }
 
@@ -73,6 +83,9 @@ export type RequestHandler<Asked = unknown> = (body: Asked, context: RequestCont
 export interface RequestOptions extends Abortable {
   /** How long to wait for the answer. Default 30 s; `Infinity` waits until the member dies or leaves. */
   readonly timeoutMs?: number | undefined
-  /** Metadata for the handler's `context.headers`. The call fails with NOT_SUPPORTED if the member's release has no headers. Default: none. */
+  /**
+   * Metadata for the handler's `context.headers`. The call fails with NOT_SUPPORTED if the member's release has no
+   * headers. Default: none.
+   */
   readonly headers?: MessageHeaders | undefined
 }

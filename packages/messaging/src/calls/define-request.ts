@@ -25,7 +25,10 @@ export interface RequestSchemas<Body = unknown, Answer = unknown, BodyInput = Bo
   readonly answer?: StandardSchema<AnswerInput, Answer> | undefined
 }
 
-/** The return type of a handler. If no answer is expected, a concise arrow function may still return any encodable value. */
+/**
+ * The return type of a handler. If no answer is expected, a concise arrow function may still return any encodable
+ * value.
+ */
 // biome-ignore lint/suspicious/noConfusingVoidType: a request without an answer is declared with void
 type Returned<Answer> = [Answer] extends [void] ? Answer | PlainValue : Answer
 
@@ -40,10 +43,11 @@ const checks: Checks<RequestSchemas> = { body: schema, answer: schema }
 
 /**
  * Defines a request for `node.rpc()` and `ring.rpc()`, which infer the body and the answer from it. Give either the
- * types, `defineRequest<Body, Answer>('name')`, or schemas. A part that has neither is `void`. What is sent must be bytes or plain data.
+ * types, `defineRequest<Body, Answer>('name')`, or schemas. A part that has neither is `void`. What is sent must be
+ * bytes or plain data.
  *
- * Each schema runs once, on the member that receives the value. An invalid body rejects the request with BODY_INVALID, and the handler
- * does not run. An invalid answer rejects it with ANSWER_INVALID.
+ * Each schema runs once, on the member that receives the value. An invalid body rejects the request with BODY_INVALID,
+ * and the handler does not run. An invalid answer rejects it with ANSWER_INVALID.
  */
 export function defineRequest<Body extends PlainData<Body> = void, Answer extends PlainData<Answer> = void>(
   name: string,

@@ -1,6 +1,7 @@
 /**
- * Drains the messaging of a leaving member in stages. Each wait for handlers covers only the work that exists when it begins, so that
- * steady traffic from other members cannot prolong it, and each stage admits less new work than the previous one.
+ * Drains the messaging of a leaving member in stages. Each wait for handlers covers only the work that exists when it
+ * begins, so that steady traffic from other members cannot prolong it, and each stage admits less new work than the
+ * previous one.
  */
 import { pause } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
@@ -32,8 +33,8 @@ export interface DrainHost {
 export class Drain {
   readonly #host: DrainHost
   /**
-   * Which remote requests are accepted. With `callbacks`, they are accepted only while a local request, which may depend on them, is in
-   * flight.
+   * Which remote requests are accepted. With `callbacks`, they are accepted only while a local request, which may
+   * depend on them, is in flight.
    */
   admits: 'all' | 'callbacks' | 'none' = 'all'
   /** The error for calls to the local member. Set by {@link endLocalCalls}. */
@@ -52,13 +53,17 @@ export class Drain {
   }
 
   /**
-   * Rejects further calls from this member to itself, because their handlers would be interrupted or would delay the leave indefinitely.
+   * Rejects further calls from this member to itself, because their handlers would be interrupted or would delay the
+   * leave indefinitely.
    */
   endLocalCalls(): void {
     this.localError ??= new MessagingError('CLOSED', 'this member is leaving. Await your calls before leave().')
   }
 
-  /** Awaits `leaving`. A handler or listener that awaits the returned promise, even indirectly, is excluded from the drain. */
+  /**
+   * Awaits `leaving`. A handler or listener that awaits the returned promise, even indirectly, is excluded from the
+   * drain.
+   */
   async follow(leaving: Promise<void>): Promise<void> {
     const ended = new AbortController()
     const end = (): void => ended.abort()
@@ -73,7 +78,10 @@ export class Drain {
     return leaving
   }
 
-  /** Waits until received messages are delivered, then until running handlers and listeners finish, then for outgoing requests. */
+  /**
+   * Waits until received messages are delivered, then until running handlers and listeners finish, then for outgoing
+   * requests.
+   */
   async finishStarted(signal: AbortSignal): Promise<void> {
     const { receiver, handlers, requests, topics } = this.#host
     const blocked = this.#blocked
@@ -107,7 +115,8 @@ export class Drain {
     this.endLocalCalls()
     return this.#while(() => {
       if (!this.#hasHandlers && receiver.isEmpty) return false
-      // Pauses the senders, because they can keep sending to a member that has left for as long as the connection is open.
+      // Pauses the senders, because they can keep sending to a member that has left for as long as the connection is
+      // open.
       for (const member of connections.connected()) pauseSender(member)
       return true
     }, signal)

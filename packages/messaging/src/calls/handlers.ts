@@ -25,7 +25,10 @@ export interface RequestContext {
   readonly from: string
   /** Aborts when the answer is no longer needed or cannot be delivered. */
   readonly signal: AbortSignal
-  /** The caller's headers, including its trace context. Always set by hearsay, and optional only so that tests can build a context without it. */
+  /**
+   * The caller's headers, including its trace context. Always set by hearsay, and optional only so that tests can build
+   * a context without it.
+   */
   readonly headers?: MessageHeaders
 }
 
@@ -48,8 +51,8 @@ export interface UnfinishedCalls {
 }
 
 /**
- * Memory limit for the unfinished calls of all handlers, including aborted calls. One handler may use only as much as remains free (at
- * most half), so a stuck handler leaves capacity for the others. Its further requests are rejected.
+ * Memory limit for the unfinished calls of all handlers, including aborted calls. One handler may use only as much as
+ * remains free (at most half), so a stuck handler leaves capacity for the others. Its further requests are rejected.
  */
 export const MAX_HANDLED_BYTES = 256 * 1024 * 1024
 /** Memory limit for a handler's unfinished calls, above which notifications for it are queued. */
@@ -140,7 +143,10 @@ interface Registered {
 /** The interface that handlers use to reach the connections. `Source` is the session in which a request arrived. */
 export interface HandlersHost<Source> {
   answer(source: Source, frame: AnswerFrame | FailureFrame): void
-  /** Reports a failure that the caller cannot see in full: a failed notification, or an unexpected exception with its stack. */
+  /**
+   * Reports a failure that the caller cannot see in full: a failed notification, or an unexpected exception with its
+   * stack.
+   */
   failed(failure: HandlerFailure): void
   /** Called when a handler starts rejecting requests. */
   overloaded(calls: UnfinishedCalls): void
@@ -180,7 +186,10 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     return this.#runningCount
   }
 
-  /** Returns a function that counts how many of the currently running calls are still unfinished. Calling this again invalidates it. */
+  /**
+   * Returns a function that counts how many of the currently running calls are still unfinished. Calling this again
+   * invalidates it.
+   */
   markRunning(): () => number {
     this.#mark++
     this.#markedCount = this.#runningCount
@@ -228,7 +237,9 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     }
   }
 
-  /** Calls the handler of a notification. Returns false without calling it if the handler is busy with earlier calls. */
+  /**
+   * Calls the handler of a notification. Returns false without calling it if the handler is busy with earlier calls.
+   */
   notify(from: string, { name, format, body, headers }: RequestFrame, sender?: object): boolean {
     const registered = this.#registered.get(name)
     if (registered && (registered.sizeBytes >= MAX_NOTIFIED_BYTES || this.#isFull(registered, body))) return false
@@ -272,7 +283,9 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     for (const source of Array.from(this.#answering.keys())) this.lost(source)
   }
 
-  /** Invokes a handler, and never throws or rejects. `name` must be normalized as if it had been decoded from the wire. */
+  /**
+   * Invokes a handler, and never throws or rejects. `name` must be normalized as if it had been decoded from the wire.
+   */
   call(name: string, body: Body, context: Answering): Outcome | Promise<Outcome> {
     if (context.ringKey && !this.#host.ownsKey(context.ringKey)) return this.#notOwner()
     const registered = this.#registered.get(name)
@@ -360,7 +373,10 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     return this.#refuse(call, 'HANDLER_FAILED', text, cause, fault)
   }
 
-  /** Returns the NOT_OWNER failure. It is excluded from the handler's metrics, because the caller retries the request on the owner. */
+  /**
+   * Returns the NOT_OWNER failure. It is excluded from the handler's metrics, because the caller retries the request on
+   * the owner.
+   */
   #notOwner(): Refusal {
     const { code, cause, message } = notOwnerRefusal
     this.#host.counters.drop('not-owner')

@@ -1,6 +1,6 @@
 /**
- * Buffers acknowledged frames that the application cannot accept yet, in order for each sender. Senders are paused when the buffer uses
- * too much memory, so that no frame has to be dropped.
+ * Buffers acknowledged frames that the application cannot accept yet, in order for each sender. Senders are paused when
+ * the buffer uses too much memory, so that no frame has to be dropped.
  */
 import { Fifo } from '@hearsay/runtime'
 import { MAX_WAITING_BYTES } from '../sessions/outbox.ts'
@@ -10,18 +10,24 @@ import { Flow, frameRoom, type ReceivedFrame, withOwnBody } from '../wire/frames
 /** Senders are paused while the frames that wait for the application take more memory than this. */
 export const PAUSE_BYTES = 4 * 1024 * 1024
 /**
- * The pause threshold while this member is itself paused. Two applications may each be waiting to send before they read again. Accepting
- * more than a full send queue breaks that deadlock.
+ * The pause threshold while this member is itself paused. Two applications may each be waiting to send before they read
+ * again. Accepting more than a full send queue breaks that deadlock.
  */
 export const MUTUAL_PAUSE_BYTES = 1.5 * MAX_WAITING_BYTES
 /** Memory limit of the inbox if senders ignore backpressure. Further frames are dropped and reported as a gap. */
 export const MAX_INBOX_BYTES = 512 * 1024 * 1024
-/** When the application has consumed nothing from a paused sender for this long, that sender's calls fail instead of waiting. */
+/**
+ * When the application has consumed nothing from a paused sender for this long, that sender's calls fail instead of
+ * waiting.
+ */
 export const CONSUMER_STALL_MS = 30_000
 /** Estimated memory overhead of a queued frame, excluding its content. */
 const ENTRY_BYTES = 320
 
-/** The interface that the inbox uses to deliver frames and pause senders. `Source` is the session in which a frame arrived. */
+/**
+ * The interface that the inbox uses to deliver frames and pause senders. `Source` is the session in which a frame
+ * arrived.
+ */
 export interface InboxHost<Source> {
   /** Delivers a frame to the application. Returns false if the application cannot accept it now. */
   deliver(source: Source, frame: ReceivedFrame): boolean

@@ -1,4 +1,7 @@
-/** Makes a loop of calls that need no I/O yield to the event loop. Otherwise the member would miss probes and be declared dead. */
+/**
+ * Makes a loop of calls that need no I/O yield to the event loop. Otherwise the member would miss probes and be
+ * declared dead.
+ */
 import type { MessagingSystem } from '../system.ts'
 
 /** Time that consecutive local calls may run before yielding to the event loop. */

@@ -1,6 +1,6 @@
 /**
- * Batches consecutive messages of one event loop turn for the same recipients. A batch is queued as a unit and shares one promise, because
- * per-message bookkeeping costs more time and memory than a small message.
+ * Batches consecutive messages of one event loop turn for the same recipients. A batch is queued as a unit and shares
+ * one promise, because per-message bookkeeping costs more time and memory than a small message.
  */
 
 import { MAX_GATHERED_BYTES } from '../sessions/outbox.ts'
@@ -14,7 +14,10 @@ export interface Group {
   readonly kind: GroupKind
   /** The recipient's name, or an empty string for a broadcast. */
   readonly member: string
-  /** Whether byte messages may be batched. False while a recipient could be a Go program, which needs each message separately. */
+  /**
+   * Whether byte messages may be batched. False while a recipient could be a Go program, which needs each message
+   * separately.
+   */
   readonly takesBytes: boolean
   readonly promise: Promise<unknown>
   /** Queues the messages. The frame is borrowed: valid only during the call. */
@@ -32,7 +35,10 @@ export class MessageBatcher {
     return this.#group === undefined
   }
 
-  /** Starts a batch with a message, or with a notification for the handler `name`. Returns false if it cannot be batched. */
+  /**
+   * Starts a batch with a message, or with a notification for the handler `name`. Returns false if it cannot be
+   * batched.
+   */
   begin(group: Group, name: string | undefined, body: Body): boolean {
     this.#bytes ??= Buffer.allocUnsafeSlow(MAX_GATHERED_BYTES)
     this.#length = 0
@@ -42,7 +48,10 @@ export class MessageBatcher {
     return true
   }
 
-  /** Appends to the open batch and returns its promise, or `undefined` if the kind or member differs or the batch is full. */
+  /**
+   * Appends to the open batch and returns its promise, or `undefined` if the kind or member differs or the batch is
+   * full.
+   */
   add(kind: GroupKind, member: string, name: string | undefined, body: Body): Promise<unknown> | undefined {
     const group = this.#group
     if (group === undefined || group.kind !== kind || group.member !== member) return undefined

@@ -2,7 +2,10 @@ import { droppable } from '@hearsay/runtime'
 import type { MessagingError } from '../errors.ts'
 import type { Call } from '../sessions/call.ts'
 
-/** An in-flight message and the promise returned to its sender. Aborting it or closing the node causes no unhandled rejection. */
+/**
+ * An in-flight message and the promise returned to its sender. Aborting it or closing the node causes no unhandled
+ * rejection.
+ */
 export class MessageCall implements Call {
   readonly isMessage = true
   resolve!: () => void

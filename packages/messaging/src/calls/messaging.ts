@@ -77,7 +77,8 @@ export class Messaging {
   readonly #packets: PacketCarrier | undefined
   readonly #batcher = new MessageBatcher()
   /**
-   * The frames of the current batch. They are delivered after the state machine returns, so that it can process the application's sends.
+   * The frames of the current batch. They are delivered after the state machine returns, so that it can process the
+   * application's sends.
    */
   #arrived: FramesEffect | undefined
   /** Whether an effect is being performed. Inputs are queued during that time. */
@@ -182,8 +183,8 @@ export class Messaging {
   }
 
   /**
-   * Adds a message to the pending batch, if that batch is for the same member. Returns the batch's promise, or `undefined` if the message was not added and
-   * must be sent separately.
+   * Adds a message to the pending batch, if that batch is for the same member. Returns the batch's promise, or
+   * `undefined` if the message was not added and must be sent separately.
    */
   join(member: string, body: Body): Promise<void> | undefined {
     const promise = this.#batcher.add('send', member, undefined, body)
@@ -191,7 +192,9 @@ export class Messaging {
     return promise as Promise<void> | undefined
   }
 
-  /** Calls a handler on a member, which may be the local one, without waiting for the answer. Ordered with {@link send}. */
+  /**
+   * Calls a handler on a member, which may be the local one, without waiting for the answer. Ordered with {@link send}.
+   */
   notify(member: string, name: string, body: Body, signal?: AbortSignal): Promise<void> {
     return cancellable(signal, async () => {
       assertValidRequestName(name)
@@ -201,7 +204,10 @@ export class Messaging {
     })
   }
 
-  /** Like {@link notify}, but reports the result to `call`. With a {@link RetainedCall}, it has the delivery guarantees of a broadcast. */
+  /**
+   * Like {@link notify}, but reports the result to `call`. With a {@link RetainedCall}, it has the delivery guarantees
+   * of a broadcast.
+   */
   postNotification(
     member: string,
     name: string,
@@ -222,8 +228,9 @@ export class Messaging {
   }
 
   /**
-   * Sends a message to several members, ordered with {@link send}. It is retained for members that are unreachable or declared dead, and they receive a gap
-   * event if it is discarded. `members` should include those returned by {@link absent}.
+   * Sends a message to several members, ordered with {@link send}. It is retained for members that are unreachable or
+   * declared dead, and they receive a gap event if it is discarded. `members` should include those returned by
+   * {@link absent}.
    */
   broadcast(body: Body, { members, promise, callFor }: Broadcast): void {
     const problem = this.#closed ?? tooLarge(body.bytes)
@@ -274,16 +281,23 @@ export class Messaging {
     this.#input({ kind: 'open', member })
   }
 
-  /** Queues an encoded frame of topic messages, with the same retention as a broadcast. The frame must not be modified afterwards. */
+  /**
+   * Queues an encoded frame of topic messages, with the same retention as a broadcast. The frame must not be modified
+   * afterwards.
+   */
   sendTopicFrame(member: string, body: Uint8Array, call: RetainedCall): void {
-    // A peer without session support means that the subscriber has restarted with an older release, which has no topics.
+    // A peer without session support means that the subscriber has restarted with an older release, which has no
+    // topics.
     if (this.isConnected(member) && !this.hasSessions(member))
       return call.reject(sendError(member, 'memberlist-only', '', this.#options.isPartOfNode ?? false))
     const frame = { kind: 'messages', count: 1, body } as const
     this.#sendRetained(member, frame, call, true, true)
   }
 
-  /** Sends bytes to the store of another member. Rejects with NOT_SUPPORTED if that member has no `onStore`, so that the store gossips instead. */
+  /**
+   * Sends bytes to the store of another member. Rejects with NOT_SUPPORTED if that member has no `onStore`, so that the
+   * store gossips instead.
+   */
   sendToStore(member: string, bytes: Uint8Array): Promise<void> {
     return new Promise((resolve, reject) => {
       const acknowledged = (): void => {
@@ -307,7 +321,10 @@ export class Messaging {
     return cancellable(undefined, () => new Promise(ask))
   }
 
-  /** Like {@link request}, but reports the result to `caller`. Without a name, it calls the {@link handleSystem} handler. Throws for invalid options. */
+  /**
+   * Like {@link request}, but reports the result to `caller`. Without a name, it calls the {@link handleSystem}
+   * handler. Throws for invalid options.
+   */
   ask(
     member: string,
     name: string | undefined,
@@ -328,8 +345,8 @@ export class Messaging {
   }
 
   /**
-   * Registers a handler for system requests, the unnamed requests that members exchange internally. The body's format selects the handler. The handler
-   * without a `format` is the fallback, and must be registered first.
+   * Registers a handler for system requests, the unnamed requests that members exchange internally. The body's format
+   * selects the handler. The handler without a `format` is the fallback, and must be registered first.
    */
   handleSystem(handler: RequestHandler, format?: number): void {
     if (format !== undefined) this.#systemHandlers.set(format, handler)
@@ -339,7 +356,10 @@ export class Messaging {
       )
   }
 
-  /** Buffers incoming messages and requests until {@link release}, so that the application can add its listeners and handlers first. */
+  /**
+   * Buffers incoming messages and requests until {@link release}, so that the application can add its listeners and
+   * handlers first.
+   */
   hold(): void {
     this.#receiver.hold()
   }
@@ -354,7 +374,10 @@ export class Messaging {
     this.#receiver.read()
   }
 
-  /** Reports that a member died or left, which rejects its pending calls. Broadcasts are retained for a dead member, but not for one that left. */
+  /**
+   * Reports that a member died or left, which rejects its pending calls. Broadcasts are retained for a dead member, but
+   * not for one that left.
+   */
   memberGone(
     member: string,
     how: { readonly hasLeft?: boolean; readonly incarnation?: number | undefined } = {},
@@ -373,7 +396,10 @@ export class Messaging {
     this.#input({ kind: 'restarted', member })
   }
 
-  /** Reports that a member has returned after being declared dead. It receives a gap event if this member never included it in broadcasts. */
+  /**
+   * Reports that a member has returned after being declared dead. It receives a gap event if this member never included
+   * it in broadcasts.
+   */
   memberReturned(member: string, isListed = true): void {
     this.#input({ kind: 'returned', member, isListed })
   }
@@ -433,7 +459,9 @@ export class Messaging {
     return this.#machine.absent()
   }
 
-  /** Returns the stalled consumers and overloaded handlers that prevent this member from accepting messages or requests. */
+  /**
+   * Returns the stalled consumers and overloaded handlers that prevent this member from accepting messages or requests.
+   */
   overload(): { readonly stalled: readonly StalledConsumer[]; readonly handlers: readonly UnfinishedCalls[] } {
     return { stalled: this.#receiver.stalled(), handlers: this.#handlers.overloaded() }
   }
@@ -469,7 +497,10 @@ export class Messaging {
     return this.#localTurns.next()
   }
 
-  /** Resolves when all sent messages are acknowledged, all received ones are consumed and all requests are answered, or when `signal` aborts. */
+  /**
+   * Resolves when all sent messages are acknowledged, all received ones are consumed and all requests are answered, or
+   * when `signal` aborts.
+   */
   async idle(signal: AbortSignal): Promise<void> {
     while (!signal.aborted && !this.#closed && !this.#isIdle)
       await new Promise<void>((resolve) => {
@@ -746,7 +777,8 @@ export class Messaging {
 
   #receivePackets({ from, packets, wantsAck }: Extract<ConnectionsEffect<Call>, { kind: 'packets' }>): void {
     for (const packet of packets) if (!this.#closed) this.#packets?.receive(from, packet)
-    // Flushes now, because a slow event loop turn would delay the acknowledgement. It is piggybacked on any queued reply to a ping.
+    // Flushes now, because a slow event loop turn would delay the acknowledgement. It is piggybacked on any queued
+    // reply to a ping.
     if (wantsAck) this.#input({ kind: 'flush' })
   }
 

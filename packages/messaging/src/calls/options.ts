@@ -18,9 +18,15 @@ export interface StalledConsumer {
 export interface MessagingOptions {
   /** Called with each batch of received messages. The batch may be kept and read later. */
   readonly onMessages?: ((messages: ReceivedMessages) => void) | undefined
-  /** Backpressure: while this returns false, messages wait and their senders are paused. Call {@link Messaging.resume} after each read. */
+  /**
+   * Backpressure: while this returns false, messages wait and their senders are paused. Call {@link Messaging.resume}
+   * after each read.
+   */
   readonly acceptsMessages?: (() => boolean) | undefined
-  /** While this returns true, acknowledgements are delayed for a few milliseconds, so that senders do not outrun the listeners. */
+  /**
+   * While this returns true, acknowledgements are delayed for a few milliseconds, so that senders do not outrun the
+   * listeners.
+   */
   readonly isBehind?: (() => boolean) | undefined
   /** Called when broadcasts from a member were discarded before delivery. Ordered with that member's messages. */
   readonly onGap?: ((member: string) => void) | undefined
@@ -32,11 +38,17 @@ export interface MessagingOptions {
   readonly onReconnected?: ((member: string, silentMs: number) => void) | undefined
   /** Called when the direct link to a member turns out to be broken, and when it works again. */
   readonly onLinkChange?: ((link: BrokenLink, isBroken: boolean) => void) | undefined
-  /** Called when a consumer has not consumed any of its queued messages for 30 s. From then on, calls from paused senders fail. */
+  /**
+   * Called when a consumer has not consumed any of its queued messages for 30 s. From then on, calls from paused
+   * senders fail.
+   */
   readonly onStalled?: ((consumer: StalledConsumer) => void) | undefined
   /** Called when a handler starts rejecting requests because it has too many unfinished calls. */
   readonly onOverloaded?: ((calls: UnfinishedCalls) => void) | undefined
-  /** Called with data from another member's store. The bytes are valid only during the call. Default: other stores gossip to this member. */
+  /**
+   * Called with data from another member's store. The bytes are valid only during the call. Default: other stores
+   * gossip to this member.
+   */
   readonly onStore?: ((bytes: Uint8Array, member: string) => void) | undefined
   /** Called when a connection to a member opens, or when the last one closes. */
   readonly onConnected?: ((member: string, isConnected: boolean) => void) | undefined
@@ -83,7 +95,9 @@ export interface ClocksPort {
 /** The recipients of a broadcast, and the calls that receive their results. */
 export interface Broadcast {
   readonly members: readonly string[]
-  /** If set, later broadcasts in the same event loop turn may share the calls, and their senders receive this promise. */
+  /**
+   * If set, later broadcasts in the same event loop turn may share the calls, and their senders receive this promise.
+   */
   readonly promise?: Promise<unknown> | undefined
   callFor(member: string): RetainedCall
 }

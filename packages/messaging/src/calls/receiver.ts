@@ -91,7 +91,10 @@ export class Receiver<S extends Source> {
     this.resume()
   }
 
-  /** Delivers or queues a frame. Requests bypass queued messages, because the message consumer may be awaiting a request of its own. */
+  /**
+   * Delivers or queues a frame. Requests bypass queued messages, because the message consumer may be awaiting a request
+   * of its own.
+   */
   receive(source: S, frame: ReceivedFrame): void {
     if (isCall(frame) && !this.#isHeld) this.#deliver(source, frame)
     else if (!this.#inbox.add(source, frame)) {
@@ -143,7 +146,8 @@ export class Receiver<S extends Source> {
   }
 
   #progress(frame: ReceivedFrame): number {
-    // Reports constant progress while delivery is held during start-up, so that the application is not considered stalled.
+    // Reports constant progress while delivery is held during start-up, so that the application is not considered
+    // stalled.
     if (this.#isHeld) return this.#host.system.now()
     return frame.kind === 'request' ? this.#host.handlers.finishedCount(frame.name) : this.#reads
   }

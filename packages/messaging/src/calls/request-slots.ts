@@ -46,7 +46,10 @@ export class RequestSlots {
     return true
   }
 
-  /** Dequeues the oldest requests, up to the concurrency limit. `unanswered` includes queued requests; 0 dequeues them all. */
+  /**
+   * Dequeues the oldest requests, up to the concurrency limit. `unanswered` includes queued requests; 0 dequeues them
+   * all.
+   */
   take(member: string, unanswered: number): RequestFrame[] {
     const { frames } = this.#waiting.get(member)!
     const taken: RequestFrame[] = []

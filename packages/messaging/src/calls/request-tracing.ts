@@ -13,8 +13,8 @@ export class OutgoingCall {
   readonly span: OpenSpan | undefined
 
   /**
-   * Returns `undefined` if the call needs neither headers nor a span. Throws for invalid headers. `drops` counts trace headers that cannot
-   * be sent.
+   * Returns `undefined` if the call needs neither headers nor a span. Throws for invalid headers. `drops` counts trace
+   * headers that cannot be sent.
    */
   static start(
     to: string,
@@ -41,7 +41,10 @@ export class OutgoingCall {
     this.span = span
   }
 
-  /** Wraps the call of a notification, so that the span ends with the acknowledgement. The result has no promise, so it is not batched. */
+  /**
+   * Wraps the call of a notification, so that the span ends with the acknowledgement. The result has no promise, so it
+   * is not batched.
+   */
   call(call: Call | RetainedCall): Call | RetainedCall {
     const span = this.span
     const resolve = (): void => {

@@ -41,7 +41,10 @@ export interface RequestsHost {
   cancel(member: string, id: number): void
   /** Whether a member is known to support sessions, and therefore has no fixed limit on concurrent requests. */
   hasSessions(member: string): boolean
-  /** Returns an error that is shared by the rejected calls of one turn, because an error uses more memory than a request. */
+  /**
+   * Returns an error that is shared by the rejected calls of one turn, because an error uses more memory than a
+   * request.
+   */
   sharedError(key: string, make: () => MessagingError): MessagingError
   readonly handlers: Pick<Handlers<never>, 'call'>
   readonly localTurns: LocalTurns

@@ -1,18 +1,28 @@
 /**
- * Limits how long retained calls (broadcasts, topic frames and retained notifications) wait for an unresponsive member. Otherwise each
- * would wait for a connection timeout, and a sender that awaits its calls would send nothing to the healthy members meanwhile. Only the
- * caller is released: the frames stay queued in the session, which delivers or discards them later.
+ * Limits how long retained calls (broadcasts, topic frames and retained notifications) wait for an unresponsive member.
+ * Otherwise each would wait for a connection timeout, and a sender that awaits its calls would send nothing to the
+ * healthy members meanwhile. Only the caller is released: the frames stay queued in the session, which delivers or
+ * discards them later.
  */
 import { Fifo } from '@hearsay/runtime'
 import type { MessagingError } from '../errors.ts'
 import type { RetainedCall } from '../sessions/call.ts'
 import type { MessagingSystem } from '../system.ts'
 
-/** Time without an acknowledgement after which a member is considered unresponsive, and retained calls stop waiting for it. */
+/**
+ * Time without an acknowledgement after which a member is considered unresponsive, and retained calls stop waiting for
+ * it.
+ */
 const UNRESPONSIVE_MS = 3000
-/** A dial that takes this long to fail also marks the member as unresponsive. Otherwise each call would wait for the next dial. */
+/**
+ * A dial that takes this long to fail also marks the member as unresponsive. Otherwise each call would wait for the
+ * next dial.
+ */
 const SLOW_FAILURE_MS = 1000
-/** Minimum delay before a responsiveness check. After a process pause, acknowledgements may still be unread in the socket buffers. */
+/**
+ * Minimum delay before a responsiveness check. After a process pause, acknowledgements may still be unread in the
+ * socket buffers.
+ */
 const READ_SOCKETS_MS = 100
 
 export interface RetainedCallsHost {
@@ -64,7 +74,10 @@ class WatchedCall implements RetainedCall {
     else this.#call.failedLater?.(error)
   }
 
-  /** Reports the call as retained. Yields if necessary, because a loop of calls that need no I/O must not block the event loop. */
+  /**
+   * Reports the call as retained. Yields if necessary, because a loop of calls that need no I/O must not block the
+   * event loop.
+   */
   retained(): void {
     if (!this.#settle()) return
     this.#recipient.isUnresponsive ||= this.#host.system.now() - this.startedAtMs >= SLOW_FAILURE_MS
@@ -89,7 +102,10 @@ export class RetainedCalls {
     this.#host = host
   }
 
-  /** Wraps `call` so that it stops waiting if the member is unresponsive. Returns the wrapper, which must be queued instead. */
+  /**
+   * Wraps `call` so that it stops waiting if the member is unresponsive. Returns the wrapper, which must be queued
+   * instead.
+   */
   watch(member: string, call: RetainedCall): RetainedCall {
     let recipient = this.#recipients.get(member)
     if (recipient === undefined) {

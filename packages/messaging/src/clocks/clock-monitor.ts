@@ -1,6 +1,6 @@
 /**
- * Measures the clock offsets of peers with request-response exchanges, as NTP does, and reports skew. An estimate is kept after its idle
- * connection closes, until the member dies or leaves.
+ * Measures the clock offsets of peers with request-response exchanges, as NTP does, and reports skew. An estimate is
+ * kept after its idle connection closes, until the member dies or leaves.
  */
 import type { Memberlist, MemberProblem } from '@hearsay/membership'
 import { MAX_CLOCK_DIFFERENCE_MS, type ProblemLogger } from '@hearsay/runtime'
@@ -12,9 +12,15 @@ import type { ClockFrame } from '../wire/frames.ts'
 import { agree, PeerClocks } from './peer-clocks.ts'
 import { findSkews, type Skew, skewProblem } from './skew.ts'
 
-/** Interval at which one connected peer is re-measured, along with every peer that is reported as skewed or has not responded. */
+/**
+ * Interval at which one connected peer is re-measured, along with every peer that is reported as skewed or has not
+ * responded.
+ */
 const REFRESH_MS = 30_000
-/** Delay between a change of the estimates and the next skew check. Also the retry interval when all peers are being measured. */
+/**
+ * Delay between a change of the estimates and the next skew check. Also the retry interval when all peers are being
+ * measured.
+ */
 const REVIEW_MS = 1000
 /** Maximum number of requests to an unresponsive peer in one survey (a measurement of all peers). */
 const SURVEY_ATTEMPTS = 5
@@ -37,7 +43,10 @@ export class ClockMonitor implements ClocksPort {
   readonly #system: SystemWithWallClock
   readonly #clocks = new PeerClocks()
   #skews = new Map<string, Skew>()
-  /** The start time of the latest survey, which measures all peers. Older estimates may be stale, and cause no new skew warning. */
+  /**
+   * The start time of the latest survey, which measures all peers. Older estimates may be stale, and cause no new skew
+   * warning.
+   */
   #surveyedAtMs = Number.NEGATIVE_INFINITY
   /** The attempts remaining in the current measurement of all peers, or 0 if none is in progress. */
   #surveyAttempts = 0
@@ -48,7 +57,10 @@ export class ClockMonitor implements ClocksPort {
   #stopWatching: (() => void) | undefined
   #isClosed = false
   #clusterOriginMs: number | undefined
-  /** Called when the cluster time moves backwards. If all clocks were stepped, this is detected only after the peers have responded. */
+  /**
+   * Called when the cluster time moves backwards. If all clocks were stepped, this is detected only after the peers
+   * have responded.
+   */
   onSetBack: (() => void) | undefined
 
   constructor(options: ClockMonitorOptions) {
@@ -60,15 +72,17 @@ export class ClockMonitor implements ClocksPort {
     })
   }
 
-  /** Milliseconds to add to the local wall clock to get the cluster time. Exactly 0 if the local clock is the median. */
+  /**
+   * Milliseconds to add to the local wall clock to get the cluster time. Exactly 0 if the local clock is the median.
+   */
   clusterOffsetMs(): number {
     const ownOriginMs = this.#ownOriginMs
     return Math.round(this.#clocks.clusterOriginMs(ownOriginMs) - ownOriginMs) || 0
   }
 
   /**
-   * Like {@link PeerClocks.isOutvoted}, but false between a local clock step and the next measurement, because the estimates are stale
-   * after a system suspend.
+   * Like {@link PeerClocks.isOutvoted}, but false between a local clock step and the next measurement, because the
+   * estimates are stale after a system suspend.
    */
   isClockOutvoted(): boolean {
     const ownOriginMs = this.#ownOriginMs
@@ -127,7 +141,10 @@ export class ClockMonitor implements ClocksPort {
     this.#options.messaging.sendClock(member, frame)
   }
 
-  /** Starts a clock exchange that gives both sides a measurement. If there is no connection, opening one starts the exchange. */
+  /**
+   * Starts a clock exchange that gives both sides a measurement. If there is no connection, opening one starts the
+   * exchange.
+   */
   #measure(member: string): void {
     const { messaging } = this.#options
     const peer = this.#clocks.all.get(member)
@@ -169,7 +186,10 @@ export class ClockMonitor implements ClocksPort {
     if (this.#skews.size > 0) this.#changed()
   }
 
-  /** Measures every peer. Runs before a new skew is reported, and after a local clock step so that the peers update their estimates. */
+  /**
+   * Measures every peer. Runs before a new skew is reported, and after a local clock step so that the peers update
+   * their estimates.
+   */
   #survey(): void {
     this.#surveyedAtMs = this.#system.now()
     this.#surveyAttempts = SURVEY_ATTEMPTS

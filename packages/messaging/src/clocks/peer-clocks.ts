@@ -1,15 +1,25 @@
 /** Estimates the wall clocks of peers, and derives the cluster time as their median. Performs no I/O. */
 
-/** Maximum number of peers whose clocks are tracked. When the table is full, a new peer replaces the oldest disconnected one. */
+/**
+ * Maximum number of peers whose clocks are tracked. When the table is full, a new peer replaces the oldest disconnected
+ * one.
+ */
 export const MAX_CLOCK_PEERS = 128
 /** Maximum round-trip time of a clock measurement. Slower measurements are discarded. */
 export const MAX_CLOCK_ROUND_TRIP_MS = 10_000
-/** Tolerance for clock skew. Two clocks are skewed only if they differ by more than this, beyond the measurement error. */
+/**
+ * Tolerance for clock skew. Two clocks are skewed only if they differ by more than this, beyond the measurement error.
+ */
 export const MAX_AGREEING_SKEW_MS = 3000
-/** A measurement with a round-trip time above this does not replace a more precise estimate, unless the two contradict each other. */
+/**
+ * A measurement with a round-trip time above this does not replace a more precise estimate, unless the two contradict
+ * each other.
+ */
 const SLOW_ROUND_TRIP_MS = 500
 
-/** A wall clock relative to the local monotonic clock, so that a step of the local wall clock does not invalidate it. */
+/**
+ * A wall clock relative to the local monotonic clock, so that a step of the local wall clock does not invalidate it.
+ */
 export interface ClockEstimate {
   /** The wall-clock time at monotonic time 0. */
   readonly originMs: number
@@ -36,14 +46,20 @@ export class PeerClocks {
   #unsupportedCount = 0
   /** The last cluster time on which at least two peers agreed, as an offset from the monotonic clock. */
   #agreedOriginMs: number | undefined
-  /** The local wall clock's offset from the monotonic clock when it last matched both the cluster time and a peer's clock. */
+  /**
+   * The local wall clock's offset from the monotonic clock when it last matched both the cluster time and a peer's
+   * clock.
+   */
   #confirmedOriginMs = Number.NaN
 
   get all(): ReadonlyMap<string, PeerClock> {
     return this.#peers
   }
 
-  /** Starts tracking a peer, or keeps its estimate if it is tracked already. Does nothing if the table is full of connected peers. */
+  /**
+   * Starts tracking a peer, or keeps its estimate if it is tracked already. Does nothing if the table is full of
+   * connected peers.
+   */
   add(member: string, isSupported: boolean, isConnected: (member: string) => boolean): void {
     if (this.#peers.get(member)?.isSupported === isSupported) return
     if (!this.#peers.has(member) && this.#peers.size >= MAX_CLOCK_PEERS) {
@@ -76,7 +92,10 @@ export class PeerClocks {
     peer.requestedAtMs = undefined
   }
 
-  /** Recomputes the state behind {@link clusterOriginMs}. Call it after the peer table has changed or the local wall clock has stepped. */
+  /**
+   * Recomputes the state behind {@link clusterOriginMs}. Call it after the peer table has changed or the local wall
+   * clock has stepped.
+   */
   update(ownOriginMs: number): void {
     const peers = Array.from(this.#peers.values())
     this.#origins = peers.flatMap(({ estimate }) => estimate?.originMs ?? []).sort((a, b) => a - b)
@@ -92,8 +111,8 @@ export class PeerClocks {
   }
 
   /**
-   * Whether most clocks are behind the local one. False if a peer confirmed the local clock since its last step, because then the other
-   * clocks have stepped.
+   * Whether most clocks are behind the local one. False if a peer confirmed the local clock since its last step,
+   * because then the other clocks have stepped.
    */
   isOutvoted(ownOriginMs: number): boolean {
     const behindMs = ownOriginMs - this.#median(ownOriginMs, 'upper')
@@ -101,8 +120,9 @@ export class PeerClocks {
   }
 
   /**
-   * Returns the median of the local clock and the peers' clocks, in constant time. A peer of an older release counts as the local clock.
-   * With an even count, the lower median is used, unless the upper one matches the time on which this member and a peer last agreed.
+   * Returns the median of the local clock and the peers' clocks, in constant time. A peer of an older release counts as
+   * the local clock. With an even count, the lower median is used, unless the upper one matches the time on which this
+   * member and a peer last agreed.
    */
   clusterOriginMs(ownOriginMs: number): number {
     const upperMs = this.#median(ownOriginMs, 'upper')

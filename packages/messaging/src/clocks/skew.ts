@@ -11,14 +11,17 @@ export interface MemberClock extends ClockEstimate {
 
 export interface Skew {
   readonly member: string
-  /** How far the member's clock is ahead of the majority's, or without a majority, of the local one. Negative if it is behind. */
+  /**
+   * How far the member's clock is ahead of the majority's, or without a majority, of the local one. Negative if it is
+   * behind.
+   */
   readonly aheadMs: number
   readonly hasMajority: boolean
 }
 
 /**
- * Returns the members whose clocks differ from the majority's by more than the errors of the estimates explain. Without a majority, it returns the peers that
- * differ from the local clock.
+ * Returns the members whose clocks differ from the majority's by more than the errors of the estimates explain. Without
+ * a majority, it returns the peers that differ from the local clock.
  */
 export function findSkews(
   own: MemberClock,

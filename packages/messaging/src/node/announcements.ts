@@ -1,6 +1,7 @@
 /**
- * Ensures that this member is in the member list of every other member: on request after start-up, and automatically after it was declared
- * dead. Gossip does the same but has no completion signal, and broadcasts skip a member that the sender has not listed yet.
+ * Ensures that this member is in the member list of every other member: on request after start-up, and automatically
+ * after it was declared dead. Gossip does the same but has no completion signal, and broadcasts skip a member that the
+ * sender has not listed yet.
  */
 import type { Member, MemberEvent, Memberlist } from '@hearsay/membership'
 import { abortedBy } from '../calls/call-errors.ts'
@@ -20,9 +21,15 @@ const GOSSIP_WAIT_MS = 1000
 const ANNOUNCE_TIMEOUT_MS = 10_000
 /** Maximum number of concurrent announcement requests. */
 const MAX_ANNOUNCEMENTS_AT_ONCE = 64
-/** Lookback window on rejoining. Membership changes seen this recently may have happened while this member was considered dead. */
+/**
+ * Lookback window on rejoining. Membership changes seen this recently may have happened while this member was
+ * considered dead.
+ */
 const CATCH_UP_BEFORE_MS = 10_000
-/** How long after rejoining a member may still receive membership changes that it missed. They may arrive only through push/pull. */
+/**
+ * How long after rejoining a member may still receive membership changes that it missed. They may arrive only through
+ * push/pull.
+ */
 const CATCH_UP_AFTER_MS = 60_000
 /** Time after joining at which a member that does not call `announce()` assumes that it is in every member list. */
 const SETTLING_MS = 10_000
@@ -72,7 +79,10 @@ export class Announcements {
   readonly #host: AnnouncementsHost
   readonly #firstSeen = new Map<string, Sighting>()
   readonly #startedAtMs: number
-  /** The time from which a broadcast that skips this member counts as a loss. Earlier broadcasts are treated as preceding its join. */
+  /**
+   * The time from which a broadcast that skips this member counts as a loss. Earlier broadcasts are treated as
+   * preceding its join.
+   */
   #settledAtMs = Number.POSITIVE_INFINITY
   #broadcastAtMs: number | undefined
   /** The time of the latest gap from each member. */
@@ -95,7 +105,9 @@ export class Announcements {
     return this.#firstSeen.has(name) || this.#firstSeen.size >= MAX_NAMES
   }
 
-  /** Returns the live recipients of a broadcast, including members whose death has not yet been reported to messaging. */
+  /**
+   * Returns the live recipients of a broadcast, including members whose death has not yet been reported to messaging.
+   */
   recipients(): string[] {
     this.#broadcastAtMs = this.#host.system.now()
     const isIncluded = (member: Member): boolean => isLive(member) || this.#notifiedLive.has(member.name)
@@ -104,7 +116,9 @@ export class Announcements {
       .flatMap((member) => (!member.isSelf && isIncluded(member) ? [member.name] : []))
   }
 
-  /** Resolves when every live member lists this one, and this one has received their member lists and presence entries. */
+  /**
+   * Resolves when every live member lists this one, and this one has received their member lists and presence entries.
+   */
   async announce(signal: AbortSignal | undefined): Promise<BroadcastResult> {
     const result: { readonly reached: string[]; readonly missed: string[] } = { reached: [], missed: [] }
     const asked = new Set([this.#host.memberlist.name])
@@ -147,7 +161,8 @@ export class Announcements {
     await forEach(names, async (name) => {
       if ((await this.#notifyReturn(name, left)) && !isNew(name)) hasWitness = true
     })
-    // Only a member that ran throughout can report which departed senders had undelivered messages. If none did, raises a gap for each.
+    // Only a member that ran throughout can report which departed senders had undelivered messages. If none did, raises
+    // a gap for each.
     if (!hasWitness) for (const [name, run] of left) senderGone(name, run)
   }
 
@@ -155,7 +170,10 @@ export class Announcements {
     remember(this.#gapsAtMs, name, this.#host.system.now())
   }
 
-  /** Called when a member's process has been replaced. `hasLost` is true if broadcasts for the previous process were discarded. */
+  /**
+   * Called when a member's process has been replaced. `hasLost` is true if broadcasts for the previous process were
+   * discarded.
+   */
   replaced(name: string, hasLost: boolean): void {
     const first = this.#firstSeen.get(name)
     this.#notifySkipped(name, hasLost || !this.#notifiedLive.has(name) ? this.#broadcastAtMs : first?.beforeReturnMs)
@@ -163,8 +181,8 @@ export class Announcements {
   }
 
   /**
-   * Sends a departure notice inside an announcement, which releases without notices answer as usual. Resolves with true if the member
-   * answered or does not support announcements.
+   * Sends a departure notice inside an announcement, which releases without notices answer as usual. Resolves with true
+   * if the member answered or does not support announcements.
    */
   tell(name: string, notice: DepartureNotice, signal: AbortSignal): Promise<boolean> {
     return this.#request(name, { digest: digestOf(this.#liveNames()), ...notice }, signal).then(
@@ -174,8 +192,8 @@ export class Announcements {
   }
 
   /**
-   * Notifies a member of this one's return. Resolves with true if the same process answered and supports departure notices. A process that
-   * has left or was replaced is added to `left`.
+   * Notifies a member of this one's return. Resolves with true if the same process answered and supports departure
+   * notices. A process that has left or was replaced is added to `left`.
    */
   async #notifyReturn(name: string, left?: Map<string, string>): Promise<boolean> {
     const { memberlist, messaging, system, senderGone } = this.#host
@@ -228,8 +246,8 @@ export class Announcements {
   }
 
   /**
-   * Notifies a member that a broadcast skipped it. A joining member and suspect members are initially missing from each other's member
-   * lists, so their broadcasts skip each other for a while.
+   * Notifies a member that a broadcast skipped it. A joining member and suspect members are initially missing from each
+   * other's member lists, so their broadcasts skip each other for a while.
    */
   #notifySkipped(name: string, atMs: number | undefined): void {
     if (!this.#isRecent(atMs)) return
@@ -238,16 +256,16 @@ export class Announcements {
   }
 
   /**
-   * Whether a time is within the catch-up window. A member that is unknown for longer has been declared dead, and checks for gaps on its
-   * return.
+   * Whether a time is within the catch-up window. A member that is unknown for longer has been declared dead, and
+   * checks for gaps on its return.
    */
   #isRecent(atMs: number | undefined): atMs is number {
     return atMs !== undefined && this.#host.system.now() - atMs <= CATCH_UP_AFTER_MS
   }
 
   /**
-   * Reports skipped broadcasts unless a gap event was already emitted. If this member was declared dead, the sender's session reports the
-   * same loss.
+   * Reports skipped broadcasts unless a gap event was already emitted. If this member was declared dead, the sender's
+   * session reports the same loss.
    */
   #skippedUnlessRaised(name: string, atMs: number): void {
     const { messaging, system, skipped } = this.#host

@@ -1,4 +1,6 @@
-/** Validates the bodies of requests before their handlers run, without changing the order in which the handlers start. */
+/**
+ * Validates the bodies of requests before their handlers run, without changing the order in which the handlers start.
+ */
 import { shown, whenAborted } from '@hearsay/runtime'
 import { type StandardSchema, type Validation, validate } from '@hearsay/runtime/internal'
 import { InvalidBody } from '../calls/call-errors.ts'
@@ -6,9 +8,15 @@ import type { RequestHandler } from '../calls/call-types.ts'
 import type { Answering } from '../calls/handlers.ts'
 import type { MessagingSystem } from '../system.ts'
 
-/** How long an asynchronous schema validation may delay later requests from the same sender. After that, they run ahead of it. */
+/**
+ * How long an asynchronous schema validation may delay later requests from the same sender. After that, they run ahead
+ * of it.
+ */
 export const MAX_SCHEMA_DELAY_MS = 3000
-/** Timeout of an asynchronous schema validation, after which the call fails. Later notifications stay in order, so they wait this long. */
+/**
+ * Timeout of an asynchronous schema validation, after which the call fails. Later notifications stay in order, so they
+ * wait this long.
+ */
 export const MAX_SCHEMA_WAIT_MS = 30_000
 
 export interface ValidationHost {
@@ -38,7 +46,8 @@ interface Queue {
 export class BodyValidation {
   readonly #host: ValidationHost
   /**
-   * Queues are keyed by process, so that a restarted sender does not wait for its former process. The local member's key is `undefined`.
+   * Queues are keyed by process, so that a restarted sender does not wait for its former process. The local member's
+   * key is `undefined`.
    */
   readonly #queues = new Map<object | undefined, Queue>()
 
@@ -46,7 +55,9 @@ export class BodyValidation {
     this.#host = host
   }
 
-  /** Calls the handler with the validated body. A call without a schema also waits for the earlier calls of its sender. */
+  /**
+   * Calls the handler with the validated body. A call without a schema also waits for the earlier calls of its sender.
+   */
   call(validated: ValidatedHandler, body: unknown, context: Answering): unknown {
     const { handler, schema } = validated
     const known = this.#queues.size > 0 ? this.#queues.get(context.sender) : undefined
@@ -62,7 +73,8 @@ export class BodyValidation {
   }
 
   /**
-   * Queues a call after the sender's earlier ones. It is a separate method so that {@link call} allocates no closures on its fast path.
+   * Queues a call after the sender's earlier ones. It is a separate method so that {@link call} allocates no closures
+   * on its fast path.
    */
   #enqueue(
     queue: Queue,

@@ -51,8 +51,8 @@ export class BroadcastOutcome implements Broadcast {
     return {
       isMessage: true,
       resolve: reached,
-      // A member that was alive at the time of the call counts as missed without an acknowledgement, although it may still receive the
-      // message.
+      // A member that was alive at the time of the call counts as missed without an acknowledgement, although it may
+      // still receive the message.
       retained: () => this.#note(member, this.#plan.absent.includes(member) ? 'retained' : 'missed'),
       reject,
       failedLater: reject,

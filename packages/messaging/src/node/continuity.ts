@@ -1,7 +1,7 @@
 /**
- * Decides whether to emit a `gap` event when another member's process stops. A running sender reports its own losses in its session. A
- * stopped sender is assumed to have lost nothing in two cases: it left gracefully and no other member reports undelivered messages, or it
- * crashed while its connection to this member was healthy.
+ * Decides whether to emit a `gap` event when another member's process stops. A running sender reports its own losses in
+ * its session. A stopped sender is assumed to have lost nothing in two cases: it left gracefully and no other member
+ * reports undelivered messages, or it crashed while its connection to this member was healthy.
  */
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
 import type { Messaging } from '../calls/messaging.ts'
@@ -18,7 +18,8 @@ import {
 import { Witness, type WitnessHost } from './witness.ts'
 
 /**
- * A dead member whose connection was not closed may be paused or partitioned. After this time it is presumed stopped, which raises a gap.
+ * A dead member whose connection was not closed may be paused or partitioned. After this time it is presumed stopped,
+ * which raises a gap.
  */
 export const MAX_SENDER_SILENCE_MS = 120_000
 /** After this member rejoins, how long it waits for the members that it had declared dead to rejoin too. */
@@ -26,8 +27,8 @@ const REUNION_MS = 10_000
 /** A connection that closed more than this long before its member's death is not evidence of a crash. */
 const CLOSE_BEFORE_DEATH_MS = 60_000
 /**
- * Tolerance when comparing the times at which two members saw a crashed process's connections close. A crash closes them all at once, so a
- * larger difference means that one of the two was already disconnected.
+ * Tolerance when comparing the times at which two members saw a crashed process's connections close. A crash closes
+ * them all at once, so a larger difference means that one of the two was already disconnected.
  */
 const CLOSE_TOLERANCE_MS = 1000
 
@@ -78,7 +79,9 @@ export class Continuity {
     memberlist.on('member', (event) => this.#memberChanged(event))
   }
 
-  /** Called when a connection opens. If the member is also live, any record that its process has stopped is retracted. */
+  /**
+   * Called when a connection opens. If the member is also live, any record that its process has stopped is retracted.
+   */
   connected(member: string): void {
     const run = this.#host.messaging.process(member)?.run
     if (run === undefined || !this.#isLive(member)) return
@@ -96,7 +99,10 @@ export class Continuity {
     this.witness.departed(departure, previous.hasSent)
   }
 
-  /** Called when this member rejoins. Members that it had declared dead are presumed stopped unless they also rejoin in time. */
+  /**
+   * Called when this member rejoins. Members that it had declared dead are presumed stopped unless they also rejoin in
+   * time.
+   */
   returned(candidates: Iterable<Silent> = this.#silent.values()): void {
     for (const silent of candidates) {
       silent.disarm()
@@ -119,8 +125,8 @@ export class Continuity {
     const run = messaging.process(from)?.run
     if (run === undefined) return
     if (isComplete === true) this.#ending(from, run).isComplete = true
-    // If the leaving member lists this one as missing messages, the gap is raised here directly. Those messages would have arrived before
-    // the notice, unless backpressure had paused them.
+    // If the leaving member lists this one as missing messages, the gap is raised here directly. Those messages would
+    // have arrived before the notice, unless backpressure had paused them.
     for (const member of decodeNames(owed))
       if (member === memberlist.name) this.#raise(from, run)
       else this.witness.report(member, [{ member: from, run, cause: 'missed', atMs: system.now() }])
@@ -162,7 +168,8 @@ export class Continuity {
       return
     const departure = this.#crashed(member, process)
     if (departure.cause === 'closed') return this.#reportUnlessRefuted(departure, process.hasSent)
-    // The entry is kept after the timeout: if this member is the partitioned one, more messages can be lost until it rejoins.
+    // The entry is kept after the timeout: if this member is the partitioned one, more messages can be lost until it
+    // rejoins.
     const disarm = system.arm(MAX_SENDER_SILENCE_MS, () => {
       const silent = this.#silent.get(member)
       if (silent?.disarm !== disarm) return
@@ -174,8 +181,8 @@ export class Continuity {
   }
 
   /**
-   * Delays the report to allow a refutation. A member that declares this one dead also closes its connection, and may be wrongly suspected
-   * in turn.
+   * Delays the report to allow a refutation. A member that declares this one dead also closes its connection, and may
+   * be wrongly suspected in turn.
    */
   #reportUnlessRefuted(departure: Departure, isSender: boolean): void {
     const { messaging, system } = this.#host
@@ -215,7 +222,8 @@ export class Continuity {
       return process?.run === run ? process : undefined
     }
     const ending = (): Ending | undefined => this.#endings.get(keyOf(member, run))
-    // A process that was connected to this member had it in its member list, and reported any undelivered messages when it left.
+    // A process that was connected to this member had it in its member list, and reported any undelivered messages when
+    // it left.
     if (cause === 'left') return current() || ending() ? undefined : this.#raise(member, run)
     const isSameTime = (closedAtMs: number | undefined): boolean =>
       closedAtMs !== undefined && (cause === 'vanished' || Math.abs(closedAtMs - atMs) <= CLOSE_TOLERANCE_MS)
@@ -224,7 +232,8 @@ export class Continuity {
       (ending() ?? this.#endings.get(keyOf(member, '')))?.hasLeft === true ||
       (cause === 'vanished' && this.#silent.get(member)?.run === run)
     if (isExplained()) return
-    // Checks whether the process is still running, because the reporting member may have been the one that was disconnected.
+    // Checks whether the process is still running, because the reporting member may have been the one that was
+    // disconnected.
     const isRunning = this.#isLive(member) && (await tell(member, {}, this.#closed.signal)) && current() !== undefined
     if (!isRunning && (cause === 'closed' || !isExplained())) this.#raise(member, run)
   }

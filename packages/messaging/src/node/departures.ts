@@ -1,20 +1,27 @@
 /** Notices that members exchange about a stopped process, whose undelivered messages may be lost. */
 
-/** Maximum number of departures in one request. The oldest are dropped, since one gap event is enough to make an application reload. */
+/**
+ * Maximum number of departures in one request. The oldest are dropped, since one gap event is enough to make an
+ * application reload.
+ */
 export const MAX_DEPARTURES_PER_NOTICE = 64
 /**
- * Maximum number of entries in each table of departed or absent members, and of names that a leaving member reports. The oldest is evicted
- * first.
+ * Maximum number of entries in each table of departed or absent members, and of names that a leaving member reports.
+ * The oldest is evicted first.
  */
 export const MAX_REMEMBERED_DEPARTURES = 4096
-/** Time allowed for a member to refute its death. After a partition, stale suspect or dead messages can mark a running member dead. */
+/**
+ * Time allowed for a member to refute its death. After a partition, stale suspect or dead messages can mark a running
+ * member dead.
+ */
 export const REFUTATION_MS = 2000
 
 /**
  * The reason for notifying a member:
  * - `missed`: the process had messages for it.
  * - `absent`: the process left while the member was declared dead, or crashed while it was dead or suspect.
- * - `left`: the process left while the member was suspect or just after its return, possibly without having it in its member list.
+ * - `left`: the process left while the member was suspect or just after its return, possibly without having it in its
+ *   member list.
  * - `closed`: the process crashed, and its connection to the reporting member was closed at that time.
  * - `vanished`: the process was replaced or stayed dead, and the reporting member did not see when it stopped.
  */

@@ -1,10 +1,16 @@
-/** The iterators of `node.messages()`. While one of them is full, messages wait in the inbox and their senders are paused. */
+/**
+ * The iterators of `node.messages()`. While one of them is full, messages wait in the inbox and their senders are
+ * paused.
+ */
 import { EventStream, Fifo } from '@hearsay/runtime'
 import type { NodeMessage } from '../calls/call-types.ts'
 import { CONSUMER_STALL_MS, PAUSE_BYTES } from '../calls/inbox.ts'
 import { ReceivedMessage } from './node-message.ts'
 
-/** Messages buffered per reader before backpressure applies. The same number is allowed again for gossip and Go members, which cannot be paused. */
+/**
+ * Messages buffered per reader before backpressure applies. The same number is allowed again for gossip and Go members,
+ * which cannot be paused.
+ */
 export const MAX_WAITING_MESSAGES = 4096
 
 export interface ReadersHost {

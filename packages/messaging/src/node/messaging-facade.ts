@@ -1,6 +1,6 @@
 /**
- * The messages and requests of a node, sent over one persistent connection per member. Members that support only the memberlist protocol
- * receive bytes, on a separate stream for each message.
+ * The messages and requests of a node, sent over one persistent connection per member. Members that support only the
+ * memberlist protocol receive bytes, on a separate stream for each message.
  */
 
 import { type Member, type Memberlist, MemberlistError, type MemberlistErrorCode } from '@hearsay/membership'
@@ -71,8 +71,8 @@ const requestChecks: Checks<RequestOptions> = {
 
 interface FacadeOptions {
   /**
-   * Returns an error if receivers would misinterpret the payload as another kind of message. On a connection, messages have their own
-   * frame type.
+   * Returns an error if receivers would misinterpret the payload as another kind of message. On a connection, messages
+   * have their own frame type.
    */
   readonly payloadError: (payload: Uint8Array, isOnConnection: boolean) => Error | undefined
   /** Receives data from another member's store. The bytes are borrowed: valid only during the call. */
@@ -301,12 +301,16 @@ export class MessagingFacade {
     const fallBack = (member: string): Promise<void> => this.#sendOnStream(member, bytes, signal)
     const isAlone = live.length + absent.length === 0
     const outcome = new BroadcastOutcome({ live, absent, signal: isAlone ? undefined : signal, fallBack })
-    // The broadcast is counted even without recipients, so that members whose retention period has expired receive a gap on rejoining.
+    // The broadcast is counted even without recipients, so that members whose retention period has expired receive a
+    // gap on rejoining.
     this.messaging.broadcast(encoded, isAlone ? { members: [], callFor: outcome.callFor } : outcome)
     return isAlone ? this.messaging.yieldIfBusy().then(() => ({ reached: [], missed: [] })) : outcome.result
   }
 
-  /** Copies a byte message if a recipient may support only memberlist's protocol, because the caller may modify the original. */
+  /**
+   * Copies a byte message if a recipient may support only memberlist's protocol, because the caller may modify the
+   * original.
+   */
   #fallbackBytes(members: readonly string[], { format, bytes }: Body): Uint8Array | undefined {
     const isNeeded = format === Format.bytes && !members.every((member) => this.messaging.isHearsay(member))
     return isNeeded ? new Uint8Array(bytes) : undefined

@@ -10,11 +10,11 @@ import type { Rpc } from './rpc.ts'
 /** Messages, broadcasts and requests between members. */
 export interface MessagingMethods {
   /**
-   * Sends bytes or plain data to one member. Resolves when the member acknowledges the message. Messages to a member arrive in order, and awaiting `send`
-   * applies backpressure when the member is slow.
+   * Sends bytes or plain data to one member. Resolves when the member acknowledges the message. Messages to a member
+   * arrive in order, and awaiting `send` applies backpressure when the member is slow.
    *
-   * With `reliable: false`, the message is sent as a single packet and may be lost. Go programs and older releases accept only bytes, and receive each
-   * message on a separate stream.
+   * With `reliable: false`, the message is sent as a single packet and may be lost. Go programs and older releases
+   * accept only bytes, and receive each message on a separate stream.
    */
   send(
     to: string | Pick<Member, 'name'>,
@@ -22,27 +22,32 @@ export interface MessagingMethods {
     options?: Abortable & { readonly reliable?: boolean | undefined },
   ): Promise<void>
   /**
-   * Best-effort gossip that **may miss members**, without an error or a `gap` event. To reach every member, pass `{ to: 'all' }`.
+   * Best-effort gossip that **may miss members**, without an error or a `gap` event. To reach every member, pass
+   * `{ to: 'all' }`.
    *
-   * The bytes are sent in `retransmitMultiplier × ceil(log10(n + 1))` packets to random members, which do not forward them: by default, to at most 8 in a
-   * cluster of 20. A broadcast with a `key` replaces a queued broadcast with the same key.
+   * The bytes are sent in `retransmitMultiplier × ceil(log10(n + 1))` packets to random members, which do not forward
+   * them: by default, to at most 8 in a cluster of 20. A broadcast with a `key` replaces a queued broadcast with the
+   * same key.
    */
   broadcast(payload: Uint8Array, options?: { readonly key?: string | undefined }): void
   /**
-   * Sends bytes or plain data once to every other live member. The result lists the members that acknowledged it. The message is retained for
-   * a minute for members that are declared dead; a member that returns after it was discarded receives a `gap` event.
+   * Sends bytes or plain data once to every other live member. The result lists the members that acknowledged it. The
+   * message is retained for a minute for members that are declared dead; a member that returns after it was discarded
+   * receives a `gap` event.
    */
   broadcast(body: unknown, options: Abortable & { readonly to: 'all' }): Promise<BroadcastResult>
   /**
-   * Registers the handler for `request` and `notify` calls with this name, from any member including this one. Bodies and answers are bytes or plain data.
-   * Returns a function that removes the handler. Throws a `MessagingError` with HANDLER_EXISTS if the name already has a handler.
+   * Registers the handler for `request` and `notify` calls with this name, from any member including this one. Bodies
+   * and answers are bytes or plain data. Returns a function that removes the handler. Throws a `MessagingError` with
+   * HANDLER_EXISTS if the name already has a handler.
    */
   handle<Asked = unknown>(name: string, handler: RequestHandler<Asked>): () => void
   /**
    * Calls a member's handler and resolves with its answer.
    *
-   * Rejects with a `MessagingError`. Common codes are HANDLER_FAILED (with the handler's error as `cause`), MEMBER_GONE (as soon as the member is declared
-   * dead), TIMEOUT, NO_HANDLER, and NOT_SUPPORTED (for Go programs and older releases).
+   * Rejects with a `MessagingError`. Common codes are HANDLER_FAILED (with the handler's error as `cause`), MEMBER_GONE
+   * (as soon as the member is declared dead), TIMEOUT, NO_HANDLER, and NOT_SUPPORTED (for Go programs and older
+   * releases).
    */
   request<Answer = unknown>(
     to: string | Pick<Member, 'name'>,
@@ -50,23 +55,29 @@ export interface MessagingMethods {
     body?: unknown,
     options?: RequestOptions,
   ): Promise<Answer>
-  /** Calls a member's handler without waiting for the answer. Resolves when the member acknowledges the notification. Ordered with `send`. */
+  /**
+   * Calls a member's handler without waiting for the answer. Resolves when the member acknowledges the notification.
+   * Ordered with `send`.
+   */
   notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void>
   /** Returns typed `handle`, `request` and `notify` methods for a request from `defineRequest`. */
   rpc<Definition extends RequestDefinition>(definition: Definition): Rpc<Definition>
   /**
-   * Resolves once every live member knows this node, so that later broadcasts include it, and this node knows every member that they know. Await it before
-   * serving data that depends on broadcasts. It also waits up to 5 s for their presence entries. `missed` lists the members that did not respond.
+   * Resolves once every live member knows this node, so that later broadcasts include it, and this node knows every
+   * member that they know. Await it before serving data that depends on broadcasts. It also waits up to 5 s for their
+   * presence entries. `missed` lists the members that did not respond.
    */
   announce(options?: Abortable): Promise<BroadcastResult>
   /**
-   * Returns the entries that members track under a name, such as the users in a room. An entry is removed when its member dies or leaves. Calls with the same
-   * name share their entries. Throws a `MessagingError` with INVALID_ARGUMENT unless the name has 1 to 255 bytes.
+   * Returns the entries that members track under a name, such as the users in a room. An entry is removed when its
+   * member dies or leaves. Calls with the same name share their entries. Throws a `MessagingError` with
+   * INVALID_ARGUMENT unless the name has 1 to 255 bytes.
    */
   presence<Meta = unknown>(name: string): Presence<Meta>
   /**
-   * Returns a handle to publish to a topic and subscribe to it, by name or by a definition from `defineTopic`. A message travels only to
-   * members that subscribe. Throws a `MessagingError` with INVALID_ARGUMENT unless the name has 1 to 255 bytes.
+   * Returns a handle to publish to a topic and subscribe to it, by name or by a definition from `defineTopic`. A
+   * message travels only to members that subscribe. Throws a `MessagingError` with INVALID_ARGUMENT unless the name has
+   * 1 to 255 bytes.
    */
   topic<Body = unknown, Input = Body>(topic: string | TopicDefinition<Body, Input>): Topic<Body, Input>
 }

@@ -40,7 +40,9 @@ export class NodeListeners {
     this.#options = options
   }
 
-  /** Adds a listener for every event, or with `once` only for the next. Adding the same listener again has no effect. */
+  /**
+   * Adds a listener for every event, or with `once` only for the next. Adding the same listener again has no effect.
+   */
   add<T extends Type>(type: T, listener: Listener<T>, once = false): void {
     const added = this.#of(type)
     if (!added || added.has(listener)) return
@@ -95,8 +97,8 @@ export class NodeListeners {
   }
 
   /**
-   * Returns the listeners of an event, or `undefined` for `error`: a node has no such event, but `once` from `node:events` subscribes to
-   * it.
+   * Returns the listeners of an event, or `undefined` for `error`: a node has no such event, but `once` from
+   * `node:events` subscribes to it.
    */
   #of<T extends Type>(type: T): Map<Listener<T>, Listener<T>> | undefined {
     if ((type as string) === 'error') return undefined

@@ -12,7 +12,10 @@ export class ReceivedMessage implements NodeMessage {
   readonly from: string
   readonly member: string
   readonly channel = 'stream'
-  /** The payload in its own buffer. It is created lazily, because that allocation costs more than the rest of the message. */
+  /**
+   * The payload in its own buffer. It is created lazily, because that allocation costs more than the rest of the
+   * message.
+   */
   declare readonly payload: Uint8Array
   readonly #bytes: Uint8Array
   readonly #start: number

@@ -38,7 +38,10 @@ export class Reports {
     this.#listeners[type].remove(listener)
   }
 
-  /** Emits a gap. `isCertain` is true if the sender reported the loss; otherwise the loss is inferred, and nothing may have been sent. */
+  /**
+   * Emits a gap. `isCertain` is true if the sender reported the loss; otherwise the loss is inferred, and nothing may
+   * have been sent.
+   */
   gap(member: string, isCertain: boolean): void {
     if (isCertain && this.#listeners.gap.all.length === 0)
       this.#log.warn(`gap ${member}`, "broadcasts from a member were lost; listen for 'gap' to resynchronize", {

@@ -1,4 +1,7 @@
-/** The typed methods of a defined request. They are not overloads of the node's methods, which would break existing wrappers of those. */
+/**
+ * The typed methods of a defined request. They are not overloads of the node's methods, which would break existing
+ * wrappers of those.
+ */
 import type { Member } from '@hearsay/membership'
 import { shown } from '@hearsay/runtime'
 import {
@@ -12,16 +15,23 @@ import type { HandlerOf } from '../calls/define-request.ts'
 import { invalidArgument } from '../errors.ts'
 import { type MessagingFacade, nameOf } from './messaging-facade.ts'
 
-/** The methods of a node for one request from `defineRequest`. They behave like the node's methods of the same names. */
+/**
+ * The methods of a node for one request from `defineRequest`. They behave like the node's methods of the same names.
+ */
 export interface Rpc<Definition extends RequestDefinition> {
   /** Registers the handler, which runs only for bodies that match the schema. Returns a function that removes it. */
   handle(handler: HandlerOf<Definition>): () => void
-  /** Sends the request to a member and resolves with the answer. With schemas, it may also reject with BODY_INVALID or ANSWER_INVALID. */
+  /**
+   * Sends the request to a member and resolves with the answer. With schemas, it may also reject with BODY_INVALID or
+   * ANSWER_INVALID.
+   */
   request(
     to: string | Pick<Member, 'name'>,
     ...rest: RequestArguments<Definition, RequestOptions>
   ): Promise<RequestTypes<Definition>['answer']>
-  /** Calls the member's handler without waiting for the answer. The receiver discards an invalid body with a warning. */
+  /**
+   * Calls the member's handler without waiting for the answer. The receiver discards an invalid body with a warning.
+   */
   notify(to: string | Pick<Member, 'name'>, ...rest: RequestArguments<Definition, NotifyOptions>): Promise<void>
 }
 

@@ -1,6 +1,6 @@
 /**
- * A stopped process cannot report what it failed to deliver, so the members that saw it stop (witnesses) report on its behalf. A witness
- * queues a notice for each member that may have missed messages, until that member is reachable.
+ * A stopped process cannot report what it failed to deliver, so the members that saw it stop (witnesses) report on its
+ * behalf. A witness queues a notice for each member that may have missed messages, until that member is reachable.
  */
 import type { MessagingSystem } from '../system.ts'
 import {
@@ -13,12 +13,16 @@ import {
 } from './departures.ts'
 
 /**
- * Margin around a member's absence: it may be unreachable this long before it is declared dead, and unlisted this long after it rejoins.
+ * Margin around a member's absence: it may be unreachable this long before it is declared dead, and unlisted this long
+ * after it rejoins.
  */
 const ABSENCE_MARGIN_MS = 10_000
 /** Delay before a notice is sent again to a live member that did not answer. */
 const RETRY_MS = 1000
-/** How long a leaving member waits for acknowledgements that are in flight, before it counts their messages as undelivered. */
+/**
+ * How long a leaving member waits for acknowledgements that are in flight, before it counts their messages as
+ * undelivered.
+ */
 const LAST_ACKNOWLEDGEMENTS_MS = 300
 const POLL_MS = 10
 /** Maximum time for one attempt by `leave()` to report which members have not received its messages. */
@@ -69,7 +73,10 @@ export class Witness {
     this.#beginAbsence(member).wasDead = true
   }
 
-  /** Called when a member joins or rejoins. `silent` lists the processes that were declared dead here but may still be running. */
+  /**
+   * Called when a member joins or rejoins. `silent` lists the processes that were declared dead here but may still be
+   * running.
+   */
   joined(member: string, silent: readonly Departure[]): void {
     const absence = this.#absences.get(member)
     if (absence?.untilMs !== Infinity) return void this.#send(member)
@@ -86,7 +93,10 @@ export class Witness {
     this.#pending.delete(member)
   }
 
-  /** Called when a member's process has been replaced. Clears a finished absence, which does not apply to the new process. */
+  /**
+   * Called when a member's process has been replaced. Clears a finished absence, which does not apply to the new
+   * process.
+   */
   replaced(member: string): void {
     if (this.#absences.get(member)?.untilMs !== Infinity) this.#absences.delete(member)
   }
@@ -119,7 +129,10 @@ export class Witness {
     return this.#handover === 'sent'
   }
 
-  /** Before leaving, reports to other members which recipients have unacknowledged messages. Awaits no response if there are none. */
+  /**
+   * Before leaving, reports to other members which recipients have unacknowledged messages. Awaits no response if there
+   * are none.
+   */
   async handOver(signal: AbortSignal): Promise<void> {
     const { system, isConnected } = this.#host
     let lacking = this.#host.owed()
@@ -134,7 +147,10 @@ export class Witness {
     await this.#notifyWitnesses(lacking, signal)
   }
 
-  /** Sends the report of undelivered messages without awaiting a response. Used if there was no time for {@link handOver}. */
+  /**
+   * Sends the report of undelivered messages without awaiting a response. Used if there was no time for
+   * {@link handOver}.
+   */
   async handOverInHaste(): Promise<void> {
     if (this.#handover !== 'due') return
     const written = new AbortController()
@@ -144,7 +160,8 @@ export class Witness {
   }
 
   /**
-   * Stops sending departure notices, so that `leave()` does not wait for them. {@link handOver} delegates pending ones to other members.
+   * Stops sending departure notices, so that `leave()` does not wait for them. {@link handOver} delegates pending ones
+   * to other members.
    */
   stop(): void {
     this.#stop.abort()
@@ -158,8 +175,9 @@ export class Witness {
   }
 
   /**
-   * Changes the cause of a crash to `absent` if it happened while the member was suspect or dead. A member that rejoins just after a crash
-   * sees the connection close at about the same time, and would otherwise conclude that it had missed nothing.
+   * Changes the cause of a crash to `absent` if it happened while the member was suspect or dead. A member that rejoins
+   * just after a crash sees the connection close at about the same time, and would otherwise conclude that it had
+   * missed nothing.
    */
   #asSeenBy(member: string, departure: Departure): Departure {
     const absence = this.#absences.get(member)
@@ -167,7 +185,10 @@ export class Witness {
     return departure.cause === 'closed' && wasAbsent ? { ...departure, cause: 'absent' } : departure
   }
 
-  /** Notifies connected members that they have received all messages, in case the other side of a partition has declared them dead. */
+  /**
+   * Notifies connected members that they have received all messages, in case the other side of a partition has declared
+   * them dead.
+   */
   async #confirmDelivery(signal: AbortSignal): Promise<void> {
     const { system, liveMembers, isConnected, tell } = this.#host
     const owed = new Set(this.#host.owed())

@@ -1,4 +1,7 @@
-/** The updates for one receiver: a snapshot in chunks, then the log of changes. Only one update is unacknowledged at a time. */
+/**
+ * The updates for one receiver: a snapshot in chunks, then the log of changes. Only one update is unacknowledged at a
+ * time.
+ */
 import { entryBytes, MAX_PRESENCE_UPDATE_CHANGES } from './limits.ts'
 import type { OwnEntries } from './own-entries.ts'
 import type { Change, EntryState, Update } from './updates.ts'
@@ -9,7 +12,8 @@ const UPDATE_BYTES = 48 * 1024
 interface Snapshot {
   readonly states: Iterator<EntryState, undefined>
   /**
-   * The highest entry id in the snapshot. Later entries are sent from the log; otherwise a snapshot under constant writes would never end.
+   * The highest entry id in the snapshot. Later entries are sent from the log; otherwise a snapshot under constant
+   * writes would never end.
    */
   readonly lastId: number
 }
@@ -40,7 +44,10 @@ export class Feed {
     return this.#unacknowledged === undefined && this.#snapshot === undefined && this.#position === this.#own.logEnd
   }
 
-  /** Returns the update to send, and repeats it until it is acknowledged. The update is empty if the receiver is up to date. */
+  /**
+   * Returns the update to send, and repeats it until it is acknowledged. The update is empty if the receiver is up to
+   * date.
+   */
   next(): Update {
     this.#unacknowledged ??= this.#create()
     return this.#unacknowledged

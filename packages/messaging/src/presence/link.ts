@@ -14,7 +14,10 @@ export interface PresenceLink {
   warn(member: string, reason: string): void
 }
 
-/** Maximum interval between updates from a member that has entries. The heartbeat detects a receiver that has lost its replica. */
+/**
+ * Maximum interval between updates from a member that has entries. The heartbeat detects a receiver that has lost its
+ * replica.
+ */
 export const HEARTBEAT_MS = 10_000
 /** The timer resolution for heartbeats, retries and liveness checks. */
 export const TICK_MS = 1000

@@ -47,7 +47,10 @@ export class OwnEntries {
     return id
   }
 
-  /** Replaces an entry's `meta`, and returns false if it is unchanged. Throws PRESENCE_LIMIT if a limit would be exceeded. */
+  /**
+   * Replaces an entry's `meta`, and returns false if it is unchanged. Throws PRESENCE_LIMIT if a limit would be
+   * exceeded.
+   */
   update(id: number, meta: Uint8Array): boolean {
     const [, version, name, key, previous] = this.#states.get(id)!
     if (Buffer.compare(meta, previous) === 0) return false

@@ -1,6 +1,6 @@
 /**
- * The changes that one watcher has not read. A leave cancels an unread join, so the memory is bounded by the entries that existed at the
- * last read plus those that exist now.
+ * The changes that one watcher has not read. A leave cancels an unread join, so the memory is bounded by the entries
+ * that existed at the last read plus those that exist now.
  */
 import type { Entry, Room } from './room.ts'
 import type { PresenceDiff, PresenceJoin, PresenceLeave } from './types.ts'
@@ -8,7 +8,10 @@ import type { PresenceDiff, PresenceJoin, PresenceLeave } from './types.ts'
 export class PendingDiff {
   readonly #joins = new Set<Entry>()
   readonly #leaves = new Set<Entry>()
-  /** Whether the watcher has read once. No changes are recorded before that, because the first read returns the whole room. */
+  /**
+   * Whether the watcher has read once. No changes are recorded before that, because the first read returns the whole
+   * room.
+   */
   #hasRead = false
 
   joined(entry: Entry): void {

@@ -1,5 +1,6 @@
 /**
- * The presence service of one member. It connects the local entries, their replication and the merged view to membership and messaging.
+ * The presence service of one member. It connects the local entries, their replication and the merged view to
+ * membership and messaging.
  */
 import { wellFormed } from '@hearsay/encoding/plain-data'
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
@@ -94,7 +95,10 @@ export class Presences {
     return presence as Presence<Meta>
   }
 
-  /** Handles a member's announcement. Returns whether this member has presence entries, and sends them now if the other one lacks them. */
+  /**
+   * Handles a member's announcement. Returns whether this member has presence entries, and sends them now if the other
+   * one lacks them.
+   */
   announced(member: string): boolean {
     const hasEntries = this.#own.size > 0 && !this.#stop.signal.aborted
     if (hasEntries) this.#senders.verify(member)
@@ -113,8 +117,8 @@ export class Presences {
   }
 
   /**
-   * Stops sending updates, so that leaving does not wait for presence. Other members remove the entries when they receive the leave
-   * message.
+   * Stops sending updates, so that leaving does not wait for presence. Other members remove the entries when they
+   * receive the leave message.
    */
   stop(): void {
     this.#stop.abort()
@@ -164,7 +168,8 @@ export class Presences {
     if (type === 'join') {
       this.#live.add(name)
       this.#senders.verify(name)
-      // Requests an update, because the member may be unaware that it was declared dead here and that its entries were discarded.
+      // Requests an update, because the member may be unaware that it was declared dead here and that its entries were
+      // discarded.
       if (this.#hasReceived) void this.#receivers.check(name)
     } else if (type === 'fail' || type === 'leave') {
       this.#live.delete(name)

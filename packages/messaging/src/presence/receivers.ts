@@ -57,7 +57,8 @@ export class Receivers {
   }
 
   /**
-   * Resolves when the snapshots of those members that are still live have arrived, after {@link MAX_PRESENCE_SYNC_MS}, or on an abort.
+   * Resolves when the snapshots of those members that are still live have arrived, after {@link MAX_PRESENCE_SYNC_MS},
+   * or on an abort.
    *
    * @param owners For each member, whether it has entries, or `undefined` if its release does not report that.
    */
@@ -68,7 +69,8 @@ export class Receivers {
     const isLacking = (member: string): boolean =>
       awaited.has(member) && live.has(member) && !this.#owners.get(member)?.replica.isComplete
     if (!members.some(isLacking) || signal?.aborted) return Promise.resolve()
-    // A member with entries starts its snapshot before it responds to a check, so no replica by then means that it has no entries.
+    // A member with entries starts its snapshot before it responds to a check, so no replica by then means that it has
+    // no entries.
     for (const member of members.filter((each) => !owners.get(each) && isLacking(each)))
       void this.check(member).then(() => {
         if (!this.#owners.has(member)) awaited.delete(member)
@@ -98,7 +100,8 @@ export class Receivers {
   }
 
   /**
-   * Requests an update from a member, and discards its entries if a different process answers. Membership does not report a quick restart.
+   * Requests an update from a member, and discards its entries if a different process answers. Membership does not
+   * report a quick restart.
    */
   async check(member: string): Promise<void> {
     const owner = this.#owners.get(member)

@@ -3,7 +3,10 @@ import { entryBytes, MAX_PRESENCE_BYTES, MAX_PRESENCE_ENTRIES } from './limits.t
 import type { Entry } from './room.ts'
 import { decodeMeta, type EntryState, type Update, type UpdateStatus } from './updates.ts'
 
-/** Factor by which a replica may exceed the per-member limits, because it holds both old and new entries while it catches up. */
+/**
+ * Factor by which a replica may exceed the per-member limits, because it holds both old and new entries while it
+ * catches up.
+ */
 const CATCH_UP_FACTOR = 2
 
 interface ReplicatedEntry extends Entry {
@@ -96,7 +99,10 @@ export class Replica {
     this.#sink.remove(entry)
   }
 
-  /** Removes the entries that a completed snapshot omitted. They stay visible until then, so that watchers see only real changes. */
+  /**
+   * Removes the entries that a completed snapshot omitted. They stay visible until then, so that watchers see only real
+   * changes.
+   */
   #removeStale(): void {
     const stale: Entry[] = []
     for (const [id, entry] of this.#entries) {

@@ -8,7 +8,10 @@ export interface Entry extends PresenceEntry {
 }
 
 export class Room {
-  /** The entries by key. A single entry is stored directly, because most keys have one and a set for each would double the memory. */
+  /**
+   * The entries by key. A single entry is stored directly, because most keys have one and a set for each would double
+   * the memory.
+   */
   readonly #byKey = new Map<string, Entry | Set<Entry>>()
   #list: ReadonlyMap<string, readonly PresenceEntry[]> | undefined
 

@@ -1,4 +1,7 @@
-/** Sends this member's entries to every live member, with heartbeats and retries. It is idle until the first entry is tracked. */
+/**
+ * Sends this member's entries to every live member, with heartbeats and retries. It is idle until the first entry is
+ * tracked.
+ */
 import type { MessagingError } from '../errors.ts'
 import { Feed } from './feed.ts'
 import { HEARTBEAT_MS, isUnsupported, type PresenceLink, TICK_MS } from './link.ts'
@@ -6,7 +9,10 @@ import type { OwnEntries } from './own-entries.ts'
 
 /** Retry delay for a member that does not support presence. A new connection or a join triggers an earlier retry. */
 const UNSUPPORTED_RETRY_MS = 600_000
-/** Consecutive failures before a warning is logged. With backoff, they take longer than failure detection needs for a dead member. */
+/**
+ * Consecutive failures before a warning is logged. With backoff, they take longer than failure detection needs for a
+ * dead member.
+ */
 const FAILURES_BEFORE_WARNING = 10
 
 interface Sender {
@@ -117,7 +123,8 @@ export class Senders {
     }
     feed.reset()
     if (status === 'resync' && sender.failures === 0) sender.failures++
-    // Retries immediately if the receiver has since requested an update, because that request may have arrived before this response.
+    // Retries immediately if the receiver has since requested an update, because that request may have arrived before
+    // this response.
     else if (status === 'later') sender.retryAtMs = sender.isInDoubt ? 0 : now + HEARTBEAT_MS
     else this.#backOff(sender, 'it does not accept the updates of this member')
   }

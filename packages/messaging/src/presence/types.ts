@@ -23,7 +23,9 @@ export interface PresenceLeave<Meta = unknown> extends PresenceEntry<Meta> {
   readonly isLast: boolean
 }
 
-/** The changes since the previous diff. An update appears as a leave with the old `meta` and a join with the new one. */
+/**
+ * The changes since the previous diff. An update appears as a leave with the old `meta` and a join with the new one.
+ */
 export interface PresenceDiff<Meta = unknown> {
   readonly joins: readonly PresenceJoin<Meta>[]
   readonly leaves: readonly PresenceLeave<Meta>[]
@@ -45,21 +47,25 @@ export interface Presence<Meta = unknown> {
   /** The number of keys that have at least one entry. */
   readonly size: number
   /**
-   * Adds an entry, which lasts until it is untracked or this member dies or leaves. It is visible here at once, and replicated in the
-   * background. A key can be tracked any number of times, on any members. `meta` must be plain data.
+   * Adds an entry, which lasts until it is untracked or this member dies or leaves. It is visible here at once, and
+   * replicated in the background. A key can be tracked any number of times, on any members. `meta` must be plain data.
    *
    * Throws a `MessagingError`: INVALID_ARGUMENT, PRESENCE_LIMIT or CLOSED.
    */
   track(key: string, meta?: Meta): PresenceHandle<Meta>
-  /** A snapshot of all entries by key, in no particular order. The first call after a change takes time proportional to their number. */
+  /**
+   * A snapshot of all entries by key, in no particular order. The first call after a change takes time proportional to
+   * their number.
+   */
   list(): ReadonlyMap<string, readonly PresenceEntry<Meta>[]>
   /** The entries of a key, or `undefined` if it has none. */
   get(key: string): readonly PresenceEntry<Meta>[] | undefined
   /** Whether a key has at least one entry. */
   has(key: string): boolean
   /**
-   * Yields the current entries as joins, even if there are none, and then each change, until the node closes or `signal` aborts. Changes
-   * are coalesced while the reader is busy, so a slow reader does not see an entry that came and went in the meantime.
+   * Yields the current entries as joins, even if there are none, and then each change, until the node closes or
+   * `signal` aborts. Changes are coalesced while the reader is busy, so a slow reader does not see an entry that came
+   * and went in the meantime.
    */
   watch(options?: Abortable): AsyncIterableIterator<PresenceDiff<Meta>>
 }

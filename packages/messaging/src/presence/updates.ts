@@ -9,7 +9,9 @@ import {
   MAX_PRESENCE_UPDATE_CHANGES,
 } from './limits.ts'
 
-/** The current state of an entry. `id` is unique within the process that tracks it, and `version` counts its updates. */
+/**
+ * The current state of an entry. `id` is unique within the process that tracks it, and `version` counts its updates.
+ */
 export type EntryState = readonly [id: number, version: number, name: string, key: string, meta: Uint8Array]
 
 /** The state of an entry, or the id of one that was removed. */
@@ -28,8 +30,8 @@ export interface Update {
 }
 
 /**
- * The answer to an update. `resync`: the receiver lacks the preceding update. `later`: it does not consider the owner alive. `rejected`:
- * the update is malformed or exceeds a limit.
+ * The answer to an update. `resync`: the receiver lacks the preceding update. `later`: it does not consider the owner
+ * alive. `rejected`: the update is malformed or exceeds a limit.
  */
 export type UpdateStatus = 'ok' | 'resync' | 'later' | 'rejected'
 

@@ -5,9 +5,14 @@ import { MAX_WAITING_BYTES, type Traffic } from './outbox.ts'
 import type { Peer } from './peer.ts'
 import type { Session } from './session.ts'
 
-/** Send queue limit while a member has paused messages. The extra capacity is for requests, answers and store traffic. */
+/**
+ * Send queue limit while a member has paused messages. The extra capacity is for requests, answers and store traffic.
+ */
 const MAX_PAUSED_QUEUE_BYTES = 96 * 1024 * 1024
-/** Send queue limit including error replies. Above it, a member that keeps sending requests without reading is disconnected. */
+/**
+ * Send queue limit including error replies. Above it, a member that keeps sending requests without reading is
+ * disconnected.
+ */
 export const MAX_UNREAD_BYTES = 112 * 1024 * 1024
 
 export function trafficOf(frame: Frame, isRetained: boolean): Traffic {
@@ -42,8 +47,8 @@ export function admittedAnswer<Call>(
 }
 
 /**
- * Whether the member lacks header support. A disconnected member may have been upgraded, but frames retained for a dead member go only to
- * the same process.
+ * Whether the member lacks header support. A disconnected member may have been upgraded, but frames retained for a dead
+ * member go only to the same process.
  */
 const lacksHeaders = <Call>({ session, current, isAbsent }: Peer<Call>, traffic: Traffic): boolean =>
   !session.hasHeaders && (current !== undefined || (traffic === 'retained' && isAbsent))

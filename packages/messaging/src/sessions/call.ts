@@ -19,6 +19,8 @@ export interface Call {
 export interface RetainedCall extends Call {
   /** Called when the member cannot acknowledge the broadcast now. It stays queued until the member returns. */
   retained(): void
-  /** Called if sending fails after {@link retained} has already released the caller because the member was unresponsive. */
+  /**
+   * Called if sending fails after {@link retained} has already released the caller because the member was unresponsive.
+   */
   failedLater?(error: MessagingError): void
 }

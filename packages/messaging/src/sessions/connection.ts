@@ -6,7 +6,10 @@ import { supportedFrames } from './header-support.ts'
 import { MAX_GATHERED_BYTES } from './outbox.ts'
 import type { Batch, Session } from './session.ts'
 
-/** Unacknowledged bytes in flight per connection. More would queue in the sockets and delay the receiver's replies to probes. */
+/**
+ * Unacknowledged bytes in flight per connection. More would queue in the sockets and delay the receiver's replies to
+ * probes.
+ */
 export const MAX_UNCONFIRMED_BYTES = 512 * 1024
 /** A membership packet uses a connection only if at most this many queued or unacknowledged bytes are ahead of it. */
 export const MAX_BYTES_AHEAD_OF_PACKET = 64 * 1024
@@ -68,7 +71,10 @@ export class Connection<Call> {
   isClosing = false
   /** Whether the peer is closing, and starts no new calls on the connection. */
   isPeerClosing = false
-  /** Whether the session writes to this connection. A resumable session may have further connections, from which it only reads. */
+  /**
+   * Whether the session writes to this connection. A resumable session may have further connections, from which it only
+   * reads.
+   */
   isWriting: boolean
   /** Whether both sides have agreed to exchange clock frames. */
   hasClocks = false
@@ -103,7 +109,10 @@ export class Connection<Call> {
     return !this.isUnconfirmed && (!this.isWriting || this.session.isQuiet)
   }
 
-  /** Whether an acknowledgement is due. A release without sessions has no flow frames, so it is paused by withholding acknowledgements. */
+  /**
+   * Whether an acknowledgement is due. A release without sessions has no flow frames, so it is paused by withholding
+   * acknowledgements.
+   */
   get #owesAck(): boolean {
     return !this.#isAckSent && (this.#flow === Flow.open || this.session.isResumable)
   }
@@ -142,7 +151,10 @@ export class Connection<Call> {
     return this.isUnconfirmed && now - this.waitsSinceMs >= PACKET_STALL_MS ? 'stalled' : undefined
   }
 
-  /** Builds a batch with one packet, to be written immediately, ahead of queued frames. It does not reset the idle timer. */
+  /**
+   * Builds a batch with one packet, to be written immediately, ahead of queued frames. It does not reset the idle
+   * timer.
+   */
   packetBatch(body: Uint8Array, call: Call | undefined, now: number): Uint8Array {
     this.#untrackedPacketBytes += body.length
     const wantsAck =
@@ -197,7 +209,8 @@ export class Connection<Call> {
   }
 
   /**
-   * Applies a cumulative acknowledgement. Returns the calls that it completes, or `undefined` if it covers batches that were never sent.
+   * Applies a cumulative acknowledgement. Returns the calls that it completes, or `undefined` if it covers batches that
+   * were never sent.
    */
   confirmed(count: number, now: number): readonly Call[] | undefined {
     let newly = (count - this.#acknowledgedCount) >>> 0

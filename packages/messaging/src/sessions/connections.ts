@@ -1,6 +1,6 @@
 /**
- * The connections to all members as a state machine without I/O. A connection is opened when something is first sent to a member, replaced
- * when it breaks or stops responding, and closed when it is idle.
+ * The connections to all members as a state machine without I/O. A connection is opened when something is first sent to
+ * a member, replaced when it breaks or stops responding, and closed when it is idle.
  */
 import type { DeadlineInput } from '@hearsay/runtime'
 import type { PacketFallback } from '../telemetry/metrics.ts'
@@ -43,17 +43,23 @@ const IDLE_CHECK_MS = 5000
 /** Consecutive connections that may break or stall without an acknowledgement before calls fail. */
 const MAX_FRUITLESS_CONNECTIONS = 3
 /**
- * Delay before redialling a member that supported only the memberlist protocol. It may have been upgraded, or have learned of this member.
+ * Delay before redialling a member that supported only the memberlist protocol. It may have been upgraded, or have
+ * learned of this member.
  */
 const MEMBERLIST_ONLY_MS = 10_000
-/** Connections per member. Normally there is one, or two if both sides dialled at once; any others have been replaced. */
+/**
+ * Connections per member. Normally there is one, or two if both sides dialled at once; any others have been replaced.
+ */
 export const MAX_CONNECTIONS_PER_MEMBER = 4
 /** Idle connections kept open to carry membership packets. The oldest are kept. */
 export const MAX_PACKET_CONNECTIONS = 64
 /** Memory for partially received large frames, across all members. A connection that exceeds it is closed. */
 export const MAX_REASSEMBLED_BYTES = 512 * 1024 * 1024
 
-/** Requests or answers after which a batch is written before the event loop turn ends, so that both sides work in parallel. */
+/**
+ * Requests or answers after which a batch is written before the event loop turn ends, so that both sides work in
+ * parallel.
+ */
 const CALLS_PER_WRITE = 32
 
 type InputOf<Call, Kind> = Extract<ConnectionsInput<Call>, { readonly kind: Kind }>
@@ -158,8 +164,8 @@ export class Connections<Call> {
   }
 
   /**
-   * How long the next acknowledgement is overdue, or `undefined` without a connection. Always 0 for a release without sessions, which
-   * withholds acknowledgements as backpressure.
+   * How long the next acknowledgement is overdue, or `undefined` without a connection. Always 0 for a release without
+   * sessions, which withholds acknowledgements as backpressure.
    */
   overdueMs(member: string, now: number): number | undefined {
     const { current, hasStalled } = this.#peers.find(member) ?? {}
@@ -228,7 +234,8 @@ export class Connections<Call> {
   }
 
   /**
-   * Returns the reason why a packet for the member at `address` must use the transport, or `undefined` if the connection can carry it now.
+   * Returns the reason why a packet for the member at `address` must use the transport, or `undefined` if the
+   * connection can carry it now.
    */
   packetFallback(member: string, address: string, sizeBytes: number, now: number): PacketFallback | undefined {
     const connection = this.#peers.find(member)?.current
@@ -274,7 +281,8 @@ export class Connections<Call> {
   }
 
   /**
-   * Cancels a request. If the peer may have received it, a cancel frame is sent and still answered, so that both sides can release its ID.
+   * Cancels a request. If the peer may have received it, a cancel frame is sent and still answered, so that both sides
+   * can release its ID.
    */
   #cancel(member: string, id: number): void {
     const peer = this.#peers.find(member)
@@ -303,7 +311,9 @@ export class Connections<Call> {
     this.#effects.push({ kind: 'write', connection: connection.id, batches })
   }
 
-  /** Writes a clock frame. It bypasses the queue, which would delay its timestamps, and does not reset the idle timer. */
+  /**
+   * Writes a clock frame. It bypasses the queue, which would delay its timestamps, and does not reset the idle timer.
+   */
   #sendClock({ member, frame }: InputOf<Call, 'clock'>): void {
     const connection = this.#peers.find(member)?.current
     if (!connection?.hasClocks) return
@@ -497,7 +507,9 @@ export class Connections<Call> {
     this.#checkBy(this.#now + IDLE_CHECK_MS)
   }
 
-  /** Handles the first connection to a new process of a member, and discards what was queued for the previous process. */
+  /**
+   * Handles the first connection to a new process of a member, and discards what was queued for the previous process.
+   */
   #onNewProcess(peer: Peer<Call>, run: string): void {
     const hadRun = peer.run !== ''
     const previous = replacedProcess(peer)
@@ -512,8 +524,8 @@ export class Connections<Call> {
   }
 
   /**
-   * Switches between a direct and a relayed connection. Both sides switch immediately, because a relayed connection opens only when the
-   * direct link has failed, and a direct one only when it has recovered.
+   * Switches between a direct and a relayed connection. Both sides switch immediately, because a relayed connection
+   * opens only when the direct link has failed, and a direct one only when it has recovered.
    */
   #changeRoute(peer: Peer<Call>, connection: Connection<Call>): void {
     peer.replacement = undefined
@@ -522,8 +534,8 @@ export class Connections<Call> {
   }
 
   /**
-   * Registers a replacement for an unresponsive connection. Without sessions, switching loses in-flight frames, so the old connection gets
-   * a grace period in case it is only slow.
+   * Registers a replacement for an unresponsive connection. Without sessions, switching loses in-flight frames, so the
+   * old connection gets a grace period in case it is only slow.
    */
   #offerReplacement(peer: Peer<Call>, connection: Connection<Call>): void {
     const replacement = peer.replacement!
@@ -572,8 +584,8 @@ export class Connections<Call> {
   }
 
   /**
-   * Closes a connection that the peer is closing, once everything is acknowledged. Only then can a release without sessions receive the
-   * next frame on another connection without reordering.
+   * Closes a connection that the peer is closing, once everything is acknowledged. Only then can a release without
+   * sessions receive the next frame on another connection without reordering.
    */
   #endIfDone(connection: Connection<Call>): void {
     if (!connection.isPeerClosing || !connection.isQuiet) return // mutant: close-when-quiet

@@ -35,11 +35,14 @@ export interface MessagingHost {
   /** Subscribes to link probes. Without this method, a broken link is detected only when data is sent over it. */
   monitorLinks?(monitor: LinkMonitor): void
   /**
-   * Offers packets to `carrier`, which returns false to leave a packet to the transport. Returns `undefined` if the transport sends packets without
-   * connections.
+   * Offers packets to `carrier`, which returns false to leave a packet to the transport. Returns `undefined` if the
+   * transport sends packets without connections.
    */
   carryPackets?(carrier: PacketCarrier): PacketEndpoint | undefined
-  /** Subscribes to membership events. Without it, the owner must call {@link Messaging.memberGone} and {@link Messaging.memberJoined}. */
+  /**
+   * Subscribes to membership events. Without it, the owner must call {@link Messaging.memberGone} and
+   * {@link Messaging.memberJoined}.
+   */
   on?(
     type: 'member',
     listener: (event: {

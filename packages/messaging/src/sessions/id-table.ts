@@ -1,6 +1,7 @@
 /**
- * A table keyed by request ID. IDs are nearly consecutive and short-lived, which makes a `Map` rehash constantly and promotes its entries
- * to the old generation. Values are therefore stored in a slot array, and a `Map` holds only the collisions.
+ * A table keyed by request ID. IDs are nearly consecutive and short-lived, which makes a `Map` rehash constantly and
+ * promotes its entries to the old generation. Values are therefore stored in a slot array, and a `Map` holds only the
+ * collisions.
  */
 const SLOT_COUNT = 128
 

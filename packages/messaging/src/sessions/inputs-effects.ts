@@ -47,8 +47,8 @@ export type ConnectionsInput<Call> =
   /** Sets whether the application accepts messages from a member. */
   | { readonly kind: 'flow'; readonly member: string; readonly flow: Flow }
   /**
-   * A member reports that it has rejoined after being declared dead, possibly unnoticed by this one. `isListed` is true if membership
-   * lists it as alive.
+   * A member reports that it has rejoined after being declared dead, possibly unnoticed by this one. `isListed` is true
+   * if membership lists it as alive.
    */
   | { readonly kind: 'returned'; readonly member: string; readonly isListed?: boolean }
   /** A membership packet that `packetFallback` has allowed. With a `call`, an acknowledgement is requested. */
@@ -61,7 +61,10 @@ export type ConnectionsInput<Call> =
   | { readonly kind: 'cancel'; readonly member: string; readonly id: number }
   /** An answer to a request, which is sent in the session in which the request arrived. */
   | { readonly kind: 'answer'; readonly session: Session<Call>; readonly frame: Frame & { readonly id: number } }
-  /** A connection has opened in either direction. `run` identifies the remote process, and `attempt` the `connect` effect, if any. */
+  /**
+   * A connection has opened in either direction. `run` identifies the remote process, and `attempt` the `connect`
+   * effect, if any.
+   */
   | {
       readonly kind: 'opened'
       readonly connection: number
@@ -123,7 +126,8 @@ export type ConnectionsEffect<Call> =
   /** Delivers received frames. This is the last effect of a batch, except for its packets. */
   | { readonly kind: 'frames'; readonly session: Session<Call>; readonly frames: readonly ReceivedFrame[] }
   /**
-   * Membership packets from the address `from`. With `wantsAck`, `flush` must follow immediately, because the sender is timing the reply.
+   * Membership packets from the address `from`. With `wantsAck`, `flush` must follow immediately, because the sender is
+   * timing the reply.
    */
   | {
       readonly kind: 'packets'

@@ -6,13 +6,16 @@ export const IDLE_MS = 60_000
 /** A connection is closed when the other side has acknowledged nothing for this long. */
 export const STALL_MS = 30_000
 /**
- * A replacement connection is dialled when an acknowledgement is overdue by this long, beyond two round trips. The timeout doubles with
- * each consecutive replacement that receives no acknowledgement.
+ * A replacement connection is dialled when an acknowledgement is overdue by this long, beyond two round trips. The
+ * timeout doubles with each consecutive replacement that receives no acknowledgement.
  */
 export const REPLACE_AFTER_MS = 1500
 /** Time without an acknowledgement after which a keepalive is sent, if only the peer is expected to send. */
 const KEEPALIVE_MS = 2000
-/** Lowest throughput that still counts as progress. Acknowledgements cover whole batches, so a large batch gets more time. */
+/**
+ * Lowest throughput that still counts as progress. Acknowledgements cover whole batches, so a large batch gets more
+ * time.
+ */
 const SLOWEST_BYTES_PER_MS = 100
 
 /**
@@ -33,7 +36,8 @@ export function judge<Call>(
 }
 
 /**
- * Whether a connection may have been dropped by the network without a reset. Membership packets have their own fallback.
+ * Whether a connection may have been dropped by the network without a reset. Membership packets have their own
+ * fallback.
  *
  * @param replacements Connections in a row that were replaced without an acknowledgement.
  */

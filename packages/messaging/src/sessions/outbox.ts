@@ -1,7 +1,7 @@
 /**
- * The send queue for one member. Frames are written in order, with two exceptions that prevent head-of-line blocking: a large frame moves
- * to a lane (a separate queue), from which it is sent in chunks, and so do messages while the member applies backpressure. Messages keep
- * their order because they share one lane, and so do store frames.
+ * The send queue for one member. Frames are written in order, with two exceptions that prevent head-of-line blocking: a
+ * large frame moves to a lane (a separate queue), from which it is sent in chunks, and so do messages while the member
+ * applies backpressure. Messages keep their order because they share one lane, and so do store frames.
  */
 import { Fifo } from '@hearsay/runtime'
 import { BatchWriter, type Frame, frameRoom, headersOf } from '../wire/frames.ts'
@@ -10,7 +10,10 @@ import { BatchWriter, type Frame, frameRoom, headersOf } from '../wire/frames.ts
 export const MAX_GATHERED_BYTES = 64 * 1024
 /** Memory limit of the send queue per member. Further frames are rejected. */
 export const MAX_WAITING_BYTES = 64 * 1024 * 1024
-/** Large frames that are in transit to one member at once: a message, a frame of the store, and four requests or answers. */
+/**
+ * Large frames that are in transit to one member at once: a message, a frame of the store, and four requests or
+ * answers.
+ */
 export const LANE_COUNT = 6
 
 const MESSAGE_LANE = 0
@@ -23,7 +26,8 @@ const MIN_SEGMENT_BYTES = 128
 const MAX_FIRST_SEGMENT_BYTES = 4000
 
 /**
- * The class of a queued frame. `retained` is for broadcasts, which survive a member's absence; `reply` is for answers and cancellations.
+ * The class of a queued frame. `retained` is for broadcasts, which survive a member's absence; `reply` is for answers
+ * and cancellations.
  */
 export type Traffic = 'message' | 'retained' | 'store' | 'request' | 'reply' | 'notice'
 
@@ -33,8 +37,8 @@ export class Segment<Call> {
   /** The calls to resolve when the member acknowledges the segment. */
   calls: Call[] = []
   /**
-   * Whether the segment was queued during a connection attempt. That attempt may have started during an outage, so if it fails, another
-   * attempt is made for this segment.
+   * Whether the segment was queued during a connection attempt. That attempt may have started during an outage, so if
+   * it fails, another attempt is made for this segment.
    */
   isLate = false
   /** Whether the segment was reported as retained for an absent process. It must not be sent to any other process. */
@@ -100,7 +104,10 @@ export class Outbox<Call> {
   /** The segment to which further frames are appended. */
   #open: Segment<Call> | undefined
   #sizeBytes = 0
-  /** Initial buffer size of a segment. It follows the size of the last batch, so that steady traffic needs no reallocation. */
+  /**
+   * Initial buffer size of a segment. It follows the size of the last batch, so that steady traffic needs no
+   * reallocation.
+   */
   #segmentBytes = MIN_SEGMENT_BYTES
   #freshBytes = 0
   #freshCalls = 0
@@ -186,7 +193,8 @@ export class Outbox<Call> {
   }
 
   /**
-   * Frees a segment that has not been sent in full. If some chunks were sent, it remains as a marker that makes the receiver discard them.
+   * Frees a segment that has not been sent in full. If some chunks were sent, it remains as a marker that makes the
+   * receiver discard them.
    */
   withdraw(segment: Segment<Call>): void {
     this.#sizeBytes -= segment.costBytes - SEGMENT_BYTES

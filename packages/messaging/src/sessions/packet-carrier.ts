@@ -1,7 +1,7 @@
 /**
- * Carries membership packets on open connections when the transport would open a connection for each packet. A connection can fail
- * silently, so the transport remains the fallback: it sends every packet that no healthy connection can carry immediately, and a copy of
- * every probe or ack that is not acknowledged in time.
+ * Carries membership packets on open connections when the transport would open a connection for each packet. A
+ * connection can fail silently, so the transport remains the fallback: it sends every packet that no healthy connection
+ * can carry immediately, and a copy of every probe or ack that is not acknowledged in time.
  */
 import type { Lane } from '@hearsay/transport'
 import type { MessagingSystem } from '../system.ts'
@@ -15,7 +15,10 @@ export const MAX_FULLY_CONNECTED_MEMBERS = 33
 export const REDIAL_MS = 10_000
 /** Minimum time between dials to a member that declined to carry packets. It may be replaced by a newer program. */
 export const REDIAL_UNSUPPORTED_MS = 600_000
-/** Fraction of the probe timeout after which an unacknowledged probe or ack is resent. Both can be resent within one probe. */
+/**
+ * Fraction of the probe timeout after which an unacknowledged probe or ack is resent. Both can be resent within one
+ * probe.
+ */
 const RESEND_SHARE = 0.5
 
 /** The interface that the carrier uses to reach the connections. */
@@ -82,7 +85,8 @@ export class PacketCarrier {
 
   #dialIfDue(member: string): void {
     const { name, system } = this.#connections
-    // Only the member with the smaller name dials, to avoid duplicate connections. One connection carries packets in both directions.
+    // Only the member with the smaller name dials, to avoid duplicate connections. One connection carries packets in
+    // both directions.
     if (member < name || this.#endpoint.memberCount() > MAX_FULLY_CONNECTED_MEMBERS) return
     const now = system.now()
     if (now < (this.#dialAtMs.get(member) ?? now)) return
@@ -105,7 +109,8 @@ export class PacketCarrier {
       counters.packetFallback(reason)
       this.#endpoint.resend(to, packet) // mutant: resend-probe
     }
-    // Defers the resend until after I/O, because timers run first and the acknowledgement may be unread in the socket buffer.
+    // Defers the resend until after I/O, because timers run first and the acknowledgement may be unread in the socket
+    // buffer.
     const disarm = system.arm(RESEND_SHARE * this.#endpoint.probeTimeoutMs, () =>
       system.afterIo(() => resend('unacknowledged')),
     )

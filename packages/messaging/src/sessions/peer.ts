@@ -33,7 +33,10 @@ export interface ReplacedProcess extends RemoteProcess {
 interface Replacement<Call> {
   readonly attempt: number
   readonly dialledAtMs: number
-  /** The replacement connection, once it is open. It takes over at `dueAtMs` if the current connection is still unresponsive. */
+  /**
+   * The replacement connection, once it is open. It takes over at `dueAtMs` if the current connection is still
+   * unresponsive.
+   */
   connection?: Connection<Call>
   dueAtMs?: number
 }
@@ -59,12 +62,17 @@ export class Peer<Call> {
   epoch = 0
   /** Whether this side accepts the member's messages. */
   flow: Flow = Flow.open
-  /** The number of connections that broke, and of unresponsive ones that were replaced, since the last acknowledgement. */
+  /**
+   * The number of connections that broke, and of unresponsive ones that were replaced, since the last acknowledgement.
+   */
   losses = 0
   replacements = 0
   /** Whether a connection has stalled, and none has opened or received an acknowledgement since. */
   hasStalled = false
-  /** Whether a connection ended or was replaced while an acknowledgement was overdue, and the process has acknowledged nothing since. */
+  /**
+   * Whether a connection ended or was replaced while an acknowledgement was overdue, and the process has acknowledged
+   * nothing since.
+   */
   wasSilent = false
   /** The deadline for reconnecting after a broken connection. Pending calls fail when it expires. */
   resumeByMs: number | undefined
@@ -76,9 +84,14 @@ export class Peer<Call> {
   /** Whether the member was declared dead and broadcasts are still retained for it. */
   isAbsent = false
   hasLeft = false
-  /** The broadcast count when the member rejoined. Set until the next connection shows whether it is the same process. */
+  /**
+   * The broadcast count when the member rejoined. Set until the next connection shows whether it is the same process.
+   */
   joinedAfter: number | undefined
-  /** Whether connecting has failed since the member rejoined. If it is a new process, it has missed the broadcasts since then. */
+  /**
+   * Whether connecting has failed since the member rejoined. If it is a new process, it has missed the broadcasts since
+   * then.
+   */
   hasFailedSinceJoin = false
   /** Whether a broadcast was ever queued for the member's current process. */
   wasIncluded = false
@@ -90,7 +103,10 @@ export class Peer<Call> {
     this.session = new Session(name)
   }
 
-  /** The remote process, or `undefined` unless a handshake has shown session support. Processes without sessions retain nothing. */
+  /**
+   * The remote process, or `undefined` unless a handshake has shown session support. Processes without sessions retain
+   * nothing.
+   */
   get process(): RemoteProcess | undefined {
     const { run, closedAtMs, session } = this
     return run !== '' && session.isResumable ? { run, closedAtMs, hasSent: session.hasSent } : undefined
@@ -129,7 +145,10 @@ class FailedCalls<Call> {
   }
 }
 
-/** Fails the calls and requests of a disconnected session. Only retained broadcasts and frames marked `isLate` may stay queued. */
+/**
+ * Fails the calls and requests of a disconnected session. Only retained broadcasts and frames marked `isLate` may stay
+ * queued.
+ */
 export function failSession<Call>(session: Session<Call>, failure: Failure): ConnectionsEffect<Call>[] {
   const { problem, detail, retains, keepsLate = false } = failure
   const failed = new FailedCalls<Call>()
@@ -159,8 +178,8 @@ export function failSession<Call>(session: Session<Call>, failure: Failure): Con
 }
 
 /**
- * Fails the queued messages for a stalled member. Their senders would otherwise wait forever, and could deadlock with it. Broadcasts stay
- * queued.
+ * Fails the queued messages for a stalled member. Their senders would otherwise wait forever, and could deadlock with
+ * it. Broadcasts stay queued.
  */
 export function failQueuedMessages<Call>(session: Session<Call>): ConnectionsEffect<Call>[] {
   const failed = new FailedCalls<Call>()
@@ -173,7 +192,10 @@ export function failQueuedMessages<Call>(session: Session<Call>): ConnectionsEff
   return failed.effects(session.member)
 }
 
-/** Describes the process that {@link restartSession} is about to replace. Returns `undefined` if there is no {@link Peer.process}. */
+/**
+ * Describes the process that {@link restartSession} is about to replace. Returns `undefined` if there is no
+ * {@link Peer.process}.
+ */
 export function replacedProcess<Call>({ process, session }: Peer<Call>): ReplacedProcess | undefined {
   const isLost = (segment: Segment<Call>): boolean => segment.traffic === 'retained' && !suitsSuccessor(segment)
   return process && { ...process, lacksBroadcasts: session.has(isLost) }
@@ -183,7 +205,8 @@ const suitsSuccessor = ({ traffic, sequence, offset, isStale }: Segment<unknown>
   sequence + offset === 0 && traffic !== 'reply' && !isStale
 
 /**
- * Resets a session for a new process of the member. Keeps only unsent frames that were not meant specifically for the previous process.
+ * Resets a session for a new process of the member. Keeps only unsent frames that were not meant specifically for the
+ * previous process.
  */
 export function restartSession<Call>(session: Session<Call>): ConnectionsEffect<Call>[] {
   const failed = new FailedCalls<Call>()
@@ -210,7 +233,10 @@ export function endRequests<Call>(
   return { kind: 'lost', session, isGone, asked }
 }
 
-/** Chooses the problem to report. An unsent request gets a distinct one, so that the caller knows that it can safely retry elsewhere. */
+/**
+ * Chooses the problem to report. An unsent request gets a distinct one, so that the caller knows that it can safely
+ * retry elsewhere.
+ */
 function problemOf({ traffic, sequence }: Segment<unknown>, cause: SendProblem): SendProblem {
   if (sequence > 0) return cause === 'gone' ? 'gone' : 'connection-lost'
   if (traffic !== 'request') return cause

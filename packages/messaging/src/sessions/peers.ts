@@ -1,7 +1,10 @@
 /** The records of all members. */
 import { Peer } from './peer.ts'
 
-/** Records kept for disconnected members, to recognize retransmissions and returning members. The oldest is evicted first. */
+/**
+ * Records kept for disconnected members, to recognize retransmissions and returning members. The oldest is evicted
+ * first.
+ */
 export const MAX_DORMANT_PEERS = 2048
 
 export class Peers<Call> {
@@ -23,7 +26,10 @@ export class Peers<Call> {
     return this.#active.get(name) ?? this.#dormant.get(name)
   }
 
-  /** Returns a peer for modification, creating or activating it. Call {@link settle} afterwards if it may have become dormant. */
+  /**
+   * Returns a peer for modification, creating or activating it. Call {@link settle} afterwards if it may have become
+   * dormant.
+   */
   get(name: string): Peer<Call> {
     let peer = this.#active.get(name)
     if (peer !== undefined) return peer

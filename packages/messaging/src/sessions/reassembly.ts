@@ -23,7 +23,8 @@ export class Reassembly {
   }
 
   /**
-   * Adds a chunk and returns the frames that it completes. Returns `undefined` if the chunk is out of sequence or a frame is malformed.
+   * Adds a chunk and returns the frames that it completes. Returns `undefined` if the chunk is out of sequence or a
+   * frame is malformed.
    */
   add({ lane, totalBytes, offset, body }: ChunkFrame): readonly ReceivedFrame[] | undefined {
     const length = offset + body.length

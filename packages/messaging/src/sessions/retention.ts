@@ -1,6 +1,7 @@
 /**
- * Retains broadcasts for a member that was declared dead or is unreachable, because the cause may be a GC pause or a short partition. If
- * the same process returns in time, it receives them in order. Discarded broadcasts are replaced by a gap.
+ * Retains broadcasts for a member that was declared dead or is unreachable, because the cause may be a GC pause or a
+ * short partition. If the same process returns in time, it receives them in order. Discarded broadcasts are replaced by
+ * a gap.
  */
 import type { ConnectionsEffect } from './inputs-effects.ts'
 import { type Failure, failSession, type Peer } from './peer.ts'
@@ -105,7 +106,8 @@ export class Retention<Call> {
   }
 
   /**
-   * Called when a member reports that it has rejoined. Queues a gap if this member started during its absence and broadcast without it.
+   * Called when a member reports that it has rejoined. Queues a gap if this member started during its absence and
+   * broadcast without it.
    */
   returned(peer: Peer<Call>, isListed: boolean): void {
     if (this.#broadcasts > 0 && !peer.wasIncluded && peer.excludedAfter === undefined) this.discarded(peer)
@@ -114,7 +116,10 @@ export class Retention<Call> {
     if (!isListed && !peer.isAbsent) peer.excludedAfter ??= this.#broadcasts
   }
 
-  /** Called when a member's process has been replaced. The new process receives a gap only if it missed broadcasts after it joined. */
+  /**
+   * Called when a member's process has been replaced. The new process receives a gap only if it missed broadcasts after
+   * it joined.
+   */
   restarted(peer: Peer<Call>): void {
     if (peer.hasFailedSinceJoin && (peer.joinedAfter ?? this.#broadcasts) < this.#broadcasts) this.discarded(peer)
     peer.excludedAfter = undefined
@@ -125,7 +130,8 @@ export class Retention<Call> {
   expire(peer: Peer<Call>, now: number): void {
     if (peer.isAbsent) peer.excludedAfter = this.#broadcasts
     this.#setAbsent(peer, false)
-    // Extends the retention period while a connection is open, because it will either deliver the retained frames or be closed.
+    // Extends the retention period while a connection is open, because it will either deliver the retained frames or be
+    // closed.
     peer.retainUntilMs = peer.current && peer.session.hasPendingData ? now + RETENTION_MS : undefined
     if (peer.current) return
     this.#discard(peer)

@@ -1,7 +1,7 @@
 /**
- * The delivery state between two processes. A resumable session outlives its connections: batches are numbered and kept until
- * acknowledged, a new connection retransmits them, and the receiver skips duplicates. With a release that has no sessions, each connection
- * has its own session, which ends with it.
+ * The delivery state between two processes. A resumable session outlives its connections: batches are numbered and kept
+ * until acknowledged, a new connection retransmits them, and the receiver skips duplicates. With a release that has no
+ * sessions, each connection has its own session, which ends with it.
  */
 import { Fifo } from '@hearsay/runtime'
 import { type ChunkFrame, encodeFrame, type Frame, type NoticeFrame, type ReceivedFrame } from '../wire/frames.ts'
@@ -133,7 +133,10 @@ export class Session<Call> {
     return calls
   }
 
-  /** Visits every segment that is queued or unacknowledged once, oldest first, and discards those for which `keeps` returns false. */
+  /**
+   * Visits every segment that is queued or unacknowledged once, oldest first, and discards those for which `keeps`
+   * returns false.
+   */
   filter(keeps: (segment: Segment<Call>) => boolean): void {
     const decisions = new Map<Segment<Call>, boolean>()
     const decide = (segment: Segment<Call>): boolean => {
@@ -159,7 +162,10 @@ export class Session<Call> {
     return isFound
   }
 
-  /** Clears the `isLate` flags, and returns whether anything was queued during the last connection attempt and needs a new one. */
+  /**
+   * Clears the `isLate` flags, and returns whether anything was queued during the last connection attempt and needs a
+   * new one.
+   */
   takeLate(): boolean {
     let isFound = false
     this.filter((segment) => {
@@ -186,8 +192,8 @@ export class Session<Call> {
   }
 
   /**
-   * Reassembles large frames and tracks which requests start and finish. Drops unexpected answers and duplicate requests. Returns
-   * `undefined`, without changing any request, if a chunk is malformed.
+   * Reassembles large frames and tracks which requests start and finish. Drops unexpected answers and duplicate
+   * requests. Returns `undefined`, without changing any request, if a chunk is malformed.
    */
   accept(read: readonly (ReceivedFrame | ChunkFrame)[]): Accepted | undefined {
     const whole = read.some(isChunk) ? this.#reassemble(read) : (read as readonly ReceivedFrame[])

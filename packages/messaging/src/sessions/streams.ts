@@ -1,5 +1,6 @@
 /**
- * Manages the transport streams beneath a member's connections: dials and accepts them, and frames, encrypts and decrypts their batches.
+ * Manages the transport streams beneath a member's connections: dials and accepts them, and frames, encrypts and
+ * decrypts their batches.
  */
 import { Fifo } from '@hearsay/runtime'
 import type { TransportStream } from '@hearsay/transport'
@@ -21,7 +22,10 @@ import { type MemberConnection, type MessagingHost, sealingOf } from './host.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, NotOpened } from './inputs-effects.ts'
 import { type Route, Router } from './relaying/router.ts'
 
-/** Memory for partially received batches, across all connections. Above it, the connection with the largest batch is closed. */
+/**
+ * Memory for partially received batches, across all connections. Above it, the connection with the largest batch is
+ * closed.
+ */
 export const MAX_UNFINISHED_BYTES = 256 * 1024 * 1024
 /** Concurrent dials for a broadcast. The remaining members are dialled as slots free up. */
 export const MAX_BROADCAST_DIALS = 64

@@ -35,22 +35,36 @@ export interface MessagingMetrics {
   readonly relayedConnections?: number
   /** Bytes that this member has relayed between others. */
   readonly bytesRelayed?: number
-  /** Membership packets sent over persistent connections. Always 0 unless the transport opens a connection for each packet. */
+  /**
+   * Membership packets sent over persistent connections. Always 0 unless the transport opens a connection for each
+   * packet.
+   */
   readonly packetsSent: number
   readonly packetsReceived: number
-  /** Membership packets sent through the transport instead of, or in addition to, a persistent connection, by reason. */
+  /**
+   * Membership packets sent through the transport instead of, or in addition to, a persistent connection, by reason.
+   */
   readonly packetFallbacks: ReadonlyMap<string, number>
-  /** Input that this member rejected or abandoned, by reason. Rejected requests are counted under the error code returned to the caller. */
+  /**
+   * Input that this member rejected or abandoned, by reason. Rejected requests are counted under the error code
+   * returned to the caller.
+   */
   readonly drops: ReadonlyMap<string, number>
   /** Failed messages and requests sent by this member, by error code. */
   readonly failures: ReadonlyMap<string, number>
-  /** Requests of this member by name, timed from the call to the answer. Notifications are not included. Names beyond the first 100 share the key `_OTHER`. */
+  /**
+   * Requests of this member by name, timed from the call to the answer. Notifications are not included. Names beyond
+   * the first 100 share the key `_OTHER`.
+   */
   readonly sentByName: ReadonlyMap<string, RequestMetrics>
-  /** Calls of this member's handlers by name, notifications included. Names without a handler, and those beyond the first 100, share the key `_OTHER`. */
+  /**
+   * Calls of this member's handlers by name, notifications included. Names without a handler, and those beyond the
+   * first 100, share the key `_OTHER`.
+   */
   readonly handledByName: ReadonlyMap<string, RequestMetrics>
   /**
-   * The members that `HEARSAY_CLOCK_SKEW` currently names, with the milliseconds by which each clock is ahead of the majority's (negative if behind). Without a
-   * majority, the reference is the local clock. Only a node compares clocks.
+   * The members that `HEARSAY_CLOCK_SKEW` currently names, with the milliseconds by which each clock is ahead of the
+   * majority's (negative if behind). Without a majority, the reference is the local clock. Only a node compares clocks.
    */
   readonly clockSkewsMs?: ReadonlyMap<string, number>
 }

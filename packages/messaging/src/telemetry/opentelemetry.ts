@@ -1,7 +1,7 @@
 /**
- * Finds the OpenTelemetry SDK that the application has registered. All copies of `@opentelemetry/api` 1.x in a process share their state
- * through one global symbol. Reading that symbol needs no import, so it works without the package, in bundles, and when the SDK is registered
- * after the node has started.
+ * Finds the OpenTelemetry SDK that the application has registered. All copies of `@opentelemetry/api` 1.x in a process
+ * share their state through one global symbol. Reading that symbol needs no import, so it works without the package, in
+ * bundles, and when the SDK is registered after the node has started.
  */
 
 import { isInstance, isThenable, textProperty } from '@hearsay/runtime/internal'
@@ -65,8 +65,9 @@ export class OpenSpan {
   #hasEnded = false
 
   /**
-   * @param received The headers that identify the parent span. Without them, the parent is the active span. With them, nothing is
-   * inherited from the active context, which belongs to unrelated code such as the call that opened the connection.
+   * @param received The headers that identify the parent span. Without them, the parent is the active span. With them,
+   * nothing is inherited from the active context, which belongs to unrelated code such as the call that opened the
+   * connection.
    */
   constructor(sdk: Sdk, name: string, options: SpanOptions, received?: MessageHeaders) {
     const parent =
@@ -130,7 +131,8 @@ export class OpenSpan {
         this.#span.end()
       }
     } catch (error) {
-      // Logs the error instead of rethrowing it, because spans end while a batch is being read and the rest of the batch would be lost.
+      // Logs the error instead of rethrowing it, because spans end while a batch is being read and the rest of the
+      // batch would be lost.
       this.#sdk.diag?.error(`${TRACER_NAME}: ending a span failed`, error)
     }
   }

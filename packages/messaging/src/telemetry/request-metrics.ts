@@ -1,6 +1,9 @@
 /** Counts, errors and latency of requests by name, with a bounded number of names. */
 
-/** Request names that get metrics of their own, for sent and for handled requests each. Further names are counted under `_OTHER`. */
+/**
+ * Request names that get metrics of their own, for sent and for handled requests each. Further names are counted under
+ * `_OTHER`.
+ */
 export const MAX_MEASURED_REQUEST_NAMES = 100
 
 /** The name under which requests without a handler, and names beyond the limit, are counted. */
@@ -49,7 +52,10 @@ export class RequestsByName {
   readonly #named = new Map<string, RequestHistogram>()
   #other: RequestHistogram | undefined
 
-  /** Returns the histogram for a request name, or `undefined` for the empty name of system requests, which are not measured. */
+  /**
+   * Returns the histogram for a request name, or `undefined` for the empty name of system requests, which are not
+   * measured.
+   */
   of(name: string): RequestHistogram | undefined {
     return this.#named.get(name) ?? (name === '' ? undefined : this.#add(name))
   }

@@ -7,7 +7,10 @@ import { invalidArgument } from '../errors.ts'
 import type { MessageHeaders } from '../wire/headers.ts'
 import { MAX_TOPIC_NAME_BYTES } from './wire.ts'
 
-/** The name and body type of a topic. `Body` is what listeners get and `Input` what `publish` takes; they differ if a schema transforms. */
+/**
+ * The name and body type of a topic. `Body` is what listeners get and `Input` what `publish` takes; they differ if a
+ * schema transforms.
+ */
 export interface TopicDefinition<Body = unknown, Input = Body> {
   readonly kind: 'topic'
   readonly name: string
@@ -49,11 +52,15 @@ export interface Subscription extends Disposable {
 export interface Topic<Body = unknown, Input = Body> {
   readonly name: string
   /**
-   * Sends bytes or plain data to every subscription of this topic, local ones included. Resolves when each subscribing member has acknowledged
-   * the message or cannot be reached; await it to apply backpressure. An unreachable member gets the message later, or a gap.
+   * Sends bytes or plain data to every subscription of this topic, local ones included. Resolves when each subscribing
+   * member has acknowledged the message or cannot be reached; await it to apply backpressure. An unreachable member
+   * gets the message later, or a gap.
    */
   readonly publish: (body: Input, options?: PublishOptions) => Promise<void>
-  /** Adds a listener. Every message that is published after the promise resolves is delivered, in order for each sender, or `onGap` is called. */
+  /**
+   * Adds a listener. Every message that is published after the promise resolves is delivered, in order for each sender,
+   * or `onGap` is called.
+   */
   readonly subscribe: (listener: TopicListener<Body>, options?: SubscribeOptions) => Promise<Subscription>
 }
 

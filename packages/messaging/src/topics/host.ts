@@ -4,7 +4,10 @@ import type { RetainedCall } from '../sessions/call.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 
-/** How long `subscribe` and `publish` wait for a member that does not respond to a subscription exchange. That member catches up later. */
+/**
+ * How long `subscribe` and `publish` wait for a member that does not respond to a subscription exchange. That member
+ * catches up later.
+ */
 export const TOPIC_SYNC_MS = 3000
 
 export interface TopicsHost {
@@ -15,7 +18,10 @@ export interface TopicsHost {
   /** The other members that are alive or suspect. */
   liveMembers(): readonly string[]
   isLive(member: string): boolean
-  /** Sends a subscription update. `done` receives the reply's flags and bytes, or the error, and may be called synchronously. */
+  /**
+   * Sends a subscription update. `done` receives the reply's flags and bytes, or the error, and may be called
+   * synchronously.
+   */
   ask(
     member: string,
     update: Uint8Array,

@@ -1,7 +1,7 @@
 /**
- * The subscriber's half of the protocol: keeps each publishing member informed of the local topics, with a snapshot and then with changes.
- * Each new topic gets a version. A subscription is established when every responsive member has confirmed that version, and a member that
- * confirms it only later causes a gap.
+ * The subscriber's half of the protocol: keeps each publishing member informed of the local topics, with a snapshot and
+ * then with changes. Each new topic gets a version. A subscription is established when every responsive member has
+ * confirmed that version, and a member that confirms it only later causes a gap.
  */
 
 import { Fifo } from '@hearsay/runtime'
@@ -34,8 +34,8 @@ interface Round {
 class Feed {
   readonly member: string
   /**
-   * The feed's state: `idle` if the member does not publish, `unsupported` if it lacks topics, `dead` if it was declared dead. Only
-   * `active` feeds send.
+   * The feed's state: `idle` if the member does not publish, `unsupported` if it lacks topics, `dead` if it was
+   * declared dead. Only `active` feeds send.
    */
   state: 'active' | 'idle' | 'unsupported' | 'dead' = 'active'
   needsSnapshot = true
@@ -60,7 +60,10 @@ export class InterestFeeds {
   readonly #host: TopicsHost
   readonly #topics: LocalTopics
   readonly #feeds = new Map<string, Feed>()
-  /** The acknowledged versions of dead members whose feeds have expired. Without them, a rejoin would cause a gap for every topic. */
+  /**
+   * The acknowledged versions of dead members whose feeds have expired. Without them, a rejoin would cause a gap for
+   * every topic.
+   */
   readonly #confirmedByDead = new Map<string, number>()
   readonly #waiting = new Fifo<Deferred & { readonly version: number }>()
   /** Resolves when the topics that were added in this turn are established. */
@@ -113,7 +116,10 @@ export class InterestFeeds {
     if (feed?.isAwaited) feed.isAwaited = false
   }
 
-  /** Handles messages without a local subscriber. The sender may still have the subscriptions of this member's previous process. */
+  /**
+   * Handles messages without a local subscriber. The sender may still have the subscriptions of this member's previous
+   * process.
+   */
   unwanted(member: string): void {
     if (!this.#feeds.has(member)) this.restart(member)
   }
@@ -137,7 +143,8 @@ export class InterestFeeds {
     feed.disarm?.()
     this.#feeds.delete(member)
     if (feed.isAwaited) this.#topics.missed(member, 0, this.#established)
-    // Signals a gap for the topics that the member never acknowledged, because it can no longer report whether it published to them.
+    // Signals a gap for the topics that the member never acknowledged, because it can no longer report whether it
+    // published to them.
     else if (feed.state === 'active' && feed.failures > 0)
       this.#topics.missed(member, feed.confirmed, this.#established)
     this.#settle()

@@ -1,7 +1,8 @@
 /**
- * Breaks the deadlocks that `PauseWaits` cannot detect: a listener awaits `publish` from another asynchronous context, or through a
- * request. Such a listener is indistinguishable from a slow one, so its queue limit is increased slightly, which unblocks it. The delay
- * quadruples after each increase, so the limit of a listener that is merely slow soon stops growing, and its publishers keep waiting.
+ * Breaks the deadlocks that `PauseWaits` cannot detect: a listener awaits `publish` from another asynchronous context,
+ * or through a request. Such a listener is indistinguishable from a slow one, so its queue limit is increased slightly,
+ * which unblocks it. The delay quadruples after each increase, so the limit of a listener that is merely slow soon
+ * stops growing, and its publishers keep waiting.
  */
 import type { MessagingSystem } from '../system.ts'
 
@@ -11,7 +12,10 @@ export const TOPIC_PAUSE_BYTES = 1024 * 1024
 const FIRST_RAISE_MS = 10
 const DELAY_FACTOR = 4
 const FIRST_STEP_BYTES = 64 * 1024
-/** Growth factor of the limit increment after an increase that unblocked the listener, which may publish more than it consumes. */
+/**
+ * Growth factor of the limit increment after an increase that unblocked the listener, which may publish more than it
+ * consumes.
+ */
 const STEP_FACTOR = 8
 const MAX_STEP_BYTES = 8 * 1024 * 1024
 
@@ -28,7 +32,10 @@ interface QueueState {
   readonly ownBytes: number
 }
 
-/** The backpressure thresholds of one subscription queue, kept from the time it first pauses publishers until it has drained. */
+/**
+ * The backpressure thresholds of one subscription queue, kept from the time it first pauses publishers until it has
+ * drained.
+ */
 export class PauseLimit {
   localBytes = TOPIC_PAUSE_BYTES
   remoteBytes = TOPIC_PAUSE_BYTES
@@ -45,8 +52,8 @@ export class PauseLimit {
   }
 
   /**
-   * Whether increasing the limit is futile. The listener is probably stuck if a single sequential publisher has filled the queue,
-   * including the first increase, before the listener finished any call.
+   * Whether increasing the limit is futile. The listener is probably stuck if a single sequential publisher has filled
+   * the queue, including the first increase, before the listener finished any call.
    */
   isFutile({ ownPublishes }: Blockers, { sizeBytes, finishedCalls, ownBytes }: QueueState): boolean {
     const isUsedUp = this.isRaised && sizeBytes > this.localBytes
@@ -54,13 +61,14 @@ export class PauseLimit {
   }
 
   /**
-   * Increases the queue limit. While an increase for local publishers alone lets the listener progress, remote publishers stay paused,
-   * because they would use up the new capacity.
+   * Increases the queue limit. While an increase for local publishers alone lets the listener progress, remote
+   * publishers stay paused, because they would use up the new capacity.
    */
   raise({ ownPublishes }: Blockers, { sizeBytes, finishedCalls }: QueueState, nowMs: number): void {
     const progress = finishedCalls - (this.#lastRaise?.finishedCalls ?? finishedCalls)
     const isLocal = ownPublishes > 0 && this.remoteBytes === TOPIC_PAUSE_BYTES && (progress > 0 || !this.isRaised)
-    // One finished call counts as progress only with several blocked publishers, because a merely slow listener also finishes one.
+    // One finished call counts as progress only with several blocked publishers, because a merely slow listener also
+    // finishes one.
     if (progress > (ownPublishes > 1 ? 0 : 1)) this.#stepBytes = Math.min(STEP_FACTOR * this.#stepBytes, MAX_STEP_BYTES)
     this.localBytes = Math.max(this.localBytes, sizeBytes + this.#stepBytes)
     if (!isLocal) this.remoteBytes = this.localBytes

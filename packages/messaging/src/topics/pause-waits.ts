@@ -1,10 +1,11 @@
 /**
- * The calls of `publish` that wait for a paused topic. Two kinds of pause would never end, so the members that pause a topic are polled:
+ * The calls of `publish` that wait for a paused topic. Two kinds of pause would never end, so the members that pause a
+ * topic are polled:
  *
  * - The member has become unreachable. Its pauses are ignored until it responds again.
- * - The caller is a listener, and the pause lasts until that listener finishes, directly or through other listeners and members. Each member
- *   reports which topics its listeners wait for, and a wait that forms a cycle is released. This needs the listener's asynchronous context;
- *   `PauseLimit` covers calls made outside that context.
+ * - The caller is a listener, and the pause lasts until that listener finishes, directly or through other listeners and
+ *   members. Each member reports which topics its listeners wait for, and a wait that forms a cycle is released. This
+ *   needs the listener's asynchronous context; `PauseLimit` covers calls made outside that context.
  */
 import { type Deferred, deferred } from '@hearsay/runtime/internal'
 import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
@@ -52,7 +53,8 @@ export class PauseWaits {
   }
 
   /**
-   * Resolves when no subscriber pauses the topic. The wait is bounded, since the update that resumes it may never arrive.
+   * Resolves when no subscriber pauses the topic. The wait is bounded, since the update that resumes it may never
+   * arrive.
    *
    * @param origin The topic whose listener is publishing.
    */
@@ -88,7 +90,10 @@ export class PauseWaits {
     return waits
   }
 
-  /** Returns the waiting calls that may be blocking a listener of the topic, although the asynchronous context does not show it. */
+  /**
+   * Returns the waiting calls that may be blocking a listener of the topic, although the asynchronous context does not
+   * show it.
+   */
   hiddenBlockersOf(topic: string): Blockers | undefined {
     for (const waiters of this.#waiters.values()) if (waiters.has(topic)) return undefined
     let ownPublishes = 0

@@ -1,4 +1,7 @@
-/** Applies a timeout to the asynchronous schema validation of a published message, which blocks all later messages of its topic. */
+/**
+ * Applies a timeout to the asynchronous schema validation of a published message, which blocks all later messages of
+ * its topic.
+ */
 import { shown } from '@hearsay/runtime'
 import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
 import { MessagingError } from '../errors.ts'

@@ -1,4 +1,7 @@
-/** Batches published messages. Consecutive messages for the same recipients are encoded once, into one frame, and share one promise. */
+/**
+ * Batches published messages. Consecutive messages for the same recipients are encoded once, into one frame, and share
+ * one promise.
+ */
 import { droppable } from '@hearsay/runtime'
 import type { MessagingError } from '../errors.ts'
 import { MAX_GATHERED_BYTES, MAX_WAITING_BYTES } from '../sessions/outbox.ts'
@@ -85,7 +88,10 @@ export class Publisher {
     return audience.isPaused ? this.#whenResumed(topic, batch) : batch.promise
   }
 
-  /** Sends the current batch. Must be called before any route changes, because the batch's recipients came from the previous routes. */
+  /**
+   * Sends the current batch. Must be called before any route changes, because the batch's recipients came from the
+   * previous routes.
+   */
   flush(): void {
     const batch = this.#open
     this.#open = undefined

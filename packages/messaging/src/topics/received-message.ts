@@ -1,4 +1,6 @@
-/** A received message, stored once for all subscriptions that queue it. Each listener still gets its own mutable body. */
+/**
+ * A received message, stored once for all subscriptions that queue it. Each listener still gets its own mutable body.
+ */
 import { decodeBodyAt } from '../wire/bodies.ts'
 import { Format } from '../wire/frames.ts'
 import type { TopicContext } from './definition.ts'
@@ -15,7 +17,10 @@ export interface Decodable {
   decode(): unknown
 }
 
-/** The message at a reader's current position. Its bytes are borrowed, and one instance is reused for all messages of a frame. */
+/**
+ * The message at a reader's current position. Its bytes are borrowed, and one instance is reused for all messages of a
+ * frame.
+ */
 export class BorrowedMessage implements Decodable {
   context!: TopicContext
   readonly #reader: TopicReader

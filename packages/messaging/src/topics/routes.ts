@@ -1,6 +1,6 @@
 /**
- * The publisher's half of the protocol: a subscription table for each member, requested on the first publish. Until a member's table is
- * complete, all messages for it are held, and are filtered afterwards.
+ * The publisher's half of the protocol: a subscription table for each member, requested on the first publish. Until a
+ * member's table is complete, all messages for it are held, and are filtered afterwards.
  */
 
 import { MessagingError } from '../errors.ts'
@@ -14,7 +14,10 @@ import { filterFrame, Interest, ReplyFlag, type Update, UpdateFlag } from './wir
 
 /** Topics that one other member may subscribe to. Its updates are rejected beyond that. */
 export const MAX_TOPICS_PER_MEMBER = MAX_SUBSCRIPTIONS
-/** Memory of the messages that are held for a member whose subscriptions are not known yet. Beyond it they are discarded, and it gets a gap. */
+/**
+ * Memory of the messages that are held for a member whose subscriptions are not known yet. Beyond it they are
+ * discarded, and it gets a gap.
+ */
 export const MAX_HELD_TOPIC_BYTES = MAX_WAITING_BYTES
 /** Estimated memory overhead of a held frame, excluding its content. */
 const HELD_FRAME_BYTES = 512
@@ -38,11 +41,16 @@ export class Route {
   isResponsive = true
   /** Whether the snapshot request could not be sent. `leave()` does not wait for an unreachable member. */
   isUnreachable = false
-  /** Whether the member's backpressure is ignored, because it has stopped responding and may never resume its topics. */
+  /**
+   * Whether the member's backpressure is ignored, because it has stopped responding and may never resume its topics.
+   */
   arePausesIgnored = false
   /** Whether any message has been filtered out for this member based on its subscription table. */
   hasFiltered = false
-  /** Whether messages were lost. `reported` means that a reply included the loss, but the subscriber has not acknowledged it. */
+  /**
+   * Whether messages were lost. `reported` means that a reply included the loss, but the subscriber has not
+   * acknowledged it.
+   */
   loss: 'none' | 'unreported' | 'reported'
   disarmSync: (() => void) | undefined
   disarmExpiry: (() => void) | undefined
@@ -87,7 +95,10 @@ export class Routes {
     })
   }
 
-  /** The members for which messages are held, and whose table may still arrive. `publish` may have stopped waiting for them. */
+  /**
+   * The members for which messages are held, and whose table may still arrive. `publish` may have stopped waiting for
+   * them.
+   */
   awaited(): string[] {
     return this.#membersWhere(
       (route) => route.held.length > 0 && !route.isUnreachable && this.#host.isLive(route.member),
@@ -130,7 +141,8 @@ export class Routes {
   }
 
   /**
-   * Sends a frame, or holds it until the member's subscriptions are known. Calls `done` once, on acknowledgement or when the wait ends.
+   * Sends a frame, or holds it until the member's subscriptions are known. Calls `done` once, on acknowledgement or
+   * when the wait ends.
    */
   send(route: Route, frame: Uint8Array, done: () => void): void {
     if (this.#routes.get(route.member) !== route) return done()
@@ -182,7 +194,10 @@ export class Routes {
     if (this.#isPublishing) this.#resync(route)
   }
 
-  /** Records a message loss for a restarted member, because earlier messages were routed with the previous process's subscriptions. */
+  /**
+   * Records a message loss for a restarted member, because earlier messages were routed with the previous process's
+   * subscriptions.
+   */
   replaced(member: string): void {
     const route = this.#routes.get(member)
     if (route && this.#isPublishing) this.#lose(route)
@@ -235,7 +250,10 @@ export class Routes {
     for (const route of this.#routes.values()) this.#resync(route)
   }
 
-  /** Adds a route. If this member is already publishing, the route is marked as having lost messages, because earlier ones skipped it. */
+  /**
+   * Adds a route. If this member is already publishing, the route is marked as having lost messages, because earlier
+   * ones skipped it.
+   */
   #add(member: string): Route {
     const route = new Route(member, this.#isPublishing)
     this.#routes.set(member, route)

@@ -1,4 +1,7 @@
-/** One subscription: it decodes and validates messages, calls the listener, and queues what arrives while the listener is busy. */
+/**
+ * One subscription: it decodes and validates messages, calls the listener, and queues what arrives while the listener
+ * is busy.
+ */
 import { Fifo } from '@hearsay/runtime'
 import {
   guarded,
@@ -20,13 +23,13 @@ import type { TimeSlice } from './time-slice.ts'
 import { callInSpan } from './tracing.ts'
 
 /**
- * Memory limit of one subscription's queue, reached if publishers do not await or the listener is stuck. Further messages are dropped and
- * reported as a gap.
+ * Memory limit of one subscription's queue, reached if publishers do not await or the listener is stuck. Further
+ * messages are dropped and reported as a gap.
  */
 export const MAX_SUBSCRIPTION_QUEUE_BYTES = 64 * 1024 * 1024
 /**
- * Memory limit of all subscription queues, in which each message counts once. A queue may use as much as remains free, so that stuck
- * listeners leave capacity for the others.
+ * Memory limit of all subscription queues, in which each message counts once. A queue may use as much as remains free,
+ * so that stuck listeners leave capacity for the others.
  */
 export const MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES = 256 * 1024 * 1024
 /** Estimated memory of one queue slot. */
@@ -212,7 +215,9 @@ export class Subscriber implements Watched, PausingQueue {
     return entry
   }
 
-  /** Delivers a message to the listener. Returns a promise if the schema or the listener is still running. Never throws. */
+  /**
+   * Delivers a message to the listener. Returns a promise if the schema or the listener is still running. Never throws.
+   */
   #deliver(message: Decodable): Running {
     const { context } = message
     let body: unknown
@@ -301,7 +306,10 @@ export class Subscriber implements Watched, PausingQueue {
     this.#drain()
   }
 
-  /** Records the duration of the last listener call. During a leave, discards a backlog that would take too long, and signals a gap. */
+  /**
+   * Records the duration of the last listener call. During a leave, discards a backlog that would take too long, and
+   * signals a gap.
+   */
   #discardIfTooSlow(backlog: Backlog): void {
     const host = this.#host
     const nowMs = host.system.now()
@@ -357,7 +365,10 @@ export class Subscriber implements Watched, PausingQueue {
   }
 }
 
-/** Wraps a listener in a span. Inlined in its caller, the closure would be allocated for each message even without tracing. */
+/**
+ * Wraps a listener in a span. Inlined in its caller, the closure would be allocated for each message even without
+ * tracing.
+ */
 function traced(sdk: Parameters<typeof callInSpan>[0], listener: TopicListener): TopicListener {
   return (body, context) => callInSpan(sdk, listener, body, context)
 }

@@ -34,7 +34,10 @@ export class Subscriptions {
   readonly #onChange: (topic: string) => void
   #count = 0
 
-  /** @param onChange Called when this member's subscription state for a topic changes, or local publishers are paused or resumed. */
+  /**
+   * @param onChange Called when this member's subscription state for a topic changes, or local publishers are paused or
+   * resumed.
+   */
   constructor(
     host: TopicsHost,
     reports: TopicReports,
@@ -158,7 +161,10 @@ export class Subscriptions {
     this.gap(from)
   }
 
-  /** Signals a gap to the topics whose version is in the range (`after`, `upTo`], by default all. Returns whether any topic matched. */
+  /**
+   * Signals a gap to the topics whose version is in the range (`after`, `upTo`], by default all. Returns whether any
+   * topic matched.
+   */
   gap(member: string, after = 0, upTo = Number.POSITIVE_INFINITY): boolean {
     if (after >= upTo) return false
     const affected = Array.from(this.#topics).filter(([, { version }]) => version > after && version <= upTo)
@@ -171,8 +177,8 @@ export class Subscriptions {
   }
 
   /**
-   * Accepts no more messages from other members, and discards each backlog that its listener would not finish within `limitMs`. Publishers
-   * need no update, since they drop the topics of a member when it leaves.
+   * Accepts no more messages from other members, and discards each backlog that its listener would not finish within
+   * `limitMs`. Publishers need no update, since they drop the topics of a member when it leaves.
    */
   drain(limitMs: number): void {
     this.#shared.drainByMs = this.#host.system.now() + limitMs

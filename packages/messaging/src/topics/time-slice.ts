@@ -1,4 +1,7 @@
-/** Limits how long topic listeners run in one event loop turn. Otherwise the member would miss probes and be declared dead. */
+/**
+ * Limits how long topic listeners run in one event loop turn. Otherwise the member would miss probes and be declared
+ * dead.
+ */
 import type { MessagingSystem } from '../system.ts'
 
 const SLICE_MS = 50

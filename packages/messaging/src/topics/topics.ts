@@ -1,4 +1,7 @@
-/** Publish/subscribe for one node: validates the application's calls, and connects the topic components to messaging and membership. */
+/**
+ * Publish/subscribe for one node: validates the application's calls, and connects the topic components to messaging and
+ * membership.
+ */
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
 import { droppable, shown, whenAborted } from '@hearsay/runtime'
 import {
@@ -54,7 +57,10 @@ export class Topics implements TopicsPort {
   readonly #subscriptions: Subscriptions
   readonly #routes: Routes
   readonly #publisher: Publisher
-  /** For each topic, the last message that waits for an asynchronous schema. Later ones queue behind it, to keep their order. */
+  /**
+   * For each topic, the last message that waits for an asynchronous schema. Later ones queue behind it, to keep their
+   * order.
+   */
   readonly #validating = new Map<string, Promise<unknown>>()
   readonly #pendingValidations: PendingValidations
   readonly #reports: TopicReports
@@ -117,8 +123,8 @@ export class Topics implements TopicsPort {
   }
 
   /**
-   * Ends all subscriptions, for a member that is leaving. Listeners still get what has arrived or was published here, unless that would
-   * take longer than `flushTimeoutMs`.
+   * Ends all subscriptions, for a member that is leaving. Listeners still get what has arrived or was published here,
+   * unless that would take longer than `flushTimeoutMs`.
    */
   drain(flushTimeoutMs: number): void {
     this.#subscriptions.drain(flushTimeoutMs)
@@ -213,7 +219,9 @@ export class Topics implements TopicsPort {
     }
   }
 
-  /** Validates a body against the topic's schema. A synchronous exception from the schema becomes a rejected promise. */
+  /**
+   * Validates a body against the topic's schema. A synchronous exception from the schema becomes a rejected promise.
+   */
   #validate(topic: string, schema: StandardSchema, body: unknown): Validation<unknown> | Promise<Validation<unknown>> {
     try {
       const validation = validate(schema, body)
@@ -224,7 +232,10 @@ export class Topics implements TopicsPort {
     }
   }
 
-  /** Logs an exception from a schema, such as a database outage. It is not the caller's mistake, so it causes no unhandled rejection. */
+  /**
+   * Logs an exception from a schema, such as a database outage. It is not the caller's mistake, so it causes no
+   * unhandled rejection.
+   */
   #reportSchemaFailure(validation: Promise<unknown>, call: Promise<void>): void {
     validation.catch((error: unknown) => {
       droppable(call)
@@ -278,8 +289,8 @@ export class Topics implements TopicsPort {
 
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
     const { feeds } = this.#subscriptions
-    // Stops sending subscription updates. Publishers drop the topics of a member that left, and an update would restore them and cause a
-    // gap.
+    // Stops sending subscription updates. Publishers drop the topics of a member that left, and an update would restore
+    // them and cause a gap.
     if (isSelf && type === 'leave') feeds.close()
     if (isSelf || this.#closed) return
     this.#publisher.flush()

@@ -5,7 +5,10 @@ import { OpenSpan, type Sdk, spanKinds } from '../telemetry/opentelemetry.ts'
 import { encodeHeaders, type MessageHeaders } from '../wire/headers.ts'
 import type { TopicContext, TopicListener } from './definition.ts'
 
-/** Returns the span attributes. The topic is an attribute instead of part of the span name, since there may be one topic per user. */
+/**
+ * Returns the span attributes. The topic is an attribute instead of part of the span name, since there may be one topic
+ * per user.
+ */
 const attributesOf = (topic: string, name: string, type: string): Record<string, string> => ({
   'messaging.system': 'hearsay',
   'messaging.destination.name': topic,
@@ -22,7 +25,10 @@ export class PublishSpan {
     this.#span = new OpenSpan(sdk, 'publish', { kind: spanKinds.producer, attributes })
   }
 
-  /** Encodes the headers of the application with the trace context. Returns `undefined` if they are invalid or exceed `roomBytes`. */
+  /**
+   * Encodes the headers of the application with the trace context. Returns `undefined` if they are invalid or exceed
+   * `roomBytes`.
+   */
   headers(own: MessageHeaders | undefined, roomBytes: number): Uint8Array | undefined {
     try {
       const bytes = encodeHeaders({ ...own, ...this.#span.headers() })
@@ -32,7 +38,10 @@ export class PublishSpan {
     }
   }
 
-  /** Ends the span when `sent` settles, and returns its result. As without tracing, only caller errors cause an unhandled rejection. */
+  /**
+   * Ends the span when `sent` settles, and returns its result. As without tracing, only caller errors cause an
+   * unhandled rejection.
+   */
   endWith(sent: Promise<void>): Promise<void> {
     const result: Promise<void> = sent.then(
       () => this.#span.end(),

@@ -1,4 +1,7 @@
-/** The wire format of topics: message frames, and the updates in which a subscriber sends its subscriptions to a publisher. */
+/**
+ * The wire format of topics: message frames, and the updates in which a subscriber sends its subscriptions to a
+ * publisher.
+ */
 import { decodeText } from '@hearsay/encoding'
 import { FRAME_HEADER_BYTES, FrameKind, uint32, writeUint32 } from '../wire/frames.ts'
 import { decodeHeaders, type MessageHeaders, noHeaders } from '../wire/headers.ts'
@@ -61,7 +64,9 @@ export class TopicWriter {
   }
 }
 
-/** A cursor over the messages of a frame. It allocates nothing for a message that repeats the topic and has no headers. */
+/**
+ * A cursor over the messages of a frame. It allocates nothing for a message that repeats the topic and has no headers.
+ */
 export class TopicReader {
   readonly bytes: Uint8Array
   topic = ''
@@ -183,11 +188,16 @@ export function encodeUpdate(
 /** A wait-for edge: a listener of the paused topic `origin` is blocked in `publish` until `topic` is resumed. */
 export type Wait = readonly [origin: string, topic: string]
 
-/** Encodes as many wait-for edges as fit into one reply, in the update format with alternating origin and topic names. */
+/**
+ * Encodes as many wait-for edges as fit into one reply, in the update format with alternating origin and topic names.
+ */
 export const encodeWaits = (waits: readonly Wait[]): Uint8Array =>
   encodeUpdate(0, waits.flat(), 0, () => Interest.paused).bytes
 
-/** Decodes wait-for edges. A release without support replies with flags only, which decodes to an empty list. Never throws. */
+/**
+ * Decodes wait-for edges. A release without support replies with flags only, which decodes to an empty list. Never
+ * throws.
+ */
 export function decodeWaits(bytes: Uint8Array): Wait[] {
   const names = decodeUpdate(bytes)?.changes ?? []
   return names.flatMap(([topic], index): Wait[] => (index % 2 === 1 ? [[names[index - 1]![0], topic]] : []))

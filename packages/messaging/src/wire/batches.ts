@@ -1,6 +1,6 @@
 /**
- * Batches on the wire: a type, the length, and the frames, which are encrypted if the cluster encrypts. The encryption also covers the
- * connection, the direction and the sequence number of the batch, which prevents replay.
+ * Batches on the wire: a type, the length, and the frames, which are encrypted if the cluster encrypts. The encryption
+ * also covers the connection, the direction and the sequence number of the batch, which prevents replay.
  */
 import { concatBytes } from '@hearsay/encoding'
 import { BodyOpener, BodySealer, type Encryption, labelBytes } from '@hearsay/wire'
@@ -62,7 +62,9 @@ class Ciphers {
   readonly opener = new BodyOpener()
   #isScheduled = false
 
-  /** Prepares the ciphers for the next batch in each direction after the current write, while the peer is processing it. */
+  /**
+   * Prepares the ciphers for the next batch in each direction after the current write, while the peer is processing it.
+   */
   prepareSoon(key: Uint8Array): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
@@ -125,8 +127,8 @@ export class BatchReader {
   }
 
   /**
-   * Passes the frames of each complete batch to the callback. Returns a problem for invalid input, after which the reader must not be
-   * used.
+   * Passes the frames of each complete batch to the callback. Returns a problem for invalid input, after which the
+   * reader must not be used.
    */
   read(chunk: Uint8Array, take: (frames: Uint8Array) => void): BatchProblem | undefined {
     // A plain Uint8Array, because Buffer's slice() does not copy.
@@ -186,8 +188,8 @@ export class BatchReader {
   }
 
   /**
-   * Buffers part of a batch. Allocates at most twice the received bytes, so that a declared length alone cannot force a large allocation.
-   * A batch that spans two reads usually needs only one buffer.
+   * Buffers part of a batch. Allocates at most twice the received bytes, so that a declared length alone cannot force a
+   * large allocation. A batch that spans two reads usually needs only one buffer.
    */
   #hold(bytes: Uint8Array): void {
     const length = this.#length + bytes.length

@@ -12,8 +12,8 @@ import { Format } from './frames.ts'
 
 const nothing: Body = { format: Format.nothing, bytes: new Uint8Array(0) }
 /**
- * Creates the error for a body that cannot be encoded. Its cause has the code with which the store rejects the same value, which
- * distinguishes an invalid body from other invalid arguments.
+ * Creates the error for a body that cannot be encoded. Its cause has the code with which the store rejects the same
+ * value, which distinguishes an invalid body from other invalid arguments.
  */
 const invalidArgument: InvalidData = (message) =>
   new MessagingError('INVALID_ARGUMENT', message, {
@@ -21,11 +21,15 @@ const invalidArgument: InvalidData = (message) =>
   })
 const unreadable: InvalidData = (message) => new MessagingError('ANSWER_INVALID', message)
 
-/** Whether a body is sent as raw bytes. Accepts a `Uint8Array` from any realm, since Jest runs each test file in its own. */
+/**
+ * Whether a body is sent as raw bytes. Accepts a `Uint8Array` from any realm, since Jest runs each test file in its
+ * own.
+ */
 export const isBytes = (body: unknown): body is Uint8Array => isUint8Array(body)
 
 /**
- * Encodes a message body: bytes are passed through, and plain data is encoded as MessagePack. Throws INVALID_ARGUMENT for any other value except `undefined`.
+ * Encodes a message body: bytes are passed through, and plain data is encoded as MessagePack. Throws INVALID_ARGUMENT
+ * for any other value except `undefined`.
  *
  * @param what The name of the value in that error.
  */
@@ -36,8 +40,8 @@ export function encodeBody(value: unknown, what = 'body'): Body {
 }
 
 /**
- * Like {@link encodeBody}, but about twice as fast. Small bodies share an 8 KiB buffer, which each of them retains and exposes, so use it
- * only for a body that is soon copied into a batch.
+ * Like {@link encodeBody}, but about twice as fast. Small bodies share an 8 KiB buffer, which each of them retains and
+ * exposes, so use it only for a body that is soon copied into a batch.
  */
 export function encodePooledBody(value: unknown, what = 'body'): Body {
   if (value === undefined || ArrayBuffer.isView(value)) return encodeBody(value, what)

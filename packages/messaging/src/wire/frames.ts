@@ -1,6 +1,6 @@
 /**
- * The frames that two members exchange on a persistent connection. Each frame has a kind and a length. Frames are sent in batches, which
- * are written, encrypted and acknowledged as a unit.
+ * The frames that two members exchange on a persistent connection. Each frame has a kind and a length. Frames are sent
+ * in batches, which are written, encrypted and acknowledged as a unit.
  */
 import { decodeText, encodeText } from '@hearsay/encoding'
 import { MAX_STREAM_USER_BYTES } from '@hearsay/wire'
@@ -46,7 +46,9 @@ export const FrameKind = {
   topic: 20,
 } as const
 
-/** Whether a member accepts messages and notifications. `stalled`: its application has consumed none for a long time. */
+/**
+ * Whether a member accepts messages and notifications. `stalled`: its application has consumed none for a long time.
+ */
 export const Flow = { open: 0, paused: 1, stalled: 2 } as const
 export type Flow = (typeof Flow)[keyof typeof Flow]
 
@@ -61,7 +63,10 @@ export const MAX_REQUEST_NAME_BYTES = 255
 export const MAX_ERROR_TEXT_BYTES = 4096
 /** Frames accepted per batch. This package sends far fewer, because batches with several frames are small. */
 export const MAX_FRAMES_PER_BATCH = 16_384
-/** The largest membership packet on a connection. Larger packets are sent through the transport, and dropped if received on a connection. */
+/**
+ * The largest membership packet on a connection. Larger packets are sent through the transport, and dropped if received
+ * on a connection.
+ */
 export const MAX_CARRIED_PACKET_BYTES = 64 * 1024
 /** Excluded zones sent with a ring request. If the caller excludes more, the receiver does not check ownership. */
 export const MAX_EXCLUDED_ZONES = 64
@@ -193,7 +198,10 @@ export interface FlowFrame {
 
 export interface NoticeFrame {
   readonly kind: 'notice'
-  /** If set, the sender has abandoned its own requests, and those that it received in batches up to this sequence number. */
+  /**
+   * If set, the sender has abandoned its own requests, and those that it received in batches up to this sequence
+   * number.
+   */
   readonly resetAt: number | undefined
   /** The incarnation at which the sender declared the receiver dead. */
   readonly deadIncarnation: number | undefined
@@ -411,7 +419,10 @@ export function encodeFrame(frame: Frame | ControlFrame): Uint8Array {
   return writer.finish()
 }
 
-/** The last request name in each direction. Most requests repeat it, and converting text costs more than the rest of a frame. */
+/**
+ * The last request name in each direction. Most requests repeat it, and converting text costs more than the rest of a
+ * frame.
+ */
 let sentName = { text: '', bytes: encodeText('') }
 let receivedName = sentName
 
@@ -476,7 +487,9 @@ export function writeUint32(bytes: Uint8Array, at: number, value: number): void 
   bytes[at + 3] = value
 }
 
-/** Whether a frame must be delivered in order. Answers and cancellations are matched to their requests by ID instead. */
+/**
+ * Whether a frame must be delivered in order. Answers and cancellations are matched to their requests by ID instead.
+ */
 export const isInOrder = ({ kind }: Frame | ChunkFrame): boolean =>
   kind === 'message' || kind === 'messages' || kind === 'request' || kind === 'store'
 
@@ -538,7 +551,8 @@ export interface FramesRead {
 export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = false): FramesRead | undefined {
   const frames: FramesRead['frames'] = []
   const { buffer, byteOffset } = bytes
-  // Creates views directly, at less than half the cost of `subarray`, which looks up the constructor and the buffer each time.
+  // Creates views directly, at less than half the cost of `subarray`, which looks up the constructor and the buffer
+  // each time.
   const view: View = (start, end) => new Uint8Array(buffer, byteOffset + start, end - start)
   const read: FramesRead = {
     frames,
@@ -607,8 +621,8 @@ export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = fa
 type View = (start: number, end: number) => Uint8Array
 
 /**
- * Decodes one frame into `read`, and returns false if it is malformed. Flow frames and notices may have trailing bytes, so that later
- * versions can add fields.
+ * Decodes one frame into `read`, and returns false if it is malformed. Flow frames and notices may have trailing bytes,
+ * so that later versions can add fields.
  */
 function readInto(read: FramesRead, kind: number, bytes: Uint8Array, start: number, end: number, view: View): boolean {
   const size = end - start

@@ -1,15 +1,22 @@
-/** The handshake carries the protocol version, a random process ID, random bytes for the encryption context, and feature flags. */
+/**
+ * The handshake carries the protocol version, a random process ID, random bytes for the encryption context, and feature
+ * flags.
+ */
 import { concatBytes, toHex } from '@hearsay/encoding'
 import { randomBytes } from '../system.ts'
 
 const VERSION = 1
-/** The version byte in the handshake of a relay stream (hop). Releases without relaying reject it as an unknown version. */
+/**
+ * The version byte in the handshake of a relay stream (hop). Releases without relaying reject it as an unknown version.
+ */
 const HOP_VERSION = 0x81
 const HOP_HELLO_BYTES = 1 + 16
 const RUN_BYTES = 8
 const HELLO_BYTES = 1 + RUN_BYTES + 16
 
-/** Flags in the feature byte, which follows the other handshake fields. A hello without that byte offers no features. */
+/**
+ * Flags in the feature byte, which follows the other handshake fields. A hello without that byte offers no features.
+ */
 const CARRIES_PACKETS = 1
 const HAS_SESSIONS = 2
 const HAS_HEADERS = 4

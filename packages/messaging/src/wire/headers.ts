@@ -1,6 +1,6 @@
 /**
- * Headers of requests and topic messages. On the wire they are a count byte, then for each header a length byte and the name, and a 16-bit
- * big-endian length and the value in UTF-8.
+ * Headers of requests and topic messages. On the wire they are a count byte, then for each header a length byte and the
+ * name, and a 16-bit big-endian length and the value in UTF-8.
  */
 import { shown } from '@hearsay/runtime'
 import { invalidArgument, MessagingError } from '../errors.ts'
@@ -12,14 +12,20 @@ export const MAX_HEADER_NAME_BYTES = 128
 /** The largest total size of the names and values of the headers on one request or topic message. */
 export const MAX_HEADERS_BYTES = 16 * 1024
 
-/** Metadata that travels beside a body, such as a tenant id or a trace context. Names are HTTP tokens, and are case-sensitive. */
+/**
+ * Metadata that travels beside a body, such as a tenant id or a trace context. Names are HTTP tokens, and are
+ * case-sensitive.
+ */
 export type MessageHeaders = Readonly<Record<string, string>>
 
 export const noHeaders: MessageHeaders = Object.freeze(Object.create(null))
 
 const headerName = /^[\w!#$%&'*+.^`|~-]+$/
 
-/** Encodes headers. Throws a `MessagingError`: INVALID_ARGUMENT for a malformed name or value, and TOO_LARGE if a limit is exceeded. */
+/**
+ * Encodes headers. Throws a `MessagingError`: INVALID_ARGUMENT for a malformed name or value, and TOO_LARGE if a limit
+ * is exceeded.
+ */
 export function encodeHeaders(headers: MessageHeaders): Uint8Array {
   if (Object.prototype.toString.call(headers) !== '[object Object]')
     throw invalidArgument(`headers must be a plain object with string values, not ${shown(headers)}`)
@@ -55,7 +61,10 @@ export function encodeHeaders(headers: MessageHeaders): Uint8Array {
   return bytes
 }
 
-/** Reads the headers that begin at `start`, and returns them with the offset that follows. Returns `undefined` if they are malformed or beyond a limit. */
+/**
+ * Reads the headers that begin at `start`, and returns them with the offset that follows. Returns `undefined` if they
+ * are malformed or beyond a limit.
+ */
 export function decodeHeaders(
   bytes: Uint8Array,
   start: number = 0,

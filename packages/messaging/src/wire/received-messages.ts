@@ -1,4 +1,6 @@
-/** A batch of consecutive messages from one member. Messages are decoded on demand, so queued batches use little memory. */
+/**
+ * A batch of consecutive messages from one member. Messages are decoded on demand, so queued batches use little memory.
+ */
 import { FRAME_HEADER_BYTES, type MessagesFrame, uint32 } from './frames.ts'
 
 export class ReceivedMessages {
@@ -24,7 +26,9 @@ export class ReceivedMessages {
     return this.#bytes.length
   }
 
-  /** Returns the next message body, or `undefined` after the last one. The body is a view into the socket's read buffer. */
+  /**
+   * Returns the next message body, or `undefined` after the last one. The body is a view into the socket's read buffer.
+   */
   next(): Uint8Array | undefined {
     return this.read(viewOf)
   }

@@ -1,4 +1,6 @@
-/** The frames that a member and a relay exchange on a hop, the stream between them. Each batch of a hop holds one frame. */
+/**
+ * The frames that a member and a relay exchange on a hop, the stream between them. Each batch of a hop holds one frame.
+ */
 import { concatBytes, decodeText, encodeText } from '@hearsay/encoding'
 import { MAX_HELLO_BYTES } from '@hearsay/wire'
 import { BATCH_HEADER_BYTES, uint32, writeUint32 } from './frames.ts'
@@ -8,7 +10,8 @@ export const MAX_RELAY_DATA_BYTES = 64 * 1024
 /** Bytes in flight in each direction of a relayed connection. A relay closes a connection that exceeds it. */
 export const MAX_RELAY_WINDOW_BYTES = 256 * 1024
 /**
- * Bytes charged to the flow-control window per data frame in addition to its content, so that tiny frames cannot exhaust a relay's memory.
+ * Bytes charged to the flow-control window per data frame in addition to its content, so that tiny frames cannot
+ * exhaust a relay's memory.
  */
 const DATA_OVERHEAD_BYTES = 256
 
@@ -16,7 +19,8 @@ const Kind = { connect: 1, incoming: 2, accept: 3, confirm: 4, data: 5, credit: 
 
 export type RelayFrame =
   /**
-   * `connect` requests a relayed connection to the target `member`. `incoming` offers the target a connection from the origin `member`.
+   * `connect` requests a relayed connection to the target `member`. `incoming` offers the target a connection from the
+   * origin `member`.
    */
   | { readonly kind: 'connect' | 'incoming'; readonly member: string; readonly hello: Uint8Array }
   /** The target's side of the end-to-end handshake. */

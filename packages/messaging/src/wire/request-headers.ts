@@ -1,6 +1,7 @@
 /**
- * Headers on requests and notifications. They travel in a frame of their own, directly before the request. A frame may be queued before the
- * version of its recipient is known, so trace headers are removed when it is written to a member without support.
+ * Headers on requests and notifications. They travel in a frame of their own, directly before the request. A frame may
+ * be queued before the version of its recipient is known, so trace headers are removed when it is written to a member
+ * without support.
  */
 import { decodeHeaders, encodeHeaders, type MessageHeaders } from './headers.ts'
 
@@ -9,7 +10,8 @@ export interface RequestHeaders {
   readonly values: MessageHeaders
   readonly bytes: Uint8Array
   /**
-   * Whether the application set any of the headers. If so, a call to a member without header support fails; otherwise they are omitted.
+   * Whether the application set any of the headers. If so, a call to a member without header support fails; otherwise
+   * they are omitted.
    */
   readonly isRequired: boolean
 }

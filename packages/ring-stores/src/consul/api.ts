@@ -64,7 +64,10 @@ export class ConsulApi {
     return { revision, states }
   }
 
-  /** Resolves with `false` if the key's `ModifyIndex` is not `index`. An index of 0 requires that the key does not exist. */
+  /**
+   * Resolves with `false` if the key's `ModifyIndex` is not `index`. An index of 0 requires that the key does not
+   * exist.
+   */
   async compareAndSet(key: string, index: number, bytes: Uint8Array, signal: AbortSignal): Promise<boolean> {
     const response = await this.#send(key, `cas=${index}`, bytes, 0, signal)
     if (response.status !== 200) throw this.#failure(key, response)
@@ -141,7 +144,10 @@ export class ConsulApi {
 
 type TextResponse = HttpResponse & { readonly text: string }
 
-/** Encodes a key as a URL path. Rejects keys with an empty, `.` or `..` segment, which Consul would redirect to another key. */
+/**
+ * Encodes a key as a URL path. Rejects keys with an empty, `.` or `..` segment, which Consul would redirect to another
+ * key.
+ */
 function pathOf(key: string): string {
   if (/^\/|\/\/|(^|\/)\.\.?(\/|$)|\p{Surrogate}/u.test(key))
     throw new RingStoreError(
@@ -157,7 +163,10 @@ interface Entry {
   readonly ModifyIndex: number
 }
 
-/** Validates a Consul entry. The base64 check is needed because Node.js skips invalid characters, and would decode a different value. */
+/**
+ * Validates a Consul entry. The base64 check is needed because Node.js skips invalid characters, and would decode a
+ * different value.
+ */
 const isEntry = ({ Key, Value, ModifyIndex }: Entry): boolean =>
   typeof Key === 'string' &&
   (Value === null || (typeof Value === 'string' && !/[^A-Za-z0-9+/=]/.test(Value))) &&

@@ -24,7 +24,8 @@ export function consulBackend(api: ConsulApi, settings: WatchSettings): Backend 
 
     async swap({ key, bytes: former, revision }, bytes, signal) {
       if (!(await api.compareAndSet(key, former ? revision : 0, bytes, signal))) return { isWritten: false }
-      // Consul does not return the new index. Its transactions do, but they accept only smaller values than dskit writes.
+      // Consul does not return the new index. Its transactions do, but they accept only smaller values than dskit
+      // writes.
       return { isWritten: true, state: { key, bytes, revision: revision + 1, isLowerBound: true } }
     },
 
@@ -40,7 +41,8 @@ export function consulBackend(api: ConsulApi, settings: WatchSettings): Backend 
         }
         listener.onLive(index > 0)
         const snapshot = await read(scope, { consistency, index }, signal)
-        // An index of 0 would not block. A lower index must replace the current one, or queries would block despite changes.
+        // An index of 0 would not block. A lower index must replace the current one, or queries would block despite
+        // changes.
         const next = Math.max(snapshot.revision, 1)
         listener.onSnapshot(snapshot, next < index)
         index = next

@@ -1,4 +1,7 @@
-/** Decodes a ring from snappy-compressed protobuf. Data that is unchanged from an earlier version is shared instead of decoded again. */
+/**
+ * Decodes a ring from snappy-compressed protobuf. Data that is unchanged from an earlier version is shared instead of
+ * decoded again.
+ */
 import {
   BytePages,
   concatBytes,
@@ -28,16 +31,20 @@ export const MAX_RING_BYTES = 64 * 1024 * 1024
 /** Size of the scratch buffer for heartbeats, enough for an instance with 3,000 tokens. */
 const HEARTBEAT_BYTES = 16 * 1024
 
-/** Maximum instances decoded per step: about 0.2 ms at 512 tokens each. `BYTES_A_STEP` ends a step earlier for larger entries. */
+/**
+ * Maximum instances decoded per step: about 0.2 ms at 512 tokens each. `BYTES_A_STEP` ends a step earlier for larger
+ * entries.
+ */
 const INSTANCES_A_STEP = 32
 const BYTES_A_STEP = 96 * 1024
 
-// Scratch buffer for decompressing heartbeats, whose bytes are not retained. Allocating one per message would double the time.
+// Scratch buffer for decompressing heartbeats, whose bytes are not retained. Allocating one per message would double
+// the time.
 const scratch = new Uint8Array(HEARTBEAT_BYTES)
 
 /**
- * Decodes a ring written by {@link encodeRing} or by a Go peer. `known`, an earlier version, only saves time and memory. The result
- * does not reference `bytes`. Throws `DecodeError`.
+ * Decodes a ring written by {@link encodeRing} or by a Go peer. `known`, an earlier version, only saves time and
+ * memory. The result does not reference `bytes`. Throws `DecodeError`.
  */
 export function decodeRing(bytes: Uint8Array, known: RingDesc = RingDesc.empty): RingDesc {
   const message = uncompressSnappy(bytes, MAX_RING_BYTES, scratch)
@@ -80,7 +87,10 @@ class RingReader {
   readonly #instances: InstanceReader
   readonly #known: RingDesc
   readonly #pages = new BytePages()
-  /** Whether entries may reference the message, which keeps all of it in memory. True only for the first version of a ring. */
+  /**
+   * Whether entries may reference the message, which keeps all of it in memory. True only for the first version of a
+   * ring.
+   */
   readonly #sharesMessage: boolean
   readonly #names: string[] = []
   readonly #entries: InstanceDesc[] = []
@@ -129,7 +139,10 @@ class RingReader {
     return ring
   }
 
-  /** If the ring uses at most half of the message, copies those parts so that the message and the large token buffer can be freed. */
+  /**
+   * If the ring uses at most half of the message, copies those parts so that the message and the large token buffer can
+   * be freed.
+   */
   #release(ring: RingDesc): void {
     let kept = 0
     ring.forEach((_, { received }) => {
@@ -163,8 +176,8 @@ class RingReader {
 }
 
 /**
- * Allocates a buffer shared by many token lists, because one allocation per list costs as much as decoding it. `free` is the first
- * unused index.
+ * Allocates a buffer shared by many token lists, because one allocation per list costs as much as decoding it. `free`
+ * is the first unused index.
  */
 const pageOf = (count: number) => ({ tokens: new Uint32Array(count), free: 0 })
 const PAGE_TOKENS = 8192
@@ -173,23 +186,26 @@ let commonPage = pageOf(0)
 const MAX_LAST_BYTE = 0x0f
 
 /**
- * Decodes packed token lists in ascending order, the usual case. Tokens are spread over 32 bits, so 15 in 16 take five bytes, as do all
- * tokens after the first such one. Five-byte tokens are decoded four at a time.
+ * Decodes packed token lists in ascending order, the usual case. Tokens are spread over 32 bits, so 15 in 16 take five
+ * bytes, as do all tokens after the first such one. Five-byte tokens are decoded four at a time.
  */
 export class SpreadTokenReader {
   readonly #view: DataView
   #page = commonPage
 
   /**
-   * `count` is the estimated number of tokens. A large count gets one buffer up front: allocating a buffer can trigger a V8 garbage
-   * collection, which is cheapest before any entries exist.
+   * `count` is the estimated number of tokens. A large count gets one buffer up front: allocating a buffer can trigger
+   * a V8 garbage collection, which is cheapest before any entries exist.
    */
   constructor(bytes: Uint8Array, count = 0) {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
     if (count > PAGE_TOKENS) this.#page = pageOf(count)
   }
 
-  /** Decodes the tokens from `start` to `end`. Returns `undefined` for an unusual list, valid or not, which needs the general decoder. */
+  /**
+   * Decodes the tokens from `start` to `end`. Returns `undefined` for an unusual list, valid or not, which needs the
+   * general decoder.
+   */
   read(start: number, end: number): Uint32Array | undefined {
     const most = (end - start) >>> 2
     if (most > PAGE_TOKENS / 4) return undefined
@@ -264,7 +280,9 @@ function readInto(tokens: Uint32Array, first: number, view: DataView, start: num
   return index - first
 }
 
-/** Decodes a five-byte varint whose first four bytes are `word`: combines their 7-bit groups into 14 bits, then into 28. */
+/**
+ * Decodes a five-byte varint whose first four bytes are `word`: combines their 7-bit groups into 14 bits, then into 28.
+ */
 function joined(word: number, last: number): number {
   const pairs = (word & 0x007f_007f) | ((word >>> 1) & 0x3f80_3f80)
   return ((pairs & 0x3fff) | ((pairs >>> 2) & 0x0fff_c000) | (last << 28)) >>> 0
@@ -290,7 +308,9 @@ const nowhere: Places = { tokensStart: 0, tokensEnd: 0, dateStart: 0, dateEnd: 0
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] }
 
-/** Decodes the entries of a ring from one buffer. A ring has thousands of entries, so temporary allocations are avoided. */
+/**
+ * Decodes the entries of a ring from one buffer. A ring has thousands of entries, so temporary allocations are avoided.
+ */
 export class InstanceReader {
   readonly #bytes: Uint8Array
   readonly #fields: FieldReader
@@ -302,7 +322,10 @@ export class InstanceReader {
   /** Offset of the packed tokens if they are all in one field, otherwise -1. */
   #packedTokens = -1
 
-  /** Entries copy their bytes into `pages` if it is given, and otherwise reference `bytes`. `tokenCount` estimates the total. */
+  /**
+   * Entries copy their bytes into `pages` if it is given, and otherwise reference `bytes`. `tokenCount` estimates the
+   * total.
+   */
   constructor(bytes: Uint8Array, pages: BytePages | undefined, tokenCount: number) {
     this.#bytes = bytes
     this.#fields = new FieldReader(bytes)
@@ -310,7 +333,10 @@ export class InstanceReader {
     this.#pages = pages
   }
 
-  /** Decodes the entry from `start` to `end`. `known`, the instance's earlier entry, only saves time and memory. Throws `DecodeError`. */
+  /**
+   * Decodes the entry from `start` to `end`. `known`, the instance's earlier entry, only saves time and memory. Throws
+   * `DecodeError`.
+   */
   read(start: number, end: number, known?: InstanceDesc): InstanceDesc {
     const timestamp = known?.received?.dateIn(this.#bytes, start, end)
     if (known !== undefined && timestamp !== undefined) return known.withDate(timestamp)
@@ -402,8 +428,8 @@ export class InstanceReader {
   }
 
   /**
-   * Fast path for packed tokens. Reuses the array of `known` if the tokens are equal, so that later comparisons are fast. Returns
-   * `undefined` if {@link #anyTokens} is needed.
+   * Fast path for packed tokens. Reuses the array of `known` if the tokens are equal, so that later comparisons are
+   * fast. Returns `undefined` if {@link #anyTokens} is needed.
    */
   #usualTokens(start: number, known: InstanceDesc | undefined): Uint32Array | undefined {
     if (this.#packedTokens < 0) return undefined
@@ -447,7 +473,8 @@ function readVersion(fields: FieldReader, versions: Map<bigint, bigint>): void {
 }
 
 /*
- * Most ring gossip is a heartbeat: one instance's unchanged entry with a new timestamp. Such a message is compared, not decoded:
+ * Most ring gossip is a heartbeat: one instance's unchanged entry with a new timestamp. Such a message is compared, not
+ * decoded:
  *
  *     0a <length>              map entry, to the end of the message
  *        0a <length> <name>

@@ -28,7 +28,10 @@ export const CONTINUATION_BITS = 0x80808080 | 0
 /** Smallest token whose varint takes five bytes. The fifth byte holds four bits. */
 export const LONG = 0x1000_0000
 
-/** Entries of at least this size are left uncompressed. They are mostly random tokens, so compression would save only 1-2%. */
+/**
+ * Entries of at least this size are left uncompressed. They are mostly random tokens, so compression would save only
+ * 1-2%.
+ */
 const PLAIN_ENTRY_BYTES = 1024
 
 /** Encodes a ring for the store: {@link encodeRingMessage} in a snappy block. The empty ring is the single byte 00. */
@@ -53,7 +56,10 @@ export function encodeRing(ring: RingDesc): Uint8Array {
   return block.finish()
 }
 
-/** Encodes a ring as protobuf, with canonical entries in byte order of their names, so that equal rings give equal bytes. */
+/**
+ * Encodes a ring as protobuf, with canonical entries in byte order of their names, so that equal rings give equal
+ * bytes.
+ */
 export function encodeRingMessage(ring: RingDesc): Uint8Array {
   const parts: Uint8Array[] = []
   ring.forEach((name, entry) => {
@@ -77,8 +83,8 @@ function pairHead(name: string, size: number): Uint8Array {
 }
 
 /**
- * Encodes an entry as a canonical protobuf `InstanceDesc`: fields in ascending order, defaults omitted, versions sorted by key, unknown
- * fields last. The result is cached: do not modify it.
+ * Encodes an entry as a canonical protobuf `InstanceDesc`: fields in ascending order, defaults omitted, versions sorted
+ * by key, unknown fields last. The result is cached: do not modify it.
  */
 export function encodeInstance(entry: InstanceDesc): Uint8Array {
   entry.encoded ??=
@@ -119,7 +125,10 @@ function isCanonical(bytes: Uint8Array, { tokensStart, tokensEnd }: Places, entr
   )
 }
 
-/** Whether every token has its shortest encoding: the field has the expected size, and no fifth byte has bits beyond the 32nd. */
+/**
+ * Whether every token has its shortest encoding: the field has the expected size, and no fifth byte has bits beyond the
+ * 32nd.
+ */
 function isCanonicallyPacked(field: Uint8Array, tokens: Uint32Array): boolean {
   if (tokens.length === 0 || (field[0]! & 7) !== WireType.bytes) return false
   const size = packedUint32Size(tokens)
@@ -149,8 +158,8 @@ const PACKED_TOKENS = 2048
 const packed = new DataView(new ArrayBuffer(5 * PACKED_TOKENS))
 
 /**
- * Packs ascending tokens in the form that `SpreadTokenReader` decodes. The next call overwrites the result. Returns `undefined` if the
- * list is too long.
+ * Packs ascending tokens in the form that `SpreadTokenReader` decodes. The next call overwrites the result. Returns
+ * `undefined` if the list is too long.
  */
 export function packSpreadTokens(tokens: Uint32Array): Uint8Array | undefined {
   if (tokens.length > PACKED_TOKENS) return undefined
@@ -201,11 +210,17 @@ export function writeField(fields: FieldWriter, number: number, value: Int64 | b
   else fields.int(number, value)
 }
 
-/** Size of the scratch buffer in which most entries are encoded. Copying out of it is faster than allocating a buffer per entry. */
+/**
+ * Size of the scratch buffer in which most entries are encoded. Copying out of it is faster than allocating a buffer
+ * per entry.
+ */
 const SHARED_BYTES = 16 * 1024
 const shared = new ByteWriter(SHARED_BYTES)
 
-/** Encodes into a buffer sized for the worst case, so it never grows. UTF-8 needs at most three bytes per UTF-16 code unit. */
+/**
+ * Encodes into a buffer sized for the worst case, so it never grows. UTF-8 needs at most three bytes per UTF-16 code
+ * unit.
+ */
 function write(entry: InstanceDesc, tokenCount: number, fill: (fields: FieldWriter) => void): Uint8Array {
   const { addr, zone, id, versions, unknown } = entry
   const texts = 3 * (addr.length + zone.length + id.length)

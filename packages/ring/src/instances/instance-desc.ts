@@ -4,7 +4,10 @@ import { type BytePages, equalWindows, TextCache } from '@hearsay/encoding'
 import { brandValue } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 
-/** A signed 64-bit integer: a number within ±2^53, a `bigint` beyond. Both compare with `<` and `>`; for arithmetic use `Number()`. */
+/**
+ * A signed 64-bit integer: a number within ±2^53, a `bigint` beyond. Both compare with `<` and `>`; for arithmetic use
+ * `Number()`.
+ */
 export type Int64 = number | bigint
 
 /** The fields of an instance's entry. Timestamps are Unix seconds. */
@@ -155,7 +158,10 @@ export class InstanceDesc implements InstanceFields {
   }
 }
 
-/** Whether two entries have equal tokens. Compares the received bytes where possible, which is faster than comparing the arrays. */
+/**
+ * Whether two entries have equal tokens. Compares the received bytes where possible, which is faster than comparing the
+ * arrays.
+ */
 const haveSameTokens = (a: InstanceDesc, b: InstanceDesc): boolean =>
   (a.received && b.received?.hasTokensOf(a.received)) || sameTokens(a.tokens, b.tokens)
 
@@ -168,8 +174,8 @@ export function sameTokens(a: Uint32Array, b: Uint32Array): boolean {
 }
 
 /**
- * Returns the tokens sorted and deduplicated, or the same array if they already are. Throws {@link RingError} OPTION_INVALID, naming
- * the instance, for a value that is not an unsigned 32-bit integer.
+ * Returns the tokens sorted and deduplicated, or the same array if they already are. Throws {@link RingError}
+ * OPTION_INVALID, naming the instance, for a value that is not an unsigned 32-bit integer.
  */
 export function tokenList(tokens: Uint32Array | readonly number[], instance = ''): Uint32Array {
   const list = tokens instanceof Uint32Array ? tokens : Uint32Array.from(tokens)
@@ -248,8 +254,8 @@ export interface Places {
 const NUMBER_BYTES = 7
 
 /**
- * The bytes in which an entry was received. Most ring gossip changes only an entry's timestamp. Such entries share one object, and
- * their bytes are compared instead of decoded.
+ * The bytes in which an entry was received. Most ring gossip changes only an entry's timestamp. Such entries share one
+ * object, and their bytes are compared instead of decoded.
  */
 export class ReceivedEntry implements Places {
   /** Size of the entry in bytes. */
@@ -304,7 +310,10 @@ export class ReceivedEntry implements Places {
     return new ReceivedEntry(pages.copy(this.bytes), 0, this.size, this)
   }
 
-  /** Returns the timestamp of the entry from `start` to `end` if all its other bytes equal this entry's, otherwise `undefined`. */
+  /**
+   * Returns the timestamp of the entry from `start` to `end` if all its other bytes equal this entry's, otherwise
+   * `undefined`.
+   */
   dateIn(bytes: Uint8Array, start = 0, end = bytes.length): number | undefined {
     const { size, dateStart, dateEnd } = this
     if (dateEnd === dateStart || end - start !== size) return undefined

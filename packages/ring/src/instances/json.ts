@@ -32,7 +32,10 @@ export function ringToJson(ring: RingDesc): RingDescJson {
   return { ingesters: Object.fromEntries(Array.from(ring, ([name, entry]) => [name, instanceToJson(entry)])) }
 }
 
-/** Parses a ring from JSON. Tokens may be unsorted or repeated, and unknown properties are ignored. Throws `RingError` JSON_INVALID. */
+/**
+ * Parses a ring from JSON. Tokens may be unsorted or repeated, and unknown properties are ignored. Throws `RingError`
+ * JSON_INVALID.
+ */
 export function ringFromJson(json: unknown): RingDesc {
   const { ingesters } = object(json, '$')
   return RingDesc.of(
@@ -133,7 +136,8 @@ function wholeNumber(json: unknown, path: string): bigint {
 export function text(json: unknown, path: string): string {
   if (json === undefined) return ''
   if (typeof json !== 'string') fail(path, `not a string: ${show(json)}`)
-  // Go strings may hold any bytes, which are decoded losslessly as lone surrogates. Only surrogates that round-trip are accepted.
+  // Go strings may hold any bytes, which are decoded losslessly as lone surrogates. Only surrogates that round-trip are
+  // accepted.
   if (/\p{Surrogate}/u.test(json) && decodeText(encodeText(json)) !== json)
     fail(path, `contains a lone surrogate: ${show(json)}`)
   return json

@@ -1,7 +1,7 @@
 /**
- * Merging of rings. Each entry is a last-writer-wins register, and a removed instance leaves a tombstone that wins against older
- * entries. A token claimed by two entries stays in both, and readers resolve the conflict (`lookup/topology.ts`). The merge is
- * therefore idempotent, commutative and associative for any input.
+ * Merging of rings. Each entry is a last-writer-wins register, and a removed instance leaves a tombstone that wins
+ * against older entries. A token claimed by two entries stays in both, and readers resolve the conflict
+ * (`lookup/topology.ts`). The merge is therefore idempotent, commutative and associative for any input.
  */
 
 import { compareBytes, equalBytes } from '@hearsay/encoding'
@@ -37,15 +37,16 @@ export const ringDesc: ValueType<RingDesc, RingDescJson> = {
 /** Merges two rings, keeping for each name the entry that wins by {@link compareEntries}. */
 export function mergeRings(state: RingDesc, incoming: RingDesc, wallNow: UnixMs): Merged<RingDesc> {
   const changes = winners(state, incoming, wallNow)
-  // If every incoming entry wins, the message is forwarded as received, unless it also had entries that every store rejects.
+  // If every incoming entry wins, the message is forwarded as received, unless it also had entries that every store
+  // rejects.
   const isAllNew = changes.length > 0 && changes.length === incoming.size && !incoming.isAbridged
   if (isAllNew) return { state: state.with(changes), change: incoming }
   return applied(state, changes)
 }
 
 /**
- * Applies a local edit that replaces the ring with `next`, like a compare-and-swap in dskit. A changed entry must win as in a merge, so
- * the edit must raise its timestamp. An entry missing from `next` becomes a tombstone.
+ * Applies a local edit that replaces the ring with `next`, like a compare-and-swap in dskit. A changed entry must win
+ * as in a merge, so the edit must raise its timestamp. An entry missing from `next` becomes a tombstone.
  */
 export function replaceRing(state: RingDesc, next: RingDesc, wallNow: UnixMs): Merged<RingDesc> {
   const changes = winners(state, next, wallNow)
@@ -66,8 +67,8 @@ export const tombstone = (entry: InstanceDesc, wallNow: UnixMs): InstanceDesc =>
   entry.with({ state: InstanceState.LEFT, timestamp: removalSecond(entry.timestamp, wallNow) })
 
 /**
- * Returns a tombstone's timestamp in Unix seconds: the current time, or the removed entry's timestamp if that is ahead of the local
- * clock. Peers would reject an earlier tombstone and keep the entry.
+ * Returns a tombstone's timestamp in Unix seconds: the current time, or the removed entry's timestamp if that is ahead
+ * of the local clock. Peers would reject an earlier tombstone and keep the entry.
  */
 export function removalSecond(former: Int64, wallNow: UnixMs): Int64 {
   const now = Math.floor(wallNow / 1000)
@@ -75,8 +76,9 @@ export function removalSecond(former: Int64, wallNow: UnixMs): Int64 {
 }
 
 /**
- * Returns the timestamp for a new version of an entry, in Unix seconds: the current time, but at least one second after `former`, so
- * that a change still wins within the same second or after the clock was set back. Never exceeds the skew that peers accept.
+ * Returns the timestamp for a new version of an entry, in Unix seconds: the current time, but at least one second after
+ * `former`, so that a change still wins within the same second or after the clock was set back. Never exceeds the skew
+ * that peers accept.
  */
 export function nextSecond(former: Int64, wallNow: UnixMs): number {
   const now = Math.floor(wallNow / 1000)
@@ -125,8 +127,8 @@ export function compareTimestamps(a: Int64, b: Int64, wallNow: UnixMs): number {
 }
 
 /**
- * Compares two entries with the same name: positive if `a` wins, 0 only if they are equal. The order is total, so all members keep
- * the same entry:
+ * Compares two entries with the same name: positive if `a` wins, 0 only if they are equal. The order is total, so all
+ * members keep the same entry:
  *
  * 1. the winning timestamp by {@link compareTimestamps};
  * 2. LEFT wins against every other state;
@@ -139,7 +141,9 @@ export function compareEntries(a: InstanceDesc, b: InstanceDesc, wallNow: UnixMs
   return haveSameBytes(a, b) ? 0 : compareBytes(encodeInstance(a), encodeInstance(b))
 }
 
-/** Whether two entries with the same timestamp were received as identical bytes, which avoids the canonical-form check. */
+/**
+ * Whether two entries with the same timestamp were received as identical bytes, which avoids the canonical-form check.
+ */
 function haveSameBytes(a: InstanceDesc, b: InstanceDesc): boolean {
   if (a.received === undefined || b.received === undefined) return false
   return a.received === b.received || equalBytes(a.received.dated(a.timestamp), b.received.dated(b.timestamp))

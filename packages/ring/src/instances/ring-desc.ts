@@ -35,7 +35,10 @@ class Chunk implements Census {
     this.oldestTombstone = census.oldestTombstone
   }
 
-  /** Returns a chunk with one live entry replaced by another, which keeps the counts. Returns `undefined` for any other edit. */
+  /**
+   * Returns a chunk with one live entry replaced by another, which keeps the counts. Returns `undefined` for any other
+   * edit.
+   */
   renewed(slot: number, entry: InstanceDesc): Chunk | undefined {
     const before = this.entries[slot]
     if (before === undefined || before === entry || before.isTombstone || entry.isTombstone || entry.isVoid)
@@ -48,7 +51,8 @@ class Chunk implements Census {
   /** Returns a chunk without the tombstones older than `limitMs`, or this chunk if there are none. */
   withoutTombstones(limitMs: number): Chunk {
     if (this.oldestTombstone * 1000 >= limitMs) return this
-    // The tombstone-free chunk is cached: readers need it for every ring version, and most chunks are shared by many versions.
+    // The tombstone-free chunk is cached: readers need it for every ring version, and most chunks are shared by many
+    // versions.
     if (limitMs !== Number.POSITIVE_INFINITY) return this.#without(limitMs)
     this.#live ??= this.#without(limitMs)
     return this.#live
@@ -113,7 +117,10 @@ class ChunkEditor {
   }
 }
 
-/** Number of binary searches before an index builds its map. Each registration creates an index that may be used only once or twice. */
+/**
+ * Number of binary searches before an index builds its map. Each registration creates an index that may be used only
+ * once or twice.
+ */
 const SEARCHES_BEFORE_MAP = 16
 /** Maximum number of new names inserted one by one. With more, all names are sorted again. */
 const FEW_NEW_NAMES = 8
@@ -129,7 +136,10 @@ class NameIndex {
     this.names = names
   }
 
-  /** Returns the slot of a name, or -1 if it has none. `guess`, usually the slot after the previous result, is checked first. */
+  /**
+   * Returns the slot of a name, or -1 if it has none. `guess`, usually the slot after the previous result, is checked
+   * first.
+   */
   slotOf(name: string, guess = 0): number {
     const { names } = this
     if (names[guess] === name) return guess
@@ -320,7 +330,9 @@ export class RingDesc implements Census {
     return this.#with(this.#chunks.map((chunk) => chunk.withoutTombstones(limitMs)))
   }
 
-  /** Fast path for the most common edit, replacing an existing instance's entry. Returns `undefined` for any other edit. */
+  /**
+   * Fast path for the most common edit, replacing an existing instance's entry. Returns `undefined` for any other edit.
+   */
   #renewed(name: string, entry: InstanceDesc | undefined): RingDesc | undefined {
     const slot = entry === undefined ? -1 : this.#index.slotOf(name)
     if (entry === undefined || slot < 0) return undefined

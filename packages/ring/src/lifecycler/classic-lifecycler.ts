@@ -1,6 +1,7 @@
 /**
- * The lifecycler of dskit's ingesters: PENDING without tokens, JOINING while the tokens are observed, then ACTIVE, and LEAVING before
- * the entry is removed. It drives a {@link BasicLifecycler}, which writes the entry, through these steps.
+ * The lifecycler of dskit's ingesters: PENDING without tokens, JOINING while the tokens are observed, then ACTIVE, and
+ * LEAVING before the entry is removed. It drives a {@link BasicLifecycler}, which writes the entry, through these
+ * steps.
  */
 import type { UnixMs } from '@hearsay/kv/contract'
 import { RingError } from '../errors.ts'
@@ -42,7 +43,9 @@ const allowedChanges: { readonly [from: number]: readonly number[] } = {
 }
 
 type Stage =
-  /** `activating`: the tokens were observed, and ACTIVE is being written. `settled`: the state changes only on request. */
+  /**
+   * `activating`: the tokens were observed, and ACTIVE is being written. `settled`: the state changes only on request.
+   */
   | { readonly name: 'starting' | 'claiming' | 'activating' | 'settled' }
   /** The instance is PENDING until it may register its tokens. */
   | { readonly name: 'pending'; readonly checkAt: number; readonly joinBy: number }

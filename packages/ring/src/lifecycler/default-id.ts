@@ -1,10 +1,15 @@
-/** Prevents an instance with a default id from taking over another program's entry. Go servers also default to the host name. */
+/**
+ * Prevents an instance with a default id from taking over another program's entry. Go servers also default to the host
+ * name.
+ */
 import { RingError } from '../errors.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { isOfHearsay } from '../members/marks.ts'
 import type { RingOptions } from '../ring-options.ts'
 
-/** Returns the error for a join that would take over another program's entry, or `undefined` if the join may proceed. */
+/**
+ * Returns the error for a join that would take over another program's entry, or `undefined` if the join may proceed.
+ */
 export function defaultIdConflict(
   options: RingOptions,
   ring: RingDesc,

@@ -100,7 +100,8 @@ export function driveLifecycler<
         if (isEdit<Ring>(effect)) void detached(change, effect.edit)
         else onEffect(effect as Exclude<Effect, { kind: 'edit' }>)
       },
-      // Re-arms the timer when a caller starts or stops waiting, so that it keeps the process alive only during the wait.
+      // Re-arms the timer when a caller starts or stops waiting, so that it keeps the process alive only during the
+      // wait.
       afterEffects: () => {
         if (timer === undefined || timer.isHeld === isAwaited()) return
         const { at, fire } = timer
@@ -119,7 +120,10 @@ export function driveLifecycler<
   return driver
 }
 
-/** Returns the advice appended to a failed join's message. A failure without a `cause` means that every write lost to a newer entry. */
+/**
+ * Returns the advice appended to a failed join's message. A failure without a `cause` means that every write lost to a
+ * newer entry.
+ */
 export const joinAdvice = (cause: unknown): string =>
   cause === undefined
     ? ": the ring keeps another entry or tombstone with this id, probably dated ahead of this host's clock. Correct the clock if it is behind; otherwise wait until it has passed that date, or use another instance id"

@@ -1,4 +1,7 @@
-/** Auto-forget: selects the instances that stopped sending heartbeats and may be removed from the ring, and logs each removal. */
+/**
+ * Auto-forget: selects the instances that stopped sending heartbeats and may be removed from the ring, and logs each
+ * removal.
+ */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'

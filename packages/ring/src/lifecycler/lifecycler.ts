@@ -1,7 +1,7 @@
 /**
- * Keeps one instance registered in one ring: registers it, writes heartbeats, restores a removed entry, replaces lost tokens, and
- * finally removes it. This is a state machine without I/O: it receives inputs and times, and returns ring edits and the next deadline.
- * At most one edit is in flight.
+ * Keeps one instance registered in one ring: registers it, writes heartbeats, restores a removed entry, replaces lost
+ * tokens, and finally removes it. This is a state machine without I/O: it receives inputs and times, and returns ring
+ * edits and the next deadline. At most one edit is in flight.
  */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
@@ -101,7 +101,10 @@ type Phase =
   | { readonly name: 'idle' | 'running' | 'gone' }
   | { readonly name: 'registering'; readonly by: Registration; readonly attempts: number; readonly retryAt?: number }
   | { readonly name: 'observing'; readonly periodMs: number; readonly until: number }
-  /** Leaving. `isWritten` is true once the stored entry has the stopping state, and `isShown` once the `leaving` effect was emitted. */
+  /**
+   * Leaving. `isWritten` is true once the stored entry has the stopping state, and `isShown` once the `leaving` effect
+   * was emitted.
+   */
   | { readonly name: 'leaving'; readonly isWritten: boolean; readonly isShown: boolean; readonly until?: number }
   /** The final write. If `keeps` is true, it writes the LEAVING state instead of removing the entry. */
   | { readonly name: 'removing'; readonly keeps: boolean; readonly attempts: number; readonly retryAt?: number }
@@ -380,7 +383,8 @@ export class BasicLifecycler implements Lifecycler {
     if (phase.name !== 'registering' && phase.name !== 'removing') return
     const attempts = phase.attempts + 1
     if (attempts > MAX_EDIT_ATTEMPTS) return this.#giveUp(cause)
-    // Usually the write lost to this instance's own tombstone from this second or the next, so a later timestamp wins at once.
+    // Usually the write lost to this instance's own tombstone from this second or the next, so a later timestamp wins
+    // at once.
     const delayMs = cause === undefined && attempts <= 3 ? 0 : RETRY_AFTER_MS
     this.#phase = { ...phase, attempts, retryAt: this.#now + delayMs }
   }

@@ -73,7 +73,9 @@ export class OwnEntry {
   #attempt:
     | (Pick<WrittenEntry, 'repairs' | 'claims' | 'otherAddress'> & { readonly entry: InstanceDesc | undefined })
     | undefined
-  /** Cache of other instances' token arrays that do not overlap `tokens`. The arrays rarely change between heartbeats. */
+  /**
+   * Cache of other instances' token arrays that do not overlap `tokens`. The arrays rarely change between heartbeats.
+   */
   #compared: { readonly tokens: Uint32Array; readonly without: WeakSet<Uint32Array> } = {
     tokens: noTokens,
     without: new WeakSet(),
@@ -88,7 +90,10 @@ export class OwnEntry {
     return this.#last !== undefined
   }
 
-  /** Sets the read-only flag and returns whether a write is needed. Before the entry is first read, a write is always needed. */
+  /**
+   * Sets the read-only flag and returns whether a write is needed. Before the entry is first read, a write is always
+   * needed.
+   */
   setReadOnly(readOnly: boolean): boolean {
     if (readOnly === (this.#readOnly ?? this.#last?.readOnly)) return false
     this.#readOnly = readOnly
@@ -106,11 +111,14 @@ export class OwnEntry {
     const found = isNew ? undefined : { state: known?.state ?? this.state, tokens: this.#held(ring) }
     const { tokenCount } = this.#options
     const place = register({ ring, found, fillUp: (tokens) => this.#filledUp(ring, tokens, tokenCount) })
-    // A store without `entry` may hide a tombstone with a future timestamp. The timestamp offset doubles per attempt to exceed it.
+    // A store without `entry` may hide a tombstone with a future timestamp. The timestamp offset doubles per attempt to
+    // exceed it.
     return this.#written(ring, place, 2 ** (attempt - 1) - 1, wallNow)
   }
 
-  /** Returns the ring with the next heartbeat. If `replacesTokens` is set, tokens lost to other instances are replaced. */
+  /**
+   * Returns the ring with the next heartbeat. If `replacesTokens` is set, tokens lost to other instances are replaced.
+   */
   renewed(ring: RingDesc, replacesTokens: boolean, wallNow: UnixMs): RingDesc {
     const held = this.#held(ring)
     const kept = replacesTokens ? this.#filledUp(ring, held, this.#last?.tokens.length ?? 0) : held
@@ -152,9 +160,9 @@ export class OwnEntry {
   }
 
   /**
-   * Returns the ring with the entry written. An existing entry keeps its registered timestamp, even 0. A missing one gets the current
-   * time, because shuffle shard readers must know that other instances served its keys meanwhile. `aheadSeconds` is added to the
-   * timestamp of a missing entry.
+   * Returns the ring with the entry written. An existing entry keeps its registered timestamp, even 0. A missing one
+   * gets the current time, because shuffle shard readers must know that other instances served its keys meanwhile.
+   * `aheadSeconds` is added to the timestamp of a missing entry.
    */
   #written(ring: RingDesc, place: Place, aheadSeconds: number, wallNow: UnixMs, claims: readonly Claim[] = []) {
     const { instance, heartbeatPeriodMs } = this.#options
@@ -163,7 +171,8 @@ export class OwnEntry {
     const known = liveEntry(ring, id)
     const before = known ?? this.#last
     const now = Math.floor(wallNow / 1000)
-    // Use the smallest timestamp that supersedes the stored entry, because a future timestamp keeps a crashed instance healthy.
+    // Use the smallest timestamp that supersedes the stored entry, because a future timestamp keeps a crashed instance
+    // healthy.
     const timestamp =
       existing === undefined
         ? Math.max(now + aheadSeconds, nextSecond(this.#last?.timestamp ?? 0, wallNow))
@@ -181,7 +190,8 @@ export class OwnEntry {
       id,
       versions,
     })
-    // Each heartbeat adds at least a second, so sub-second heartbeats are skipped to keep the timestamp from outrunning the clock.
+    // Each heartbeat adds at least a second, so sub-second heartbeats are skipped to keep the timestamp from outrunning
+    // the clock.
     const isAhead =
       heartbeatPeriodMs < 1000 && known !== undefined && known.timestamp > now && differsOnlyInTimestamp(known, entry)
     const next = isAhead ? ring : ring.with([[id, entry]])
@@ -194,7 +204,10 @@ export class OwnEntry {
     return next
   }
 
-  /** Returns this instance's tokens minus those won by other instances, or the remembered tokens if its entry is missing. */
+  /**
+   * Returns this instance's tokens minus those won by other instances, or the remembered tokens if its entry is
+   * missing.
+   */
   #held(ring: RingDesc): Uint32Array {
     const { id } = this.#options.instance
     const own = liveEntry(ring, id)
@@ -242,8 +255,8 @@ const differsOnlyInTimestamp = (a: InstanceDesc, b: InstanceDesc): boolean =>
   equalBytes(encodeInstance(a), encodeInstance(b.with({ timestamp: a.timestamp })))
 
 /*
- * Delegates of a `BasicLifecycler` choose what to register, what else a heartbeat changes, and how to leave. They are plain objects
- * that wrap one another, and the outermost is called first.
+ * Delegates of a `BasicLifecycler` choose what to register, what else a heartbeat changes, and how to leave. They are
+ * plain objects that wrap one another, and the outermost is called first.
  */
 
 /** An `InstanceState` value and a set of tokens. */
@@ -324,7 +337,10 @@ export const autoForget = (
   next: LifecyclerDelegate,
   witness?: { silentFor(durationMs: number, ring: RingDesc, wallNow: UnixMs): ReadonlySet<string> },
 ): LifecyclerDelegate => {
-  /** When the heartbeats of all other instances were first seen to be overdue. `lookedAt` is the time of the previous check. */
+  /**
+   * When the heartbeats of all other instances were first seen to be overdue. `lookedAt` is the time of the previous
+   * check.
+   */
   let aloneSince: number | undefined
   let lookedAt = Number.NEGATIVE_INFINITY
   const heartbeat = (ring: RingDesc, wallNow: UnixMs): RingDesc => {
@@ -337,7 +353,8 @@ export const autoForget = (
     if (!isAlone) aloneSince = undefined
     else if (aloneSince === undefined || wasSuspended) aloneSince = wallNow
     const isUncertain = aloneSince !== undefined && wallNow - aloneSince < periodMs / 2
-    // The second check uses half of the period, because it samples other instances' heartbeats only at each local heartbeat.
+    // The second check uses half of the period, because it samples other instances' heartbeats only at each local
+    // heartbeat.
     const confirmed = witness?.silentFor(periodMs / 2, ring, wallNow)
     const forgotten = isUncertain
       ? []

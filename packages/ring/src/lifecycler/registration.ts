@@ -1,4 +1,6 @@
-/** One registration of an instance in a ring, from join to leave. Runs the lifecycler and settles its callers' promises. */
+/**
+ * One registration of an instance in a ring, from join to leave. Runs the lifecycler and settles its callers' promises.
+ */
 
 import {
   type Driver,
@@ -159,7 +161,8 @@ export class Registration {
       // Without a tokens file nothing is awaited, so the first write is already in flight when `join` returns.
       if (this.#tokenSaver !== undefined) savedTokens = await this.#tokenSaver.load()
     } catch (cause) {
-      // Fail the join if the tokens file cannot be loaded, because joining would overwrite a file that may still be needed.
+      // Fail the join if the tokens file cannot be loaded, because joining would overwrite a file that may still be
+      // needed.
       this.#end(new RingError('JOIN_FAILED', `${instance.id}: ${stringOf(cause)}`, { cause }))
     }
     if (this.isOver) return
@@ -176,7 +179,8 @@ export class Registration {
         this.#forgetter,
       ),
       withOwnTombstones: (ring, stored) => {
-        // Id conflicts are checked inside the edit, because a remote store may not have been read before the first edit.
+        // Id conflicts are checked inside the edit, because a remote store may not have been read before the first
+        // edit.
         if (this.#entry === undefined) this.#idConflict = defaultIdConflict(this.#options, ring, savedTokens)
         if (this.#idConflict) throw this.#idConflict
         return withTombstoneOf(instance.id, ring, stored)
@@ -220,7 +224,10 @@ export class Registration {
     return isDone
   }
 
-  /** Runs a hook until it settles or time runs out, and returns whether it succeeded. An error is logged, and the leave continues. */
+  /**
+   * Runs a hook until it settles or time runs out, and returns whether it succeeded. An error is logged, and the leave
+   * continues.
+   */
   async #run(hook: Hook | undefined, warning: string, code: ProblemFields['code']): Promise<boolean> {
     if (hook === undefined) return true
     const { signal } = this.#outOfTime
@@ -353,7 +360,10 @@ export type EntryRequest = Extract<LifecyclerInput, { kind: 'set-state' | 'set-r
 class PendingRequests {
   readonly #pending: { request: EntryRequest; readonly done: Deferred }[] = []
 
-  /** Resolves when the ring contains the change. A newer state or read-only request supersedes an older one, and both settle together. */
+  /**
+   * Resolves when the ring contains the change. A newer state or read-only request supersedes an older one, and both
+   * settle together.
+   */
   add(request: EntryRequest): Promise<void> {
     if (request.kind !== 'claim-tokens')
       for (const older of this.#pending) if (older.request.kind === request.kind) older.request = request

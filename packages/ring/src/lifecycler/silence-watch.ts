@@ -1,4 +1,7 @@
-/** Finds instances without heartbeats by the monotonic clock and membership, so that clock skew never removes a live instance. */
+/**
+ * Finds instances without heartbeats by the monotonic clock and membership, so that clock skew never removes a live
+ * instance.
+ */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { Int64 } from '../instances/instance-desc.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
@@ -22,7 +25,10 @@ export class SilenceWatch {
     this.#marks = marks
   }
 
-  /** The instances whose entry has not changed for more than `durationMs`, and whose member is not known to be alive. Call it regularly. */
+  /**
+   * The instances whose entry has not changed for more than `durationMs`, and whose member is not known to be alive.
+   * Call it regularly.
+   */
   silentFor(durationMs: number, ring: RingDesc, wallNow: UnixMs): ReadonlySet<string> {
     const now = this.#system.now()
     const before = this.#heartbeats

@@ -6,9 +6,9 @@ import { markIn } from '../members/marks.ts'
 import type { ViewRules } from './ring-view.ts'
 
 /**
- * Time within which the failure detector suspects an unresponsive process, helped by `LateHeartbeats` after a mass failure. If a
- * heartbeat looks older and its member is not suspect, the cause is clock skew. Below this age a short heartbeat timeout still applies,
- * because it may be the first to detect a crash.
+ * Time within which the failure detector suspects an unresponsive process, helped by `LateHeartbeats` after a mass
+ * failure. If a heartbeat looks older and its member is not suspect, the cause is clock skew. Below this age a short
+ * heartbeat timeout still applies, because it may be the first to detect a crash.
  */
 const SUSPECTED_WITHIN_MS = 30_000
 
@@ -20,8 +20,8 @@ export const isRecent = (
 ): boolean => wallNow - Number(timestamp) * 1000 <= rules.heartbeatTimeoutMs && isPlausible(timestamp, wallNow)
 
 /**
- * If clock skew could explain a stale heartbeat, returns the identifier (mark) of the member that runs the instance. The instance stays
- * healthy while that member is alive.
+ * If clock skew could explain a stale heartbeat, returns the identifier (mark) of the member that runs the instance.
+ * The instance stays healthy while that member is alive.
  */
 export function excusingMark(entry: InstanceDesc, wallNow: UnixMs, { marks }: ViewRules): number | undefined {
   const isClockAtFault = Math.abs(wallNow - Number(entry.timestamp) * 1000) > SUSPECTED_WITHIN_MS
@@ -29,8 +29,8 @@ export function excusingMark(entry: InstanceDesc, wallNow: UnixMs, { marks }: Vi
 }
 
 /**
- * Returns the next time at which an instance's health can change, or `Infinity` if there is none. That is when its heartbeat times out,
- * is no longer too far in the future, or becomes old enough to be attributed to clock skew.
+ * Returns the next time at which an instance's health can change, or `Infinity` if there is none. That is when its
+ * heartbeat times out, is no longer too far in the future, or becomes old enough to be attributed to clock skew.
  */
 export function healthChangesAt({ timestamp }: InstanceDesc, wallNow: UnixMs, rules: ViewRules): number {
   const heartbeatAtMs = Number(timestamp) * 1000
@@ -45,7 +45,10 @@ export function healthChangesAt({ timestamp }: InstanceDesc, wallNow: UnixMs, ru
 /** The earliest {@link healthChangesAt} in a ring. */
 export interface Expiry {
   at: number
-  /** Number of instances that expire at `at`. Heartbeats have one-second resolution, so the ring is rescanned about once a second. */
+  /**
+   * Number of instances that expire at `at`. Heartbeats have one-second resolution, so the ring is rescanned about once
+   * a second.
+   */
   count: number
 }
 

@@ -1,4 +1,7 @@
-/** Key ranges: each instance's share of the ring, the keys that it replicates, and the keys that move between two snapshots. */
+/**
+ * Key ranges: each instance's share of the ring, the keys that it replicates, and the keys that move between two
+ * snapshots.
+ */
 
 import { takesWork } from './replicas.ts'
 import type { InstanceView, ViewRules } from './ring-view.ts'
@@ -46,7 +49,10 @@ export const distance = (from: number, to: number): number => (from < to ? to - 
  */
 export type TokenRanges = Uint32Array
 
-/** Returns the key ranges owned by `held`, a subset of `tokens`. Each range starts at the preceding token. Both lists are sorted. */
+/**
+ * Returns the key ranges owned by `held`, a subset of `tokens`. Each range starts at the preceding token. Both lists
+ * are sorted.
+ */
 export const rangesOfTokens = (tokens: Uint32Array, index: TokenIndex, held: Uint32Array): TokenRanges =>
   rangesFrom({ tokens, index }, held, (at) => (at === 0 ? tokens.length : at) - 1)
 
@@ -54,13 +60,14 @@ export const rangesOfTokens = (tokens: Uint32Array, index: TokenIndex, held: Uin
 export function replicaRanges(topology: Topology, instance: number, rules: ViewRules): TokenRanges {
   const { owners, zoneOf, zones, held } = topology
   const { replicationFactor, zoneAwareness } = rules
-  // As in a lookup, each zone except the unnamed one has at most one replica. If the replication factor equals the number of zones,
-  // dskit limits the unnamed zone too.
+  // As in a lookup, each zone except the unnamed one has at most one replica. If the replication factor equals the
+  // number of zones, dskit limits the unnamed zone too.
   const hasLimit = (zone: number): boolean => zones[zone] !== '' || zones.length === replicationFactor
   const groupOf = (one: number): number => (zoneAwareness && hasLimit(zoneOf[one]!) ? -1 - zoneOf[one]! : one)
   const own = groupOf(instance)
   return rangesFrom(topology, held[instance]!, (at) => {
-    // Walks the ring backwards until it has passed `replicationFactor` other zones or instances, or reaches the instance's own.
+    // Walks the ring backwards until it has passed `replicationFactor` other zones or instances, or reaches the
+    // instance's own.
     const preferred = new Set<number>()
     let position = at
     for (let step = 0; step < owners.length; step++) {
@@ -72,7 +79,10 @@ export function replicaRanges(topology: Topology, instance: number, rules: ViewR
   })
 }
 
-/** Builds the ranges that end at the `held` tokens. `begin` maps a token's position to the position where its range starts. */
+/**
+ * Builds the ranges that end at the `held` tokens. `begin` maps a token's position to the position where its range
+ * starts.
+ */
 function rangesFrom(
   { tokens, index }: Pick<Topology, 'tokens' | 'index'>,
   held: Uint32Array,
@@ -118,7 +128,10 @@ export interface MovedRange extends KeyRange {
   readonly to: string | undefined
 }
 
-/** Returns the key ranges whose owner differs between two snapshots, sorted. Adjacent ranges with the same owners are merged. */
+/**
+ * Returns the key ranges whose owner differs between two snapshots, sorted. Adjacent ranges with the same owners are
+ * merged.
+ */
 export function movedRanges(before: readonly InstanceView[], after: readonly InstanceView[]): MovedRange[] {
   const [old, now] = [new WorkRing(before), new WorkRing(after)]
   const moved: MovedRange[] = []

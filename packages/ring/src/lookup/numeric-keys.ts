@@ -1,11 +1,17 @@
-/** Detects numeric keys that are ids rather than hashes. A number is a position in the ring, so similar numbers share one owner. */
+/**
+ * Detects numeric keys that are ids rather than hashes. A number is a position in the ring, so similar numbers share
+ * one owner.
+ */
 import type { ProblemLogger } from '@hearsay/runtime'
 
 /** Number of distinct consecutive id-like keys required for a warning. Fewer may just be test lookups. */
 const SAMPLE_SIZE = 32
 /** Keys below this value look like ids, because only one hash in 256 is so small. */
 const SMALL = 2 ** 24
-/** Consecutive keys within this distance look like ids. Sorted hashes are this close only if there are many millions of them. */
+/**
+ * Consecutive keys within this distance look like ids. Sorted hashes are this close only if there are many millions of
+ * them.
+ */
 const NEAR = 256
 
 export class NumericKeys {

@@ -110,9 +110,9 @@ export const ignoreUnhealthyReplication: ReplicationStrategy = {
 }
 
 /**
- * Returns the instances to call for a query over all keys: every serving instance, and how many may fail while each key keeps a
- * majority. In a zone-aware ring, returns the instances of fully available zones, and how many more zones may fail. Throws {@link
- * RingError} EMPTY_RING or NOT_ENOUGH_REPLICAS.
+ * Returns the instances to call for a query over all keys: every serving instance, and how many may fail while each key
+ * keeps a majority. In a zone-aware ring, returns the instances of fully available zones, and how many more zones may
+ * fail. Throws {@link RingError} EMPTY_RING or NOT_ENOUGH_REPLICAS.
  */
 export function wholeRingSet(
   topology: Topology,
@@ -196,14 +196,17 @@ const MAX_OWN_TOKENS = 4096
 const OWN_TOKENS_PART = 1 / 16
 
 /**
- * Finds the replicas of keys in a ring snapshot. A subring searches the whole ring's tokens and skips instances outside it, so the
- * shards of thousands of tenants need no memory for tokens. Only small subrings build their own token index.
+ * Finds the replicas of keys in a ring snapshot. A subring searches the whole ring's tokens and skips instances outside
+ * it, so the shards of thousands of tenants need no memory for tokens. Only small subrings build their own token index.
  */
 export class ReplicaLookup {
   readonly #rules: ViewRules
   readonly #part: Roster
   readonly #isEmpty: boolean
-  /** The topology to search. `#places` maps a subring's positions into it, and is `undefined` if the subring has its own index. */
+  /**
+   * The topology to search. `#places` maps a subring's positions into it, and is `undefined` if the subring has its own
+   * index.
+   */
   readonly #topology: Topology
   readonly #roster: Roster
   readonly #places: readonly number[] | undefined
@@ -274,7 +277,10 @@ export class ReplicaLookup {
     return this.#search
   }
 
-  /** Maps positions to views. The array is preallocated, because growing it would take several times as long as the search. */
+  /**
+   * Maps positions to views. The array is preallocated, because growing it would take several times as long as the
+   * search.
+   */
   #viewsOf(positions: Uint32Array, count: number): InstanceView[] {
     const views = new Array<InstanceView>(count)
     for (let at = 0; at < count; at++) views[at] = this.#roster.at(positions[at]!)
@@ -359,7 +365,10 @@ interface LookupPlan {
   readonly holders: Uint32Array
   /** Number of replica groups (zones) that the search visits. */
   readonly openGroups: number
-  /** Number of candidate replicas in the zones that the search skips. They are the same for every key, and none of them can serve. */
+  /**
+   * Number of candidate replicas in the zones that the search skips. They are the same for every key, and none of them
+   * can serve.
+   */
   readonly certainCandidates: number
   /** Bitmask of the zones when the lookup needs one instance per zone, otherwise 0. */
   readonly firstOfEach: number
@@ -386,9 +395,9 @@ const MAX_BITS = 30
 const needsFullSearch = (role: number): boolean => (role & ~Role.SERVES) !== 0
 
 /**
- * Builds a lookup plan that skips zones in which every instance extends the replica set and none can serve, such as a LEAVING zone for
- * writes. If the other zones have too few instances, every instance of such a zone becomes a candidate for every key. dskit walks them
- * for each key; this plan counts them once.
+ * Builds a lookup plan that skips zones in which every instance extends the replica set and none can serve, such as a
+ * LEAVING zone for writes. If the other zones have too few instances, every instance of such a zone becomes a candidate
+ * for every key. dskit walks them for each key; this plan counts them once.
  */
 function shortPlan(search: ReplicaSearch, request: Wanted): LookupPlan {
   const plan = completePlan(search, request)
@@ -417,9 +426,9 @@ const openAmong = (holders: Uint32Array): number => holders.reduce((open, count)
 const UNLIMITED = 2 ** 32 - 1
 
 /**
- * Finds a key's candidate replicas in ring order, healthy or not. An instance that extends the set is supplemented by another from the
- * same zone. Instances without a zone have no limit. A search allocates nothing: scratch arrays are reused, and their entries are
- * tagged with the search number.
+ * Finds a key's candidate replicas in ring order, healthy or not. An instance that extends the set is supplemented by
+ * another from the same zone. Instances without a zone have no limit. A search allocates nothing: scratch arrays are
+ * reused, and their entries are tagged with the search number.
  */
 export class ReplicaSearch {
   /** The group of each instance: its zone, or one group for all instances if the ring is not zone-aware. */
@@ -432,7 +441,10 @@ export class ReplicaSearch {
   readonly found: Uint32Array
   readonly #owners: Uint32Array
   readonly #index: TokenIndex
-  /** Per instance, the sequence number of the last search that selected it, so that the array need not be cleared between searches. */
+  /**
+   * Per instance, the sequence number of the last search that selected it, so that the array need not be cleared
+   * between searches.
+   */
   readonly #instanceSearch: Uint32Array
   readonly #groupSearch: Uint32Array
   /** Per zone, the number of eligible instances not yet visited. `#lacking` is the number of replicas still needed. */
@@ -465,12 +477,18 @@ export class ReplicaSearch {
     return this.#index.after(key)
   }
 
-  /** Searches from `start`, stores the candidates in {@link found} and returns their count, excluding `certainCandidates`. */
+  /**
+   * Searches from `start`, stores the candidates in {@link found} and returns their count, excluding
+   * `certainCandidates`.
+   */
   find(start: number, plan: LookupPlan): number {
     return plan.firstOfEach === 0 ? this.#searchAll(start, plan) : this.#firstOfEach(start, plan)
   }
 
-  /** Fast path, twice as fast as {@link #searchAll}, for the common case of one instance per zone and no extended replica set. */
+  /**
+   * Fast path, twice as fast as {@link #searchAll}, for the common case of one instance per zone and no extended
+   * replica set.
+   */
   #firstOfEach(start: number, { firstOfEach, wanted }: LookupPlan): number {
     const { groupOf } = this
     const found = this.found

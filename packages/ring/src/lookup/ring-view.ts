@@ -141,7 +141,10 @@ export class RingView {
     return this.#lookup.preferred(tokenOf(key, this.#rules.onNumericKey), replicationFactor)
   }
 
-  /** Every instance that serves an operation, in byte order of the ids. Throws {@link RingError} EMPTY_RING for a ring without instances. */
+  /**
+   * Every instance that serves an operation, in byte order of the ids. Throws {@link RingError} EMPTY_RING for a ring
+   * without instances.
+   */
   allHealthy(operation: Operation = operations.reporting): ReplicationSet {
     if (this.#roster.size === 0) throw new RingError('EMPTY_RING', 'the ring has no instances')
     return { instances: servingInstances(this.#roster, rolesFor(this.#roster, operation)), maxErrors: 0 }
@@ -229,7 +232,10 @@ export class RingView {
   }
 }
 
-/** Returns a key's position in the ring: a number unchanged, or a string's hash. Throws OPTION_INVALID for anything else. */
+/**
+ * Returns a key's position in the ring: a number unchanged, or a string's hash. Throws OPTION_INVALID for anything
+ * else.
+ */
 export function tokenOf(key: number | string, onNumericKey?: (key: number) => void): number {
   if (typeof key === 'string') return fnv1a32(key)
   if (typeof key !== 'number' || key >>> 0 !== key) throw invalidKey(key)
@@ -273,7 +279,9 @@ export interface ViewOptions extends RingViewOptions {
    * Reports members that are alive, whose instances stay healthy despite clock skew. Default: only heartbeats are used.
    */
   readonly marks?: Pick<MemberMarks, 'isAlive'> | undefined
-  /** Called with the key of each lookup by number. A `Ring` uses it to warn of ids that are not hashed. Default: none. */
+  /**
+   * Called with the key of each lookup by number. A `Ring` uses it to warn of ids that are not hashed. Default: none.
+   */
   readonly onNumericKey?: ((key: number) => void) | undefined
 }
 
@@ -324,9 +332,9 @@ export function fnv1a32Bytes(bytes: Uint8Array): number {
 const utf8 = new TextEncoder()
 
 /**
- * A fingerprint of a ring, the same in every process and release: 32 hexadecimal digits, the first half of a SHA-256. For each instance in byte order of
- * the ids it covers id, address and zone (each as UTF-8 after its length), the state's number, the number of tokens and the tokens. Numbers have four
- * bytes, most significant first.
+ * A fingerprint of a ring, the same in every process and release: 32 hexadecimal digits, the first half of a SHA-256.
+ * For each instance in byte order of the ids it covers id, address and zone (each as UTF-8 after its length), the
+ * state's number, the number of tokens and the tokens. Numbers have four bytes, most significant first.
  */
 export function ringHash(instances: readonly InstanceView[]): string {
   const hash = createHash('sha256')

@@ -37,7 +37,10 @@ interface Moment {
   readonly routing: Routing
   readonly pages: readonly Page[]
   readonly expiry: Readonly<Expiry>
-  /** By instance position, the member identifiers (marks) of instances with a stale heartbeat, which are healthy if the member is alive. */
+  /**
+   * By instance position, the member identifiers (marks) of instances with a stale heartbeat, which are healthy if the
+   * member is alive.
+   */
   readonly excusable: ReadonlyMap<number, number>
 }
 
@@ -58,7 +61,9 @@ export class Roster {
     this.#pages = moment.pages
   }
 
-  /** Creates the instance list of a whole ring. `previous`, an earlier version, only saves time, and is not retained. */
+  /**
+   * Creates the instance list of a whole ring. `previous`, an earlier version, only saves time, and is not retained.
+   */
   static of(ring: RingDesc, wallNow: UnixMs, rules: ViewRules, previous?: Roster): Roster {
     const before = previous ? previous.#moment : undefined
     const moment =
@@ -105,14 +110,19 @@ export class Roster {
     return rules.deaths ? this.at(position).isHeartbeatHealthy : routing.hasHeartbeat[position]!
   }
 
-  /** Returns the lookup plan cache that is shared by all snapshots for which {@link routesLike} is true. The caller adds plans to it. */
+  /**
+   * Returns the lookup plan cache that is shared by all snapshots for which {@link routesLike} is true. The caller adds
+   * plans to it.
+   */
   sharedPlans(): SharedPlan[] {
     const { plans } = this.#moment.routing
     if (!plans.has(this.topology)) plans.set(this.topology, [])
     return plans.get(this.topology)!
   }
 
-  /** Whether both snapshots are known to have the same instances, with the same addresses, tokens, states and health. */
+  /**
+   * Whether both snapshots are known to have the same instances, with the same addresses, tokens, states and health.
+   */
   routesLike(other: Roster): boolean {
     return this.topology === other.topology && this.#moment.routing === other.#moment.routing
   }
@@ -194,7 +204,10 @@ function momentOf(ring: RingDesc, wallNow: UnixMs, rules: ViewRules, previous: T
   return { ring, wallNow, rules, routing, pages, expiry, excusable }
 }
 
-/** Builds a snapshot by evaluating only the changed entries. Returns `undefined` if the routing differs from that of `before`. */
+/**
+ * Builds a snapshot by evaluating only the changed entries. Returns `undefined` if the routing differs from that of
+ * `before`.
+ */
 function afterHeartbeats(before: Moment, ring: RingDesc, wallNow: UnixMs, rules: ViewRules): Moment | undefined {
   if (wallNow < before.wallNow || wallNow >= before.expiry.at || !routeAlike(before.rules, rules)) return undefined
   const heartbeats = heartbeatsBetween(before.ring, ring)
@@ -229,7 +242,9 @@ interface Heartbeat {
   readonly former: InstanceDesc
 }
 
-/** The entries that differ between two versions of a ring, or `undefined` if any difference is more than a heartbeat. */
+/**
+ * The entries that differ between two versions of a ring, or `undefined` if any difference is more than a heartbeat.
+ */
 function heartbeatsBetween(before: RingDesc, ring: RingDesc): Heartbeat[] | undefined {
   // With equally many instances, a removal implies an addition, which is found below.
   if (instanceCount(ring) !== instanceCount(before)) return undefined
@@ -254,7 +269,10 @@ const isHeartbeat = (entry: InstanceDesc, former: InstanceDesc): boolean =>
   entry.readOnly === former.readOnly &&
   entry.readOnlyUpdatedTimestamp === former.readOnlyUpdatedTimestamp
 
-/** Whether views with these options can share health and lookup plans. Never with `deaths`, whose results can change at any time. */
+/**
+ * Whether views with these options can share health and lookup plans. Never with `deaths`, whose results can change at
+ * any time.
+ */
 const routeAlike = (a: ViewRules, b: ViewRules): boolean =>
   a.heartbeatTimeoutMs === b.heartbeatTimeoutMs &&
   a.replicationFactor === b.replicationFactor &&

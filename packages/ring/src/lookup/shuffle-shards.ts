@@ -1,4 +1,7 @@
-/** Shuffle sharding: selects a tenant's instances, using a port of Go's random number generator so that all programs agree. */
+/**
+ * Shuffle sharding: selects a tenant's instances, using a port of Go's random number generator so that all programs
+ * agree.
+ */
 import { Buffer } from 'node:buffer'
 import { hash } from 'node:crypto'
 import { encodeText } from '@hearsay/encoding'
@@ -16,9 +19,10 @@ interface ShardRequest {
 }
 
 /**
- * Returns the sorted positions of the instances in a tenant's shard, or `undefined` if it is the whole ring. Repeatedly starts at a
- * random token and selects the next eligible instance not yet in the shard, separately for each zone. With `sinceS`, instances that
- * registered or changed `isReadOnly` since then do not count toward the size, so that the instances they displaced are included too.
+ * Returns the sorted positions of the instances in a tenant's shard, or `undefined` if it is the whole ring. Repeatedly
+ * starts at a random token and selects the next eligible instance not yet in the shard, separately for each zone. With
+ * `sinceS`, instances that registered or changed `isReadOnly` since then do not count toward the size, so that the
+ * instances they displaced are included too.
  */
 export function drawShard(topology: Topology, request: ShardRequest): readonly number[] | undefined {
   const { size, sinceS, isZoneAware } = request
@@ -98,7 +102,10 @@ class ShardDraw {
     return zone === undefined || this.#topology.zoneOf[position] === zone
   }
 
-  /** Whether an instance is eligible. A read-only instance is eligible only if it may have been writable within the lookback window. */
+  /**
+   * Whether an instance is eligible. A read-only instance is eligible only if it may have been writable within the
+   * lookback window.
+   */
   #isAllowed(position: number): boolean {
     if (this.#topology.isReadOnly[position] === 0) return true
     if (this.#sinceS === undefined) return false
@@ -173,8 +180,8 @@ export class RecentMap<Key, Value> {
 }
 
 /**
- * The 607 64-bit words that Go's `math/rand` mixes into every seed, big-endian. `test/go-random-table.ts` derives them from their
- * definition, which is too slow to do at run time.
+ * The 607 64-bit words that Go's `math/rand` mixes into every seed, big-endian. `test/go-random-table.ts` derives them
+ * from their definition, which is too slow to do at run time.
  */
 const ENCODED = [
   'xfdKM+uY/+rAe0pBupZfWxNexRPLga8PSgT7XKdDleun6IMcdxDPjn1d5OiPN8HDYyHPd0P/halCywZVap/5YW4myNFA6NfSSadRHzQR+qBx7XdJ',
@@ -252,7 +259,8 @@ function decoded() {
 }
 
 /*
- * Go's `math/rand` is an additive lagged Fibonacci generator over 607 words, seeded by a small multiplicative generator.
+ * Go's `math/rand` is an additive lagged Fibonacci generator over 607 words, seeded by a small multiplicative
+ * generator.
  */
 
 /** Modulus of the seeding generator, and therefore of seeds. It is a Mersenne prime. */
@@ -266,7 +274,10 @@ const DISCARDED = 20
 const WORDS = 607
 const LAG = 273
 
-/** For each state word, the power of the multiplier that advances the seeding generator to the first of the word's three outputs. */
+/**
+ * For each state word, the power of the multiplier that advances the seeding generator to the first of the word's three
+ * outputs.
+ */
 const leaps = leapsToWords()
 
 /**
@@ -344,7 +355,10 @@ const carryOf = (low: number): number => (low >= 2 ** 32 ? 1 : 0)
 /** Returns bits 62 to 31 of the sum of two 64-bit words, given the sums of their upper and lower halves. */
 const drawOf = (high: number, low: number): number => (((high + carryOf(low)) << 1) | ((low | 0) >>> 31)) >>> 0
 
-/** Computes a word's upper half. A word is the XOR of a constant and three 31-bit numbers shifted left by 40, 20 and 0 bits. */
+/**
+ * Computes a word's upper half. A word is the XOR of a constant and three 31-bit numbers shifted left by 40, 20 and 0
+ * bits.
+ */
 const highHalf = (first: number, second: number, word: number): number =>
   (first << 8) ^ (second >>> 12) ^ goConstants.high[word]!
 

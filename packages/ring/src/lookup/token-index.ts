@@ -1,4 +1,6 @@
-/** Sorting, merging, updating and searching of token lists, optimized for rings with hundreds of thousands of tokens. */
+/**
+ * Sorting, merging, updating and searching of token lists, optimized for rings with hundreds of thousands of tokens.
+ */
 
 /** Locates keys among the tokens of a ring. */
 export interface TokenIndex {
@@ -38,8 +40,8 @@ export function reindexTokens(tokens: Uint32Array, before: TokenIndex, change: T
 }
 
 /**
- * An index of evenly spread tokens, with a table of bucket offsets keyed by the upper bits. Binary search is slower, because the CPU
- * mispredicts half of its branches.
+ * An index of evenly spread tokens, with a table of bucket offsets keyed by the upper bits. Binary search is slower,
+ * because the CPU mispredicts half of its branches.
  */
 class SpreadTokens implements TokenIndex {
   // `private`, since `#` fields would make each search slower.
@@ -63,7 +65,10 @@ class SpreadTokens implements TokenIndex {
     return at === tokens.length ? 0 : at
   }
 
-  /** Returns the updated index, or `undefined` if the table needs a different size or the tokens are no longer evenly spread. */
+  /**
+   * Returns the updated index, or `undefined` if the table needs a different size or the tokens are no longer evenly
+   * spread.
+   */
   changed(tokens: Uint32Array, { removed, added }: TokenChange): SpreadTokens | undefined {
     const { shift, starts: before } = this
     if (shiftFor(tokens) !== shift) return undefined
@@ -83,7 +88,10 @@ class SpreadTokens implements TokenIndex {
   }
 }
 
-/** A binary-search index for any token distribution. It is a separate class because a branch would add a quarter to each search. */
+/**
+ * A binary-search index for any token distribution. It is a separate class because a branch would add a quarter to each
+ * search.
+ */
 class CrowdedTokens implements TokenIndex {
   readonly #tokens: Uint32Array
 
@@ -164,7 +172,10 @@ export function tokenCount(lists: readonly Uint32Array[], chosen: readonly numbe
   return count
 }
 
-/** Selects the `count` tokens whose owner has a position in `places`, and renumbers the owners. A position of -1 excludes an owner. */
+/**
+ * Selects the `count` tokens whose owner has a position in `places`, and renumbers the owners. A position of -1
+ * excludes an owner.
+ */
 export function chosenTokens(from: OwnedTokens, places: Int32Array, count: number): OwnedTokens {
   const tokens = new Uint32Array(count)
   const owners = new Uint32Array(count)
@@ -179,8 +190,8 @@ export function chosenTokens(from: OwnedTokens, places: Int32Array, count: numbe
 }
 
 /**
- * Returns `from` with the tokens in `without` removed and those in `others` added. `winner` resolves duplicate tokens. Each run between
- * two changes is copied in one operation.
+ * Returns `from` with the tokens in `without` removed and those in `others` added. `winner` resolves duplicate tokens.
+ * Each run between two changes is copied in one operation.
  */
 export function splice(
   from: OwnedTokens,
@@ -229,7 +240,10 @@ export function splice(
 const firstNotBelow = (tokens: Uint32Array, token: number, start: number): number =>
   start + firstWhere(tokens.length - start, (at) => tokens[start + at]! >= token)
 
-/** Base-2 logarithm of the number of buckets per block, which holds about as many tokens. A block then fits in the CPU's L1 cache. */
+/**
+ * Base-2 logarithm of the number of buckets per block, which holds about as many tokens. A block then fits in the CPU's
+ * L1 cache.
+ */
 const BUCKET_BITS = 12
 const BUCKETS = 1 << BUCKET_BITS
 /**
@@ -241,8 +255,8 @@ export const MAX_MERGED = 2048
 const CROWD = 16
 
 /**
- * Merges the sorted `chosen` lists into `tokens`, and writes each token's list index to `owners`. Equal tokens keep the order of
- * `chosen`. Uses a bucket sort per block: tokens are evenly spread, so nearly every token has its own bucket.
+ * Merges the sorted `chosen` lists into `tokens`, and writes each token's list index to `owners`. Equal tokens keep the
+ * order of `chosen`. Uses a bucket sort per block: tokens are evenly spread, so nearly every token has its own bucket.
  */
 export function mergeTokens(
   lists: readonly Uint32Array[],
@@ -358,7 +372,10 @@ function startsOfDigits(tokens: Uint32Array): Uint32Array {
   return starts
 }
 
-/** Binary search: returns the first position at which the monotonic predicate `holds` is true, or `length` if there is none. */
+/**
+ * Binary search: returns the first position at which the monotonic predicate `holds` is true, or `length` if there is
+ * none.
+ */
 export function firstWhere(length: number, holds: (position: number) => boolean): number {
   let low = 0
   let high = length

@@ -1,9 +1,12 @@
-/** Base-2 logarithm of the number of buckets. More buckets cause cache misses while filling, and fewer make searches slower. */
+/**
+ * Base-2 logarithm of the number of buckets. More buckets cause cache misses while filling, and fewer make searches
+ * slower.
+ */
 const BUCKET_BITS = 12
 
 /**
- * The union of token lists: one array, grouped by a hash and searched linearly within a group. A `Set` with the tokens of a large ring
- * would block the event loop for hundreds of milliseconds.
+ * The union of token lists: one array, grouped by a hash and searched linearly within a group. A `Set` with the tokens
+ * of a large ring would block the event loop for hundreds of milliseconds.
  */
 export class TokenSet {
   readonly #tokens: Uint32Array

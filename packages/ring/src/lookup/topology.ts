@@ -115,7 +115,10 @@ export class Topology implements OwnedTokens {
     return this.#searches[which]
   }
 
-  /** Returns the shard cache, with or without zone awareness. A cached `undefined` means that the shard is the whole ring. */
+  /**
+   * Returns the shard cache, with or without zone awareness. A cached `undefined` means that the shard is the whole
+   * ring.
+   */
   shards(isZoneAware: boolean): ShardCache<Topology | undefined> {
     const which = isZoneAware ? 1 : 0
     this.#shards[which] ??= new ShardCache()
@@ -149,7 +152,10 @@ export class Topology implements OwnedTokens {
     return counts
   }
 
-  /** Counts the registrations and read-only changes since `momentS`. Lookback times with the same count give the same shards. */
+  /**
+   * Counts the registrations and read-only changes since `momentS`. Lookback times with the same count give the same
+   * shards.
+   */
   changesSince(momentS: number): number {
     this.#changeTimes ??= changeTimesOf(this)
     const times = this.#changeTimes
@@ -252,8 +258,8 @@ class WholeTopology extends Topology {
 }
 
 /**
- * Returns the topology of a ring, reusing `previous` if only heartbeats, states and addresses differ. `live` holds the instances
- * without tombstones, in byte order of their names.
+ * Returns the topology of a ring, reusing `previous` if only heartbeats, states and addresses differ. `live` holds the
+ * instances without tombstones, in byte order of their names.
  */
 export function topologyOf(live: readonly NamedInstance[], previous?: Topology): Topology {
   const former = previous instanceof WholeTopology ? previous : undefined
@@ -282,7 +288,8 @@ function formerPositions(names: readonly string[], former: readonly string[]): I
 }
 
 /*
- * Several entries may claim one token. The entries are left unchanged, and every reader resolves the conflict in the same way.
+ * Several entries may claim one token. The entries are left unchanged, and every reader resolves the conflict in the
+ * same way.
  */
 
 /** The owner of every token in a ring, after conflict resolution. */
@@ -308,8 +315,8 @@ export interface FormerOwnership {
 const MAX_MOVED = 1 / 8
 
 /**
- * Determines the holder of each token by {@link winsTokenConflict}. `instances` are the live entries, sorted by name. If few of
- * them changed since `former`, only their tokens are updated.
+ * Determines the holder of each token by {@link winsTokenConflict}. `instances` are the live entries, sorted by name.
+ * If few of them changed since `former`, only their tokens are updated.
  */
 export function resolveTokens(instances: readonly InstanceDesc[], former?: FormerOwnership): TokenOwnership {
   const claimed = instances.map(({ tokens }) => tokens)
@@ -327,14 +334,20 @@ export function resolveTokens(instances: readonly InstanceDesc[], former?: Forme
   return { ...settled, held: withoutLost(claimed, lost), lost: columnsOf(lost), change }
 }
 
-/** Input to conflict resolution: tokens with one owner each, the tokens to remove, and the tokens to add, which may conflict. */
+/**
+ * Input to conflict resolution: tokens with one owner each, the tokens to remove, and the tokens to add, which may
+ * conflict.
+ */
 interface Claims {
   readonly from: OwnedTokens
   readonly without: Uint32Array
   readonly claims: OwnedTokens
 }
 
-/** Collects the tokens of all instances. The first occurrence of each token goes into `from`, and duplicates go into `claims`. */
+/**
+ * Collects the tokens of all instances. The first occurrence of each token goes into `from`, and duplicates go into
+ * `claims`.
+ */
 function allClaims(claimed: readonly Uint32Array[]): Claims {
   const { tokens, owners } = ownedTokens(claimed)
   const repeated: [number, number][] = []
@@ -352,8 +365,8 @@ function allClaims(claimed: readonly Uint32Array[]): Claims {
 }
 
 /**
- * Returns the tokens to remove and add in an incremental update, or `undefined` if too many changed. Tokens that lost an earlier
- * conflict are added again, because they may win now.
+ * Returns the tokens to remove and add in an incremental update, or `undefined` if too many changed. Tokens that lost
+ * an earlier conflict are added again, because they may win now.
  */
 function changesSince({ ownership, claimed: before, positions }: FormerOwnership, claimed: readonly Uint32Array[]) {
   const places = new Int32Array(before.length).fill(-1)

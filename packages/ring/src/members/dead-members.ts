@@ -16,7 +16,10 @@ type Status = 'alive' | 'suspect' | 'dead'
 const MAX_DEAD_MEMBERS = 10_000
 /** The random suffix that a default member name appends to the host name. */
 const RANDOM_SUFFIX = /-[0-9a-f]{8}$/
-/** The entry of a new member can arrive before the gossip about that member. A heartbeat this recent counts as proof of life. */
+/**
+ * The entry of a new member can arrive before the gossip about that member. A heartbeat this recent counts as proof of
+ * life.
+ */
 const NEW_MEMBER_GRACE_MS = 4000
 
 interface Known {
@@ -31,13 +34,18 @@ interface Known {
 }
 
 /**
- * Reports dead and departed members to rings. Membership detects them within seconds, whereas ring heartbeats time out after a minute.
+ * Reports dead and departed members to rings. Membership detects them within seconds, whereas ring heartbeats time out
+ * after a minute.
  *
- * An entry that identifies its member (see `marks.ts`) is dead unless that member is known to be alive. For any other entry (written by
- * a Go program, an older release or the profile `mimir`), the member is inferred from names and addresses, and must be known to be dead.
+ * An entry that identifies its member (see `marks.ts`) is dead unless that member is known to be alive. For any other
+ * entry (written by a Go program, an older release or the profile `mimir`), the member is inferred from names and
+ * addresses, and must be known to be dead.
  */
 export class DeadMembers {
-  /** Change counter. Starts at 1: 0 would mean that no instance is dead, but one may have died before this member joined. */
+  /**
+   * Change counter. Starts at 1: 0 would mean that no instance is dead, but one may have died before this member
+   * joined.
+   */
   version = 1
   /** Known members by name, ordered from least to most recently changed. */
   readonly #members = new Map<string, Known>()
@@ -47,7 +55,10 @@ export class DeadMembers {
   readonly #runsHearsay: (incarnation: number) => boolean
   readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
   #deadCount = 0
-  /** Whether a result returned since the last change could be invalidated by a join or a suspicion, so that those must notify watchers. */
+  /**
+   * Whether a result returned since the last change could be invalidated by a join or a suspicion, so that those must
+   * notify watchers.
+   */
   #dependsOnLiving = false
   #graceTimer: { readonly endsAtMs: number; readonly disarm: Disarm } | undefined
   #isClosed = false
@@ -108,12 +119,17 @@ export class DeadMembers {
     return known?.status === 'alive' ? known.name : undefined
   }
 
-  /** Whether a hearsay member, alive or dead, has this address and is named after this id. No Go program can serve at such an address. */
+  /**
+   * Whether a hearsay member, alive or dead, has this address and is named after this id. No Go program can serve at
+   * such an address.
+   */
   isHearsayMember(id: string, address: string): boolean {
     return this.#onHostOf(address).some((member) => member.address === address && isOursNamed(id, member))
   }
 
-  /** Returns the name of the member that receives an instance's requests, or the instance id if that member is unknown. */
+  /**
+   * Returns the name of the member that receives an instance's requests, or the instance id if that member is unknown.
+   */
   memberOf({ id, address, memberMark }: Instance): string {
     if (memberMark !== undefined) return this.#byMark.get(memberMark)?.name ?? id
     const named = this.#members.get(id)
@@ -135,12 +151,14 @@ export class DeadMembers {
   }
 
   /**
-   * Infers whether an instance is dead when its entry does not identify its member. Its port and name often differ from the member's, so
-   * it is attributed to the member with its address, or else to the hearsay members on its host: the one with its name, or all of them.
+   * Infers whether an instance is dead when its entry does not identify its member. Its port and name often differ from
+   * the member's, so it is attributed to the member with its address, or else to the hearsay members on its host: the
+   * one with its name, or all of them.
    */
   #seemsDead({ id, address, heartbeatAtMs }: Instance): boolean {
     const here = this.#onHostOf(address)
-    // An instance named after a dead member stays dead until it writes a heartbeat, even if a new member now has the same address.
+    // An instance named after a dead member stays dead until it writes a heartbeat, even if a new member now has the
+    // same address.
     const namesake = here.find(({ name, isOurs }) => isOurs && name === id)
     if (namesake && hasDied(namesake) && heartbeatAtMs <= namesake.sinceMs) return true
     const atAddress = here.filter((member) => member.address === address)
@@ -150,7 +168,10 @@ export class DeadMembers {
     return here.length > 0 && here.every((member) => member.isOurs && hasDied(member))
   }
 
-  /** Whether an unknown member's instance is within the grace period after its last heartbeat. Watchers are notified when it ends. */
+  /**
+   * Whether an unknown member's instance is within the grace period after its last heartbeat. Watchers are notified
+   * when it ends.
+   */
   #isInGrace({ heartbeatAtMs }: Instance): boolean {
     const wallNow = this.#system.wallNow()
     if (Math.abs(wallNow - heartbeatAtMs) >= NEW_MEMBER_GRACE_MS) return false
@@ -162,7 +183,10 @@ export class DeadMembers {
     return true
   }
 
-  /** Increments the version and notifies watchers. Rings then re-evaluate every instance, so the tracked dependencies are reset. */
+  /**
+   * Increments the version and notifies watchers. Rings then re-evaluate every instance, so the tracked dependencies
+   * are reset.
+   */
   #changed(): void {
     this.#graceTimer?.disarm()
     this.#graceTimer = undefined

@@ -1,6 +1,7 @@
 /**
- * Requests probes of members whose heartbeats are late while other members are suspect. Views attribute a late heartbeat to clock skew
- * unless its member is suspect, and after a mass failure the regular probes would take minutes to reach every member.
+ * Requests probes of members whose heartbeats are late while other members are suspect. Views attribute a late
+ * heartbeat to clock skew unless its member is suspect, and after a mass failure the regular probes would take minutes
+ * to reach every member.
  */
 import { RingDesc } from '../instances/ring-desc.ts'
 import type { Disarm, RingSystem } from '../system.ts'
@@ -8,8 +9,8 @@ import type { DeadMembers, MemberEvent } from './dead-members.ts'
 import { markIn } from './marks.ts'
 
 /**
- * Heartbeat age that triggers a probe. With the check period and the probe, it stays below the 30 s after which views assume clock
- * skew.
+ * Heartbeat age that triggers a probe. With the check period and the probe, it stays below the 30 s after which views
+ * assume clock skew.
  */
 const LATE_AFTER_MS = 20_000
 const CHECK_PERIOD_MS = 5000

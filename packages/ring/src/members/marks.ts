@@ -1,22 +1,35 @@
 /**
- * A mark is a hash of a member's name and address, stored in a ring entry to identify the member that runs the instance. It is one item
- * in the entry's `versions` map, which dskit and older releases forward unchanged, and replace when they take over an entry.
+ * A mark is a hash of a member's name and address, stored in a ring entry to identify the member that runs the
+ * instance. It is one item in the entry's `versions` map, which dskit and older releases forward unchanged, and replace
+ * when they take over an entry.
  */
 import { createHash } from 'node:crypto'
 
 type Versions = ReadonlyMap<bigint, bigint>
 
-/** The key of the member identifier in an entry's `versions` map: "hear" in ASCII. Mimir numbers its own components from 0. */
+/**
+ * The key of the member identifier in an entry's `versions` map: "hear" in ASCII. Mimir numbers its own components from
+ * 0.
+ */
 const MARK_COMPONENT = 0x6865_6172n
-/** The `versions` key that flags an entry as written by hearsay. Used where a member identifier would be misread or may be removed. */
+/**
+ * The `versions` key that flags an entry as written by hearsay. Used where a member identifier would be misread or may
+ * be removed.
+ */
 const ORIGIN_COMPONENT = MARK_COMPONENT + 1n
 /** Size of a member identifier (mark) in bytes, small enough to be exact as a JSON number. */
 const MARK_BYTES = 6
 
-/** Reserved member identifier that flags an instance as dead because it was left behind by the member's previous process. */
+/**
+ * Reserved member identifier that flags an instance as dead because it was left behind by the member's previous
+ * process.
+ */
 export const ENDED_MARK = 0
 
-/** Hashes a member's name and address into its identifier (mark). The address distinguishes two members that have the same name. */
+/**
+ * Hashes a member's name and address into its identifier (mark). The address distinguishes two members that have the
+ * same name.
+ */
 export const markOfMember = ({ name, address }: { readonly name: string; readonly address: string }): number =>
   createHash('sha256').update(`${address} ${name}`).digest().readUIntBE(0, MARK_BYTES) || 1
 
@@ -38,8 +51,8 @@ export function withMark(versions: Versions | undefined, mark: number | undefine
 export const withOrigin = (versions: Versions | undefined): Versions => new Map(versions).set(ORIGIN_COMPONENT, 1n)
 
 /**
- * Whether hearsay is known to have written an entry. Entries of earlier releases and of the `mimir` profile are recognized only by
- * their id and address matching those of a hearsay member.
+ * Whether hearsay is known to have written an entry. Entries of earlier releases and of the `mimir` profile are
+ * recognized only by their id and address matching those of a hearsay member.
  */
 export const isOfHearsay = (
   id: string,

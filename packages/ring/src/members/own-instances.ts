@@ -1,6 +1,7 @@
 /**
- * Tracks the ring instances that this process runs. Other members treat every entry with the local member's identifier (mark) as alive,
- * so this process rewrites those entries that it does not run. No other member can detect that they are stale.
+ * Tracks the ring instances that this process runs. Other members treat every entry with the local member's identifier
+ * (mark) as alive, so this process rewrites those entries that it does not run. No other member can detect that they
+ * are stale.
  */
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
@@ -9,14 +10,19 @@ import type { RingStore } from '../ring-options.ts'
 import type { Disarm, RingSystem } from '../system.ts'
 import { ENDED_MARK, type MemberMarks, markIn, withMark } from './marks.ts'
 
-/** Delay between a ring change and the check for stale entries. A process that restarts and rejoins within it never loses its keys. */
+/**
+ * Delay between a ring change and the check for stale entries. A process that restarts and rejoins within it never
+ * loses its keys.
+ */
 const CHECK_DELAY_MS = 500
 
 export class OwnInstances {
   readonly #store: RingStore
   readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
   readonly #ownMark: () => number | undefined
-  /** The number of active registrations, by ring and instance id. 0 means that this process ran the instance earlier. */
+  /**
+   * The number of active registrations, by ring and instance id. 0 means that this process ran the instance earlier.
+   */
   readonly #claims = new Map<string, number>()
   /** Keys of the rings awaiting a check for stale entries. */
   readonly #toCheck = new Set<string>()
@@ -82,9 +88,11 @@ export class OwnInstances {
       if (entry.isTombstone || markIn(entry.versions) !== ownMark) return
       const claimCount = this.#claims.get(claimName(key, id))
       if (claimCount) return
-      // A previous process's instance is flagged as dead. One that this process stopped is unlinked from the member and times out.
+      // A previous process's instance is flagged as dead. One that this process stopped is unlinked from the member and
+      // times out.
       const versions = withMark(entry.versions, claimCount === undefined ? ENDED_MARK : undefined)
-      // Use the smallest timestamp that supersedes the entry, because the current time would look like a fresh heartbeat.
+      // Use the smallest timestamp that supersedes the entry, because the current time would look like a fresh
+      // heartbeat.
       const timestamp = Math.min(Number(entry.timestamp) + 1, nextSecond(entry.timestamp, this.#system.wallNow()))
       corrections.push([id, entry.with({ versions, timestamp })])
     })

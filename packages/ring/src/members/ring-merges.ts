@@ -6,13 +6,19 @@ import type { MemberEvent } from './dead-members.ts'
 
 /** Time after its registration by which an instance is assumed to be known to every member of its own cluster. */
 const OLD_INSTANCE_SECONDS = 60
-/** Time after the first peer joins by which its rings are assumed to have arrived. Until then, unknown instances are expected. */
+/**
+ * Time after the first peer joins by which its rings are assumed to have arrived. Until then, unknown instances are
+ * expected.
+ */
 const SETTLED_MS = 5000
 /** Window in which another cluster's members and instances arrive. Rings may lag until a heartbeat or a push/pull. */
 const MERGE_WINDOW_MS = 60_000
 /** Delay before the warning. If a failed member returns meanwhile, the event is treated as a healed partition. */
 const WARNING_DELAY_MS = 2000
-/** Minimum fraction of all members that must be new to report a merge. In a large cluster, gossip about a few may just be late. */
+/**
+ * Minimum fraction of all members that must be new to report a merge. In a large cluster, gossip about a few may just
+ * be late.
+ */
 const LEAST_SHARE = 0.25
 /**
  * Maximum number of failed members remembered in order to distinguish a healed partition from a merge with another
@@ -34,7 +40,10 @@ export interface RingMergesOptions {
 /** Evidence of a cluster merge, collected since {@link MergeEvidence.sinceMs}. */
 interface MergeEvidence {
   readonly sinceMs: number
-  /** Whether the local cluster had been running for a while. A group that has just started is expected to find an older one. */
+  /**
+   * Whether the local cluster had been running for a while. A group that has just started is expected to find an older
+   * one.
+   */
   readonly wasEstablished: boolean
   goMemberCount: number
   /** Long-registered instances that were unknown locally, at most {@link MAX_NAMED}. */
@@ -43,9 +52,9 @@ interface MergeEvidence {
 }
 
 /**
- * Detects cluster merges from rings. Membership recognizes another cluster by the age of its members, which Go members do not
- * advertise. If several new Go members arrive together with unknown instances that registered long ago, they come from another cluster.
- * An instance's age is measured against its own heartbeat, so clock skew does not matter.
+ * Detects cluster merges from rings. Membership recognizes another cluster by the age of its members, which Go members
+ * do not advertise. If several new Go members arrive together with unknown instances that registered long ago, they
+ * come from another cluster. An instance's age is measured against its own heartbeat, so clock skew does not matter.
  */
 export class RingMerges {
   readonly #options: RingMergesOptions

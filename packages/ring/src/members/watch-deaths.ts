@@ -56,8 +56,9 @@ export interface WatchDeathsOptions {
   /** The `KvStore` that this memberlist replicates. */
   readonly store: WatchedStore
   /**
-   * Whether to record in each local instance's entry which member runs it. Without this mark, other members infer the member from names and
-   * addresses. Disable it for rings in etcd or Consul, whose readers may be in other clusters, or to write only what dskit would. Default true.
+   * Whether to record in each local instance's entry which member runs it. Without this mark, other members infer the
+   * member from names and addresses. Disable it for rings in etcd or Consul, whose readers may be in other clusters, or
+   * to write only what dskit would. Default true.
    */
   readonly writesMarks?: boolean | undefined
   /** Receives warnings; `false` disables them. Default: process warnings, unless `system` is given. */
@@ -89,12 +90,15 @@ const checks: Checks<WatchDeathsOptions> = {
 
 const eventOfStatus = { alive: 'join', suspect: 'suspect', dead: 'fail', left: 'leave' } as const
 
-/** Memberlists that `watchDeaths` is watching. A second watch would flag the first one's instances as left over from a dead process. */
+/**
+ * Memberlists that `watchDeaths` is watching. A second watch would flag the first one's instances as left over from a
+ * dead process.
+ */
 const watched = new WeakSet<object>()
 
 /**
- * Follows a memberlist, so that rings skip an instance as soon as its member is declared dead or leaves. Create one watch for each
- * memberlist, and pass it to every ring as `deaths`. Throws {@link RingError} OPTION_INVALID.
+ * Follows a memberlist, so that rings skip an instance as soon as its member is declared dead or leaves. Create one
+ * watch for each memberlist, and pass it to every ring as `deaths`. Throws {@link RingError} OPTION_INVALID.
  */
 export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   assertOptions(options, checks, invalidOptions())
@@ -119,7 +123,8 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     system,
     warnOfMerge: (message, fields) => logger.warn(message, { ...fields, ...clustersMerged }),
   })
-  // A memberlist attaches its delegates before its first event. Rings in external stores and a node's rings skip this check.
+  // A memberlist attaches its delegates before its first event. Rings in external stores and a node's rings skip this
+  // check.
   let shouldCheckStore = writesMarks && !options.isPartOfNode
   const onMember = (event: MemberEvent): void => {
     if (shouldCheckStore && store.isAttached === false)

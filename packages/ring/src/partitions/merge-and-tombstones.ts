@@ -1,6 +1,6 @@
 /**
- * Merging of partition rings. A removed partition or owner leaves a tombstone. A partition's state, lock and constant fields are merged
- * independently. Each has a total order, so the merge is idempotent, commutative and associative.
+ * Merging of partition rings. A removed partition or owner leaves a tombstone. A partition's state, lock and constant
+ * fields are merged independently. Each has a total order, so the merge is idempotent, commutative and associative.
  */
 import { compareBytes } from '@hearsay/encoding'
 import type { ImplausibleEntry, Merged, Trimmed, UnixMs, ValueType } from '@hearsay/kv/contract'
@@ -62,7 +62,9 @@ export function mergePartitionRings(
   return applied(state, winners(state, incoming, wallNow))
 }
 
-/** Applies a local edit. An entry in `state` that is missing from `next` becomes a tombstone and keeps its other fields. */
+/**
+ * Applies a local edit. An entry in `state` that is missing from `next` becomes a tombstone and keeps its other fields.
+ */
 function replacePartitionRing(
   state: PartitionRingDesc,
   next: PartitionRingDesc,
@@ -155,8 +157,8 @@ const compareLocks = (a: PartitionDesc, b: PartitionDesc, wallNow: UnixMs): numb
   Number(a.stateChangeLocked) - Number(b.stateChangeLocked)
 
 /**
- * Compares the constant fields. dskit keeps the tokens that it saw first; here more tokens win, then larger ones, so that all members
- * agree. A version with unknown fields wins against one without, because older members drop them.
+ * Compares the constant fields. dskit keeps the tokens that it saw first; here more tokens win, then larger ones, so
+ * that all members agree. A version with unknown fields wins against one without, because older members drop them.
  */
 function compareConstants(a: PartitionDesc, b: PartitionDesc): number {
   const order = compareBytes(a.unknown, b.unknown) || a.tokens.length - b.tokens.length

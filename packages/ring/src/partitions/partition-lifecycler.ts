@@ -1,6 +1,6 @@
 /**
- * Registers an instance as a partition's owner: creates the partition if it is missing, activates it once it has enough owners, and
- * removes other partitions that have none. Like every lifecycler, it is a state machine without I/O.
+ * Registers an instance as a partition's owner: creates the partition if it is missing, activates it once it has enough
+ * owners, and removes other partitions that have none. Like every lifecycler, it is a state machine without I/O.
  */
 import type { UnixMs } from '@hearsay/kv/contract'
 import { MAX_EDIT_ATTEMPTS, RETRY_AFTER_MS } from '../lifecycler/lifecycler.ts'
@@ -162,8 +162,8 @@ export class PartitionLifecycler {
   }
 
   /**
-   * Whether an entry from a previous run with a fast clock arrived after the join and replaced this owner's. An operator's removal must
-   * not match: it is dated now, or one second after this owner's entry.
+   * Whether an entry from a previous run with a fast clock arrived after the join and replaced this owner's. An
+   * operator's removal must not match: it is dated now, or one second after this owner's entry.
    */
   #isSuperseded(ring: PartitionRingDesc, wallNow: UnixMs): boolean {
     const entry = ring.owners.get(this.ownerName)
@@ -180,7 +180,8 @@ export class PartitionLifecycler {
     const { partition, createPartition = true } = this.#options
     const complete = createPartition ? addPartition(ring, partition, wallNow) : ring
     const next = addOwner(complete, this.ownerName, partition, wallNow)
-    // The timestamp is recorded inside the edit, because an operator may remove the entry before the store reports this write.
+    // The timestamp is recorded inside the edit, because an operator may remove the entry before the store reports this
+    // write.
     this.#ownedSince = Number(next.owners.get(this.ownerName)!.updatedTimestamp)
     return next
   }
@@ -287,8 +288,8 @@ function hasPartition(ring: PartitionRingDesc, id: number): boolean {
 }
 
 /**
- * Activates the owned partition if it is Pending, unlocked, and has had enough owners for long enough. The age of `self` comes from the
- * monotonic clock, because its entry may be dated in the future.
+ * Activates the owned partition if it is Pending, unlocked, and has had enough owners for long enough. The age of
+ * `self` comes from the monotonic clock, because its entry may be dated in the future.
  */
 function activated(
   ring: PartitionRingDesc,

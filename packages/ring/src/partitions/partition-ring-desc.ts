@@ -34,10 +34,15 @@ export const partitionStateName = (state: number): string => nameOf('Partition',
 /** Returns dskit's name for an owner state, such as `OwnerActive`. */
 export const ownerStateName = (state: number): string => nameOf('Owner', OwnerState, state)
 
-/** Returns the wire value for a partition state name, with or without dskit's prefix, or `undefined` for an unknown name. */
+/**
+ * Returns the wire value for a partition state name, with or without dskit's prefix, or `undefined` for an unknown
+ * name.
+ */
 export const partitionStateNumber = (name: string): number | undefined => numberOf('Partition', PartitionState, name)
 
-/** Returns the wire value for an owner state name, with or without dskit's prefix, or `undefined` for an unknown name. */
+/**
+ * Returns the wire value for an owner state name, with or without dskit's prefix, or `undefined` for an unknown name.
+ */
 export const ownerStateNumber = (name: string): number | undefined => numberOf('Owner', OwnerState, name)
 
 type States = Readonly<Record<string, number>>
@@ -87,13 +92,18 @@ export const partition = (init: Partial<PartitionDesc> & { readonly id: number }
 /** Creates an owner, with defaults for omitted fields. */
 export const owner = (init: Partial<OwnerDesc> = {}): OwnerDesc => ({ ...ownerRecord.empty, ...init })
 
-/** Whether a partition is a tombstone. Tombstones are gossiped so that older entries cannot resurrect it; readers never see them. */
+/**
+ * Whether a partition is a tombstone. Tombstones are gossiped so that older entries cannot resurrect it; readers never
+ * see them.
+ */
 export const isDeletedPartition = ({ state }: PartitionDesc): boolean => state === PartitionState.Deleted
 
 /** Whether an owner is a tombstone. */
 export const isDeletedOwner = ({ state }: OwnerDesc): boolean => state === OwnerState.Deleted
 
-/** Whether an owner entry is invalid because it would not supersede a missing entry, which counts as having timestamp 0. */
+/**
+ * Whether an owner entry is invalid because it would not supersede a missing entry, which counts as having timestamp 0.
+ */
 const isVoidOwner = (each: OwnerDesc): boolean =>
   each.updatedTimestamp < 0 || (each.updatedTimestamp === 0 && !isDeletedOwner(each))
 
@@ -129,18 +139,23 @@ export class PartitionRingDesc {
   }
 }
 
-/** The owner name of an instance that owns several partitions. An instance with a single partition uses its id alone. */
+/**
+ * The owner name of an instance that owns several partitions. An instance with a single partition uses its id alone.
+ */
 export const ownerName = (instanceId: string, partition: number): string => `${instanceId}/${partition}`
 
-/** Returns the instance id in an owner name: the part before the last slash (ids may contain slashes), or the whole name. */
+/**
+ * Returns the instance id in an owner name: the part before the last slash (ids may contain slashes), or the whole
+ * name.
+ */
 export function ownerInstanceId(name: string): string {
   const slash = name.lastIndexOf('/')
   return slash < 0 ? name : name.slice(0, slash)
 }
 
 /*
- * Edits are functions from ring to ring, for `RingStore.update`. Each returns the same ring if nothing changes. A changed entry gets
- * its timestamp from `nextSecond`.
+ * Edits are functions from ring to ring, for `RingStore.update`. Each returns the same ring if nothing changes. A
+ * changed entry gets its timestamp from `nextSecond`.
  */
 
 /** The allowed partition state transitions. */
@@ -329,7 +344,10 @@ export const partitionRingToJson = ({ partitions, owners }: PartitionRingDesc): 
   ),
 })
 
-/** Parses a partition ring from JSON. Either map may be missing. Throws `RingError` JSON_INVALID with the path of the first problem. */
+/**
+ * Parses a partition ring from JSON. Either map may be missing. Throws `RingError` JSON_INVALID with the path of the
+ * first problem.
+ */
 export function partitionRingFromJson(json: unknown): PartitionRingDesc {
   const { partitions = {}, owners = {} } = object(json, '$')
   const read = mapOf(partitions, '$.partitions', (key, value, path) => {

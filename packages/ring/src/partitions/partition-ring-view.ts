@@ -1,4 +1,6 @@
-/** A read-only snapshot of a partition ring: key lookups, tenant shards, and the instances that serve each partition. */
+/**
+ * A read-only snapshot of a partition ring: key lookups, tenant shards, and the instances that serve each partition.
+ */
 import { compareText } from '@hearsay/encoding'
 import type { UnixMs } from '@hearsay/kv/contract'
 import { assertCompatible, RingError } from '../errors.ts'
@@ -47,7 +49,10 @@ export class PartitionRingView {
   readonly partitions: readonly PartitionView[]
   /** Number of Active partitions. */
   readonly activeCount: number
-  /** Owner names by partition id, including owners of missing partitions. `undefined` in a shard, which has no such owners. */
+  /**
+   * Owner names by partition id, including owners of missing partitions. `undefined` in a shard, which has no such
+   * owners.
+   */
   readonly #owners: ReadonlyMap<number, readonly string[]> | undefined
   readonly #onNumericKey: ((key: number) => void) | undefined
   #tokens: PartitionTokens | undefined
@@ -57,8 +62,8 @@ export class PartitionRingView {
   #shards: RecentMap<string, PartitionRingView> | undefined
 
   /**
-   * Pass an earlier view of the same ring as `previous` to reuse its indexes if the partitions are unchanged. `onNumericKey` is called
-   * for each lookup by number.
+   * Pass an earlier view of the same ring as `previous` to reuse its indexes if the partitions are unchanged.
+   * `onNumericKey` is called for each lookup by number.
    */
   constructor(
     ring: PartitionRingDesc | readonly PartitionView[],
@@ -133,7 +138,8 @@ export class PartitionRingView {
   shard(identifier: string, size: number, { since }: PartitionShardOptions = {}): PartitionRingView {
     const wanted = size <= 0 ? this.partitions.length : Math.min(size, this.partitions.length)
     const changedSinceMs = since === undefined ? Number.POSITIVE_INFINITY : Math.floor(since / 1000) * 1000
-    // The cache key uses the number of partitions changed since then, because the shard does not depend on the exact time.
+    // The cache key uses the number of partitions changed since then, because the shard does not depend on the exact
+    // time.
     const changed = since === undefined ? 0 : this.#changedSince(changedSinceMs)
     this.#shards ??= new RecentMap(MAX_PARTITION_SHARDS)
     return this.#shards.get(`${wanted} ${changed} ${identifier}`, () => {
@@ -160,8 +166,8 @@ export class PartitionRingView {
   get #allTokens(): PartitionTokens {
     if (this.#tokens === undefined) {
       const all = ownedTokens(this.partitions.map(({ tokens }) => tokens))
-      // Tokens are derived from ids, so duplicates are not expected. A duplicate goes to the first partition; dskit leaves it
-      // undefined.
+      // Tokens are derived from ids, so duplicates are not expected. A duplicate goes to the first partition; dskit
+      // leaves it undefined.
       this.#tokens = tokensWhere(all, (at) => at === 0 || all.tokens[at] !== all.tokens[at - 1])
     }
     return this.#tokens
@@ -206,7 +212,10 @@ function ownersByPartition(ring: PartitionRingDesc): Map<number, string[]> {
   return owners
 }
 
-/** Whether two partition lists have the same tokens. Comparing by identity is enough, because merging reuses equal token arrays. */
+/**
+ * Whether two partition lists have the same tokens. Comparing by identity is enough, because merging reuses equal token
+ * arrays.
+ */
 const haveSameTokens = (some: readonly PartitionView[], others: readonly PartitionView[]): boolean =>
   some.length === others.length &&
   some.every(({ id, tokens }, at) => id === others[at]!.id && tokens === others[at]!.tokens)
@@ -267,13 +276,17 @@ interface ShardRequest {
   readonly identifier: string
   /** Number of partitions in the shard, at least 0. */
   readonly size: number
-  /** Start of the lookback window in Unix milliseconds, or `Infinity` for none. Partitions that changed state since then are included. */
+  /**
+   * Start of the lookback window in Unix milliseconds, or `Infinity` for none. Partitions that changed state since then
+   * are included.
+   */
   readonly changedSinceMs: number
 }
 
 /**
- * Returns the sorted positions of the partitions in a tenant's shard. Repeatedly starts at a random token and selects the next Active
- * partition not yet in the shard. Partitions on the way that changed since `changedSinceMs` are included without counting toward `size`.
+ * Returns the sorted positions of the partitions in a tenant's shard. Repeatedly starts at a random token and selects
+ * the next Active partition not yet in the shard. Partitions on the way that changed since `changedSinceMs` are
+ * included without counting toward `size`.
  */
 function drawShard(
   partitions: readonly PartitionView[],
@@ -385,7 +398,9 @@ function instancesById(ring: RingView): ReadonlyMap<string, InstanceView> {
   return known
 }
 
-/** Whether `later` is preferred: writable instances first, then the highest numeric id suffix. A tie goes to `later`. */
+/**
+ * Whether `later` is preferred: writable instances first, then the highest numeric id suffix. A tie goes to `later`.
+ */
 function isPreferred(later: InstanceView, best: InstanceView): boolean {
   if (later.isReadOnly !== best.isReadOnly) return best.isReadOnly
   return trailingNumber(later.id) >= trailingNumber(best.id)

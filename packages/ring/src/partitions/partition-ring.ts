@@ -1,4 +1,7 @@
-/** A partition ring in a gossip store: for applications that read it, for instances that own a partition, and for operators. */
+/**
+ * A partition ring in a gossip store: for applications that read it, for instances that own a partition, and for
+ * operators.
+ */
 
 import type { Driver, ProblemLogger } from '@hearsay/runtime'
 import { cancellable, stringOf, type WithPlainClock } from '@hearsay/runtime/internal'

@@ -32,7 +32,10 @@ export interface BatchOptions<Instance> {
   readonly signal?: AbortSignal | undefined
   /** Whether an error was caused by the request rather than the server. Default {@link isClientError}. */
   readonly isClientError?: ((error: unknown) => boolean) | undefined
-  /** Runs once after the last call has finished, which may be long after the batch has settled. What it throws becomes a process warning. */
+  /**
+   * Runs once after the last call has finished, which may be long after the batch has settled. What it throws becomes a
+   * process warning.
+   */
   readonly cleanup?: (() => void) | undefined
 }
 
@@ -122,8 +125,8 @@ function callsOf<Instance extends { readonly address: string }>(
 type BatchOutcome = { readonly error: unknown } | 'succeeded' | undefined
 
 /**
- * Counts the successful and failed replicas of each key in a batch. Client and server errors are counted separately: if a quorum
- * rejects the request as invalid, that is the result, even if another replica was down.
+ * Counts the successful and failed replicas of each key in a batch. Client and server errors are counted separately: if
+ * a quorum rejects the request as invalid, that is the result, even if another replica was down.
  */
 class BatchTracker {
   readonly #needed: Int32Array

@@ -182,7 +182,9 @@ export class ClientPool<Client> {
     }
   }
 
-  /** Runs a health check. The timeout applies even if the client is still being created or the check ignores its signal. */
+  /**
+   * Runs a health check. The timeout applies even if the client is still being created or the check ignores its signal.
+   */
   async #checkHealth(client: Promise<Client>): Promise<void> {
     const { checkHealth, healthTimeoutMs = 1000 } = this.#options
     const controller = new AbortController()

@@ -79,7 +79,8 @@ export class OwnedKeys {
    */
   owns({ ring: ringId, token, rules }: RequestKey): boolean {
     const rings = this.#opened.get(ringId) ?? this.#readerOf(ringId)
-    // Accept the request if the ring is unknown: the application keeps it in a separate store, so ownership cannot be checked.
+    // Accept the request if the ring is unknown: the application keeps it in a separate store, so ownership cannot be
+    // checked.
     if (rings === undefined) return true
     const hasJoined = rings.some(isJoined)
     for (const ring of rings) {
@@ -99,7 +100,8 @@ export class OwnedKeys {
 
   #isLocal(owner: InstanceView, rings: readonly Ring[], hasJoined: boolean): boolean {
     for (const { instance } of rings) if (instance.id === owner.id) return true
-    // The owner may be a standalone `Ring`. Unless its entry identifies its member, it could belong to any member on its host.
+    // The owner may be a standalone `Ring`. Unless its entry identifies its member, it could belong to any member on
+    // its host.
     const isCertain = owner.memberMark !== undefined || owner.address === this.#host.address()
     return (isCertain || !hasJoined) && this.#host.receivesFor(owner)
   }

@@ -41,8 +41,8 @@ const DEFAULT_TIMEOUT_MS = 30_000
 const RETRY_MS = 50
 
 /**
- * How long requests are retried after an instance's first NO_HANDLER, so that it can register its handler. A restarted process that does
- * not rejoin the ring loses its keys within this time.
+ * How long requests are retried after an instance's first NO_HANDLER, so that it can register its handler. A restarted
+ * process that does not rejoin the ring loses its keys within this time.
  */
 const HANDLER_WAIT_MS = 1000
 
@@ -62,7 +62,9 @@ const checks: Checks<OwnerRequestOptions> = {
 
 type Ask = (owner: InstanceView, time: RequestTime) => Promise<unknown>
 
-/** Sends a request to the current owner, retrying until it responds, the timeout expires, or a retry would be unsafe. */
+/**
+ * Sends a request to the current owner, retrying until it responds, the timeout expires, or a retry would be unsafe.
+ */
 export function requestFromOwner(
   owner: () => InstanceView | undefined,
   ask: Ask,
@@ -110,7 +112,8 @@ async function requestWithRetries(
         'EMPTY_RING',
         'no instance is available for requests: none has joined the ring, or all have left or failed',
       )
-    // An attempt with too little time for its response would turn a definite rejection into a TIMEOUT with an unknown outcome.
+    // An attempt with too little time for its response would turn a definite rejection into a TIMEOUT with an unknown
+    // outcome.
     const neededMs = codeOf(failure) === 'NOT_OWNER' ? 2 * RETRY_MS : RETRY_MS
     if (signal?.aborted || until - system.now() < neededMs) throw failure
     await new Promise<void>((resolve) => {

@@ -243,7 +243,10 @@ class QuorumRun<Instance extends InZone, Result> {
   }
 }
 
-/** Runs the `cleanup` callback. Its errors become process warnings, because the caller's promise may have settled already. */
+/**
+ * Runs the `cleanup` callback. Its errors become process warnings, because the caller's promise may have settled
+ * already.
+ */
 const cleanUp = <Result>({ cleanup }: Pick<QuorumOptions<never, Result>, 'cleanup'>, result: Result): void =>
   void guarded(
     () => cleanup?.(result),
@@ -260,9 +263,9 @@ interface Zone {
 }
 
 /**
- * Tracks responses to decide when a quorum is reached or impossible, and which instances to call next. A zone counts only if all its
- * instances succeed. When failures are counted by instance, each instance is its own zone. Instances are identified by their positions
- * in the set.
+ * Tracks responses to decide when a quorum is reached or impossible, and which instances to call next. A zone counts
+ * only if all its instances succeed. When failures are counted by instance, each instance is its own zone. Instances
+ * are identified by their positions in the set.
  */
 class Quorum {
   readonly #zones = new Map<number, Zone>()
@@ -273,7 +276,10 @@ class Quorum {
   #completed = 0
   #failed = 0
 
-  /** `zones` lists the instance positions per zone, in call order. With `holdsBack`, the last `maxUnavailable` zones are deferred. */
+  /**
+   * `zones` lists the instance positions per zone, in call order. With `holdsBack`, the last `maxUnavailable` zones are
+   * deferred.
+   */
   constructor(zones: readonly (readonly number[])[], maxUnavailable: number, holdsBack: boolean) {
     const all = zones.map((positions): Zone => ({ positions, waiting: positions.length, hasFailed: false }))
     for (const zone of all) for (const position of zone.positions) this.#zones.set(position, zone)
@@ -331,8 +337,8 @@ class Quorum {
 }
 
 /**
- * Creates the tracker for a set. Throws {@link RingError} OPTION_INVALID if the set counts both instances and zones, or if `sortZones`
- * does not return a permutation.
+ * Creates the tracker for a set. Throws {@link RingError} OPTION_INVALID if the set counts both instances and zones, or
+ * if `sortZones` does not return a permutation.
  */
 function quorumOf(
   { instances, maxErrors, maxUnavailableZones }: Replicas<InZone>,

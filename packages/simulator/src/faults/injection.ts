@@ -52,7 +52,10 @@ const SEED_COUNT = 3
 
 type Of<Kind extends FaultKind> = Extract<MomentaryFault, { readonly kind: Kind }>
 
-/** Applies instantaneous faults to single members. A fault that no longer applies, such as crashing a crashed member, is skipped. */
+/**
+ * Applies instantaneous faults to single members. A fault that no longer applies, such as crashing a crashed member, is
+ * skipped.
+ */
 class MomentaryFaults {
   readonly #cluster: Cluster
   #request = FIRST_REQUEST

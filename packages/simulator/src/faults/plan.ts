@@ -57,7 +57,9 @@ export type MomentaryFault =
     }
   /** A new member joins through this one. */
   | { readonly kind: 'newcomer'; readonly via: number }
-  /** The member `to` receives a forged gossip message about another member, with its recorded incarnation plus `above`. */
+  /**
+   * The member `to` receives a forged gossip message about another member, with its recorded incarnation plus `above`.
+   */
   | {
       readonly kind: 'slander'
       readonly to: number

@@ -57,7 +57,10 @@ export class FileSystem {
     this.#wallNow = wallNow
   }
 
-  /** Returns a process's view of the disk. Operations take effect on completion, so never after a crash. `openFiles` tracks handles. */
+  /**
+   * Returns a process's view of the disk. Operations take effect on completion, so never after a crash. `openFiles`
+   * tracks handles.
+   */
   mount(loop: EventLoop, openFiles: Set<SimFile>): SimDisk {
     const io = <T>(operation: () => T): Promise<T> =>
       new Promise<void>((resolve) => loop.deliverAfter(LATENCY_MS, resolve)).then(operation)

@@ -1,4 +1,7 @@
-/** The event loop of a simulated process. Every callback of the process passes through it, so it can be paused and stopped. */
+/**
+ * The event loop of a simulated process. Every callback of the process passes through it, so it can be paused and
+ * stopped.
+ */
 import { Fifo } from '@hearsay/runtime'
 import type { World } from '../world.ts'
 
@@ -61,7 +64,10 @@ export class EventLoop {
     this.#world.post(delayMs, () => this.deliver(run))
   }
 
-  /** Forwards the result of `promise` through this event loop. The result is deferred during a pause and dropped after a stop. */
+  /**
+   * Forwards the result of `promise` through this event loop. The result is deferred during a pause and dropped after a
+   * stop.
+   */
   relay<T>(promise: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       promise.then(

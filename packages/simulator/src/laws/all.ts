@@ -32,7 +32,10 @@ export const livenessLaws: readonly CheckerFactory[] = allLaws.filter(({ isPromi
 export class Laws extends Observers {
   readonly beliefs: Beliefs
   readonly checkers: readonly Checker[]
-  /** The `afterInput` callbacks, cached by the input's {@link Interest} bits. Most inputs concern only two or three checkers. */
+  /**
+   * The `afterInput` callbacks, cached by the input's {@link Interest} bits. Most inputs concern only two or three
+   * checkers.
+   */
   readonly #after = new Map<number, readonly NonNullable<Observer['afterInput']>[]>()
 
   constructor(setting: Setting, factories: readonly CheckerFactory[] = allLaws) {

@@ -1,6 +1,7 @@
 /**
- * Tracks each machine's records before and after every input, the records that the reference model expects, and the input's messages.
- * Computed once for all checkers. An input costs time proportional to the members that it names, plus an occasional full table scan.
+ * Tracks each machine's records before and after every input, the records that the reference model expects, and the
+ * input's messages. Computed once for all checkers. An input costs time proportional to the members that it names, plus
+ * an occasional full table scan.
  */
 import { improved, type Member, type MemberStatus, type Policy, type Tuning } from '@hearsay/membership'
 import type { Deadline, Effect, ExchangeId, Input, Machine } from '@hearsay/membership/internal'
@@ -25,8 +26,8 @@ export interface Setting {
   /** All members, whatever their state. Default: none, in which case cluster-wide invariants are not checked. */
   readonly nodes?: readonly SimNode[]
   /**
-   * The planned faults and the end of the run. Default: unknown, in which case invariants that require the absence of faults are not
-   * checked.
+   * The planned faults and the end of the run. Default: unknown, in which case invariants that require the absence of
+   * faults are not checked.
    */
   readonly forecast?: Forecast
 }
@@ -228,7 +229,10 @@ export class Beliefs implements Observer {
     return view
   }
 
-  /** Applies membership messages to the reference model. Returns the highest incarnation previously accepted for each name. */
+  /**
+   * Applies membership messages to the reference model. Returns the highest incarnation previously accepted for each
+   * name.
+   */
   #applyClaims(
     { reference, self }: OwnView,
     claims: readonly Claim[],
@@ -257,7 +261,10 @@ export class Beliefs implements Observer {
     return evidence
   }
 
-  /** Returns the record whose suspicion expired. If several expire at nearly the same time, the machine's choice is accepted. */
+  /**
+   * Returns the record whose suspicion expired. If several expire at nearly the same time, the machine's choice is
+   * accepted.
+   */
   #late(reference: Reference, effects: readonly Effect[]): ReferenceRecord | undefined {
     for (const effect of effects) {
       const record = effect.kind === 'event' ? reference.records.get(effect.event.member.name) : undefined

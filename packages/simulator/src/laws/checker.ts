@@ -68,7 +68,10 @@ export const Interest = {
 /** Evaluates an invariant once. `what` describes the violation, and is called only if `holds` is false. */
 export type Check = (holds: boolean, node: SimNode | undefined, what: () => string) => void
 
-/** The callbacks of a checker: those of an observer, plus one for each record that an input touched and each effect that it caused. */
+/**
+ * The callbacks of a checker: those of an observer, plus one for each record that an input touched and each effect that
+ * it caused.
+ */
 export interface Watcher extends Observer {
   /** Called for each record that the input referred to or changed. */
   record?(node: SimNode, record: Touched, input: Input, now: number): void
@@ -80,8 +83,8 @@ export interface Watcher extends Observer {
 export const MAX_VIOLATIONS = 20
 
 /**
- * Defines a checker from an invariant and its callbacks. Machines that were already running when observation began are not checked, since
- * their behaviour may depend on unobserved inputs.
+ * Defines a checker from an invariant and its callbacks. Machines that were already running when observation began are
+ * not checked, since their behaviour may depend on unobserved inputs.
  */
 export const law = (about: Statement, watch: (beliefs: Beliefs, check: Check) => Watcher): CheckerFactory =>
   factory(about, (beliefs, check) =>

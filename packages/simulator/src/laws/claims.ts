@@ -4,7 +4,10 @@ import { formatAddress, type PacketMessage, type Part, type PushPull, type Strea
 import { Interest } from './checker.ts'
 import type { Probes } from './probes.ts'
 
-/** An alive, suspect or dead message about a member. Push/pull entries are converted to the messages that a merge derives from them. */
+/**
+ * An alive, suspect or dead message about a member. Push/pull entries are converted to the messages that a merge
+ * derives from them.
+ */
 export interface Claim {
   readonly type: 'alive' | 'suspect' | 'dead'
   readonly node: string

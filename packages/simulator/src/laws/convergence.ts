@@ -53,7 +53,10 @@ export const convergence = promise(
   }),
 )
 
-/** Applies only while the departed member keeps responding. If it stops at once, peers that missed its leave may declare it dead. */
+/**
+ * Applies only while the departed member keeps responding. If it stops at once, peers that missed its leave may declare
+ * it dead.
+ */
 export const gracefulLeave = promise(
   {
     name: 'graceful-leave',
@@ -67,7 +70,8 @@ export const gracefulLeave = promise(
         if (what !== 'leave') return
         const { tuning } = beliefs.setting
         const n = beliefs.nodes.length
-        // A member that gossip missed receives the leave message in the next push/pull, or when it probes the departed member.
+        // A member that gossip missed receives the leave message in the next push/pull, or when it probes the departed
+        // member.
         const untilMs = now + Math.max(disseminationBoundMs(tuning, n), probingBoundMs(tuning, n))
         // In memberlist, a member that gossip missed may never receive the leave message.
         if (!beliefs.policyOf(node).directGoodbye) return
@@ -98,7 +102,10 @@ export const gracefulLeave = promise(
   },
 )
 
-/** Checks that all members list a restarted member as alive within a bound. `hasMoved` selects restarts at a new address. */
+/**
+ * Checks that all members list a restarted member as alive within a bound. `hasMoved` selects restarts at a new
+ * address.
+ */
 function afterRestart(
   { appointments, nodes }: Beliefs,
   check: Check,

@@ -80,7 +80,10 @@ export const noFalseDeath = promise(
   }),
 )
 
-/** Checks a member that can send but not receive. `convergence` checks that the members it wrongly suspects end up alive. */
+/**
+ * Checks a member that can send but not receive. `convergence` checks that the members it wrongly suspects end up
+ * alive.
+ */
 export const deafMember = promise(
   {
     name: 'deaf-member',
@@ -95,7 +98,8 @@ export const deafMember = promise(
       const { intervalMs, awarenessMaxMultiplier } = tuning.probe
       const enoughMs = (3 * n + 30) * intervalMs + longestSuspicionMs(tuning, n) + gossipBoundMs(tuning, n)
       const node = beliefs.nodes[cut.to[0]!]
-      // In a smaller cluster, suspicions are so short that the member runs out of probe targets before its health score peaks.
+      // In a smaller cluster, suspicions are so short that the member runs out of probe targets before its health score
+      // peaks.
       if (!node || cut.forMs < enoughMs || n < Math.max(4, tuning.suspicion.multiplier)) return
       const { healthScore, self } = node.machine
       const isWorst = healthScore === awarenessMaxMultiplier - 1

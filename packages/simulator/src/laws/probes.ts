@@ -54,7 +54,10 @@ export interface ProbingView {
 
 const none: ProbeRound[] = []
 
-/** Longest expected stall. A resumed process reads its input before handling deadlines, so any deadline may be this late. */
+/**
+ * Longest expected stall. A resumed process reads its input before handling deadlines, so any deadline may be this
+ * late.
+ */
 const LONGEST_STALL_MS = 60_000
 
 export class Probes {
@@ -203,7 +206,10 @@ export class Probes {
   }
 }
 
-/** Whether a ping carries its target's leave message. Such a ping verifies the departure when another member announces the same name. */
+/**
+ * Whether a ping carries its target's leave message. Such a ping verifies the departure when another member announces
+ * the same name.
+ */
 function verifiesDeparture([ping, farewell]: readonly Part[]): boolean {
   const target = ping?.message.type === 'ping' ? ping.message.node : undefined
   return farewell?.message.type === 'dead' && farewell.message.node === target && farewell.message.from === target

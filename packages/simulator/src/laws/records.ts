@@ -11,7 +11,10 @@ const shown = (record: Pick<Member, 'status' | 'incarnation'> | undefined): stri
 const listed = (claims: readonly Claim[]): string =>
   claims.map(({ type, incarnation, from }) => `${type}@${incarnation} from ${from}`).join(', ')
 
-/** Compares records with the reference model, including suspicions. It implies most other record invariants, which give clearer errors. */
+/**
+ * Compares records with the reference model, including suspicions. It implies most other record invariants, which give
+ * clearer errors.
+ */
 export const precedence = law(
   {
     name: 'precedence',
@@ -29,7 +32,9 @@ export const precedence = law(
   }),
 )
 
-/** Checks that stale alive messages resurrect no member, using the highest incarnation that the checker itself has seen. */
+/**
+ * Checks that stale alive messages resurrect no member, using the highest incarnation that the checker itself has seen.
+ */
 export const evidenceOrder = law(
   {
     name: 'evidence-order',
@@ -66,7 +71,9 @@ export const incarnationOrder = law(
   }),
 )
 
-/** Checks that metadata never reverts to an older version. `convergence` checks that the latest version eventually wins. */
+/**
+ * Checks that metadata never reverts to an older version. `convergence` checks that the latest version eventually wins.
+ */
 export const metadataOrder = law(
   {
     name: 'metadata-order',
@@ -75,7 +82,10 @@ export const metadataOrder = law(
   (beliefs, check) => {
     /** The metadata that each member has published, oldest first, by name. */
     const published = new Map<string, string[]>()
-    /** Names whose member restarted or was the subject of a forged message. Their metadata versions have no defined order. */
+    /**
+     * Names whose member restarted or was the subject of a forged message. Their metadata versions have no defined
+     * order.
+     */
     const unordered = new Set<string>()
     const seen = new WeakMap<Machine, Map<string, number>>()
     const publish = ({ name, meta }: Member): void => {
@@ -216,7 +226,8 @@ export const nameConflict = law(
     event(node, { type, member: { name } }) {
       if (type !== 'conflict') return
       const { before, after, claims = [] } = beliefs.touched.find((each) => each.name === name) ?? {}
-      // Skip inputs whose other messages may have changed the record, including the owner's reply to the conflict check.
+      // Skip inputs whose other messages may have changed the record, including the owner's reply to the conflict
+      // check.
       if (!before || claims.length !== 1 || claims[0]!.address === before.address) return
       const isUnchanged = after !== undefined && sameRecord(before, after)
       check(isUnchanged, node, () => `${name} changed in a conflict: ${shown(before)} to ${shown(after)}`)

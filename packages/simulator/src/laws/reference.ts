@@ -1,6 +1,6 @@
 /**
- * A minimal reference implementation of the protocol, which computes the records that a member must hold after the messages that it has
- * received. It has no optimizations, encoding or I/O, and shares no code with the machine.
+ * A minimal reference implementation of the protocol, which computes the records that a member must hold after the
+ * messages that it has received. It has no optimizations, encoding or I/O, and shares no code with the machine.
  */
 import type { MemberStatus, Policy, Tuning } from '@hearsay/membership'
 import type { Claim } from './claims.ts'
@@ -158,7 +158,9 @@ export class Reference {
     for (const each of this.records.values()) if (each.address === address) this.#contest(each)
   }
 
-  /** Records an address conflict for a member. It may then be probed ahead of schedule, and its suspicion may end early. */
+  /**
+   * Records an address conflict for a member. It may then be probed ahead of schedule, and its suspicion may end early.
+   */
   #contest({ name, episode }: ReferenceRecord): void {
     this.contested.add(name)
     if (episode) episode.isOpen = true

@@ -83,7 +83,10 @@ export const confirmations = law(
     interest: Interest.news | Interest.changes,
   },
   (beliefs, check) => {
-    /** The gossiped accusers of each suspicion. Keyed by episode, because after a stall one may end and another start at the same time. */
+    /**
+     * The gossiped accusers of each suspicion. Keyed by episode, because after a stall one may end and another start at
+     * the same time.
+     */
     const passedOn = new WeakMap<ReferenceEpisode, Set<string>>()
     return {
       event(node, { type, member, evidence: { confirmedBy } }) {
@@ -124,16 +127,20 @@ export const confirmations = law(
 const MARGIN_MS = 10_000
 
 /**
- * Upper bound for a suspect to receive the suspect message and refute it. Gossip may miss the suspect: with nine members and memberlist's
- * local preset, which sends everything twice, it does so in one case of eight. With the `hearings` policy, the suspect is pinged before
- * the minimum timeout. Otherwise the accuser's next probe carries the suspect message.
+ * Upper bound for a suspect to receive the suspect message and refute it. Gossip may miss the suspect: with nine
+ * members and memberlist's local preset, which sends everything twice, it does so in one case of eight. With the
+ * `hearings` policy, the suspect is pinged before the minimum timeout. Otherwise the accuser's next probe carries the
+ * suspect message.
  */
 function latestMs(tuning: Tuning, n: number, withHearings: boolean): number {
   const shortestMs = shortestSuspicionMs(tuning, n)
   return withHearings ? shortestMs : Math.max(shortestMs, probingBoundMs(tuning, n))
 }
 
-/** Whether a fault can legitimately make a suspicion end in death: packet loss, a change of address, or a forged dead message. */
+/**
+ * Whether a fault can legitimately make a suspicion end in death: packet loss, a change of address, or a forged dead
+ * message.
+ */
 const isUnfit = (fault: Fault): boolean =>
   fault.kind === 'loss' ||
   (fault.kind === 'crash' && fault.address === 'new') ||
@@ -175,7 +182,10 @@ export const refutation = promise(
 /** Suspect and dead messages with this incarnation or a higher one are ignored. */
 const CEILING = 2 ** 32 - 2 ** 16
 
-/** Checks that a member refutes suspect and dead messages about itself. The liveness properties depend on this invariant. */
+/**
+ * Checks that a member refutes suspect and dead messages about itself. The liveness properties depend on this
+ * invariant.
+ */
 export const selfDefence = law(
   {
     name: 'self-defence',

@@ -95,7 +95,9 @@ export class Cards {
     return card
   }
 
-  /** Returns an interned copy of the versions. Most members have the same ones, and a shared object is faster to read. */
+  /**
+   * Returns an interned copy of the versions. Most members have the same ones, and a shared object is faster to read.
+   */
   #own(versions: Versions | null): Versions | null {
     if (versions !== null && !sameVersions(versions, this.#latestVersions)) this.#latestVersions = { ...versions }
     return versions && this.#latestVersions

@@ -1,4 +1,6 @@
-/** A peer table for thousands of members: common records are stored once, and each member stores only its differences. */
+/**
+ * A peer table for thousands of members: common records are stored once, and each member stores only its differences.
+ */
 import type { MemberStatus, PeerRecord, PeerTable } from '@hearsay/membership'
 import { type Circle, mixed, statuses } from '@hearsay/membership/internal'
 import { formatAddress, type NodeState, type NodeStates, type Versions } from '@hearsay/wire'
@@ -27,8 +29,8 @@ export interface Base {
 }
 
 /**
- * A peer table made of copy-on-write chunks of 64 records. The index of a record is the world-wide index of its name, so it is the same in
- * every table.
+ * A peer table made of copy-on-write chunks of 64 records. The index of a record is the world-wide index of its name,
+ * so it is the same in every table.
  */
 export class OverlayTable implements PeerTable {
   readonly selfIndex: number
@@ -287,8 +289,8 @@ export class OverlayStates implements NodeStates {
   }
 
   /**
-   * Returns the entries that could change a table with the given chunks. Identical records are skipped, except suspect ones, which may
-   * confirm a suspicion.
+   * Returns the entries that could change a table with the given chunks. Identical records are skipped, except suspect
+   * ones, which may confirm a suspicion.
    */
   newsFor(chunks: readonly Chunk[]): NodeState[] {
     const news: NodeState[] = []

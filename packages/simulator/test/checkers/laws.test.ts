@@ -1,5 +1,6 @@
-// Goal: the checkers report no violations on a healthy cluster, regardless of when they are attached and how they are configured.
-// Method: real members, which the randomized simulations show to satisfy the invariants. Only the observer's setup varies.
+// Goal: the checkers report no violations on a healthy cluster, regardless of when they are attached and how they are
+// configured. Method: real members, which the randomized simulations show to satisfy the invariants. Only the
+// observer's setup varies.
 import { lan } from '@hearsay/membership'
 import type { Effect } from '@hearsay/membership/internal'
 import { describe, expect, it } from 'vitest'

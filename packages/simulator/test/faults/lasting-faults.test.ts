@@ -1,5 +1,5 @@
-// Goal: link and clock faults are layered on top of manual settings and other plans, and leave those intact when they end. Method: a
-// network with a fixed delay, so that each packet's latency shows which settings apply.
+// Goal: link and clock faults are layered on top of manual settings and other plans, and leave those intact when they
+// end. Method: a network with a fixed delay, so that each packet's latency shows which settings apply.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { Cluster } from '../../src/cluster.ts'
 import { apply } from '../../src/faults/injection.ts'

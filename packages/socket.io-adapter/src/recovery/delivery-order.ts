@@ -1,6 +1,7 @@
 /**
- * The order in which one server delivered events to its clients. Servers interleave the events of different senders differently, so a
- * client's last event identifies the missed ones only together with the order of the server that it was connected to.
+ * The order in which one server delivered events to its clients. Servers interleave the events of different senders
+ * differently, so a client's last event identifies the missed ones only together with the order of the server that it
+ * was connected to.
  */
 import { type Cursor, type EventLog, MAX_REMEMBERED_SENDERS } from './event-log.ts'
 
@@ -40,7 +41,10 @@ export class DeliveryOrder {
     this.#maxRuns = maxRuns
   }
 
-  /** Applies an update. One that is not contiguous with the known order is ignored, because its offsets could not be interpreted. */
+  /**
+   * Applies an update. One that is not contiguous with the known order is ignored, because its offsets could not be
+   * interpreted.
+   */
   apply({ start, end, runs, before }: OrderUpdate): void {
     if (this.#end !== undefined && end < this.#end) return
     if (before) {
@@ -60,7 +64,8 @@ export class DeliveryOrder {
   }
 
   /**
-   * Returns the cursor of a client whose last event is the given one, and the runs after it. Returns `undefined` if the event is unknown.
+   * Returns the cursor of a client whose last event is the given one, and the runs after it. Returns `undefined` if the
+   * event is unknown.
    */
   locate(sender: string, sequence: number): { readonly seen: Cursor; readonly later: readonly Run[] } | undefined {
     const seen = new Map(this.#before)

@@ -1,4 +1,7 @@
-/** The recent events of all senders, in the order in which they reached this server. Each sender's sequence numbers are consecutive. */
+/**
+ * The recent events of all senders, in the order in which they reached this server. Each sender's sequence numbers are
+ * consecutive.
+ */
 import { type EncodedPacket, sizeOf } from '../codec.ts'
 import type { Encoding } from '../payload.ts'
 
@@ -33,7 +36,10 @@ export interface Split {
 }
 
 export class EventLog {
-  /** For each sender, the last sequence number that is no longer available. The least recently updated sender comes first. */
+  /**
+   * For each sender, the last sequence number that is no longer available. The least recently updated sender comes
+   * first.
+   */
   readonly dropped: Cursor = new Map()
   readonly #last: Cursor = new Map()
   /** The logged events, keyed by position. */
@@ -107,7 +113,8 @@ export class EventLog {
 
   /** Splits the log at a client's cursor. Returns `undefined` if any event that the client missed has been evicted. */
   split(seen: Cursor): Split | undefined {
-    // Checks only the recent senders, because the server that created the cursor may already have evicted the older ones.
+    // Checks only the recent senders, because the server that created the cursor may already have evicted the older
+    // ones.
     const recent = [...this.dropped].slice(-MAX_REMEMBERED_SENDERS / 2)
     if (recent.some(([sender, sequence]) => sequence > (seen.get(sender) ?? 0))) return undefined
     const missed: LoggedEvent[] = []

@@ -23,7 +23,9 @@ export class ExpiringTable<Value> {
     return entry && entry.expiresAt > this.#clock.now() ? entry.value : undefined
   }
 
-  /** Stores an entry, evicting the oldest ones to free space. Returns the number of unexpired entries that were evicted. */
+  /**
+   * Stores an entry, evicting the oldest ones to free space. Returns the number of unexpired entries that were evicted.
+   */
   set(key: string, value: Value, size: number, lifetimeMs: number): number {
     const now = this.#clock.now()
     this.#delete(key)

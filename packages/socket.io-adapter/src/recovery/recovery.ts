@@ -1,6 +1,7 @@
 /**
- * Connection state recovery. Every server keeps the recent events and the sessions of all disconnected clients, so that any server can resume
- * a client, also after the one that it was connected to has gone. A new server copies both from another one.
+ * Connection state recovery. Every server keeps the recent events and the sessions of all disconnected clients, so that
+ * any server can resume a client, also after the one that it was connected to has gone. A new server copies both from
+ * another one.
  */
 import { nodeClock, type ThrottledLogger } from '@hearsay/runtime'
 import type { Session } from 'socket.io-adapter'
@@ -27,7 +28,10 @@ const SESSION_OVERHEAD_BYTES = 400
 /** Time that a reconnecting client waits for the events and sessions that other servers have in flight. */
 const SYNC_TIMEOUT_MS = 1000
 
-/** Maximum interval between full updates of this server's delivery order. They repair the replica on a server that missed an update. */
+/**
+ * Maximum interval between full updates of this server's delivery order. They repair the replica on a server that
+ * missed an update.
+ */
 const COMPLETE_ORDER_INTERVAL_MS = 30_000
 
 /** Chunk size for copying the recovery state to a new server. */
@@ -43,11 +47,15 @@ type EventId = Pick<LoggedEvent, 'sender' | 'sequence'>
 type SessionState = Omit<Session, 'missedPackets'>
 
 /**
- * A client's position at its last recovery, in the delivery order of the recovering server. Its offset refers to another server's order.
+ * A client's position at its last recovery, in the delivery order of the recovering server. Its offset refers to
+ * another server's order.
  */
 interface Resumption {
   readonly offset: string
-  /** The last event up to which the client had received everything, or `undefined` if it had missed the oldest logged event. */
+  /**
+   * The last event up to which the client had received everything, or `undefined` if it had missed the oldest logged
+   * event.
+   */
   readonly anchor: EventId | undefined
   /** The events that the client had received after the anchor. */
   readonly ahead: Cursor
@@ -152,7 +160,10 @@ export class Recovery {
     ])
   }
 
-  /** Restores a client's session. Resolves with `undefined` unless the session exists and every event since the offset is available. */
+  /**
+   * Restores a client's session. Resolves with `undefined` unless the session exists and every event since the offset
+   * is available.
+   */
   async restore(nsp: string, pid: string, offset: string): Promise<Session | undefined> {
     const [, sender, digits] = /^([\w-]{1,32})\.(\d{1,15})$/.exec(offset) ?? []
     if (sender === undefined) return undefined
@@ -174,7 +185,10 @@ export class Recovery {
     return { sid, pid, rooms, data, missedPackets: this.#packetsFor(session, missed) }
   }
 
-  /** Returns the events that a recovered socket missed while its middlewares ran, or `undefined` if some are no longer available. */
+  /**
+   * Returns the events that a recovered socket missed while its middlewares ran, or `undefined` if some are no longer
+   * available.
+   */
   takeMissedSinceRestore(sid: string): unknown[][] | undefined {
     const recovered = this.#recovered.get(sid)
     if (!recovered?.pending) return []
@@ -190,7 +204,8 @@ export class Recovery {
   receive(message: RecoveryMessage, reply: Reply | undefined): void {
     if (message.kind === 'items') for (const item of message.items) this.#store(item)
     else if (message.kind === 'copy' && reply && this.#server.isReady) this.#sendCopy(reply)
-    // The response to `sync` is ordered after everything that this server has sent. A server that is still starting has no state to copy.
+    // The response to `sync` is ordered after everything that this server has sent. A server that is still starting has
+    // no state to copy.
     else reply?.end({})
   }
 
@@ -221,7 +236,8 @@ export class Recovery {
     if (!this.#log.has(offset.sender, offset.sequence)) return undefined
     const last = resumption?.offset === offsetOf(offset) ? resumption.anchor : offset
     const located = last && this.#orders.get(server)?.locate(last.sender, last.sequence)
-    // Gives up if an event is missing here, because a sender that crashed may have reached only the client's previous server.
+    // Gives up if an event is missing here, because a sender that crashed may have reached only the client's previous
+    // server.
     if (!located?.later.every((run) => this.#log.hasReceived(...run))) return undefined
     const { seen } = located
     for (const [sender, sequence] of resumption?.ahead ?? [])

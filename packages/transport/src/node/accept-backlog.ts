@@ -1,6 +1,6 @@
 /**
- * Detects a backlog in the accept queue. The queue length cannot be read, but libuv accepts one connection per listening handle in each
- * event loop turn. If every handle accepted one, more connections may be queued.
+ * Detects a backlog in the accept queue. The queue length cannot be read, but libuv accepts one connection per
+ * listening handle in each event loop turn. If every handle accepted one, more connections may be queued.
  */
 import type { Schedule } from '../system.ts'
 

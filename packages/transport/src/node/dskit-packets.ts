@@ -207,7 +207,10 @@ export class PacketReader {
     if (this.#unfinished.has(packet)) socket.resume()
   }
 
-  /** Enforces the memory limit by dropping the largest incomplete packet, so that slow senders cannot block small probe packets. */
+  /**
+   * Enforces the memory limit by dropping the largest incomplete packet, so that slow senders cannot block small probe
+   * packets.
+   */
   #enforceMemoryLimit(): void {
     const { maxUnfinishedBytes } = this.#limits
     if (this.#heldBytes <= maxUnfinishedBytes) return

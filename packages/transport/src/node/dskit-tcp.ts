@@ -92,7 +92,10 @@ const MAX_UNFINISHED_BYTES = 128 * 1024 * 1024
 const slowPeerMs = 30_000
 /** How long a connection waits for the peer to finish after a packet was written. */
 const lingerMs = 5000
-/** Maximum number of connections waiting for the peer to close after a packet was written. Further ones are closed immediately. */
+/**
+ * Maximum number of connections waiting for the peer to close after a packet was written. Further ones are closed
+ * immediately.
+ */
 const MAX_LINGERING_CONNECTIONS = 2048
 
 interface WriteFailure {
@@ -203,7 +206,9 @@ class DskitTcpTransport extends SocketTransport {
     else this.#writers[lane].send(to, packet)
   }
 
-  /** Waits up to `closeLingerMs` for pending writes, since the last packet usually announces that the member is leaving. */
+  /**
+   * Waits up to `closeLingerMs` for pending writes, since the last packet usually announces that the member is leaving.
+   */
   protected async finishSending(): Promise<void> {
     const writers = Object.values(this.#writers)
     const linger = new TimeLimit(nodeClock, this.#options.closeLingerMs ?? 500)
@@ -273,8 +278,9 @@ class DskitTcpTransport extends SocketTransport {
   }
 
   /**
-   * Dials, writes a packet and half-closes the connection. Resolves when the kernel has accepted all bytes, or with the reason for a
-   * failure. The socket stays open until the peer closes it or `lingerMs` elapses, since a reset would make a Go peer lose the packet.
+   * Dials, writes a packet and half-closes the connection. Resolves when the kernel has accepted all bytes, or with the
+   * reason for a failure. The socket stays open until the peer closes it or `lingerMs` elapses, since a reset would
+   * make a Go peer lose the packet.
    */
   async #write({ to, payload }: WaitingPacket, connected: () => void): Promise<WriteFailure | undefined> {
     const { packetDialTimeoutMs: timeoutMs = 2000, packetWriteTimeoutMs = 5000 } = this.#options

@@ -1,7 +1,7 @@
 /**
- * Duplicates the handle of a listening socket. Node.js has no `dup`, but a handle sent over an IPC channel arrives as a new file
- * descriptor. A short-lived child process therefore receives the handle and sends it back several times. The child never accepts a
- * connection.
+ * Duplicates the handle of a listening socket. Node.js has no `dup`, but a handle sent over an IPC channel arrives as a
+ * new file descriptor. A short-lived child process therefore receives the handle and sends it back several times. The
+ * child never accepts a connection.
  */
 import { type ChildProcess, type SendHandle, spawn } from 'node:child_process'
 import type { Server } from 'node:net'
@@ -23,8 +23,8 @@ export interface DuplicationEvents {
 }
 
 /**
- * Starts creating `count` duplicates. Never throws. Returns a function that cancels the operation and resolves once the child process
- * has released the socket.
+ * Starts creating `count` duplicates. Never throws. Returns a function that cancels the operation and resolves once the
+ * child process has released the socket.
  */
 export function duplicateHandles(server: Server, count: number, events: DuplicationEvents): () => Promise<void> {
   // Send the private native handle, since a child that receives the server itself would accept connections from it.
@@ -76,7 +76,8 @@ function spawnEcho(): ChildProcess {
     throw new Error(`${process.execPath} is not known to be Node.js`)
   return spawn(process.execPath, ['-e', ECHO_HANDLE], {
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
-    // Clear NODE_OPTIONS, so that the child does not load the application's preloaded modules or open its inspector port.
+    // Clear NODE_OPTIONS, so that the child does not load the application's preloaded modules or open its inspector
+    // port.
     env: { ...process.env, NODE_OPTIONS: '' },
   })
 }

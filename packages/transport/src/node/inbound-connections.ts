@@ -8,9 +8,9 @@ import type { Address } from '../transport.ts'
 type InboundConnection = readonly [socket: Socket, remote: Address]
 
 /**
- * A bounded set of inbound connections. Above the limit, the oldest connection of the host with the most connections is evicted. Most
- * member connections last only milliseconds, so idle or slow clients cannot lock members out. Persistent connections are tracked in a
- * separate instance.
+ * A bounded set of inbound connections. Above the limit, the oldest connection of the host with the most connections is
+ * evicted. Most member connections last only milliseconds, so idle or slow clients cannot lock members out. Persistent
+ * connections are tracked in a separate instance.
  */
 export class InboundConnections {
   readonly #limit: number
@@ -23,7 +23,10 @@ export class InboundConnections {
     this.#limit = limit
   }
 
-  /** Tracks a connection until it closes. If the limit is exceeded, returns the evicted connection, which the caller must close. */
+  /**
+   * Tracks a connection until it closes. If the limit is exceeded, returns the evicted connection, which the caller
+   * must close.
+   */
   add(socket: Socket, remote: Address): InboundConnection | undefined {
     const host = hostOf(remote)
     const connections = this.#byHost.get(host) ?? new OrderedMap<Socket, Address>()

@@ -37,8 +37,9 @@ export function portRangeProblems({
 }
 
 /**
- * Calls `bind` for one port after the other until one is free. Binding is the only test, so processes that start together need no
- * coordination. Rejects with `PORT_RANGE_FULL`, or with any error of `bind` other than `ADDRESS_IN_USE`.
+ * Calls `bind` for one port after the other until one is free. Binding is the only test, so processes that start
+ * together need no coordination. Rejects with `PORT_RANGE_FULL`, or with any error of `bind` other than
+ * `ADDRESS_IN_USE`.
  */
 export async function bindFirstFree<Bound>(
   { first, last }: PortRange,

@@ -124,7 +124,10 @@ export abstract class SocketTransport implements Transport {
   /** Transport-specific counters. */
   protected abstract readonly metrics: { outgoing_stream_errors_total: number; accept_errors_total: number }
   protected tls: TlsIdentity | undefined
-  /** Maximum number of connections accepted per event loop turn. Set only by a transport that receives one connection per packet. */
+  /**
+   * Maximum number of connections accepted per event loop turn. Set only by a transport that receives one connection
+   * per packet.
+   */
   protected readonly maxAcceptsPerTurn: number | undefined
   readonly #options: BindOptions
   readonly #ips: readonly string[]
@@ -222,7 +225,8 @@ export abstract class SocketTransport implements Transport {
   close(): Promise<void> {
     this.#phase = 'closed'
     this.#closing ??= this.#opening.then(async () => {
-      // Stop listening first: dskit logs a warning for a connection that is closed early, but not for one that is refused.
+      // Stop listening first: dskit logs a warning for a connection that is closed early, but not for one that is
+      // refused.
       const { closed } = await this.#stopListening()
       await this.finishSending()
       await this.#inbound.idle(FINISH_MS)
@@ -399,9 +403,9 @@ function checkAddresses(addresses: readonly string[]): string[] {
 export const MAX_PORT_ATTEMPTS = 10
 
 /**
- * Binds the first socket, then the others to the same port. With `port` 0, the port that the operating system picks may be unavailable
- * to the other sockets, so up to {@link MAX_PORT_ATTEMPTS} ports are tried. On failure, closes all sockets and rejects with the last
- * error.
+ * Binds the first socket, then the others to the same port. With `port` 0, the port that the operating system picks may
+ * be unavailable to the other sockets, so up to {@link MAX_PORT_ATTEMPTS} ports are tried. On failure, closes all
+ * sockets and rejects with the last error.
  */
 export async function bindSharedPort<Socket extends BoundSocket>(
   port: number,

@@ -1,4 +1,7 @@
-/** A listening TCP socket that accepts more connections per event loop turn once its accept queue has a persistent backlog. */
+/**
+ * A listening TCP socket that accepts more connections per event loop turn once its accept queue has a persistent
+ * backlog.
+ */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
 import { assertNetworkAllowed } from '@hearsay/runtime/internal'
@@ -15,9 +18,14 @@ export interface TcpListenerOptions {
   readonly port: number
   /** Whether a socket bound to `::` excludes IPv4. */
   readonly ipv6Only: boolean
-  /** Number of listening handles after a persistent backlog. If `undefined`, there is one handle and no backlog detection. */
+  /**
+   * Number of listening handles after a persistent backlog. If `undefined`, there is one handle and no backlog
+   * detection.
+   */
   readonly maxAcceptsPerTurn: number | undefined
-  /** Called for each accepted socket, which is paused, allows half-open connections and has Nagle's algorithm disabled. */
+  /**
+   * Called for each accepted socket, which is paused, allows half-open connections and has Nagle's algorithm disabled.
+   */
   onConnection(socket: Socket): void
   /** Called when a connection cannot be accepted. */
   onError(error: Error): void
@@ -110,7 +118,10 @@ export class TcpListener implements BoundSocket {
     return server
   }
 
-  /** Duplicates the listening handle, at most once. The handles are kept, since a process that was slow is likely to be slow again. */
+  /**
+   * Duplicates the listening handle, at most once. The handles are kept, since a process that was slow is likely to be
+   * slow again.
+   */
   #addHandles(): void {
     const { maxAcceptsPerTurn = 1, onError, onDuplicationError } = this.#options
     if (this.#isClosed || this.#cancelDuplication !== undefined || maxAcceptsPerTurn === 1) return

@@ -26,9 +26,9 @@ import type { Connections } from './socket-transport.ts'
 import { connectTls, dialTlsError, type TlsIdentity } from './tls.ts'
 
 /**
- * Connects a socket that is paused, may be half open, has no Nagle delay and is tracked in `connections`. With `tls` the peer is
- * verified, too. Rejects with a {@link TransportError}: `DIAL_REFUSED`, `DIAL_TIMEOUT`, `DIAL_FAILED`, `TLS_FAILED`, `ABORTED`,
- * `INVALID_ADDRESS`, or `CLOSED` when the transport was closed meanwhile.
+ * Connects a socket that is paused, may be half open, has no Nagle delay and is tracked in `connections`. With `tls`
+ * the peer is verified, too. Rejects with a {@link TransportError}: `DIAL_REFUSED`, `DIAL_TIMEOUT`, `DIAL_FAILED`,
+ * `TLS_FAILED`, `ABORTED`, `INVALID_ADDRESS`, or `CLOSED` when the transport was closed meanwhile.
  */
 export function dialTcp(
   to: Address,
@@ -147,8 +147,8 @@ export class SocketStream implements TransportStream {
       this.#sawData = true
       this.#counters.activity++
       handler.onData(chunk)
-      // After a full read, yield to the event loop. Node.js would otherwise read up to 2 MB before polling other sockets, delaying
-      // acks.
+      // After a full read, yield to the event loop. Node.js would otherwise read up to 2 MB before polling other
+      // sockets, delaying acks.
       if (chunk.length >= FULL_READ_BYTES) {
         socket.pause()
         setImmediate(() => socket.resume())

@@ -1,9 +1,10 @@
 /**
- * Performs the server side of a TLS handshake, and obtains the runtime's verification result for the client certificate.
+ * Performs the server side of a TLS handshake, and obtains the runtime's verification result for the client
+ * certificate.
  *
- * Only `tls.Server` reports that result through a public API. It does not report which connection a handshake belongs to, so each
- * connection needs its own server, which parses the certificates again (about 1.5 ms). On Node.js, a plain `TLSSocket` and its private
- * `ssl.verifyError()` are therefore used as long as that method exists.
+ * Only `tls.Server` reports that result through a public API. It does not report which connection a handshake belongs
+ * to, so each connection needs its own server, which parses the certificates again (about 1.5 ms). On Node.js, a plain
+ * `TLSSocket` and its private `ssl.verifyError()` are therefore used as long as that method exists.
  */
 import { type Duplex, PassThrough } from 'node:stream'
 import { createServer, TLSSocket } from 'node:tls'
@@ -12,12 +13,16 @@ import type { LoadedTls } from './tls-options.ts'
 export interface HandshakeEvents {
   /** Called when the TLS socket has been created: at most once, and before `secure`. */
   created(socket: TLSSocket): void
-  /** Called when the handshake completes. If the client must be rejected, `fault` is the error code or a description. */
+  /**
+   * Called when the handshake completes. If the client must be rejected, `fault` is the error code or a description.
+   */
   secure(socket: TLSSocket, fault: string | undefined): void
   error(error: Error): void
 }
 
-/** Starts a handshake on `stream`. With `mustVerify`, a client without a valid certificate gets an `error` or a `fault`. */
+/**
+ * Starts a handshake on `stream`. With `mustVerify`, a client without a valid certificate gets an `error` or a `fault`.
+ */
 export function startHandshake(stream: Duplex, tls: LoadedTls, mustVerify: boolean, events: HandshakeEvents): void {
   if (mustVerify && !hasVerifyError()) return handshakeInServer(stream, tls, events)
   const socket = new TLSSocket(stream, {
@@ -48,7 +53,8 @@ const UNVERIFIED = 'the client certificate could not be verified'
 
 function publicVerdict(socket: TLSSocket): string | undefined {
   if (!socket.getPeerX509Certificate()) return NO_CLIENT_CERTIFICATE
-  // Deno reports every resumed session as authorized, even one whose certificate it rejected. Members never resume sessions.
+  // Deno reports every resumed session as authorized, even one whose certificate it rejected. Members never resume
+  // sessions.
   if (socket.isSessionReused()) return 'a resumed session cannot be verified on this runtime'
   return socket.authorized === true ? undefined : String(socket.authorizationError ?? UNVERIFIED)
 }

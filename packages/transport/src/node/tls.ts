@@ -94,8 +94,8 @@ const list = (problems: readonly TlsProblem[], options: TlsOptions) =>
   problems.map(({ path, message }) => `${nameOf(options, path as keyof TlsOptions)}: ${message}`).join('; ')
 
 /**
- * Callbacks of {@link acceptTls}. Exactly one of `secured`, `failed` and `silent` is called, unless the transport destroys the socket
- * first.
+ * Callbacks of {@link acceptTls}. Exactly one of `secured`, `failed` and `silent` is called, unless the transport
+ * destroys the socket first.
  */
 export interface TlsAcceptEvents {
   /** Called when the TLS socket has been created. On some runtimes, that happens only after the handshake. */
@@ -119,7 +119,8 @@ export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number,
   }
   const fail = (detail: string) => {
     finish(() => events.failed(detail))
-    // Reset the connection: in TLS 1.3, the peer may already have sent all its data, and would interpret a FIN as success.
+    // Reset the connection: in TLS 1.3, the peer may already have sent all its data, and would interpret a FIN as
+    // success.
     if (!raw.destroyed) raw.resetAndDestroy()
   }
   const timer = setTimeout(() => fail(`no TLS handshake within ${timeoutMs} ms`), timeoutMs)
@@ -190,9 +191,10 @@ function nameFault(
 /**
  * An accepted socket that holds back session tickets until the server sends something else.
  *
- * In TLS 1.3, OpenSSL sends tickets right after the handshake, and Node.js cannot disable them. dskit writes a packet and closes the
- * connection without reading. The unread tickets would then make its kernel reset the connection, and the rest of a large packet would
- * be lost. The tickets cannot be discarded either, since TLS records have sequence numbers.
+ * In TLS 1.3, OpenSSL sends tickets right after the handshake, and Node.js cannot disable them. dskit writes a packet
+ * and closes the connection without reading. The unread tickets would then make its kernel reset the connection, and
+ * the rest of a large packet would be lost. The tickets cannot be discarded either, since TLS records have sequence
+ * numbers.
  */
 export class TicketGate extends Duplex {
   readonly #raw: Socket
@@ -258,9 +260,9 @@ export function dialTlsError(to: Address, cause: unknown, identity: TlsIdentity)
 }
 
 /**
- * Explains an error on a dialled connection after the handshake. In TLS 1.3, the client finishes first, and learns only afterwards that
- * the server rejected its certificate. If `hasReceivedData` is true, the server has sent data, and has therefore accepted the
- * certificate.
+ * Explains an error on a dialled connection after the handshake. In TLS 1.3, the client finishes first, and learns only
+ * afterwards that the server rejected its certificate. If `hasReceivedData` is true, the server has sent data, and has
+ * therefore accepted the certificate.
  */
 export function afterDialError(to: Address, cause: Error, hasReceivedData: boolean, identity: TlsIdentity): Error {
   const code = systemCode(cause)

@@ -149,7 +149,10 @@ function bindUdp(ip: string, port: number, ipv6Only: boolean): Promise<BoundUdp>
   })
 }
 
-/** Sets the receive buffer size, halving it until the operating system accepts it. Returns the actual size, which Linux may cap. */
+/**
+ * Sets the receive buffer size, halving it until the operating system accepts it. Returns the actual size, which Linux
+ * may cap.
+ */
 function enlargeReceiveBuffer(socket: UdpSocket, wantedBytes: number): number {
   for (let sizeBytes = wantedBytes; sizeBytes >= 1; sizeBytes = Math.floor(sizeBytes / 2)) {
     try {
@@ -187,8 +190,9 @@ export interface DatagramSocket {
 }
 
 /**
- * Sends datagrams, with priority for probes. The kernel usually accepts a datagram immediately; otherwise it waits in the socket's send
- * queue. Gossip is held in a separate queue until the socket's is empty, so that probes are not delayed by a gossip backlog.
+ * Sends datagrams, with priority for probes. The kernel usually accepts a datagram immediately; otherwise it waits in
+ * the socket's send queue. Gossip is held in a separate queue until the socket's is empty, so that probes are not
+ * delayed by a gossip backlog.
  */
 export class DatagramSender {
   readonly #socket: DatagramSocket

@@ -92,7 +92,9 @@ export class DumpBuilder {
     this.writer = new EntryWriter(this, bytes, undefined, 0)
   }
 
-  /** Whether the entry limit has been reached. Further entries are only counted, so their values need not be formatted. */
+  /**
+   * Whether the entry limit has been reached. Further entries are only counted, so their values need not be formatted.
+   */
   get isFull(): boolean {
     return this.dump.entries.length >= MAX_DUMP_ENTRIES
   }
@@ -191,8 +193,8 @@ export interface Title {
 }
 
 /**
- * Adds an entry for a message and one for each of its fields, and returns the decoded message. For invalid input, it adds entries for
- * the readable fields and the unreadable remainder, then throws `DecodeError`.
+ * Adds an entry for a message and one for each of its fields, and returns the decoded message. For invalid input, it
+ * adds entries for the readable fields and the unreadable remainder, then throws `DecodeError`.
  */
 export function dumpBody<Body extends object>(
   writer: EntryWriter,

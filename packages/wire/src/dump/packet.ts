@@ -1,4 +1,6 @@
-/** Packet dumps, and the parts shared with stream dumps: labels, encrypted and compressed messages, and dskit's framing. */
+/**
+ * Packet dumps, and the parts shared with stream dumps: labels, encrypted and compressed messages, and dskit's framing.
+ */
 
 import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
@@ -95,7 +97,10 @@ class PayloadWalk {
     this.#message(writer, start + CHECKSUM_BYTES, end, 0)
   }
 
-  /** Dumps one message. `nesting` is the number of enclosing wrappers, and `place` is its position in a compound message. */
+  /**
+   * Dumps one message. `nesting` is the number of enclosing wrappers, and `place` is its position in a compound
+   * message.
+   */
   #message(writer: EntryWriter, start: number, end: number, nesting: number, place = ''): void {
     if (start === end) {
       writer.entry(start, end, 'nothing', place)
@@ -229,7 +234,10 @@ export function dumpSealed(writer: EntryWriter, start: number, end: number): voi
   inner.entry(tag, end, 'tag')
 }
 
-/** Decrypts a body, and returns its plaintext with a description of the key used. Returns `undefined` if no key decrypts it. */
+/**
+ * Decrypts a body, and returns its plaintext with a description of the key used. Returns `undefined` if no key decrypts
+ * it.
+ */
 export function openWith(
   body: Uint8Array,
   keys: readonly Uint8Array[],
@@ -249,7 +257,10 @@ export function openWith(
   return undefined
 }
 
-/** Dumps the label header, if any. Returns the label and the header's end offset, or `undefined` if the header is invalid. */
+/**
+ * Dumps the label header, if any. Returns the label and the header's end offset, or `undefined` if the header is
+ * invalid.
+ */
 export function dumpLabel(
   writer: EntryWriter,
   start: number,

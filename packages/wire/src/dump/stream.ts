@@ -238,7 +238,10 @@ function rejectRest(writer: EntryWriter, reader: ByteReader, offset: number, wha
   reader.offset = reader.end
 }
 
-/** Dumps an opaque application payload as the entry `name`. `what` names the payload in the problem reported if it is truncated. */
+/**
+ * Dumps an opaque application payload as the entry `name`. `what` names the payload in the problem reported if it is
+ * truncated.
+ */
 function dumpOpaque(writer: EntryWriter, reader: ByteReader, sizeBytes: number, name: string, what: string): void {
   const start = reader.offset
   const isWhole = sizeBytes <= reader.remaining

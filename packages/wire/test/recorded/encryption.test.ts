@@ -10,7 +10,8 @@ import { bytesOf, formOf, libraries, vectorsOf, vectorsOfType } from './vectors.
 const NONCE_AT = 1
 const CIPHERTEXT_AT = 13
 const FRAME_HEADER_BYTES = 5
-// Mutations flip the second lowest bit. Flipping the lowest would swap versions 0 and 1, which authentication does not detect.
+// Mutations flip the second lowest bit. Flipping the lowest would swap versions 0 and 1, which authentication does not
+// detect.
 
 function opened(body: Uint8Array, key: Uint8Array, aad: Uint8Array): string | undefined {
   const plaintext = openBody(body, [key], aad)

@@ -98,7 +98,9 @@ const packetBody = (type: PacketMessage['type'], number: number) => ({
   },
 })
 
-/** The expected value and the decoder of each message body (without its type byte), keyed by its name in the recordings. */
+/**
+ * The expected value and the decoder of each message body (without its type byte), keyed by its name in the recordings.
+ */
 export const bodies: Readonly<Record<string, { expected(fields: Fields): object; decode(body: Uint8Array): object }>> =
   {
     ping: packetBody('ping', 0),

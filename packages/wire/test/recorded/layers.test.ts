@@ -202,7 +202,8 @@ describe.each(libraries)('$vectors: compounds', (library) => {
     for (const { in: fields, out } of of(library, 'piggyback')) {
       // Among broadcasts of equal length, the newest is sent first.
       const parts = [ack, ...Array.from({ length: fields.count }, (_, index) => numbered(fields.count - 1 - index))]
-      // HashiCorp's memberlist does not split such packets, so its part count overflows. An earlier test covers decoding them.
+      // HashiCorp's memberlist does not split such packets, so its part count overflows. An earlier test covers
+      // decoding them.
       if (isFork(library) || parts.length <= MAX_COMPOUND_PARTS) compare(parts, out.packets)
       else expect(() => encodePacket(parts, plain)).toThrow(RangeError)
     }

@@ -6,7 +6,9 @@ import type { StreamMessage } from '../../src/messages.ts'
 import { pushPullHeader, userHeader } from '../../src/messages.ts'
 import { encodeStreamMessage, type StreamOptions } from '../../src/stream.ts'
 
-/** Like `encodeStreamMessage`, but uses the older codec's integer encoding, and compresses even if the message grows. */
+/**
+ * Like `encodeStreamMessage`, but uses the older codec's integer encoding, and compresses even if the message grows.
+ */
 export function encodeOlder(
   message: StreamMessage,
   { compression = 'none', encryption, label = '' }: StreamOptions,

@@ -1,4 +1,5 @@
-// Whole packets recorded from members of five versions of memberlist, in both directions, for all combinations of settings.
+// Whole packets recorded from members of five versions of memberlist, in both directions, for all combinations of
+// settings.
 import { fromHex, toHex } from '@hearsay/encoding'
 import { describe, expect, it } from 'vitest'
 import { ENCRYPTION_OVERHEAD_BYTES } from '../../src/encryption.ts'
@@ -57,7 +58,8 @@ function packetOf(parts: readonly Part[], { settings }: Vector, checksum: boolea
   return sealPacket(packet, encryption ? { label: settings.label, encryption } : { label: settings.label })
 }
 
-// A heuristic distinguishes an undecryptable body from plaintext. Rarely, a nonce looks like plaintext, so either reason is valid.
+// A heuristic distinguishes an undecryptable body from plaintext. Rarely, a nonce looks like plaintext, so either
+// reason is valid.
 const refused = { ok: false, drop: { reason: expect.stringMatching(/^(decrypt-failed|not-encrypted)$/) } }
 
 describe.each(libraries)('$vectors', (library) => {
@@ -160,7 +162,10 @@ interface Packed {
 /** Creates a user message of `sizeBytes`, including the type byte. */
 const userPart = (sizeBytes: number) => new Part({ type: 'user', payload: new Uint8Array(sizeBytes - 1).fill(8) })
 
-/** Models how memberlist fills a packet, longest broadcast first. The sizes are distinct, so they identify the broadcasts. */
+/**
+ * Models how memberlist fills a packet, longest broadcast first. The sizes are distinct, so they identify the
+ * broadcasts.
+ */
 function longestThatFit(sizes: readonly number[], limitBytes: number): number[] {
   const taken: number[] = []
   let used = 0

@@ -1,4 +1,5 @@
-// Whole streams recorded between members of five versions of memberlist, in both directions, for all combinations of settings.
+// Whole streams recorded between members of five versions of memberlist, in both directions, for all combinations of
+// settings.
 import { fromHex } from '@hearsay/encoding'
 import { describe, expect, it } from 'vitest'
 import { labelHeader } from '../../src/label.ts'

@@ -1,4 +1,6 @@
-/** Reads the test vectors in tests/interop/vectors, which record how five versions of memberlist handle the same inputs. */
+/**
+ * Reads the test vectors in tests/interop/vectors, which record how five versions of memberlist handle the same inputs.
+ */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -31,7 +33,7 @@ export interface Digest {
 export interface Vector {
   readonly id: string
   readonly lib: string
-  // biome-ignore lint/suspicious/noExplicitAny: each kind of line has its own fields, and a wrong one fails the comparison
+  // biome-ignore lint/suspicious/noExplicitAny: fields vary by kind of line; a wrong one fails the comparison
   readonly settings: Record<string, any>
   // biome-ignore lint/suspicious/noExplicitAny: as above
   readonly in: Record<string, any> & { readonly type: string }

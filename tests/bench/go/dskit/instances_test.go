@@ -82,7 +82,8 @@ func (b *benchInstances) shown() []byte {
 	return []byte(strings.Join(found, ","))
 }
 
-// sharingTokens has equal lists share their storage, as in the benchmark of dskit: they are then compared by their address.
+// sharingTokens has equal lists share their storage, as in the benchmark of dskit: they are then compared by their
+// address.
 func sharingTokens(desc *Desc, before []*Desc) *Desc {
 	if len(before) == 0 {
 		return desc

@@ -1,4 +1,5 @@
-// Inside dskit's package of the store: what happens to a received message, in one call, where the library hands it to a worker.
+// Inside dskit's package of the store: what happens to a received message, in one call, where the library hands it to a
+// worker.
 package memberlist
 
 import (

@@ -11,7 +11,10 @@ import { background, besideYjs, writeRate } from './store.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'cost.md')
 
-/** The measurements in table order. Each is `async (size) => rows`, and `size` also has `quick` and the `profile` directory. */
+/**
+ * The measurements in table order. Each is `async (size) => rows`, and `size` also has `quick` and the `profile`
+ * directory.
+ */
 const measurements = {
   registers: besideYjs('register'),
   maps: besideYjs('map'),

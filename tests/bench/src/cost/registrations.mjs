@@ -1,11 +1,14 @@
-// Processes take turns registering ring instances, and each reads every change: the propagation benchmark with ring readers, beside dskit.
+// Processes take turns registering ring instances, and each reads every change: the propagation benchmark with ring
+// readers, beside dskit.
 
 import { compare } from '../messaging/contest.mjs'
 import { buildBundles } from '../propagation/build.mjs'
 import { runCluster } from '../propagation/cluster.mjs'
 import { workloads } from '../propagation/workloads.mjs'
 
-/** The p99 of the time to the last member, and the CPU time of all members during the workload. Each system runs once. */
+/**
+ * The p99 of the time to the last member, and the CPU time of all members during the workload. Each system runs once.
+ */
 export async function registrations({ quick, profile }) {
   const [members] = workloads.registrations.sizes(quick)
   const workload = { ...workloads.registrations.create({ members, quick }), readsRing: true }

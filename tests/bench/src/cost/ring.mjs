@@ -1,4 +1,5 @@
-// What a large ring costs: a heartbeat beside a small ring, a join beside a sort of its tokens, and lookups beside dskit.
+// What a large ring costs: a heartbeat beside a small ring, a join beside a sort of its tokens, and lookups beside
+// dskit.
 
 import { join } from 'node:path'
 import { startGoSide } from '../go-side.mjs'
@@ -51,7 +52,10 @@ export const ringHeartbeat = withMembers(async ({ large, small, heartbeats, warm
   return [compare({ what, other: `among ${small}`, unit: 'ns', aim: { most: 2 } }, found.large, found.small)]
 })
 
-/** The longest event-loop turn of a new process that receives the ring and registers in it, and that of its first lookup. */
+/**
+ * The longest event-loop turn of a new process that receives the ring and registers in it, and that of its first
+ * lookup.
+ */
 export const ringJoin = withMembers(async ({ large, joins }, startMember) => {
   const address = await startMember().ask(`seed ${large}`)
   const [turns, lookups, sorts] = [[], [], []]

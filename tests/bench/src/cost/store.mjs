@@ -11,20 +11,25 @@ const folder = join(import.meta.dirname, '..', '..', '.build', 'cost-store')
 const yjs = `Yjs ${createRequire(import.meta.url)('yjs/package.json').version}`
 
 const titles = { register: 'register', map: 'map with one entry', counter: 'counter', ttl: 'register with a TTL' }
-/** Number of slices in which the systems alternately write the keys, so that a temporary slowdown of the machine affects both. */
+/**
+ * Number of slices in which the systems alternately write the keys, so that a temporary slowdown of the machine affects
+ * both.
+ */
 const SLICES = 10
 /** V8 compacts an idle heap seconds after a burst, which would be charged to whatever is measured next. */
 const REPLICA_FLAGS = ['--no-memory-reducer']
 const FEW_KEYS = 100
 const WRITES_PER_S = 2
 /**
- * `deferredMs` is the wait after a write or a join for work that the store postpones. `settleMs` is the longer wait before
- * background work is measured, and `windowMs` covers one push/pull interval.
+ * `deferredMs` is the wait after a write or a join for work that the store postpones. `settleMs` is the longer wait
+ * before background work is measured, and `windowMs` covers one push/pull interval.
  */
 const fullTimes = { deferredMs: 1500, settleMs: 5000, windowMs: 30_000 }
 const quickTimes = { deferredMs: 50, settleMs: 50, windowMs: 1000 }
 
-/** Returns the measurement for one kind of value: write plus remote merge, first read, memory and join, each beside Yjs. */
+/**
+ * Returns the measurement for one kind of value: write plus remote merge, first read, memory and join, each beside Yjs.
+ */
 export const besideYjs =
   (kind) =>
   ({ keys, quick, profile }) =>
@@ -119,7 +124,10 @@ const total = (byRole) => Object.values(byRole).reduce((sum, value) => sum + val
 const mean = (byRole) => total(byRole) / Object.keys(byRole).length
 const largest = (byRole) => Math.max(...Object.values(byRole))
 
-/** Starts a writer and a receiver that is connected to it. `add(role)` starts another process, which is not connected yet. */
+/**
+ * Starts a writer and a receiver that is connected to it. `add(role)` starts another process, which is not connected
+ * yet.
+ */
 async function startPair(start, system, kind, keys) {
   const processes = {}
   const add = (role) => {

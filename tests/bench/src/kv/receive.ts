@@ -1,4 +1,6 @@
-/** Benchmarks receiving a ring update for one instance, from its bytes to the store, the gossip queue and the watchers. */
+/**
+ * Benchmarks receiving a ring update for one instance, from its bytes to the store, the gossip queue and the watchers.
+ */
 import { KvStore } from '../../../../packages/kv/src/kv-store.ts'
 import { decodePair, encodePair } from '../../../../packages/kv/src/replication/codec.ts'
 import type { KvSystem } from '../../../../packages/kv/src/system.ts'

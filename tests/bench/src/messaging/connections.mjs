@@ -8,7 +8,10 @@ const FLOOD = 20_000
 const CONNECTIONS = 1000
 const CROWD_PROCESSES = 2
 
-/** How long a member takes to answer a ping while another one sends it messages as fast as it can, beside the same member at rest. */
+/**
+ * How long a member takes to answer a ping while another one sends it messages as fast as it can, beside the same
+ * member at rest.
+ */
 export async function probes({ rounds, quick }) {
   const [a, b, prober] = ['messenger', 'messenger', 'prober'].map((name) => startProcess(name))
   try {

@@ -39,7 +39,10 @@ export const messages = ({ rounds, quick }) =>
     },
   )
 
-/** Measures the median and p99 latency of sequential requests, compared with NATS, plain TCP and the faster of two Redis patterns. */
+/**
+ * Measures the median and p99 latency of sequential requests, compared with NATS, plain TCP and the faster of two Redis
+ * patterns.
+ */
 export const requests = ({ rounds, quick }) =>
   withPairs(
     {

@@ -41,7 +41,9 @@ const parts = {
 }
 export const objectParts = Object.keys(parts)
 
-/** The rows of all parts, or of those in `only`. With `ours` no other system runs, and rows of processor time are added. */
+/**
+ * The rows of all parts, or of those in `only`. With `ours` no other system runs, and rows of processor time are added.
+ */
 export function objects({ rounds, quick, ours, only, profile }) {
   const peers = ours ? {} : { nats: 'nats-server', moleculer: undefined, undici: undefined }
   const start = (system, name) => startProcess('objects', { profile: profile && `${profile}/${system}-${name}` })
@@ -63,7 +65,8 @@ async function messageRows(run) {
 
 async function requestRows(run) {
   const what = `requests with objects, ${IN_FLIGHT} in flight`
-  // The encrypted pair runs here too, so that its round trips are measured with code that is as warm as the other pair's.
+  // The encrypted pair runs here too, so that its round trips are measured with code that is as warm as the other
+  // pair's.
   const found = await measure(run, workloads.requests, ['hearsay', 'encrypted', ...Object.keys(peerNames)])
   return [
     ...besidePeers({ what, unit: '/s' }, found, 'rate', { least: 3 }),

@@ -1,4 +1,5 @@
-// Runs the third-party servers under comparison, each on a free loopback port. Missing ones are installed from Debian's packages.
+// Runs the third-party servers under comparison, each on a free loopback port. Missing ones are installed from Debian's
+// packages.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'

@@ -8,8 +8,8 @@ const ROUND_MS = 1000
 const FIRST_COUNT = 2000
 
 /**
- * Measures broadcasts per second to one client on each of two servers. Also measures the CPU time of a broadcast without clients, which
- * isolates the cost of the link between the servers.
+ * Measures broadcasts per second to one client on each of two servers. Also measures the CPU time of a broadcast
+ * without clients, which isolates the cost of the link between the servers.
  */
 export async function socketIo({ rounds, quick }) {
   const redis = await startServer('redis-server')

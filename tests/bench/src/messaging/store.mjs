@@ -20,7 +20,10 @@ const IDLE = { members: 3, keys: 10_000, mostBytes: 1000 }
 /** Duration of the idle measurement: two push/pull rounds at the default interval. */
 const IDLE_MS = 60_000
 
-/** Measures the highest rate of small writes by one member at which 99% reach every member in time, in a small and a large cluster. */
+/**
+ * Measures the highest rate of small writes by one member at which 99% reach every member in time, in a small and a
+ * large cluster.
+ */
 export async function changes({ quick, start = () => startProcess('members') }) {
   const rows = []
   for (const { members, limitMs, least } of clusters) {
@@ -31,7 +34,10 @@ export async function changes({ quick, start = () => startProcess('members') }) 
   return rows
 }
 
-/** The highest rate, searched up to `highestRate`. The writer has a process of its own. Fails if a member lacks a value at the end. */
+/**
+ * The highest rate, searched up to `highestRate`. The writer has a process of its own. Fails if a member lacks a value
+ * at the end.
+ */
 export async function changeRate({ members, limitMs, least, quick, start, highestRate = HIGHEST_RATE }) {
   const cluster = await startCluster(members, PROCESSES, start)
   const askAll = (line) => Promise.all(cluster.map((process) => process.ask(line)))
@@ -61,7 +67,10 @@ export async function changeRate({ members, limitMs, least, quick, start, highes
   }
 }
 
-/** Finds the highest rate for which `holds` is true. Doubles or halves the rate from `first` until the result flips, then bisects. */
+/**
+ * Finds the highest rate for which `holds` is true. Doubles or halves the rate from `first` until the result flips,
+ * then bisects.
+ */
 async function highest(holds, first, limit) {
   const isGrowing = await holds(first)
   const factor = isGrowing ? 2 : 0.5
@@ -115,8 +124,8 @@ async function startCluster(members, count, start) {
 }
 
 /**
- * Measures the bytes per second that an idle member sends, including IP headers. The members run in their own network namespace, so all
- * traffic in it is theirs.
+ * Measures the bytes per second that an idle member sends, including IP headers. The members run in their own network
+ * namespace, so all traffic in it is theirs.
  */
 export async function idleTraffic({ quick }) {
   const { members, keys, mostBytes } = IDLE

@@ -52,7 +52,10 @@ async function measure(count, { rounds, quick, ours, profile }) {
   }
 }
 
-/** One round, from the first message published to the last one decoded by the slowest subscriber. Processor times are for one message. */
+/**
+ * One round, from the first message published to the last one decoded by the slowest subscriber. Processor times are
+ * for one message.
+ */
 async function publishFor([publisher, ...subscribers], ms) {
   const cpu = () => Promise.all([publisher, subscribers[0]].map(async (child) => Number(await child.ask('cpu'))))
   const before = await cpu()

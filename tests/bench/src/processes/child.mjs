@@ -4,7 +4,10 @@ import { spawn, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 
-/** Starts a child, pinned to `core` if given. `ask(line)` resolves with the response, and `stop()` when the process has exited. */
+/**
+ * Starts a child, pinned to `core` if given. `ask(line)` resolves with the response, and `stop()` when the process has
+ * exited.
+ */
 export function startChild(file, args, { env = {}, core } = {}) {
   const [command, ...rest] = core === undefined ? [file, ...args] : ['taskset', '-c', `${core}`, file, ...args]
   const child = spawn(command, rest, { stdio: ['pipe', 'pipe', 'inherit'], env: { ...process.env, ...env } })
@@ -32,7 +35,10 @@ export function startInOwnNetwork(file, args) {
   return startChild('unshare', [...flags, 'sh', '-c', 'ip link set lo up && exec "$0" "$@"', file, ...args])
 }
 
-/** Returns two available cores, one for the measured process and one for the load generator, or none if two cannot be pinned. */
+/**
+ * Returns two available cores, one for the measured process and one for the load generator, or none if two cannot be
+ * pinned.
+ */
 export function twoCores() {
   try {
     const [, list] = /^Cpus_allowed_list:\s*(.*)$/m.exec(readFileSync('/proc/self/status', 'utf8'))

@@ -2,10 +2,11 @@
  * One end of a push/pull of a large state, as a process of its own. It answers lines:
  *
  *   receive                          a node on loopback; its port
- *   push PORT INSTANCES TOKENS TIME  a node with a ring of that size joins the one at the port; bytes of the ring's value. Each time
- *                                    all tokens and heartbeats are different
+ *   push PORT INSTANCES TOKENS TIME  a node with a ring of that size joins the one at the port; bytes of the ring's
+ *                                    value. Each time all tokens and heartbeats are different
  *   watch                            from now on, turns of the event loop are timed
- *   longest                          the longest turn since, in milliseconds and in those of processor time, and instances of the ring
+ *   longest                          the longest turn since, in milliseconds and in those of processor time, and
+ *                                    instances of the ring
  */
 import { readFileSync } from 'node:fs'
 import { monitorEventLoopDelay } from 'node:perf_hooks'

@@ -1,7 +1,8 @@
 /**
  * What a store costs, as a process of its own. It answers lines:
  *
- *   expiry SHAPE SIZE  processor microseconds for one expiry, and for dropping one old tombstone or key, among SIZE entries
+ *   expiry SHAPE SIZE  processor microseconds for one expiry, and for dropping one old tombstone or key, among SIZE
+ *                      entries
  */
 import type { AnyValueType } from '../../../../packages/kv/src/contract.ts'
 import { KvMachine } from '../../../../packages/kv/src/replication/machine.ts'
@@ -15,7 +16,9 @@ const START_MS = 1_700_000_000_000
 const RETENTION_MS = 4
 /** Entries that expire in one round. They are spread evenly over all. */
 const EXPIRING = 200
-/** Time between two expiries: each entry is removed from memory before the next one expires, so that no work is shared. */
+/**
+ * Time between two expiries: each entry is removed from memory before the next one expires, so that no work is shared.
+ */
 const GAP_MS = 10
 /** Rounds that are timed, after as many that warm the code up. */
 const ROUNDS = 25

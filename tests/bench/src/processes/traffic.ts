@@ -2,7 +2,8 @@
  * A process that generates the load and the peers for a benchmarked member. It accepts these line commands:
  *
  *   introduce PORT OTHERS plain|encrypted   announces OTHERS members to a member, slowly
- *   flood PORT MS plain|encrypted           the same members, in packets of 1.4 kB, as fast as it can; how many they were
+ *   flood PORT MS plain|encrypted           the same members, in packets of 1.4 kB, as fast as it can; how many they
+ *                                           were
  *   pace PORT MS plain|encrypted RATE       the same, RATE per second
  *   ping PORT MS                            a ping each 2 ms; how many, how many were answered, the longest wait in ms
  *   surround PORT OTHERS                    OTHERS peers, each on a port of its own, that answer pings and send some

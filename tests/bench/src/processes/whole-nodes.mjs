@@ -41,7 +41,8 @@ function thousands(count) {
 const rowOf = (group, name, target, rounds, unit) => summary({ item: { group, name, target, unit }, rounds })
 
 /**
- * Calls `use` with a Go member, a hearsay member and a load generator, then stops them. `places` are the members' and generator's cores.
+ * Calls `use` with a Go member, a hearsay member and a load generator, then stops them. `places` are the members' and
+ * generator's cores.
  */
 async function withNodes(use, places = []) {
   const nodes = { go: startGoNode({ core: places[0] }), hearsay: startOurs('node', { core: places[0] }) }

@@ -1,5 +1,6 @@
 // Runs one workload on one cluster. It is started in a network namespace of its own, which the members inherit.
-// It answers the line `run JSON` with the figures, or with `{error}`. member.ts describes the commands that members answer.
+// It answers the line `run JSON` with the figures, or with `{error}`. member.ts describes the commands that members
+// answer.
 
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -43,7 +44,8 @@ async function run({ command, options, workload }) {
 
     const before = await counters(cluster)
     const writes = await makeWrites(cluster, names, plan, drainMs)
-    // Systems are compared over the same length of time: one late change must not add a push/pull interval to a system's cost.
+    // Systems are compared over the same length of time: one late change must not add a push/pull interval to a
+    // system's cost.
     const after = await counters(cluster)
     const changes = await awaitArrivals(cluster, writes)
     const atLastArrival = await counters(cluster)
@@ -77,7 +79,8 @@ const sum = (values) => values.reduce((total, value) => total + value, 0)
 
 async function awaitFullMembership(cluster, members) {
   const deadlineMs = now() + JOIN_TIMEOUT_MS
-  // One process at a time, so that waiting costs the members little CPU. A member can be lost again meanwhile, hence the outer loop.
+  // One process at a time, so that waiting costs the members little CPU. A member can be lost again meanwhile, hence
+  // the outer loop.
   do {
     for (const { ask, names } of cluster)
       for (let seen = await ask('members'); seen !== members; seen = await ask('members')) {

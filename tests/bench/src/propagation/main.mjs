@@ -74,7 +74,8 @@ function selection({ only, members, writes, quick }) {
   if (unknown !== undefined) throw new Error(`--only: unknown name "${unknown}"; there are ${known.join(', ')}`)
   const named = (all, otherwise) =>
     all.some((name) => names.includes(name)) ? all.filter((name) => names.includes(name)) : otherwise
-  // Naming only a system selects the measurements that compare systems. The search for the highest rate is too slow for a smoke test.
+  // Naming only a system selects the measurements that compare systems. The search for the highest rate is too slow for
+  // a smoke test.
   const usual = names.length > 0 ? ['registrations', 'heartbeats'] : quick ? Object.keys(workloads) : measurements
   return {
     measurements: named(measurements, usual),

@@ -69,7 +69,9 @@ async function start({ names, seed, profile, encryptionKey, readsRing }: StartRe
   return address
 }
 
-/** Watches the store, and reads only the changed entries. A dskit watcher gets no such list, and has to scan the ring. */
+/**
+ * Watches the store, and reads only the changed entries. A dskit watcher gets no such list, and has to scan the ring.
+ */
 async function watchStore({ node, sightings }: Member): Promise<void> {
   for await (const { change } of node.kv.watch<RingDesc>(RING_KEY)) {
     const atMs = now()
@@ -80,7 +82,10 @@ async function watchStore({ node, sightings }: Member): Promise<void> {
   }
 }
 
-/** Scans all instances after each change, as dskit's watcher does. Heartbeats are not changes, so this is only for registrations. */
+/**
+ * Scans all instances after each change, as dskit's watcher does. Heartbeats are not changes, so this is only for
+ * registrations.
+ */
 async function watchRing({ node, sightings }: Member): Promise<void> {
   const ring = node.ring(RING_KEY)
   for await (const _ of ring.changes()) {

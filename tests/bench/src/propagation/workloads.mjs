@@ -5,8 +5,8 @@ const QUICK_PROCESSES = 3
 const HEARTBEATS_PER_MEMBER = 6
 
 /**
- * The workloads by name, each with its cluster sizes and a function that builds it for one size. `setup` is written and replicated before
- * the measurement, and `plan` is measured.
+ * The workloads by name, each with its cluster sizes and a function that builds it for one size. `setup` is written and
+ * replicated before the measurement, and `plan` is measured.
  */
 export const workloads = {
   registrations: {
@@ -38,7 +38,10 @@ export const workloads = {
   },
 }
 
-/** `settleMs` passes before the first write. `drainMs` passes after the last one, so that its retransmissions are counted. */
+/**
+ * `settleMs` passes before the first write. `drainMs` passes after the last one, so that its retransmissions are
+ * counted.
+ */
 const common = (members, quick) => ({ members, setup: [], settleMs: quick ? 100 : 2000, drainMs: quick ? 100 : 2000 })
 
 const instanceName = (index) => `instance-${index}`

@@ -1,4 +1,7 @@
-/** Rings in etcd and Consul beside dskit, on the same servers: the time until a watcher sees a change, and the requests per heartbeat. */
+/**
+ * Rings in etcd and Consul beside dskit, on the same servers: the time until a watcher sees a change, and the requests
+ * per heartbeat.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { InstanceDesc, RingDesc, ringDesc } from '@hearsay/ring'
 import { type RingServer, ringServers } from '../../../interop/src/ring-servers.ts'

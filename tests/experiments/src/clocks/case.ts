@@ -1,4 +1,6 @@
-/** Generates a case from a seed: a small cluster, and a random sequence of edits, clock steps, restarts and partitions. */
+/**
+ * Generates a case from a seed: a small cluster, and a random sequence of edits, clock steps, restarts and partitions.
+ */
 import { randomFrom, seedOf } from '../statistics/random.ts'
 
 export const MINUTE_MS = 60_000

@@ -24,7 +24,8 @@ export type Happening =
   | { readonly kind: 'rejected'; readonly member: number; readonly key: Key; readonly what: string }
   | { readonly kind: 'warning'; readonly member: number; readonly code: string }
   /**
-   * The values read by each member, `undefined` for a stopped member. `isFinal` is set once the cluster has settled after the last fault.
+   * The values read by each member, `undefined` for a stopped member. `isFinal` is set once the cluster has settled
+   * after the last fault.
    */
   | {
       readonly kind: 'read'
@@ -48,7 +49,10 @@ export function partsText(key: Key, parts: Parts): string {
 
 export const timeText = (atMs: number): string => `${(atMs / 1000).toFixed(3)} s`
 
-/** The lines of a history that concern one key: faults, warnings, its edits, and reads that differ from the previous one. */
+/**
+ * The lines of a history that concern one key: faults, warnings, its edits, and reads that differ from the previous
+ * one.
+ */
 export function historyOf(events: readonly Event[], key: Key): string[] {
   const lines: string[] = []
   const warned = new Set<string>()

@@ -103,7 +103,10 @@ function checkRead(
   return undefined
 }
 
-/** Checks convergence. A write that others reject may stay on its writer, if warned, until its timestamp is no longer in the future. */
+/**
+ * Checks convergence. A write that others reject may stay on its writer, if warned, until its timestamp is no longer in
+ * the future.
+ */
 function checkConvergence(
   model: Model,
   key: Key,

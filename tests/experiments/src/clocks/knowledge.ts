@@ -7,7 +7,10 @@ import type { Moment } from './history.ts'
 
 /** A change reaches a member on an established connection within this time. */
 const SPREAD_MS = 3000
-/** Duration of an anti-entropy round with a member that has just been partitioned. It delays the repair of older differences. */
+/**
+ * Duration of an anti-entropy round with a member that has just been partitioned. It delays the repair of older
+ * differences.
+ */
 const STALLED_ROUND_MS = 60_000
 /** Timestamps further ahead than this may be refused. The limit is an hour; the rest allows for rounding and delays. */
 export const PLAUSIBLE_MS = HOUR_MS - 5000
@@ -23,9 +26,14 @@ export interface Operation {
   /** Identifier of the writing process, unique across members. */
   readonly process: number
   readonly atMs: number
-  /** Bounds of the wall-clock expiry time. They differ only if the model cannot determine which write the operation continues. */
+  /**
+   * Bounds of the wall-clock expiry time. They differ only if the model cannot determine which write the operation
+   * continues.
+   */
   readonly deadline: Deadline
-  /** Upper bound of the operation's timestamp: its writer's clock, or the timestamp of an operation that it must follow. */
+  /**
+   * Upper bound of the operation's timestamp: its writer's clock, or the timestamp of an operation that it must follow.
+   */
   readonly datedMs: number
   /** Identifies the saved value, if the operation is a write-back. */
   readonly copy: number | undefined
@@ -37,15 +45,22 @@ export interface Operation {
   readonly isOptional: boolean
   /** Whether the writer's clock was more than an hour off and the writer was warned. Such an operation is optional. */
   readonly isExcused: boolean
-  /** Whether the operation is excused because its writer's clock was behind. It may then be ordered before the writes that it replaces. */
+  /**
+   * Whether the operation is excused because its writer's clock was behind. It may then be ordered before the writes
+   * that it replaces.
+   */
   readonly isBackdated: boolean
   /** Whether some member's clock has passed the deadline. */
   hasLapsed: boolean
   /**
-   * Whether a fast clock expired the operation early. No copy may then be left, and only the deletion log removes the writes it replaced.
+   * Whether a fast clock expired the operation early. No copy may then be left, and only the deletion log removes the
+   * writes it replaced.
    */
   hasLapsedEarly: boolean
-  /** Whether hours passed while a member with a fast clock preferred the operation, so that the others no longer reject it. */
+  /**
+   * Whether hours passed while a member with a fast clock preferred the operation, so that the others no longer reject
+   * it.
+   */
   hasMatured: boolean
 }
 
@@ -59,7 +74,9 @@ export class Member {
   /** Identifier of the running process, or `undefined` while the member is stopped. */
   process: number | undefined
   isCutOff = false
-  /** Whether the clock was set back while this process ran. The next counter increment may then begin a separate count. */
+  /**
+   * Whether the clock was set back while this process ran. The next counter increment may then begin a separate count.
+   */
   wasSetBack = false
   /** Time of the member's last start or clock step. */
   disturbedAtMs = 0
@@ -77,7 +94,10 @@ export class Member {
     return this.offsetMs < 0 && datedMs > trueMs + this.offsetMs + PLAUSIBLE_MS
   }
 
-  /** A member whose clock is ahead may accept an operation that correct clocks reject, and then orders it after their writes. */
+  /**
+   * A member whose clock is ahead may accept an operation that correct clocks reject, and then orders it after their
+   * writes.
+   */
   mayPrefer({ isExcused, datedMs, hasMatured }: Operation, trueMs: number): boolean {
     return hasMatured || (isExcused && datedMs > trueMs + PLAUSIBLE_MS && this.offsetMs > 0)
   }
@@ -119,7 +139,10 @@ export class Knowledge {
     }
   }
 
-  /** The highest clock offset that a member may use for timestamps: its own, or one that two peers have reached, which outvotes it. */
+  /**
+   * The highest clock offset that a member may use for timestamps: its own, or one that two peers have reached, which
+   * outvotes it.
+   */
   orderOffsetMs({ offsetMs, peerOffsetsMs }: Member): number {
     const [, secondMs = offsetMs] = [...peerOffsetsMs.values()].sort((a, b) => b - a)
     return secondMs - offsetMs > HOUR_MS / 2 ? secondMs : offsetMs
@@ -160,7 +183,8 @@ function transfer(from: Member, to: Member, { atMs, trueMs }: Moment, fromMs: nu
       if (to[kind].has(operation) || sinceMs < fromMs) continue
       if (atMs - sinceMs < (operation.process === from.process ? SPREAD_MS : SETTLE_MS)) continue
       if (from.mayRefuse(operation, trueMs) || to.mayRefuse(operation, trueMs)) continue
-      // While the writer's clock is still skewed, other members reject the operation, so their writes are concurrent with it.
+      // While the writer's clock is still skewed, other members reject the operation, so their writes are concurrent
+      // with it.
       if (from.offsetMs !== 0 && operation.datedMs > trueMs + to.offsetMs + PLAUSIBLE_MS) continue
       to[kind].set(operation, atMs)
     }

@@ -1,6 +1,6 @@
 /**
- * The model of the store: a list of operations, each with the operations that its writer had seen. The model does not order
- * concurrent operations, so it yields every permitted result of a read.
+ * The model of the store: a list of operations, each with the operations that its writer had seen. The model does not
+ * order concurrent operations, so it yields every permitted result of a read.
  */
 import { HOUR_MS, type Key, MINUTE_MS, typeOf } from './case.ts'
 import type { Edited, Event, Moment } from './history.ts'
@@ -102,7 +102,10 @@ export class Model {
     }
   }
 
-  /** The additions of one process form one count, which expires as a whole, at the latest deadline that any of them has set. */
+  /**
+   * The additions of one process form one count, which expires as a whole, at the latest deadline that any of them has
+   * set.
+   */
   #count(event: EditEvent, part: string, own: Deadline): void {
     const { key, before, trueMs } = event
     const member = this.#knowledge.members[event.member]!
@@ -131,7 +134,10 @@ export class Model {
     this.#add(event, part, { value: 1, deadline })
   }
 
-  /** A part without a live counterpart is a new write that keeps its deadline. Otherwise the two merge, and either may win. */
+  /**
+   * A part without a live counterpart is a new write that keeps its deadline. Otherwise the two merge, and either may
+   * win.
+   */
   #writeBack(event: Extract<EditEvent, { readonly kind: 'write-back' }>, kept: Kept): void {
     const { key, before, after, id: copy } = event
     const type = typeOf(key)
@@ -199,7 +205,10 @@ export class Model {
     if (value !== undefined) member.holds.set(operation, atMs)
   }
 
-  /** Whether the writer got a clock warning after its clock was last stepped, or in the minute for which warnings are throttled. */
+  /**
+   * Whether the writer got a clock warning after its clock was last stepped, or in the minute for which warnings are
+   * throttled.
+   */
   #isWarned({ member, atMs }: EditEvent): boolean {
     const own = this.#events.filter((event) => 'member' in event && event.member === member)
     const steppedAtMs = own.findLast((event) => event.kind === 'clock' && event.atMs <= atMs)?.atMs ?? atMs

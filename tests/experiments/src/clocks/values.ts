@@ -3,10 +3,16 @@ import type { ValueType } from '@hearsay/kv'
 import { counter, lastWriterMap, orSet, register } from '@hearsay/node'
 import type { Lifetime, TypeName } from './case.ts'
 
-/** The visible parts of a value: write numbers for a register or map, 1 for a set, and the multiplicity of each increment for a counter. */
+/**
+ * The visible parts of a value: write numbers for a register or map, 1 for a set, and the multiplicity of each
+ * increment for a counter.
+ */
 export type Parts = Readonly<Record<string, number>>
 
-/** Addition number n adds 4^n, so a counter's digits in base 4 show which additions it contains, and which it counts twice. */
+/**
+ * Addition number n adds 4^n, so a counter's digits in base 4 show which additions it contains, and which it counts
+ * twice.
+ */
 export const MAX_ADDITIONS = 25
 
 export interface Values<State = unknown> {

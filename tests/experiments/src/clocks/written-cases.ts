@@ -1,4 +1,7 @@
-/** Fixed cases for mutants that random faults reach too rarely for a short search. They are checked against the same model. */
+/**
+ * Fixed cases for mutants that random faults reach too rarely for a short search. They are checked against the same
+ * model.
+ */
 import { type ClocksCase, drawClocksCase, HOUR_MS, type Key, MINUTE_MS, SETTLE_MS, type Step } from './case.ts'
 
 const key: Key = 'map/1'
@@ -48,7 +51,8 @@ export const writtenCases: readonly ClocksCase[] = [
     cutOff(),
     settle,
   ),
-  // Entries that are dated after a fast clock expire, a slow clock still shows the last one, and the entry is rewritten.
+  // Entries that are dated after a fast clock expire, a slow clock still shows the last one, and the entry is
+  // rewritten.
   written(
     3,
     clock(0, 25 * MINUTE_MS),
@@ -80,7 +84,8 @@ export const writtenCases: readonly ClocksCase[] = [
     cutOff(),
     settle,
   ),
-  // A fast clock expires and purges its own write, which the other member still shows, and rewrites it after the correction.
+  // A fast clock expires and purges its own write, which the other member still shows, and rewrites it after the
+  // correction.
   written(
     2,
     clock(0, 10 * MINUTE_MS),

@@ -1,4 +1,6 @@
-/** Schema of a fault plan. Without validation, a mistyped plan would be reported as an exception in the state machine. */
+/**
+ * Schema of a fault plan. Without validation, a mistyped plan would be reported as an exception in the state machine.
+ */
 import type { Fault, FaultKind } from '@hearsay/simulator'
 import { among, atLeast, type Field, type Form, flag, listOf, maybe, misfit, whole } from './form.ts'
 

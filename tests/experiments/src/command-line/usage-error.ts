@@ -5,7 +5,10 @@ export class UsageError extends Error {
   override readonly name = 'UsageError'
 }
 
-/** Whether `error` is a `UsageError` or a `parseArgs` error. Compares names, because each command bundles its own copy of the class. */
+/**
+ * Whether `error` is a `UsageError` or a `parseArgs` error. Compares names, because each command bundles its own copy
+ * of the class.
+ */
 export const isUsageError = (error: unknown): error is Error =>
   error instanceof Error &&
   (error.name === 'UsageError' || String((error as NodeJS.ErrnoException).code).startsWith('ERR_PARSE_ARGS_'))

@@ -1,4 +1,7 @@
-/** The application that every process runs. It uses topics, broadcasts, requests, presence and the store, and records its observations. */
+/**
+ * The application that every process runs. It uses topics, broadcasts, requests, presence and the store, and records
+ * its observations.
+ */
 import { createNode, type HearsayNode, type PresenceHandle, register } from '@hearsay/node'
 import type { Host, HostProcess } from '@hearsay/simulator'
 import { type Channel, type History, type Listener, type Member, topics } from './history.ts'

@@ -1,4 +1,7 @@
-/** Generates a case from a seed: a cluster size and a few episodes, each with one fault and one change during that fault. */
+/**
+ * Generates a case from a seed: a cluster size and a few episodes, each with one fault and one change during that
+ * fault.
+ */
 import { randomFrom, seedOf } from '../statistics/random.ts'
 
 /** A network or process fault. Members are identified by replica index. */
@@ -27,12 +30,18 @@ export type Change =
   | {
       readonly kind: 'leave' | 'crash'
       readonly replica: number
-      /** `restart` keeps the name and host. `replace` uses new ones, on the majority side. `later` replaces after the episode. */
+      /**
+       * `restart` keeps the name and host. `replace` uses new ones, on the majority side. `later` replaces after the
+       * episode.
+       */
       readonly successor: 'restart' | 'replace' | 'later'
       /** The timeout of `leave()`. Generated cases have none. */
       readonly timeoutMs?: number
     }
-  /** `resubscribe`: new subscriptions. `burst`: over 1 MiB for re-entrant listeners. `hang`: a listener hangs on a quiet topic. */
+  /**
+   * `resubscribe`: new subscriptions. `burst`: over 1 MiB for re-entrant listeners. `hang`: a listener hangs on a quiet
+   * topic.
+   */
   | { readonly kind: 'resubscribe' | 'burst' | 'hang'; readonly replica: number }
 
 export interface Episode {
@@ -56,7 +65,10 @@ const MIN_NODES = 3
 export const MAX_NODES = 5
 const EPISODES = 2
 
-/** Fault durations: too short to be declared dead; long enough for that, but well within the retention time; beyond the retention time. */
+/**
+ * Fault durations: too short to be declared dead; long enough for that, but well within the retention time; beyond the
+ * retention time.
+ */
 const BRIEF_MS = [1000, 5000] as const
 const MEDIUM_MS = [12_000, 25_000] as const
 const LONG_MS = [75_000, 90_000] as const

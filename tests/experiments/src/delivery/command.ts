@@ -1,4 +1,7 @@
-/** `npm run simulate -- delivery`: tests the messaging of whole nodes under broken links, partitions, pauses and misbehaving listeners. */
+/**
+ * `npm run simulate -- delivery`: tests the messaging of whole nodes under broken links, partitions, pauses and
+ * misbehaving listeners.
+ */
 import { runCommand } from '../nodes/seeds.ts'
 import { drawDeliveryCase } from './case.ts'
 import { timeText } from './history.ts'

@@ -1,4 +1,7 @@
-/** The calls and observations of the applications in a run, recorded outside the nodes. The time of a pending event is `Infinity`. */
+/**
+ * The calls and observations of the applications in a run, recorded outside the nodes. The time of a pending event is
+ * `Infinity`.
+ */
 import type { World } from '@hearsay/simulator'
 import type { Episode } from './case.ts'
 

@@ -1,4 +1,7 @@
-/** Checks a history against the guarantees of `docs/messages.md`, `topics.md` and `presence.md`, without inspecting node internals. */
+/**
+ * Checks a history against the guarantees of `docs/messages.md`, `topics.md` and `presence.md`, without inspecting node
+ * internals.
+ */
 import type { Violation } from '@hearsay/simulator'
 import { HANG_MS, REQUEST_TIMEOUT_MS } from './application.ts'
 import { episodeText } from './case.ts'
@@ -9,7 +12,10 @@ export const SETTLE_MS = 12_000
 
 /** Maximum duration of an operation that no fault affects. */
 const PROMPT_MS = 1000
-/** The time to route around a broken link, and to notice that a member is unreachable: 1.5 s of silence, then 3 s without a connection. */
+/**
+ * The time to route around a broken link, and to notice that a member is unreachable: 1.5 s of silence, then 3 s
+ * without a connection.
+ */
 const RECOVERY_MS = 5000
 const RETENTION_MS = 60_000
 const STUCK_MS = 30_000
@@ -214,9 +220,11 @@ function separates({ episode, addresses }: Period, a: Member, b: Member): boolea
 function mayLose(period: Period, sender: Member, receiver: Member): boolean {
   const { episode, changed } = period
   const { fault, change, durationMs } = episode
-  // A partitioned witness detects a crash at a different time, and the receiver cannot determine which of them was disconnected.
+  // A partitioned witness detects a crash at a different time, and the receiver cannot determine which of them was
+  // disconnected.
   if (sender.hasCrashed && changed.includes(sender) && fault.kind !== 'none') return true
-  // A returning member can report to a successor that its predecessor is alive, and nothing disproves that until it is corrected.
+  // A returning member can report to a successor that its predecessor is alive, and nothing disproves that until it is
+  // corrected.
   if (isIsolating(period) && sender !== receiver && changed.includes(sender) && changed.includes(receiver)) return true
   if (!separates(period, sender, receiver)) return false
   // A broken link is bypassed, and a paused sender sends nothing that could expire.
@@ -225,7 +233,10 @@ function mayLose(period: Period, sender: Member, receiver: Member): boolean {
   return changed.includes(receiver) || (change.kind !== 'resubscribe' && changed.includes(sender))
 }
 
-/** Deadline by which an operation that starts at `startMs` must reach the other process, or `Infinity` if a fault excuses it. */
+/**
+ * Deadline by which an operation that starts at `startMs` must reach the other process, or `Infinity` if a fault
+ * excuses it.
+ */
 function deadline({ periods, now }: History, from: Member, to: Member, startMs: number): number {
   let dueMs = startMs + PROMPT_MS
   if (startMs < Math.max(from.readyMs, to.readyMs) + PROMPT_MS) return Infinity

@@ -54,7 +54,8 @@ class Trial {
     const fail = (error: unknown): void => {
       failures.push({ checker: 'no-exception', atMs: world.now, node: undefined, what: inspect(error) })
     }
-    // Each simulated event takes a turn of the real event loop, so a rejection that is handled only later is also reported.
+    // Each simulated event takes a turn of the real event loop, so a rejection that is handled only later is also
+    // reported.
     process.on('unhandledRejection', fail)
     try {
       for (let replica = 0; replica < this.#case.size; replica++) void this.#start(replica)
@@ -184,7 +185,10 @@ class Trial {
     return this.#replicas.map(({ application }) => application).filter(({ member }) => member.stopMs === Infinity)
   }
 
-  /** Lists seeds as a service registry would, omitting paused and partitioned members. A starting node would otherwise wait for them. */
+  /**
+   * Lists seeds as a service registry would, omitting paused and partitioned members. A starting node would otherwise
+   * wait for them.
+   */
   readonly #seeds = (): string[] =>
     this.#replicas
       .filter(

@@ -2,10 +2,16 @@
 import { World } from '@hearsay/simulator'
 import { RELEASES, type Release } from '../../../released/sources.ts'
 
-/** The implementation that a member runs. `go` is modelled as a store without connections under memberlist's policy. Releases are real. */
+/**
+ * The implementation that a member runs. `go` is modelled as a store without connections under memberlist's policy.
+ * Releases are real.
+ */
 export type Program = 'today' | 'go' | Release
 
-/** `missing`: dials are refused. `stalled`: traffic is dropped silently. `one-way`: traffic is dropped in one direction only. */
+/**
+ * `missing`: dials are refused. `stalled`: traffic is dropped silently. `one-way`: traffic is dropped in one direction
+ * only.
+ */
 export type LinkFault = 'missing' | 'stalled' | 'one-way'
 
 export const scenarios = ['healthy', 'links', 'crashes', 'mixed', 'joins', 'mixed-links'] as const
@@ -28,7 +34,10 @@ export interface DisseminationCase {
     readonly isSudden: boolean
     /** Whether packets are also lost on a faulty link. */
     readonly cutsPackets: boolean
-    /** Whether messaging relays connections around faults. Relaying hides most faults from the store, so most cases disable it. */
+    /**
+     * Whether messaging relays connections around faults. Relaying hides most faults from the store, so most cases
+     * disable it.
+     */
     readonly isRelayed: boolean
   }
   /** Relays that crash after they have acknowledged a batch, and before they have forwarded it. */

@@ -1,5 +1,6 @@
 /**
- * `npm run simulate -- dissemination`: measures the time until a change reaches the last member under faults, compared with gossip alone.
+ * `npm run simulate -- dissemination`: measures the time until a change reaches the last member under faults, compared
+ * with gossip alone.
  */
 import { parseArgs } from 'node:util'
 import { wholeNumber } from '../command-line/values.ts'

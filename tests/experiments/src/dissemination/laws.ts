@@ -44,8 +44,9 @@ function brokenWhenHealthy({ programs, changeCount }: DisseminationCase, own: Me
 }
 
 /**
- * Among members with connections, the time to reach the last member is compared strictly. Gossip-only members receive changes at random
- * in both runs, so the two maxima are samples of nearly the same distribution. For them, all deliveries are compared, with a margin.
+ * Among members with connections, the time to reach the last member is compared strictly. Gossip-only members receive
+ * changes at random in both runs, so the two maxima are samples of nearly the same distribution. For them, all
+ * deliveries are compared, with a margin.
  */
 function brokenUnderFaults({ programs }: DisseminationCase, own: Measurement, gossip: Measurement): Broken {
   const isByChance = programs.some((program) => program === 'go' || program === '607bccd')

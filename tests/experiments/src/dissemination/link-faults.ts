@@ -1,4 +1,7 @@
-/** The link faults of a case and their start times. They depend only on the seed, so both modes of a case see the same faults. */
+/**
+ * The link faults of a case and their start times. They depend only on the seed, so both modes of a case see the same
+ * faults.
+ */
 import type { Cluster, SimNode } from '@hearsay/simulator'
 import type { StreamFault } from '../store-connections/streams.ts'
 import type { DisseminationCase } from './case.ts'

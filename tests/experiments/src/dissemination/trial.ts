@@ -1,6 +1,6 @@
 /**
- * Runs one case: members with real stores write in turns, and the arrival of each change at each member is timed. Push/pulls carry no state of
- * the store and anti-entropy is dropped, so that only connections and gossip deliver.
+ * Runs one case: members with real stores write in turns, and the arrival of each change at each member is timed.
+ * Push/pulls carry no state of the store and anti-entropy is dropped, so that only connections and gossip deliver.
  */
 import * as today from '@hearsay/kv'
 import { faithful } from '@hearsay/membership'
@@ -24,7 +24,10 @@ const FORMING_LIMIT_MS = 300_000
 const FORMED_FROM = 100
 /** The first byte of a message with changes. */
 const PAIRS_KIND = 1
-/** The first bytes of the messages of anti-entropy. They are acknowledged and dropped, so that no comparison hides a loss. */
+/**
+ * The first bytes of the messages of anti-entropy. They are acknowledged and dropped, so that no comparison hides a
+ * loss.
+ */
 const ANTI_ENTROPY_KINDS: ReadonlySet<number | undefined> = new Set([3, 4, 5, 6])
 
 export interface Measurement {

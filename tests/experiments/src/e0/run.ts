@@ -83,8 +83,9 @@ function crashEachSecond({ world, nodes }: Cluster): void {
 }
 
 /**
- * Counts live members that another member considers dead. Neither workload should have any, because the network is lossless.
- * Every pair is checked, so names are resolved only once: a record has the same index in all tables of a cluster.
+ * Counts live members that another member considers dead. Neither workload should have any, because the network is
+ * lossless. Every pair is checked, so names are resolved only once: a record has the same index in all tables of a
+ * cluster.
  */
 function wrongBeliefs({ nodes }: Cluster): number {
   const up = nodes.filter(({ state }) => state === 'up')

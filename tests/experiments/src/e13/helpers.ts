@@ -6,8 +6,8 @@ const DSKIT_INTERVAL_MS = 60_000
 const DSKIT_SEEDS = 3
 
 /**
- * Serf's reconnect loop: every 30 s, with probability failed ÷ alive, a member joins one that it saw fail. Failed members are
- * remembered for 24 h.
+ * Serf's reconnect loop: every 30 s, with probability failed ÷ alive, a member joins one that it saw fail. Failed
+ * members are remembered for 24 h.
  */
 export function keepReconnecting(cluster: Cluster, random: () => number): void {
   const failed = new Map<SimNode, Map<string, SimNode>>()

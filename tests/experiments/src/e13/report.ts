@@ -11,7 +11,10 @@ import type { Healing } from './run.ts'
 
 type Result = CellResult<Cell, Healing>
 
-/** A partition that outlasts suspicion (8 s) and gossip to the dead (30 s), after which plain memberlist never contacts the other side. */
+/**
+ * A partition that outlasts suspicion (8 s) and gossip to the dead (30 s), after which plain memberlist never contacts
+ * the other side.
+ */
 const FORGOTTEN_MS = 600_000
 const TARGET_SECONDS = 5
 
@@ -49,7 +52,9 @@ export function report(swept: readonly Result[], options: ExperimentOptions, byt
 const healTimes = ({ results }: Result): readonly number[] =>
   results.flatMap(({ healed }) => (healed === undefined ? [] : [healed]))
 
-/** Mean time until 99 % of pairs see each other, or `undefined` unless all runs reach that within the recorded curve. */
+/**
+ * Mean time until 99 % of pairs see each other, or `undefined` unless all runs reach that within the recorded curve.
+ */
 function nearlyAll({ results }: Result): number | undefined {
   const times = results.map(({ curve, healed }) => curve.find(([, share]) => share >= 0.99)?.[0] ?? healed)
   return times.includes(undefined) ? undefined : mean(times as number[])
@@ -92,7 +97,9 @@ function healTable(swept: readonly Result[]): Table {
   }
 }
 
-/** Model of the healing time: the first attempt among n members that each try once per interval, plus one dissemination. */
+/**
+ * Model of the healing time: the first attempt among n members that each try once per interval, plus one dissemination.
+ */
 function limitOf({ variant, size }: Cell): number | undefined {
   const intervalSeconds = {
     faithful: undefined,

@@ -23,7 +23,10 @@ export interface Partition {
 
 /** Results of one run. */
 export interface Healing {
-  /** Seconds from the end of the partition until membership converges, or `undefined` if the time limit was reached first. */
+  /**
+   * Seconds from the end of the partition until membership converges, or `undefined` if the time limit was reached
+   * first.
+   */
   readonly healed: number | undefined
   /** Pairs in which a member is still missing at the end. */
   readonly missingPairs: number

@@ -13,7 +13,10 @@ import { type Arrival, PERIOD_MS, type Published } from './run.ts'
 type Result = CellResult<Cell, Published>
 const figures = ['p50', 'p99', 'last'] as const
 
-/** Correction for piggybacking: gossip sends 3 packets per 0.2 s, and probes add a ping and an ack per 5 s with Mimir's defaults. */
+/**
+ * Correction for piggybacking: gossip sends 3 packets per 0.2 s, and probes add a ping and an ack per 5 s with Mimir's
+ * defaults.
+ */
 const WITH_PROBES = 15 / (15 + 2 / 5)
 const BAND = 0.1
 const P99_TARGET_SECONDS = 0.3

@@ -46,7 +46,10 @@ const PACKET_BUDGET_BYTES = 10 * 1024 * 1024
 const CURVE_POINTS = 50
 
 const oneWay = logNormal({ medianMs: 0.25, p99Ms: 1 })
-/** Each packet opens its own TCP connection, so it takes three one-way delays: two for the handshake and one for the data. */
+/**
+ * Each packet opens its own TCP connection, so it takes three one-way delays: two for the handshake and one for the
+ * data.
+ */
 const byTcp: DelayModel = (random) => oneWay(random) + oneWay(random) + oneWay(random)
 
 /** Publishes beacons from one member, and measures when the others receive them. */

@@ -17,7 +17,10 @@ const names = Object.keys(profiles) as ProfileName[]
 
 /** The paper's cells for one of its nine values of C. A `--share` large enough for a full repetition runs all nine. */
 const grid = { counts: [16], durationsMs, pausesMs }
-/** Cells of the smoke run: long anomalies with pauses just long enough to read queued packets, where SWIM has its false positives. */
+/**
+ * Cells of the smoke run: long anomalies with pauses just long enough to read queued packets, where SWIM has its false
+ * positives.
+ */
 const smokeGrid = { counts: [8], durationsMs: [16_384], pausesMs: [64] }
 const smokeNames: readonly ProfileName[] = ['SWIM', 'Lifeguard', 'improved']
 

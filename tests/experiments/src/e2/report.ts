@@ -83,8 +83,8 @@ class Found {
   }
 
   /**
-   * 99.9 % confidence interval of the sum. One false declaration is gossiped to a hundred members and counted at each, so the
-   * interval is at least as wide as both the variation between runs and the interval for independent events.
+   * 99.9 % confidence interval of the sum. One false declaration is gossiped to a hundred members and counted at each,
+   * so the interval is at least as wide as both the variation between runs and the interval for independent events.
    */
   interval(profile: ProfileName, what: Count): Interval {
     const values = this.#runs(profile).map((run) => run[what])
@@ -226,8 +226,8 @@ function checks(found: Found): Check[] {
 }
 
 /**
- * Checks a single cell: Lifeguard's share of SWIM's false positives must be at most twice the published share, within its Poisson
- * interval.
+ * Checks a single cell: Lifeguard's share of SWIM's false positives must be at most twice the published share, within
+ * its Poisson interval.
  */
 function oneCell(found: Found): Check[] {
   const swim = found.sum('SWIM', 'falsePositives')

@@ -32,7 +32,10 @@ function push(
   return tally.result()
 }
 
-/** Push with feedback and counter: a site loses interest after k consecutive contacts with sites that already had the update. */
+/**
+ * Push with feedback and counter: a site loses interest after k consecutive contacts with sites that already had the
+ * update.
+ */
 export function pushCounter(options: EpidemicOptions): Spread {
   const inVain = new Uint8Array(options.sites)
   return push(options, (site, targetKnew) => {
@@ -41,14 +44,17 @@ export function pushCounter(options: EpidemicOptions): Spread {
   })
 }
 
-/** Blind push with coin: a site loses interest with probability 1/k after each contact, regardless of the other site's state. */
+/**
+ * Blind push with coin: a site loses interest with probability 1/k after each contact, regardless of the other site's
+ * state.
+ */
 export function pushCoin(options: EpidemicOptions): Spread {
   return push(options, () => options.random() * options.k < 1)
 }
 
 /**
- * Pull: every site queries one other site per round. A site increments its counter if no requester in a round needed the update,
- * resets it if any did, and loses interest when it reaches k.
+ * Pull: every site queries one other site per round. A site increments its counter if no requester in a round needed
+ * the update, resets it if any did, and loses interest when it reaches k.
  */
 export function pullCounter({ sites, k, choose }: EpidemicOptions): Spread {
   const tally = new Tally(sites)

@@ -18,7 +18,10 @@ const companies: readonly (readonly [others: Kind, mover: Kind])[] = [
   ['faithful', 'improved'],
   ['improved', 'improved'],
 ]
-/** Scenarios: a rolling restart, a crash that is still undetected, and a crash after which the old record has been purged. */
+/**
+ * Scenarios: a rolling restart, a crash that is still undetected, and a crash after which the old record has been
+ * purged.
+ */
 const ways = [
   { way: 'leaves', awayMs: 100 },
   { way: 'crashes', awayMs: 1000 },

@@ -21,7 +21,10 @@ export interface Move {
 
 /** Results of one run. */
 export interface Moved {
-  /** Seconds from the restart until all members have the new address, or `undefined` if the time limit was reached first. */
+  /**
+   * Seconds from the restart until all members have the new address, or `undefined` if the time limit was reached
+   * first.
+   */
   readonly known: number | undefined
   /** Number of members that reported a name conflict at any time. */
   readonly deceived: number

@@ -123,7 +123,10 @@ function placeTable(found: Found): Table {
   }
 }
 
-/** Checks that local health in probes avoids many false positives, as published. The effect disappears if reading takes no time. */
+/**
+ * Checks that local health in probes avoids many false positives, as published. The effect disappears if reading takes
+ * no time.
+ */
 function fewer(found: Found): Check {
   return {
     what: `LHA-Probe: FP, % of SWIM, ${READING_MS} ms a packet`,

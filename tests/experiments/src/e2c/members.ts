@@ -6,7 +6,10 @@ import { type Accusations, type IntervalRun, interval } from '../e2/run.ts'
 import { checkout } from '../evidence/options.ts'
 import { READING_MS } from '../profiles/anomaly.ts'
 
-/** The implementation under test: 128 members of the pinned memberlist library on virtual time, or hearsay's state machine. */
+/**
+ * The implementation under test: 128 members of the pinned memberlist library on virtual time, or hearsay's state
+ * machine.
+ */
 export type Members = 'memberlist' | 'hearsay'
 
 /** Configurations that unmodified memberlist supports. Its local health score differs from the paper’s. */

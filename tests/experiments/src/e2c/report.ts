@@ -149,10 +149,16 @@ function notes(found: Found): readonly string[] {
 /** Relative standard deviation of the load between runs, measured over 24 runs of the smoke cell. */
 const VARIATION = { packets: 0.034, bytes: 0.014 } as const
 
-/** Applies the tolerances of E2 around memberlist's results instead of the published ones. `repetitions` is set for a single cell. */
+/**
+ * Applies the tolerances of E2 around memberlist's results instead of the published ones. `repetitions` is set for a
+ * single cell.
+ */
 function checks(found: Found, repetitions: number | undefined): readonly Check[] {
   const others = found.names.filter((name) => name !== 'SWIM')
-  /** A figure with its confidence interval. `loads` is the number of measured loads that it derives from, including memberlist’s. */
+  /**
+   * A figure with its confidence interval. `loads` is the number of measured loads that it derives from, including
+   * memberlist’s.
+   */
   const around = (figure: number, load: Load, loads: number): Pick<Check, 'found' | 'interval'> => {
     if (repetitions === undefined) return { found: figure }
     const margin = figure * Z999 * VARIATION[load] * Math.sqrt(loads / repetitions)

@@ -22,8 +22,9 @@ interface Plan {
 }
 
 /**
- * Plans, most expensive first. A death is gossiped to all members, which is expensive in large clusters, so few of their crashes
- * are followed until the member is declared dead, and none at 10,000 members. The other runs end at the first probe.
+ * Plans, most expensive first. A death is gossiped to all members, which is expensive in large clusters, so few of
+ * their crashes are followed until the member is declared dead, and none at 10,000 members. The other runs end at the
+ * first probe.
  */
 const plans: readonly Plan[] = [
   { size: 10_000, crashes: 20, full: 10, smoke: 0, isWaitOnly: true },

@@ -8,9 +8,9 @@ const STEPS = 20_000
 const NOTHING = 1e-15
 
 /**
- * Mean wait in probe intervals, with independent phases. Each member probes the target once per pass of n − 1 probes, reshuffled
- * for each pass. From a random instant, it does not probe the target for x passes with probability 1 − x + x³/6. The probability that
- * none of the n − 1 members does is that value to the power of n − 1.
+ * Mean wait in probe intervals, with independent phases. Each member probes the target once per pass of n − 1 probes,
+ * reshuffled for each pass. From a random instant, it does not probe the target for x passes with probability 1 − x +
+ * x³/6. The probability that none of the n − 1 members does is that value to the power of n − 1.
  */
 export function meanWait(size: number): number {
   const others = size - 1
@@ -37,7 +37,9 @@ export function meanPeriods(size: number): number {
   return sum
 }
 
-/** Probability that one member does not probe the target for `periods` periods, averaged over its position in the pass. */
+/**
+ * Probability that one member does not probe the target for `periods` periods, averaged over its position in the pass.
+ */
 function silentFor(periods: number, pass: number): number {
   let sum = 0
   for (let left = 0; left < pass; left++)

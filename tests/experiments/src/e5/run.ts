@@ -12,7 +12,10 @@ export interface Crashes {
   readonly isSynchronous: boolean
   /** Number of members that crash in sequence. */
   readonly crashes: number
-  /** Disables periodic gossip and ends the run at the first probes, because the later stages are expensive in large clusters. */
+  /**
+   * Disables periodic gossip and ends the run at the first probes, because the later stages are expensive in large
+   * clusters.
+   */
   readonly isWaitOnly: boolean
   readonly repetition: number
   readonly bytes?: boolean
@@ -36,7 +39,10 @@ export interface Detections {
 const INTERVAL_MS = 1000
 /** Warm-up time before the first crash. */
 const START_MS = 3000
-/** Mean time between crashes. Short in large clusters, where the gossip about earlier crashes is expensive and does not affect the wait. */
+/**
+ * Mean time between crashes. Short in large clusters, where the gossip about earlier crashes is expensive and does not
+ * affect the wait.
+ */
 const gapMs = (size: number): number => Math.max(20, Math.min(1000, 2e5 / size))
 /** Time limit for a detection. α·log10(n) is 16 s at 10,000 members. */
 const LIMIT_MS = 120_000

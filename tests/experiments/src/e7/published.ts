@@ -1,4 +1,7 @@
-/** Reference figures for dissemination by periodic gossip alone, from a simulation of the queue and packets and from analytical models. */
+/**
+ * Reference figures for dissemination by periodic gossip alone, from a simulation of the queue and packets and from
+ * analytical models.
+ */
 
 /** Means in seconds; `undefined` where the table has no figure. */
 export interface TableRow {

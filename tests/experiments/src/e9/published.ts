@@ -13,5 +13,7 @@ export const table1 = { memberlist: 901, rapid: 4 }
 /** hearsay's targets in seconds, for joins that are nearly simultaneous and for joins spread over 5 s. */
 export const targets = { 500: 6, 5000: 9 } as const
 
-/** Every node must receive N·66 bytes, and pairwise exchange needs ⌈log2 N⌉ rounds, a few a second: 2 to 4 s at 1000. */
+/**
+ * Every node must receive N·66 bytes, and pairwise exchange needs ⌈log2 N⌉ rounds, a few a second: 2 to 4 s at 1000.
+ */
 export const limitSeconds = (size: number): number => Math.ceil(Math.log2(size)) / 4

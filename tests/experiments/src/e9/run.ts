@@ -18,7 +18,10 @@ export interface MassJoin {
 export interface JoinResult {
   /** Time until membership converged, or `undefined` if the time limit was reached first. */
   readonly complete: number | undefined
-  /** Times at which 50, 90, 99 and 99.9 % of the (observer, member) pairs were known, or `undefined` if not within the limit. */
+  /**
+   * Times at which 50, 90, 99 and 99.9 % of the (observer, member) pairs were known, or `undefined` if not within the
+   * limit.
+   */
   readonly pairs: readonly (number | undefined)[]
   /** Number of distinct cluster sizes that members saw, sampled once per second. */
   readonly sizes: number

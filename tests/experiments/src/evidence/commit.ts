@@ -21,8 +21,8 @@ const besides: { readonly [id: string]: readonly string[] } = {
 export const sourcesOf = (id: string): readonly string[] => [...machinery, ...(besides[id] ?? [])]
 
 /**
- * Returns the last commit that changed an experiment's sources, with `+` if they have uncommitted changes, or `unknown` outside a
- * checkout. The same commit produces the same traces.
+ * Returns the last commit that changed an experiment's sources, with `+` if they have uncommitted changes, or `unknown`
+ * outside a checkout. The same commit produces the same traces.
  */
 export function machineryCommit(id: string): string {
   const git = (...args: readonly string[]): string =>

@@ -4,7 +4,10 @@ import { type Evidence, holds, writeEvidence } from './page.ts'
 import { figure } from './table.ts'
 import { range, standing } from './verdict.ts'
 
-/** Runs an experiment. Returns 0 if all figures are within tolerance, and 1 if one is not or if encoding messages changes a trace. */
+/**
+ * Runs an experiment. Returns 0 if all figures are within tolerance, and 1 if one is not or if encoding messages
+ * changes a trace.
+ */
 export async function runExperiment(
   args: readonly string[],
   experiment: (options: ExperimentOptions) => Promise<Evidence>,

@@ -8,7 +8,10 @@ export class KeptRuns<Parameters, Result> {
   readonly #path: string | undefined
   readonly #results = new Map<string, Result>()
 
-  /** Caching is disabled without a commit or with uncommitted changes, because the origin of the results would be unknown. */
+  /**
+   * Caching is disabled without a commit or with uncommitted changes, because the origin of the results would be
+   * unknown.
+   */
   constructor(folder: string, id: string, commit: string | undefined) {
     if (commit === undefined || !/^[0-9a-f]+$/.test(commit)) return
     mkdirSync(folder, { recursive: true })

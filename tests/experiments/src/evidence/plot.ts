@@ -1,4 +1,6 @@
-/** Plots as SVG text: lines, points, steps and models over linear or logarithmic axes. Readable on light and dark pages. */
+/**
+ * Plots as SVG text: lines, points, steps and models over linear or logarithmic axes. Readable on light and dark pages.
+ */
 import { type Axis, type AxisOptions, axis } from './axis.ts'
 
 /** One data series. `points` must be in ascending order of x, unless the style is `points`. */

@@ -1,6 +1,6 @@
 /**
- * A process pool for experiments. An experiment registers its job at load time, and each worker loads the same file and waits for
- * parameters. A run is a pure function of its parameters, so the choice of process does not matter.
+ * A process pool for experiments. An experiment registers its job at load time, and each worker loads the same file and
+ * waits for parameters. A run is a pure function of its parameters, so the choice of process does not matter.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -28,7 +28,8 @@ export function job<Parameters, Result>(
 }
 
 /**
- * Runs a job for each parameter set, and returns the results in order. With 0 `workers` it runs in-process. Calls `done` after each run.
+ * Runs a job for each parameter set, and returns the results in order. With 0 `workers` it runs in-process. Calls
+ * `done` after each run.
  */
 export async function runAll<Parameters, Result>(
   { name, run }: Job<Parameters, Result>,

@@ -21,8 +21,8 @@ export interface Traced {
 const PROGRESS_INTERVAL_MS = 15_000
 
 /**
- * Runs all repetitions of all cells, and logs each run as a line of `<id>.jsonl`. List the most expensive cells first. A full run
- * reuses results that were cached at the same commit.
+ * Runs all repetitions of all cells, and logs each run as a line of `<id>.jsonl`. List the most expensive cells first.
+ * A full run reuses results that were cached at the same commit.
  */
 export async function sweep<Cell extends object, Result extends Traced>(
   id: string,

@@ -16,7 +16,8 @@ export type Standing = 'inside' | 'within its interval' | 'OUTSIDE'
 
 /**
  * A figure passes unless its whole 99.9 % confidence interval lies outside the band, which allows for small samples.
- * 95 % would be too narrow: there are hundreds of checks, and none should fail by chance when a change alters the random sequence.
+ * 95 % would be too narrow: there are hundreds of checks, and none should fail by chance when a change alters the
+ * random sequence.
  */
 export function standing({ found, interval, low, high }: Check): Standing {
   if (found >= low && found <= high) return 'inside'

@@ -1,4 +1,6 @@
-/** Generates a case of the store simulation from a seed. A case is plain data, so that it can be printed and replayed. */
+/**
+ * Generates a case of the store simulation from a seed. A case is plain data, so that it can be printed and replayed.
+ */
 import { lan, local, type Tuning } from '@hearsay/membership'
 import {
   disseminationBoundMs,
@@ -121,7 +123,8 @@ export function timesOf(each: KvCase): KvTimes {
   const healedAtMs = Math.max(healedAt(each.plan), GROWN_MS)
   const calmAtMs = healedAtMs + reunionBoundMs(tuning, most)
   const editedAtMs = calmAtMs + CALM_MS
-  // Deleted keys are purged after one to two retention times. A store that still had the key must then have time to learn of the deletion.
+  // Deleted keys are purged after one to two retention times. A store that still had the key must then have time to
+  // learn of the deletion.
   const forgettingMs = each.keptMs < LONG_MS ? 2 * (each.keptMs + each.skewMs) : 0
   const endsAtMs = editedAtMs + forgettingMs + 2 * disseminationBoundMs(tuning, most) + LAST_MS
   return { healedAtMs, calmAtMs, editedAtMs, endsAtMs }

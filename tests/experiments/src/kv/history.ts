@@ -20,7 +20,10 @@ export interface KvSetting {
   readonly stickyKeys: ReadonlySet<string>
 }
 
-/** Adding an element to a set removes the earlier additions of other writers, with the same change that shows the element. */
+/**
+ * Adding an element to a set removes the earlier additions of other writers, with the same change that shows the
+ * element.
+ */
 const isReplacedIn =
   ({ marks }: Contents) =>
   ({ name }: Mark): boolean =>

@@ -67,7 +67,8 @@ export const storeMutants: readonly Mutant[] = [
     change: operator('>', '- 1000 >'),
   },
   {
-    // The deletion log repairs this before a run ends, so only the intermediate checks of `no-key-resurrection` catch it.
+    // The deletion log repairs this before a run ends, so only the intermediate checks of `no-key-resurrection` catch
+    // it.
     name: 'deletion kept to oneself',
     wrong: 'the time of a deletion is lost when the key is written again',
     at: 'read-deletion',

@@ -75,7 +75,10 @@ export interface Confirmation {
   readonly deletedAtMs?: number | undefined
   /** Virtual time at which the wait began. */
   readonly sinceMs: number
-  /** The current stores of the members reported to have the change. `isKnown`: the waiting member knows that store's process. */
+  /**
+   * The current stores of the members reported to have the change. `isKnown`: the waiting member knows that store's
+   * process.
+   */
   readonly proven: readonly { readonly store: StoreView; readonly isKnown: boolean }[]
   readonly unprovenCount: number
 }

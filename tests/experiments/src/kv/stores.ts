@@ -26,7 +26,10 @@ export interface ShelfOptions {
   readonly observer: Required<Pick<KvObserver, 'queued' | 'changed' | 'purged'>>
 }
 
-/** The store only logs a listener's error. This makes an error in an invariant fail the run, as an unhandled rejection does. */
+/**
+ * The store only logs a listener's error. This makes an error in an invariant fail the run, as an unhandled rejection
+ * does.
+ */
 function loudly(observe: () => void): void {
   try {
     observe()
@@ -134,7 +137,10 @@ export class SimStore implements StoreView {
     }
   }
 
-  /** A store learns from a refused connection that a member only gossips, and may forget it when that member fails or leaves. */
+  /**
+   * A store learns from a refused connection that a member only gossips, and may forget it when that member fails or
+   * leaves.
+   */
   #connect(connections: StoreConnections, { memberNames }: DelegateHost): KvPeers {
     const { onPeerMessage, peersChanged } = this.store.delegate()
     const links = new Map<string, { isRefused: boolean }>()

@@ -1,4 +1,7 @@
-/** Generates a case of the lease simulation from a seed. A case is plain data, so that it can be printed, shrunk and replayed. */
+/**
+ * Generates a case of the lease simulation from a seed. A case is plain data, so that it can be printed, shrunk and
+ * replayed.
+ */
 import { among, atLeast, type Field, type Form, flag, listOf, maybe, misfit, whole } from '../command-line/form.ts'
 import { randomFrom, seedOf } from '../statistics/random.ts'
 

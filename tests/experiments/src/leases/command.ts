@@ -1,4 +1,7 @@
-/** `npm run simulate -- leases`: processes contend for one lease under clock drift, pauses, and lost, delayed or duplicated messages. */
+/**
+ * `npm run simulate -- leases`: processes contend for one lease under clock drift, pauses, and lost, delayed or
+ * duplicated messages.
+ */
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import type { Violation } from '@hearsay/simulator'

@@ -1,4 +1,7 @@
-/** An independent model of the store contract in `lease-store.ts` of `@hearsay/lease`, and of a resource that checks fencing tokens. */
+/**
+ * An independent model of the store contract in `lease-store.ts` of `@hearsay/lease`, and of a resource that checks
+ * fencing tokens.
+ */
 import type { LeaseState } from '../../../../packages/lease/src/lease-store.ts'
 import type { LeaseCase } from './case.ts'
 

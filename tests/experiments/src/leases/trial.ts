@@ -18,7 +18,10 @@ const HANDOVER_MS = 100
 const STEADY_LEASES = 2
 /** Maximum renewals in the steady-state phase: those of the fastest clock, plus one already in flight. */
 const MOST_RENEWALS = 8
-/** Maximum requests per waiting contender in the steady-state phase, without change notifications: one per expected expiry. */
+/**
+ * Maximum requests per waiting contender in the steady-state phase, without change notifications: one per expected
+ * expiry.
+ */
 const MOST_ATTEMPTS = 5
 /** Maximum duration of the work in the final handover phase. */
 const MOST_WORK_MS = 20
@@ -53,7 +56,9 @@ class History {
   #awayUntil = 0
   #away: Extract<Step, { kind: 'away' }>['how'] = 'silent'
   #isCalm = false
-  /** Whether the final handover phase has begun, in which each holder releases the lease at once and stops contending. */
+  /**
+   * Whether the final handover phase has begun, in which each holder releases the lease at once and stops contending.
+   */
   #isLeaving = false
   #freedAt = 0
   #requests = 0

@@ -1,4 +1,7 @@
-/** Generates a case of the messaging simulation from a seed. A case is plain data, so that it can be printed, shrunk and replayed. */
+/**
+ * Generates a case of the messaging simulation from a seed. A case is plain data, so that it can be printed, shrunk and
+ * replayed.
+ */
 import { World } from '@hearsay/simulator'
 import { among, atLeast, type Field, type Form, flag, listOf, misfit, whole } from '../command-line/form.ts'
 
@@ -31,7 +34,9 @@ export type Step = { readonly atMs: number } & (
   | { readonly kind: 'busy'; readonly node: number; readonly forMs: number }
   /** The open connections of a pair silently drop all traffic. New connections work. */
   | { readonly kind: 'drop'; readonly from: number; readonly to: number }
-  /** A process crashes and restarts under the same name. With `silent`, its host vanishes too, so peers get no reset. */
+  /**
+   * A process crashes and restarts under the same name. With `silent`, its host vanishes too, so peers get no reset.
+   */
   | { readonly kind: 'crash'; readonly node: number; readonly downMs: number; readonly silent: boolean }
   /** All traffic between a pair is blocked in both directions. */
   | { readonly kind: 'cut'; readonly from: number; readonly to: number; readonly forMs: number }

@@ -1,4 +1,7 @@
-/** `npm run simulate -- messaging`: members exchange messages and requests over persistent connections, under random faults. */
+/**
+ * `npm run simulate -- messaging`: members exchange messages and requests over persistent connections, under random
+ * faults.
+ */
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { readCaseText } from '../command-line/case-text.ts'

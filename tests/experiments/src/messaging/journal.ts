@@ -25,7 +25,10 @@ export type MessagingLaw = keyof typeof messagingLaws
 const unsent = ['UNKNOWN_MEMBER', 'UNREACHABLE', 'NOT_SUPPORTED']
 /** Error codes that indicate a fault of the peer or the network. */
 const faulty = [...unsent, 'MEMBER_GONE', 'CONNECTION_LOST', 'MEMBER_SLOW', 'RETAINED']
-/** Time for which calls may still fail after a fault. A stall is detected after 30 s, or later if much data is in flight. */
+/**
+ * Time for which calls may still fail after a fault. A stall is detected after 30 s, or later if much data is in
+ * flight.
+ */
 const AFTERMATH_MS = 60_000
 /** Total delay below which no connection is closed. */
 const HARMLESS_MS = 20_000
@@ -294,7 +297,10 @@ export class Journal {
     return delayMs >= HARMLESS_MS || all.some(({ isHard, untilMs }) => isHard && untilMs >= sent.atMs)
   }
 
-  /** Whether the receiver may have been silent so long that a broadcast stopped waiting. The `broadcasts` invariant still applies. */
+  /**
+   * Whether the receiver may have been silent so long that a broadcast stopped waiting. The `broadcasts` invariant
+   * still applies.
+   */
   #mayBeSilent(sent: Sent): boolean {
     const troubles = this.#of(sent, sent.atMs - AFTERMATH_MS)
     const delayMs = troubles.reduce((sum, { fromMs, untilMs }) => sum + untilMs - fromMs, 0)

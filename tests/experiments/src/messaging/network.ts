@@ -1,4 +1,7 @@
-/** Processes connected by streams on virtual time. As with TCP, written data may still arrive after the connection was abandoned. */
+/**
+ * Processes connected by streams on virtual time. As with TCP, written data may still arrive after the connection was
+ * abandoned.
+ */
 import type { MemberConnection, MessagingHost, MessagingSystem } from '@hearsay/messaging'
 import type { World } from '@hearsay/simulator'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'

@@ -137,7 +137,10 @@ class Members {
     }
   }
 
-  /** Checks the packet invariant. Connections that carry packets stay open while idle, so all members then remove each other. */
+  /**
+   * Checks the packet invariant. Connections that carry packets stay open while idle, so all members then remove each
+   * other.
+   */
   async endPackets(): Promise<void> {
     if (!this.#packets) return
     this.#packets.judge()
@@ -165,7 +168,10 @@ class Members {
     journal.check('bounded', mostUnread <= most, undefined, () => `${mostUnread} bytes were on their way at once`)
   }
 
-  /** Whether the session of a pair outlives its connection. On a very slow network, calls fail before the next one is open. */
+  /**
+   * Whether the session of a pair outlives its connection. On a very slow network, calls fail before the next one is
+   * open.
+   */
   #resumes(a: string, b: string): boolean {
     return this.#process(a).hasSessions && this.#process(b).hasSessions && this.#case.latencyMs <= SHORT_LATENCY_MS
   }

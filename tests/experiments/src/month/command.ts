@@ -16,8 +16,9 @@ const TIMER_SLACK_MS = 20_000
 /** The day used as the baseline. The days before it fill the ban list. */
 const BASELINE_DAY = 3
 /**
- * How much each figure may exceed that of the baseline day. Two things grow by design, and are therefore not in `valueBytes`: the deletion log,
- * by 26 bytes per deletion up to its bound, and the counter of bans, by one count per restart.
+ * How much each figure may exceed that of the baseline day. Two things grow by design, and are therefore not in
+ * `valueBytes`: the deletion log, by 26 bytes per deletion up to its bound, and the counter of bans, by one count per
+ * restart.
  */
 const MAX_GROWTH = { keys: 1.5, valueBytes: 1.5, bytesPerCount: 1.1, heapBytes: 1.1 } as const
 

@@ -18,10 +18,15 @@ const REPLICAS = 3
 export interface MonthCase {
   readonly seed: number
   readonly days: number
-  /** `stateful`: fixed names and a `dataDir`. `stateless`: new names and hosts, and one replica that is never restarted. */
+  /**
+   * `stateful`: fixed names and a `dataDir`. `stateless`: new names and hosts, and one replica that is never restarted.
+   */
   readonly kind: 'stateful' | 'stateless'
   readonly hitIntervalMs: number
-  /** Between operations, timers of 500 ms or more are delayed to at least this duration. With 0, all timers fire on time. */
+  /**
+   * Between operations, timers of 500 ms or more are delayed to at least this duration. With 0, all timers fire on
+   * time.
+   */
   readonly timerSlackMs: number
 }
 
@@ -41,7 +46,9 @@ export interface DayReport {
   readonly heapBytes: number
 }
 
-/** Yields a report for each day. Throws if an entry is lost or resurrected, or if a key does not have exactly one owner. */
+/**
+ * Yields a report for each day. Throws if an entry is lost or resurrected, or if a key does not have exactly one owner.
+ */
 export async function* monthTrial({
   seed,
   days,

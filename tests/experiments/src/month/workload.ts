@@ -48,7 +48,10 @@ export class Workload {
     await kv.delete(`ban/${lifted}`)
   }
 
-  /** The first difference between a store and the model. Call it when the last write has had time to spread and to expire. */
+  /**
+   * The first difference between a store and the model. Call it when the last write has had time to spread and to
+   * expire.
+   */
   problem({ kv, name }: HearsayNode, nowMs: number): string | undefined {
     for (const [visitor, endMs] of this.#temporary) if (endMs <= nowMs) this.#temporary.delete(visitor)
     // A deleted key is listed until it is purged. An expired one is not.

@@ -1,6 +1,7 @@
 /**
- * A mutant is production code with one injected bug. A comment `// mutant: NAME` marks the line of production code that a mutant
- * changes, at its end or on the line above. The target is located by syntax, so the line may be edited and moved.
+ * A mutant is production code with one injected bug. A comment `// mutant: NAME` marks the line of production code that
+ * a mutant changes, at its end or on the line above. The target is located by syntax, so the line may be edited and
+ * moved.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -148,9 +149,9 @@ export const argument =
   }
 
 /**
- * Changes the value that the line returns, assigns, iterates over, spreads, or passes as the last argument. On a continuation line, it changes
- * that part of the expression. `alter` is inlined into the mutant: it cannot capture variables. Without a parameter it replaces
- * the expression, which is then not evaluated.
+ * Changes the value that the line returns, assigns, iterates over, spreads, or passes as the last argument. On a
+ * continuation line, it changes that part of the expression. `alter` is inlined into the mutant: it cannot capture
+ * variables. Without a parameter it replaces the expression, which is then not evaluated.
  */
 export const value =
   <T>(alter: (value: T) => unknown): Change =>
@@ -160,7 +161,10 @@ export const value =
       (text) => `(${alter})(${alter.length > 0 ? text : ''})`,
     )
 
-/** Replaces the expression that {@link value} would select with source code, which can use the variables in scope on that line. */
+/**
+ * Replaces the expression that {@link value} would select with source code, which can use the variables in scope on
+ * that line.
+ */
 export const code =
   (text: string): Change =>
   (nodes) =>

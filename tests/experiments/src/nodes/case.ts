@@ -1,7 +1,9 @@
 /** Generates a case from a seed: the size and kind of a deployment, and its operations. */
 import { randomFrom, seedOf } from '../statistics/random.ts'
 
-/** Time after each operation within which the invariants must hold again. All are well below a ring's heartbeat timeout. */
+/**
+ * Time after each operation within which the invariants must hold again. All are well below a ring's heartbeat timeout.
+ */
 export const settleMs = {
   /** A node that found no seed tries again within 10 s. */
   'simultaneous-start': 20_000,
@@ -35,13 +37,18 @@ export interface NodesCase {
   readonly seed: number
   readonly size: number
   readonly hasDataDir: boolean
-  /** Whether names are stable, as in a StatefulSet. Otherwise each process has a new name, and a deploy moves it to a new host. */
+  /**
+   * Whether names are stable, as in a StatefulSet. Otherwise each process has a new name, and a deploy moves it to a
+   * new host.
+   */
   readonly hasFixedNames: boolean
   /** Whether seeds come from an application callback rather than from DNS. */
   readonly hasSeedProvider: boolean
   readonly maxDelayMs: number
   readonly steps: readonly Step[]
-  /** Whether the cluster idles at the end until all retention times have passed. That takes most of the time of a run. */
+  /**
+   * Whether the cluster idles at the end until all retention times have passed. That takes most of the time of a run.
+   */
   readonly idlesAtEnd: boolean
 }
 

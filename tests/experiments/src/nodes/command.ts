@@ -1,4 +1,6 @@
-/** `npm run simulate -- nodes`: whole nodes, as `createNode` makes them, under the operations of an ordinary deployment. */
+/**
+ * `npm run simulate -- nodes`: whole nodes, as `createNode` makes them, under the operations of an ordinary deployment.
+ */
 import { drawNodesCase } from './case.ts'
 import type { NodesViolation } from './laws.ts'
 import { runCommand } from './seeds.ts'

@@ -1,4 +1,7 @@
-/** The invariants of whole nodes. Each check compares the nodes' view with the running processes, and returns the first difference. */
+/**
+ * The invariants of whole nodes. Each check compares the nodes' view with the running processes, and returns the first
+ * difference.
+ */
 import type { Violation } from '@hearsay/simulator'
 import type { Operation } from './case.ts'
 import type { Ledger } from './ledger.ts'
@@ -20,7 +23,9 @@ export const laws = [
 
 export type Law = (typeof laws)[number]
 
-/** The event that precedes a check. `recovery`: the wait after a violation. `shutdown`: the final idle period and leave. */
+/**
+ * The event that precedes a check. `recovery`: the wait after a violation. `shutdown`: the final idle period and leave.
+ */
 export type Trigger = Operation | 'recovery' | 'shutdown'
 
 export interface NodesViolation extends Violation {

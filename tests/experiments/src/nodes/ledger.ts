@@ -72,7 +72,9 @@ export class Ledger {
     this.#acknowledged.push(`message ${number} of process ${from} to ${name}`)
   }
 
-  /** Returns the first message since the last call that was duplicated, reordered, or lost despite being acknowledged. */
+  /**
+   * Returns the first message since the last call that was duplicated, reordered, or lost despite being acknowledged.
+   */
   takeDeliveryProblem(): string | undefined {
     const lost = this.#acknowledged.find((id) => !this.#received.has(id))
     const problem = this.#deliveryProblem ?? (lost && `${lost} was acknowledged, but did not arrive`)

@@ -1,9 +1,14 @@
-/** The application that every process runs: it takes part in a ring, publishes state, writes keys and sends messages. */
+/**
+ * The application that every process runs: it takes part in a ring, publishes state, writes keys and sends messages.
+ */
 import { createNode, type HearsayNode, type NodeOptions, type Ring, register } from '@hearsay/node'
 import type { HostProcess } from '@hearsay/simulator'
 import type { Ledger, Letter } from './ledger.ts'
 
-/** Keys of published state. All processes publish the first, and every other process the second, so a restart must withdraw it. */
+/**
+ * Keys of published state. All processes publish the first, and every other process the second, so a restart must
+ * withdraw it.
+ */
 export const PUBLISHED_KEYS = ['worker', 'canary'] as const
 export const ITEM_PREFIX = 'item/'
 export const EXPIRING_PREFIX = 'expiring/'

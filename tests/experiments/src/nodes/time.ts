@@ -2,7 +2,9 @@
 import { setImmediate } from 'node:timers/promises'
 import type { World } from '@hearsay/simulator'
 
-/** A `nextTick` scheduled from a microtask runs after the microtask queue drains, without a turn of the real event loop. */
+/**
+ * A `nextTick` scheduled from a microtask runs after the microtask queue drains, without a turn of the real event loop.
+ */
 const afterMicrotasks = (): Promise<void> => new Promise((resolve) => process.nextTick(resolve))
 
 /** Runs one event at a time until `isDone`, or for `limitMs`. Returns whether it is done. */

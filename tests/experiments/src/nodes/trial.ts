@@ -1,4 +1,7 @@
-/** One run: performs the operations of a case, checks the invariants after each, and checks for resource leaks at the end. */
+/**
+ * One run: performs the operations of a case, checks the invariants after each, and checks for resource leaks at the
+ * end.
+ */
 import { World } from '@hearsay/simulator'
 import { type NodesCase, type Step, settleMs } from './case.ts'
 import { Deployment } from './deployment.ts'

@@ -2,10 +2,10 @@
  * The anomaly of the Lifeguard paper: some members block right before each send and right after each receive, over UDP
  * and TCP alike, all in lock-step. All blocked operations then resume at once.
  *
- * In this model, packets to and from an anomalous member are held until the anomaly ends. The member's timers run until its
- * probe loop sends a packet. A Go process would block in that send while its deadlines keep running, so from then on the whole
- * member is stalled. When the anomaly ends, the member finds its probe overdue and some suspicions expired, exactly
- * as a blocked Go process does, and then reads the queued packets.
+ * In this model, packets to and from an anomalous member are held until the anomaly ends. The member's timers run until
+ * its probe loop sends a packet. A Go process would block in that send while its deadlines keep running, so from then
+ * on the whole member is stalled. When the anomaly ends, the member finds its probe overdue and some suspicions
+ * expired, exactly as a blocked Go process does, and then reads the queued packets.
  */
 import { type Cluster, type DelayModel, logNormal, type Observer, type SimNode } from '@hearsay/simulator'
 
@@ -23,7 +23,10 @@ export interface AnomalySchedule {
 /** The one-way delay of all experiments. */
 const delay = logNormal({ medianMs: 0.25, p99Ms: 1 })
 
-/** Assumed time to read one packet, which the paper does not give. memberlist takes 0.047 ms for a full one in docs/reference/speed.md. */
+/**
+ * Assumed time to read one packet, which the paper does not give. memberlist takes 0.047 ms for a full one in
+ * docs/reference/speed.md.
+ */
 export const READING_MS = 0.05
 
 /** A member's progress through its queued packets. */

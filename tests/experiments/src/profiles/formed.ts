@@ -42,8 +42,8 @@ export function formed({
 }
 
 /**
- * Randomizes the phases of the members' loops. Simulated members start at the same instant and would tick together, unlike real
- * processes, so each member's clock is advanced by up to one second.
+ * Randomizes the phases of the members' loops. Simulated members start at the same instant and would tick together,
+ * unlike real processes, so each member's clock is advanced by up to one second.
  */
 function spreadPhases({ nodes, world }: Cluster): void {
   const random = world.random('phases')

@@ -1,6 +1,6 @@
 /**
- * A ring whose lookups are incorrect for a while after each change, differently on each member. Safety must not depend on consistent
- * views.
+ * A ring whose lookups are incorrect for a while after each change, differently on each member. Safety must not depend
+ * on consistent views.
  */
 import type { Ring } from '@hearsay/node'
 import type { HostSystem } from '@hearsay/simulator'

@@ -117,7 +117,10 @@ export class Model {
     truth.lastOps.set(caller, op)
   }
 
-  /** With `one-copy`, this makes the history linearizable: each operation takes effect once, between its call and its result. */
+  /**
+   * With `one-copy`, this makes the history linearizable: each operation takes effect once, between its call and its
+   * result.
+   */
   resolved(key: string, op: number, length: number): void {
     const expected = this.results.get(op)
     this.require(length === expected, 'right-result', () => `operation ${op} returned ${length} instead of ${expected}`)

@@ -1,4 +1,6 @@
-/** A race that random delays do not reach: a shard moves from one member to another between their answers to a claim. */
+/**
+ * A race that random delays do not reach: a shard moves from one member to another between their answers to a claim.
+ */
 import { EventEmitter, on } from 'node:events'
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { shardedState } from '@hearsay/sharding'

@@ -8,7 +8,10 @@ import type { Model, Replica, Room } from './model.ts'
 export const KEYS = Array.from({ length: 16 }, (_, index) => `room ${index}`)
 
 const FIRST_START_MS = 300
-/** Limit on concurrent calls. Without it, many clients on a slow network would send calls faster than a key can run them serially. */
+/**
+ * Limit on concurrent calls. Without it, many clients on a slow network would send calls faster than a key can run them
+ * serially.
+ */
 const MAX_CALLS_IN_FLIGHT = 16
 
 export interface Environment {
@@ -191,7 +194,10 @@ export class Service implements Replica {
     )
   }
 
-  /** Wraps the node to delay requests, fail them unsent, or drop their responses. Method calls keep their responses, or they would fail. */
+  /**
+   * Wraps the node to delay requests, fail them unsent, or drop their responses. Method calls keep their responses, or
+   * they would fail.
+   */
   #unreliable(): HearsayNode {
     const { model, maxLagMs, replica, handingOver } = this.#environment
     const { node } = this

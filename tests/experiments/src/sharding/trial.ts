@@ -1,4 +1,6 @@
-/** One run: a seed determines the mode, the network and a few cluster changes, which happen while clients make calls. */
+/**
+ * One run: a seed determines the mode, the network and a few cluster changes, which happen while clients make calls.
+ */
 import { createHash } from 'node:crypto'
 import { inspect } from 'node:util'
 import { Host, type Violation, World } from '@hearsay/simulator'

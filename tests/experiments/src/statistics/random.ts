@@ -1,4 +1,7 @@
-/** Seeded random numbers for use outside the simulator, such as resampling. The same labels give the same sequence on every machine. */
+/**
+ * Seeded random numbers for use outside the simulator, such as resampling. The same labels give the same sequence on
+ * every machine.
+ */
 
 /** Derives a 32-bit seed from labels (FNV-1a with an avalanche finalizer). */
 export function seedOf(...labels: readonly (string | number)[]): number {

@@ -1,4 +1,7 @@
-/** Connects the stores of a simulated cluster as a node does: with `Messaging` and `storePeers`, here over simulated streams. */
+/**
+ * Connects the stores of a simulated cluster as a node does: with `Messaging` and `storePeers`, here over simulated
+ * streams.
+ */
 import type { KvDelegate, KvPeers } from '@hearsay/kv'
 import { lan, type MemberEvent } from '@hearsay/membership'
 import { type MemberConnection, Messaging, type MessagingHost } from '@hearsay/messaging'
@@ -56,7 +59,10 @@ export class StoreConnections {
     return Math.max(0, ...Array.from(this.#endpoints.values(), ({ messaging }) => messaging!.connected().length))
   }
 
-  /** Starts messaging in a process, and returns the peers for its store. Other processes refuse connections, as Go members do. */
+  /**
+   * Starts messaging in a process, and returns the peers for its store. Other processes refuse connections, as Go
+   * members do.
+   */
   open(process: SimProcess, store: ConnectedStore): KvPeers {
     const { node } = process
     const endpoint: Endpoint = { process, listeners: [] }
@@ -91,7 +97,9 @@ export class StoreConnections {
     return storePeers(membership, messaging, { logger, system })
   }
 
-  /** Advances virtual time. Unlike `World.advance`, it waits only for the promises of messaging, which is much faster. */
+  /**
+   * Advances virtual time. Unlike `World.advance`, it waits only for the promises of messaging, which is much faster.
+   */
   async advance(durationMs: number): Promise<void> {
     const { world } = this.#cluster
     const end = world.now + durationMs

@@ -1,4 +1,7 @@
-/** Byte streams between the processes of a simulated cluster. They take their latency from its network, and behave as TCP does. */
+/**
+ * Byte streams between the processes of a simulated cluster. They take their latency from its network, and behave as
+ * TCP does.
+ */
 import type { Cluster, SimNode, SimProcess } from '@hearsay/simulator'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 

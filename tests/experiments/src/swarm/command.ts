@@ -81,7 +81,8 @@ async function runLines(lines: readonly Span[], options: SwarmOptions, key: Swar
     open.delete(span)
     close(line.entry)
   })
-  // Saves the lines that the time limit interrupted. Seeds start in order, so the finished ones form a prefix of each range.
+  // Saves the lines that the time limit interrupted. Seeds start in order, so the finished ones form a prefix of each
+  // range.
   for (const { entry } of open.values()) if (entry.seeds[0] <= entry.seeds[1]) close(entry)
   return done
 }

@@ -9,8 +9,8 @@ interface Spanning {
 }
 
 /**
- * Selects non-overlapping lines, so that each seed counts once: the totals of a line cannot be split. Longer lines take precedence,
- * and lines added later to fill the gaps do not change the selection.
+ * Selects non-overlapping lines, so that each seed counts once: the totals of a line cannot be split. Longer lines take
+ * precedence, and lines added later to fill the gaps do not change the selection.
  */
 export function disjoint<Line extends Spanning>(lines: readonly Line[]): Line[] {
   const chosen: Line[] = []

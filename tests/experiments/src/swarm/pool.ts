@@ -36,8 +36,8 @@ export function serve<Options, Result>(
 }
 
 /**
- * Distributes `requests` over `workers` processes of `program`, and reports each result as it arrives. The whole run fails if a
- * worker dies.
+ * Distributes `requests` over `workers` processes of `program`, and reports each result as it arrives. The whole run
+ * fails if a worker dies.
  */
 export async function runPool<Options, Result>(
   program: { readonly file: string; readonly args: readonly string[] },

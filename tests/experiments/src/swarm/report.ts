@@ -12,7 +12,9 @@ export function vacant({ faults, evaluations }: SwarmResults): string[] {
   ]
 }
 
-/** Formats the counts of faults and invariant evaluations, followed by the totals. `seeds` describes the seeds covered. */
+/**
+ * Formats the counts of faults and invariant evaluations, followed by the totals. `seeds` describes the seeds covered.
+ */
 export function report(entry: SwarmResults, seeds: string): string {
   const { faults, evaluations, breaks, nodeHours, events, sources, profile } = entry
   const lines = ['', 'What happened, as members and packets went through it:']

@@ -129,8 +129,8 @@ function prepare(file: string): string {
 }
 
 /**
- * Whether the text is a partially written line, which would corrupt the next one and whose seeds must run again. Text that does not
- * begin like a results line belongs to an unrelated file, and is left untouched.
+ * Whether the text is a partially written line, which would corrupt the next one and whose seeds must run again. Text
+ * that does not begin like a results line belongs to an unrelated file, and is left untouched.
  */
 const isCutOff = (rest: string): boolean =>
   rest !== '' && OPENING.startsWith(rest.slice(0, OPENING.length)) && entryOf(rest) === undefined

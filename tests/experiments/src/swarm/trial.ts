@@ -77,7 +77,10 @@ export function trial(each: Case, { laws = allLaws, observers = [] }: TrialOptio
   }
 }
 
-/** Selects the members that follow memberlist's policy. In a mixed cluster the seed picks about half, and newcomers follow hearsay's. */
+/**
+ * Selects the members that follow memberlist's policy. In a mixed cluster the seed picks about half, and newcomers
+ * follow hearsay's.
+ */
 function faithfulNodes({ profile, seed, nodes }: Case): (index: number) => boolean {
   if (profile !== 'mixed') return () => profile === 'faithful'
   return (index) => index < nodes && Math.imul(seed + index * 7919, 0x9e3779b1) >>> 31 === 1
@@ -106,8 +109,8 @@ function populate(
 }
 
 /**
- * Joins groups of members that have never known each other, and so cannot reconnect by themselves. memberlist never reconnects and
- * relies on the application's rejoin loop, so under its policy every member is made to join again.
+ * Joins groups of members that have never known each other, and so cannot reconnect by themselves. memberlist never
+ * reconnects and relies on the application's rejoin loop, so under its policy every member is made to join again.
  */
 export function introduce(cluster: Cluster, acquaintances: Acquaintances, profile: Profile): void {
   const [first, ...others] = acquaintances.circles(cluster.nodes)

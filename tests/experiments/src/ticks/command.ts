@@ -1,4 +1,7 @@
-/** `npm run simulate -- ticks`: replicas that run a scheduled job once per tick, with crashes, stalls, skewed clocks and an unreliable network. */
+/**
+ * `npm run simulate -- ticks`: replicas that run a scheduled job once per tick, with crashes, stalls, skewed clocks and
+ * an unreliable network.
+ */
 import { parseArgs } from 'node:util'
 import { wholeNumber } from '../command-line/values.ts'
 import type { Counts } from '../leases/laws.ts'

@@ -1,4 +1,7 @@
-/** One simulated process with the production `Leases`: its clocks, its timers, and its unreliable connection to the store. */
+/**
+ * One simulated process with the production `Leases`: its clocks, its timers, and its unreliable connection to the
+ * store.
+ */
 import { createLeases, type LeaseStore, type Leases } from '../../../../packages/lease/src/index.ts'
 import type { Timeline } from './timeline.ts'
 

@@ -1,6 +1,6 @@
 /**
- * One history of a scheduled job: replicas call the production `runOnce` for a thousand ticks. Faulty periods alternate with
- * fault-free ones, in which every tick must complete.
+ * One history of a scheduled job: replicas call the production `runOnce` for a thousand ticks. Faulty periods alternate
+ * with fault-free ones, in which every tick must complete.
  */
 import type { Violation } from '@hearsay/simulator'
 import { memoryLeases, type RunOnceOptions, type TickLease } from '../../../../packages/lease/src/index.ts'
@@ -63,7 +63,8 @@ class History {
       onOverlap: seed % 4 < 2 ? 'skip' : 'wait',
       storeTimeoutMs: 2 * DURATION_MS,
     }
-    // Clocks differ by up to two periods. A clock that is far off is also out of phase, so that its runs overlap no others without faults.
+    // Clocks differ by up to two periods. A clock that is far off is also out of phase, so that its runs overlap no
+    // others without faults.
     const length = 3 + Math.floor(random() * Math.max(1, maxReplicas - 2))
     const skews = Array.from({ length }, () => (Math.floor(random() * 3) - 1 + 0.2 * random()) * PERIOD_MS)
     const wrongPeriods = [undefined, 3_000_000, -40][seed % 3]
@@ -143,7 +144,8 @@ class History {
     const isFaulty = this.#isFaulty
     const workMs = this.#random() * PERIOD_MS * (isFaulty && this.#random() < 0.15 ? 2.5 : 0.1)
     if (isFaulty && this.#random() < 0.3) replica.after(this.#random() * workMs, () => this.#fault(host))
-    // The host stays down past the checked ticks, since a returning fast clock would supersede ticks that slower ones have not reached.
+    // The host stays down past the checked ticks, since a returning fast clock would supersede ticks that slower ones
+    // have not reached.
     if (starts === 1 && this.#isCrashTick(tick)) replica.after(workMs / 2, () => this.#crash(host, 7 * PERIOD_MS))
     this.#running.set(lease, replica)
     await new Promise<void>((resolve) => replica.after(workMs, resolve))
@@ -151,7 +153,10 @@ class History {
     if (isFaulty && this.#random() < 0.05) throw jobError
   }
 
-  /** Whether to crash in this tick. A replica with a skewed clock would claim another tick before the retry, which ends the retries. */
+  /**
+   * Whether to crash in this tick. A replica with a skewed clock would claim another tick before the retry, which ends
+   * the retries.
+   */
   #isCrashTick(tick: number): boolean {
     return !this.#hasWrongClock && ((tick - START_MS) / PERIOD_MS) % CYCLE.length === CYCLE.crashAt
   }

@@ -1,4 +1,5 @@
-// Goal: the store invariants detect errors. Method: for each invariant, scripted histories that satisfy it and that violate it.
+// Goal: the store invariants detect errors. Method: for each invariant, scripted histories that satisfy it and that
+// violate it.
 
 import { describe, expect, it } from 'vitest'
 import { boundedQueues } from '../../src/kv/laws/bounded-queues.ts'

@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// stallingNetwork joins members of one process. Some are anomalous, as the Lifeguard paper has it: during an anomaly each
-// of their goroutines blocks right before it sends and right after it has received, over packets and streams alike.
+// stallingNetwork joins members of one process. Some are anomalous, as the Lifeguard paper has it: during an anomaly
+// each of their goroutines blocks right before it sends and right after it has received, over packets and streams
+// alike.
 type stallingNetwork struct {
 	settings        intervalSettings
 	duration, pause time.Duration
@@ -129,8 +130,8 @@ func (p *stallingPort) count(size int) {
 	}
 }
 
-// withoutBuddy finds the ping in what a member sends to one that it suspects, if the buddy system is to be off: then the
-// ping goes out like any other.
+// withoutBuddy finds the ping in what a member sends to one that it suspects, if the buddy system is to be off: then
+// the ping goes out like any other.
 func (p *stallingPort) withoutBuddy(b []byte) *ping {
 	if p.network.settings.HasBuddy {
 		return nil

@@ -109,7 +109,8 @@ func main() {
 	lines.Serve(p.Voice, func(r request) (any, error) { return p.do(ctx, r) })
 }
 
-// yamlKeys lists the keys that a configuration file may have, blocks with dots between them, as the tags of the fields say it.
+// yamlKeys lists the keys that a configuration file may have, blocks with dots between them, as the tags of the fields
+// say it.
 func yamlKeys(block reflect.Type, prefix string) []string {
 	keys := []string{}
 	for i := range block.NumField() {
@@ -209,7 +210,8 @@ func (p *peer) do(ctx context.Context, r request) (any, error) {
 	return nil, fmt.Errorf("unknown command %s", r.Command)
 }
 
-// edit changes a ring. It returns the second in which the last attempt began: what the entry is dated with, or a little less.
+// edit changes a ring. It returns the second in which the last attempt began: what the entry is dated with, or a little
+// less.
 func (p *peer) edit(ctx context.Context, key string, change func(*ring.Desc)) (int64, error) {
 	var began int64
 	err := p.client.CAS(ctx, key, func(in any) (any, bool, error) {

@@ -9,8 +9,8 @@ import (
 	"github.com/grafana/dskit/kv/memberlist"
 )
 
-// replica is the value of Mimir's HA tracker, of which dskit itself has no type: the fields and the merge rule are written here again;
-// protobuf, codec and store are the real ones.
+// replica is the value of Mimir's HA tracker, of which dskit itself has no type: the fields and the merge rule are
+// written here again; protobuf, codec and store are the real ones.
 type replica struct {
 	Replica        string `protobuf:"bytes,1,opt,name=replica,proto3" json:"replica"`
 	ReceivedAt     int64  `protobuf:"varint,2,opt,name=received_at,proto3" json:"received_at"`

@@ -18,7 +18,8 @@ type runtimeValues struct {
 	Multi     kv.MultiRuntimeConfig `yaml:"multi_kv_config"`
 }
 
-// readRuntimeConfig loads files with dskit's manager. Like the loaders of Mimir and Loki, this one rejects unknown keys.
+// readRuntimeConfig loads files with dskit's manager. Like the loaders of Mimir and Loki, this one rejects unknown
+// keys.
 func readRuntimeConfig(ctx context.Context, files []string) (any, error) {
 	load := func(merged io.Reader) (any, error) {
 		var values runtimeValues

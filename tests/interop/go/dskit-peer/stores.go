@@ -182,7 +182,8 @@ func (p *storePeer) monitor(ctx context.Context, r storeRequest) error {
 	return nil
 }
 
-// measure returns the milliseconds from the start of each of Count writes until a second client's watch has the new ring.
+// measure returns the milliseconds from the start of each of Count writes until a second client's watch has the new
+// ring.
 func (p *storePeer) measure(ctx context.Context, r storeRequest) ([]float64, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

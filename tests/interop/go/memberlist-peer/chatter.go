@@ -9,8 +9,8 @@ import (
 // chatterMark begins a message that is only there to be carried: nobody is told of it.
 var chatterMark = []byte("chatter:")
 
-// chatterPacket is a user message as it is on the wire: its type, then its bytes. Neither compressed nor sent through the
-// library, since thousands of them a second are to cost little.
+// chatterPacket is a user message as it is on the wire: its type, then its bytes. Neither compressed nor sent through
+// the library, since thousands of them a second are to cost little.
 var chatterPacket = append([]byte{8}, bytes.Join([][]byte{chatterMark, make([]byte, 56)}, nil)...)
 
 // chat sends every other member so many packets a second, until it is told another number; 0 ends it.

@@ -8,8 +8,8 @@ import (
 	"hearsay.test/lines"
 )
 
-// mapped advertises its IPv4 address in 16 bytes, as a member does that is bound to 0.0.0.0 and finds a private address:
-// here without depending on the addresses of the machine.
+// mapped advertises its IPv4 address in 16 bytes, as a member does that is bound to 0.0.0.0 and finds a private
+// address: here without depending on the addresses of the machine.
 type mapped struct{ *memberlist.NetTransport }
 
 func (t mapped) FinalAdvertiseAddr(ip string, port int) (net.IP, int, error) {

@@ -108,7 +108,8 @@ func answers(r ring.ReadRing, questions []ringQuestion) (any, error) {
 	return all, nil
 }
 
-// countsOf tells instances, those with tokens and those that are writable besides: of the ring, and of each of its zones.
+// countsOf tells instances, those with tokens and those that are writable besides: of the ring, and of each of its
+// zones.
 func countsOf(r ring.ReadRing) map[string][3]int {
 	counts := map[string][3]int{
 		"*": {r.InstancesCount(), r.InstancesWithTokensCount(), r.WritableInstancesWithTokensCount()},

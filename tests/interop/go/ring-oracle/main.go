@@ -1,5 +1,5 @@
-// What the rings of dskit answer: questions on standard input, one JSON object a line, answers on standard output. The real
-// library, pinned in go.mod. Each topic is a file of its own and adds its command to the table.
+// What the rings of dskit answer: questions on standard input, one JSON object a line, answers on standard output. The
+// real library, pinned in go.mod. Each topic is a file of its own and adds its command to the table.
 package main
 
 import (

@@ -216,7 +216,10 @@ const initiator: readonly Case[] = [
   ),
 ]
 
-/** Adds a member that ignores packets and answers stream pings with `answer`. The verdict records whether the peer suspects it. */
+/**
+ * Adds a member that ignores packets and answers stream pings with `answer`. The verdict records whether the peer
+ * suspects it.
+ */
 async function probed(session: Session, answer: ((seqNo: number) => Uint8Array) | undefined): Promise<Verdict> {
   const server = createServer({ allowHalfOpen: true }, (socket: Socket) => {
     socket.on('error', () => {})

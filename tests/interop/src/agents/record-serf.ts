@@ -1,6 +1,6 @@
 /**
- * Records the messages that Serf agents send to a member, along with the commands that caused them. The resulting vectors are
- * independent of hearsay's encoder.
+ * Records the messages that Serf agents send to a member, along with the commands that caused them. The resulting
+ * vectors are independent of hearsay's encoder.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

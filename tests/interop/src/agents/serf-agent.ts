@@ -26,7 +26,10 @@ export interface SerfAgentOptions {
   readonly encryptionKey?: string
 }
 
-/** Matches warnings and errors, except for a CLI client that disconnects before the last query response, which affects no member. */
+/**
+ * Matches warnings and errors, except for a CLI client that disconnects before the last query response, which affects
+ * no member.
+ */
 const complaint = /\[(WARN|ERR|ERROR)\](?! agent\.ipc: Failed to stream \w+ to ipc\.client)|panic/
 
 export class SerfAgent extends Agent {

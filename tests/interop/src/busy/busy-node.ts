@@ -25,7 +25,10 @@ export class BusyNode extends GoPeer {
     return this.ask('slowDown', { turnMs })
   }
 
-  /** Resets the recorded suspicions and event-loop delays. A process that is still starting can miss a probe on an overloaded machine. */
+  /**
+   * Resets the recorded suspicions and event-loop delays. A process that is still starting can miss a probe on an
+   * overloaded machine.
+   */
   async beginMeasurement(): Promise<void> {
     await this.ask('resetTurns')
     this.events.length = 0

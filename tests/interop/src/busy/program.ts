@@ -1,4 +1,7 @@
-/** A node whose event loop can be slowed down. It reads commands from standard input, one JSON object per line, and exits with it. */
+/**
+ * A node whose event loop can be slowed down. It reads commands from standard input, one JSON object per line, and
+ * exits with it.
+ */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { createInterface } from 'node:readline'
 import { createNode, type NodeOptions } from '@hearsay/node'

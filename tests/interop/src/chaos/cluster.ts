@@ -96,7 +96,10 @@ export class Cluster {
     this.#members.delete(name)
   }
 
-  /** Waits until every running member lists exactly the running members as alive at their current addresses, or until the timeout. */
+  /**
+   * Waits until every running member lists exactly the running members as alive at their current addresses, or until
+   * the timeout.
+   */
   async agreed(timeoutMs: number): Promise<Agreement> {
     const began = performance.now()
     for (;;) {

@@ -1,6 +1,6 @@
 /**
- * Injects packet loss per link with nftables rules in the bridge's namespace, and counts the packets seen and dropped on each link. As
- * on a real network, the sender gets no error.
+ * Injects packet loss per link with nftables rules in the bridge's namespace, and counts the packets seen and dropped
+ * on each link. As on a real network, the sender gets no error.
  */
 import { run } from './tools.ts'
 

@@ -65,8 +65,9 @@ export function wrongDeaths({ deaths }: Pick<Finding, 'deaths'>, mortal: readonl
 }
 
 /**
- * Minimum number of packets for a meaningful loss rate on a link. At 10 % loss the standard deviation is then 0.42 %, so 2.5 % is 5.9
- * standard deviations: one of 90 links falls outside 7.5 to 12.5 % by chance about once in 3,000,000 runs.
+ * Minimum number of packets for a meaningful loss rate on a link. At 10 % loss the standard deviation is then 0.42 %,
+ * so 2.5 % is 5.9 standard deviations: one of 90 links falls outside 7.5 to 12.5 % by chance about once in 3,000,000
+ * runs.
  */
 export const enoughPackets = 5000
 
@@ -96,7 +97,9 @@ export function total(links: readonly LinkCount[], protocol: LinkCount['protocol
   return { seen, dropped }
 }
 
-/** Formats a result as one JSON line. Groups deaths by subject, and lists links only if their loss rates were measured. */
+/**
+ * Formats a result as one JSON line. Groups deaths by subject, and lists links only if their loss rates were measured.
+ */
 export function jsonLine({ links, deaths, ...finding }: Finding, names: readonly string[]): string {
   const udp = links.filter(({ protocol }) => protocol === 'udp')
   const measured = udp.length > 0 && udp.every(({ seen }) => seen >= enoughPackets)

@@ -34,7 +34,8 @@ function end(pid: number): void {
 /** Returns a process's start time in clock ticks since boot, or undefined if the process does not exist. */
 function beganAt(pid: number): string | undefined {
   try {
-    // The second field, the name, may contain any character but ends at the last parenthesis. The start time is field 22.
+    // The second field, the name, may contain any character but ends at the last parenthesis. The start time is field
+    // 22.
     return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ')[19]
   } catch {
     return undefined

@@ -47,7 +47,9 @@ export class ChaosMember extends GoPeer {
     })
   }
 
-  /** Starts a member at its bridge port's current address, and waits until it is listening. Does not join the cluster. */
+  /**
+   * Starts a member at its bridge port's current address, and waits until it is listening. Does not join the cluster.
+   */
   static async start(options: MemberOptions): Promise<ChaosMember> {
     const { name, side, network, port, ourProgram, disableTcpPings = false } = options
     const settings = {

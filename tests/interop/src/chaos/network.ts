@@ -1,6 +1,6 @@
 /**
- * An isolated network: one namespace with a bridge, and one namespace per member, linked to the bridge by a veth pair. The host's
- * network is not modified.
+ * An isolated network: one namespace with a bridge, and one namespace per member, linked to the bridge by a veth pair.
+ * The host's network is not modified.
  */
 import { spawnSync } from 'node:child_process'
 import { Faults } from './faults.ts'

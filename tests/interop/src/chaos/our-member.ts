@@ -1,6 +1,6 @@
 /**
- * A hearsay member in a separate process, so that it can be paused and killed. It implements the Go peer's JSON line protocol on
- * standard input and output, and exits when its input closes.
+ * A hearsay member in a separate process, so that it can be paused and killed. It implements the Go peer's JSON line
+ * protocol on standard input and output, and exits when its input closes.
  */
 import { createSocket } from 'node:dgram'
 import { createInterface } from 'node:readline'
@@ -100,8 +100,8 @@ const chatterPacket = Uint8Array.of(8, ...new TextEncoder().encode('chatter:'.pa
 const chatterSocket = createSocket('udp4').unref()
 
 /**
- * Sends `perSecond` packets a second to every other member until called again; 0 stops the traffic. The user message is encoded once
- * and bypasses the library, to keep thousands of packets a second cheap.
+ * Sends `perSecond` packets a second to every other member until called again; 0 stops the traffic. The user message is
+ * encoded once and bypasses the library, to keep thousands of packets a second cheap.
  */
 function chat(perSecond: number): void {
   clearInterval(chatter)

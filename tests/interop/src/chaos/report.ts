@@ -2,9 +2,10 @@
 import type { GoEvent } from '../go-peer.ts'
 
 /**
- * Kinds of reports. `came`: a member joined. `suspected`: the reporter's own probe failed. `heard`: a hearsay member received a
- * suspicion. `refuted`: the reporter refuted a message about itself. `declared`: the reporter's suspicion timed out. `gone`: the
- * reporter considers a member dead, from any source. `conflict`: another address claims the name.
+ * Kinds of reports. `came`: a member joined. `suspected`: the reporter's own probe failed. `heard`: a hearsay member
+ * received a suspicion. `refuted`: the reporter refuted a message about itself. `declared`: the reporter's suspicion
+ * timed out. `gone`: the reporter considers a member dead, from any source. `conflict`: another address claims the
+ * name.
  */
 export type ReportKind = 'came' | 'suspected' | 'heard' | 'refuted' | 'declared' | 'gone' | 'conflict'
 

@@ -9,8 +9,8 @@ const execute = promisify(execFile)
 const packages = { ip: 'iproute2', nft: 'nftables' } as const
 
 /**
- * Ensures that namespaces and packet filters can be created, and installs missing tools. Throws with instructions otherwise, because
- * the suite would pass vacuously without faults.
+ * Ensures that namespaces and packet filters can be created, and installs missing tools. Throws with instructions
+ * otherwise, because the suite would pass vacuously without faults.
  */
 export function requireTools(): void {
   if (process.platform !== 'linux') throw new Error('the chaos suite needs Linux: network namespaces and nftables')

@@ -37,7 +37,8 @@ export class Watch {
 
   /** Removes all link faults. */
   async heal(): Promise<void> {
-    // Marks the end first, so that traffic that passes while the filters are removed does not count as during the fault.
+    // Marks the end first, so that traffic that passes while the filters are removed does not count as during the
+    // fault.
     this.over()
     this.#links = await this.#cluster.network.faults.heal()
   }
@@ -47,7 +48,10 @@ export class Watch {
     this.#endedMs = performance.now()
   }
 
-  /** Waits until each given observer has reported on each given subject. Returns the elapsed time, or undefined on timeout. */
+  /**
+   * Waits until each given observer has reported on each given subject. Returns the elapsed time, or undefined on
+   * timeout.
+   */
   async said(
     kind: ReportKind,
     by: readonly string[],

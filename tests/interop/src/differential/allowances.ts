@@ -1,6 +1,6 @@
 /**
- * Allowed differences between hearsay's state machine with the `faithful` policy and a memberlist member. Each has an id and an exact
- * predicate. A difference that matches none of them is a bug.
+ * Allowed differences between hearsay's state machine with the `faithful` policy and a memberlist member. Each has an
+ * id and an exact predicate. A difference that matches none of them is a bug.
  */
 import { formatAddress, Part } from '@hearsay/wire'
 import { canonical, sameBytes, sameIp } from './addresses.ts'

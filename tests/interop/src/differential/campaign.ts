@@ -70,7 +70,9 @@ export async function unused(go: GoMembers): Promise<readonly Allowance[]> {
   return idle
 }
 
-/** Runs a script on the Go member and the hearsay member. Tests use `tamper` to verify that differences are detected. */
+/**
+ * Runs a script on the Go member and the hearsay member. Tests use `tamper` to verify that differences are detected.
+ */
 export async function playScript(
   go: GoMembers,
   script: Script,

@@ -41,7 +41,10 @@ export type Difference =
 /** Creates a tracker of ping sequence numbers for each member. */
 export const ownPings = (): Both<OwnPings> => ({ go: new OwnPings(), ours: new OwnPings() })
 
-/** Compares the members' output in a step. `healthBefore` holds their prior health scores, and `self` is their shared name. */
+/**
+ * Compares the members' output in a step. `healthBefore` holds their prior health scores, and `self` is their shared
+ * name.
+ */
 export function compareSaid(
   said: Both<Observation>,
   pings: Both<OwnPings>,

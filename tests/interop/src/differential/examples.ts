@@ -75,7 +75,8 @@ export const examples: Readonly<Record<string, Sequence>> = {
   'order-of-broadcasts': sequence([
     ...crowd(1),
     ...rounds(5),
-    // Four messages fill a packet. When one packet takes the whole queue, Go restarts its ids, so later messages get lower ids.
+    // Four messages fill a packet. When one packet takes the whole queue, Go restarts its ids, so later messages get
+    // lower ids.
     ...crowd(2).slice(0, 4),
     ...crowd(3).slice(0, 4),
     packet({ kind: 'ping', seqNo: 1, node: 'me' }),

@@ -95,7 +95,8 @@ class Generator {
     }
     if (roll < 0.5) return this.#packet()
     if (roll < 0.6) return { op: 'state', state: this.#state(chance.often(0.3)) }
-    // A hearsay member cannot join after leaving. Such joins are kept rare, so that more steps are compared after a leave.
+    // A hearsay member cannot join after leaving. Such joins are kept rare, so that more steps are compared after a
+    // leave.
     if (roll < 0.66 && !(this.#hasLeft && chance.often(0.85)))
       return { op: 'join', to: endpoint(chance.below(5) + 1), answer: this.#answer() }
     if (roll < 0.8) return { op: 'gossip' }
@@ -111,7 +112,9 @@ class Generator {
     return { op: 'wait', ms: chance.pick([1, 100, 400]) }
   }
 
-  /** Generates a packet with at most one membership message, because Go handles those of one packet in varying order. */
+  /**
+   * Generates a packet with at most one membership message, because Go handles those of one packet in varying order.
+   */
   #packet(): Step {
     const chance = this.#chance
     const from = endpoint(chance.below(5) + 1)
@@ -172,7 +175,8 @@ class Generator {
   #claim(): Message {
     const chance = this.#chance
     const roll = chance.next()
-    // Go's queue keeps messages that a refutation replaces in hearsay's. In full packets they would displace other messages.
+    // Go's queue keeps messages that a refutation replaces in hearsay's. In full packets they would displace other
+    // messages.
     const node = this.#name(this.#flavour.isCrowd ? 0 : 0.15)
     if (roll < 0.45) return { kind: 'alive', ...this.#aliveOf(node) }
     const incarnation = this.#incarnation()

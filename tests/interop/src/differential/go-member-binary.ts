@@ -1,6 +1,6 @@
 /**
- * Builds `go/differential`, a real memberlist member on virtual time. It needs unexported code, so it is compiled as an in-package
- * test in a temporary copy of the pinned module. No library source is kept.
+ * Builds `go/differential`, a real memberlist member on virtual time. It needs unexported code, so it is compiled as an
+ * in-package test in a temporary copy of the pinned module. No library source is kept.
  */
 
 import { execFileSync } from 'node:child_process'

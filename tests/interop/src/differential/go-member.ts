@@ -72,7 +72,8 @@ export class GoMembers {
       localState: base64(localState),
       ackPayload: base64(ackPayload),
       turnsOffLoops: withoutLoops,
-      // Go's packet budget excludes the checksum. Without this adjustment, full packets would contain different messages.
+      // Go's packet budget excludes the checksum. Without this adjustment, full packets would contain different
+      // messages.
       packetBytes: packetBytes - CHECKSUM_BYTES,
       // A very high limit keeps the health score from saturating, so that every change is visible.
       ...(settings.runsLoops ? {} : { awarenessMax: 1_000_000, gossipToTheDeadMs: NEVER_MS }),

@@ -36,7 +36,10 @@ export interface Belief {
   readonly incarnation: number
 }
 
-/** The member's output since the last observation, and its current state. Times are on the member's clock, relative to its start. */
+/**
+ * The member's output since the last observation, and its current state. Times are on the member's clock, relative to
+ * its start.
+ */
 export interface Observation {
   readonly nowMs: number
   readonly packets: readonly SentPacket[]

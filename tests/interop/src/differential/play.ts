@@ -105,7 +105,9 @@ class Pair {
     return { failure: undefined, isCutShort: false, ...rest, allowed: this.#allowed, steps }
   }
 
-  /** Applies a step and compares the results. Ignores differences about `pending` names, except in the record of `told`. */
+  /**
+   * Applies a step and compares the results. Ignores differences about `pending` names, except in the record of `told`.
+   */
   async #step(
     step: Step,
     pending: ReadonlySet<string> = new Set(),

@@ -1,4 +1,7 @@
-/** After an allowed difference, finds a message that brings both members to the same state, so that the comparison can continue. */
+/**
+ * After an allowed difference, finds a message that brings both members to the same state, so that the comparison can
+ * continue.
+ */
 import { sameIp } from './addresses.ts'
 import type { Both, View } from './compare.ts'
 import { USUAL_VERSIONS } from './generate.ts'

@@ -1,12 +1,14 @@
-// Sends the same inputs to a real memberlist v0.7.0 member and to hearsay's state machine with the faithful policy, and compares them.
+// Sends the same inputs to a real memberlist v0.7.0 member and to hearsay's state machine with the faithful policy, and
+// compares them.
 //
 //   node tests/interop/src/differential/run.mjs --seeds N [--first S]           random sequences, without timers
 //   node tests/interop/src/differential/run.mjs --timed --seeds N [--first S]   scripts on virtual time
 //   node tests/interop/src/differential/run.mjs --replay JSON                   a sequence as a failure printed it
-//   node tests/interop/src/differential/run.mjs --binary                        prints where the program with Go's members is
+//   node tests/interop/src/differential/run.mjs --binary                        prints where the program with Go's
+//                                                                               members is
 //
-// Fails on every difference that is not listed in tests/interop/src/differential/allowances.ts, and on each of these that
-// explained nothing.
+// Fails on every difference that is not listed in tests/interop/src/differential/allowances.ts, and on each of these
+// that explained nothing.
 
 import { spawnSync } from 'node:child_process'
 import { dirname, join } from 'node:path'

@@ -1,4 +1,7 @@
-/** The steps that can be applied to a member. They are plain JSON, so that a failing sequence can be printed and replayed. */
+/**
+ * The steps that can be applied to a member. They are plain JSON, so that a failing sequence can be printed and
+ * replayed.
+ */
 import * as bytes from '../../hostile/bytes.ts'
 import { bytesOf } from './hex.ts'
 import type { MemberSettings } from './observation.ts'
@@ -56,7 +59,10 @@ export type Message =
       readonly nack: boolean
       readonly source?: Source
     }
-  /** `own` is the zero-based index of one of the member's pings. An index out of range selects an unused sequence number. */
+  /**
+   * `own` is the zero-based index of one of the member's pings. An index out of range selects an unused sequence
+   * number.
+   */
   | { readonly kind: 'ack'; readonly own: number; readonly payload: string }
   | { readonly kind: 'nack'; readonly own: number }
   | { readonly kind: 'user'; readonly payload: string }

@@ -34,7 +34,10 @@ export class NodeProcess extends GoPeer {
     this.version = version
   }
 
-  /** Starts a node on a free port of 127.0.0.1 or in an isolated network, and waits until it is listening and has tried its seeds. */
+  /**
+   * Starts a node on a free port of 127.0.0.1 or in an isolated network, and waits until it is listening and has tried
+   * its seeds.
+   */
   static async start(
     name: string,
     version: Version,

@@ -1,6 +1,6 @@
 /**
- * A node process, built from the working tree or from a release. It reads commands from standard input, one JSON object per line, and
- * exits when the input closes. It imports only what the release exports, and looks up newer APIs by name.
+ * A node process, built from the working tree or from a release. It reads commands from standard input, one JSON object
+ * per line, and exits when the input closes. It imports only what the release exports, and looks up newer APIs by name.
  */
 import { createInterface } from 'node:readline'
 import { createNode, lastWriterMap, type NodeOptions } from '@hearsay/node'

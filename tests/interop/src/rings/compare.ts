@@ -6,7 +6,9 @@ import type { OracleSet, RingAnswer, RingQuestion } from '../ring-oracle.ts'
 export interface Tally {
   /** Number of matching results. */
   equal: number
-  /** Number of queries that only dskit rejects: token ranges of rings whose replica count differs from the zone count. */
+  /**
+   * Number of queries that only dskit rejects: token ranges of rings whose replica count differs from the zone count.
+   */
   declined: number
   /** Results that differ. */
   readonly differences: Difference[]

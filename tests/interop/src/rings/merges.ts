@@ -1,4 +1,7 @@
-/** Random merges on which dskit and hearsay must agree: one version per name and timestamp, positive timestamps, and no shared tokens. */
+/**
+ * Random merges on which dskit and hearsay must agree: one version per name and timestamp, positive timestamps, and no
+ * shared tokens.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { Merged, UnixMs } from '@hearsay/kv'
 import { InstanceDesc, InstanceState, RingDesc, ringDesc } from '@hearsay/ring'

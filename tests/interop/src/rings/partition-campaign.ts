@@ -62,7 +62,9 @@ async function askAboutRing(oracle: RingOracle, tally: PartitionTally, seed: num
   }
 }
 
-/** Merges random copies of partition rings in both implementations. Returns the number of matches and the differences. */
+/**
+ * Merges random copies of partition rings in both implementations. Returns the number of matches and the differences.
+ */
 export async function mergePartitionsAlike(
   oracle: RingOracle,
   count: number,
@@ -88,8 +90,9 @@ export async function mergePartitionsAlike(
 }
 
 /**
- * Generates two to four copies of a ring, each with a random version of every register (state, lock and owner). The implementations
- * agree if the timestamp determines the value, timestamps are nonzero, and tokens are derived from the id.
+ * Generates two to four copies of a ring, each with a random version of every register (state, lock and owner). The
+ * implementations agree if the timestamp determines the value, timestamps are nonzero, and tokens are derived from the
+ * id.
  */
 function randomCopies(chance: Chance): PartitionRingDesc[] {
   const dates = [100, 200, 300]

@@ -113,7 +113,10 @@ const shown = ({ instances, maxErrors, maxUnavailableZones }: PartitionReplicati
   zoneAware: true,
 })
 
-/** Normalizes dskit's results: maps its errors to hearsay's codes, and sorts sets by partition, since they come from a Go map. */
+/**
+ * Normalizes dskit's results: maps its errors to hearsay's codes, and sorts sets by partition, since they come from a
+ * Go map.
+ */
 export function normal(question: PartitionQuestion, ours: unknown, theirs: unknown): unknown {
   if (theirs === null) return []
   if (typeof theirs === 'object' && 'error' in theirs) return { error: codeOf(String(theirs.error)) }

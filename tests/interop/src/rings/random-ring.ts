@@ -1,4 +1,7 @@
-/** Generates random rings with zones, all states, unhealthy, read-only and new instances, token conflicts and tombstones. */
+/**
+ * Generates random rings with zones, all states, unhealthy, read-only and new instances, token conflicts and
+ * tombstones.
+ */
 import { InstanceDesc, InstanceState, RingDesc } from '@hearsay/ring'
 import type { Chance } from '../../hostile/chance.ts'
 import type { OracleRingOptions } from '../ring-oracle.ts'

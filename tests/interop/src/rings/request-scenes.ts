@@ -49,7 +49,10 @@ export async function playAlike(oracle: RingOracle, count: number, chance: Chanc
   return different
 }
 
-/** Generates a scenario without simultaneous events: each instance's delay is whole seconds plus a distinct power of two. */
+/**
+ * Generates a scenario without simultaneous events: each instance's delay is whole seconds plus a distinct power of
+ * two.
+ */
 function randomScene(chance: Chance): Scene {
   const isBatch = chance.often(0.3)
   const all = !isBatch && chance.often(0.2)
@@ -67,7 +70,8 @@ function randomScene(chance: Chance): Scene {
   const keys = Array.from({ length: 1 + chance.upTo(4) }, replicas).map((some) => (some.length === 0 ? [0] : some))
   return {
     instances,
-    // At least one response is always required. Otherwise dskit may or may not call a random instance before it cancels.
+    // At least one response is always required. Otherwise dskit may or may not call a random instance before it
+    // cancels.
     maxErrors: zoneAware && !isBatch ? 0 : Math.min(chance.upTo(all ? 1 : 3), instances.length - 1),
     maxUnavailableZones: zoneAware ? Math.min(chance.upTo(3), new Set(instances.map(({ zone }) => zone)).size - 1) : 0,
     zoneAware,

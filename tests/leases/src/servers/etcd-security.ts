@@ -8,7 +8,9 @@ import { programOf, temporaryFolder } from '../processes.ts'
 
 export const PASSWORD = 'correct-horse'
 
-/** Enables authentication with the users `root` and `service`. The latter may only use the keys below `hearsay/leases/`. */
+/**
+ * Enables authentication with the users `root` and `service`. The latter may only use the keys below `hearsay/leases/`.
+ */
 export async function enableAuth(admin: Etcd3): Promise<void> {
   for (const name of ['root', 'service']) {
     await admin.role(name).create()
@@ -28,7 +30,10 @@ export function tokenFlags(kind: 'simple' | 'JWT', ttlSeconds: number): Record<s
   return { 'bcrypt-cost': 4, 'auth-token': `jwt,priv-key=${file},sign-method=ES256,ttl=${ttlSeconds}s` }
 }
 
-/** Creates an authority `ca`, and for each name a certificate that it signed. Returns the path of `<name>.crt` or `<name>.key`. */
+/**
+ * Creates an authority `ca`, and for each name a certificate that it signed. Returns the path of `<name>.crt` or
+ * `<name>.key`.
+ */
 export function createCertificates(...names: readonly string[]): (file: string) => string {
   const cwd = temporaryFolder()
   const openssl = programOf('openssl', { debian: ['openssl'] })

@@ -83,7 +83,9 @@ export interface EtcdCluster {
   stop(): Promise<void>
 }
 
-/** Three members. With `canIsolate`, their traffic passes through this process, so that a stall of it causes elections. */
+/**
+ * Three members. With `canIsolate`, their traffic passes through this process, so that a stall of it causes elections.
+ */
 export async function startEtcdCluster(version: EtcdVersion, canIsolate: boolean): Promise<EtcdCluster> {
   const peerPorts = [await freePort(), await freePort(), await freePort()]
   const network = canIsolate ? await startPeerNetwork(peerPorts) : undefined

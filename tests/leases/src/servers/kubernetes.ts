@@ -26,7 +26,9 @@ const users = {
   stranger: 'stranger,4',
 }
 
-/** A test user. `app` has the role from the README, `reader` cannot list or watch, and `stranger` has no permissions. */
+/**
+ * A test user. `app` has the role from the README, `reader` cannot list or watch, and `stranger` has no permissions.
+ */
 export type User = keyof typeof users
 
 /** A Kubernetes API server for tests. */

@@ -1,4 +1,7 @@
-/** Every public call that returns a promise. The calls are not awaited, as in an event handler whose client may disconnect. */
+/**
+ * Every public call that returns a promise. The calls are not awaited, as in an event handler whose client may
+ * disconnect.
+ */
 import { createAdmin } from '@hearsay/admin'
 import { createEtcdClient } from '@hearsay/etcd'
 import { MultiClient, prefixed, register } from '@hearsay/kv'

@@ -26,9 +26,15 @@ export interface Scene {
 
 export interface CallbackRow {
   readonly title: string
-  /** Triggers the callback. The promise may reject, since an error that reaches an awaiting caller does not terminate the process. */
+  /**
+   * Triggers the callback. The promise may reject, since an error that reaches an awaiting caller does not terminate
+   * the process.
+   */
   readonly run: (scene: Scene) => Promise<unknown>
-  /** `empty` for a registered callback, `caller` for the body of one call, and `any` for a pure function or an injected dependency. */
+  /**
+   * `empty` for a registered callback, `caller` for the body of one call, and `any` for a pure function or an injected
+   * dependency.
+   */
   readonly context: 'empty' | 'caller' | 'any'
   /** Whether the callback's type forbids a promise, so that it is tested only with throws. */
   readonly isSynchronous?: boolean

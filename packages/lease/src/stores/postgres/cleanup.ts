@@ -9,30 +9,42 @@ import { text } from './sql-text.ts'
 import { decodeNamed, NAMED_RECORD } from './statements.ts'
 import type { Table, TableLocation } from './table.ts'
 
-/** Number of most recently used free leases that keep their rows. A service with few fixed names never needs DELETE or the trigger. */
+/**
+ * Number of most recently used free leases that keep their rows. A service with few fixed names never needs DELETE or
+ * the trigger.
+ */
 const KEPT_ROWS = 100
 const RELEASES_PER_SWEEP = 100
-/** Time after which the next release starts a sweep, even if there have been fewer than {@link RELEASES_PER_SWEEP} releases. */
+/**
+ * Time after which the next release starts a sweep, even if there have been fewer than {@link RELEASES_PER_SWEEP}
+ * releases.
+ */
 const SWEEP_INTERVAL_MS = 60_000
 /** Maximum number of unused lease rows deleted in one transaction. */
 const MAX_ROWS_PER_BATCH = 1000
 /** Maximum number of delete batches in one sweep. A larger backlog is left to later sweeps. */
 const MAX_BATCHES_PER_SWEEP = 10
 const SWEEP_TIMEOUT_MS = 30_000
-/** Maximum time that a release waits for its sweep, so that cleanup still runs in a script that ends its pool right afterwards. */
+/**
+ * Maximum time that a release waits for its sweep, so that cleanup still runs in a script that ends its pool right
+ * afterwards.
+ */
 const RELEASE_DELAY_MS = 100
 /** Lock timeout of a sweep. It is short, because acquisitions queue behind a sweep that is waiting for a lock. */
 const LOCK_TIMEOUT_MS = 50
 
-/** SQL condition for a lease that is released, or overdue by the server's clock. It excludes internal rows, whose duration is 0. */
+/**
+ * SQL condition for a lease that is released, or overdue by the server's clock. It excludes internal rows, whose
+ * duration is 0.
+ */
 const UNUSED = "duration > interval '0' AND (holder IS NULL OR renewed_at + duration < clock_timestamp())"
 
 export class Cleanup {
   readonly #table: Table
   readonly #logger: Pick<ProblemLogger, 'warn'>
   /**
-   * Detects expiry with the local clock. The server's clock only selects candidates: a dead holder's row is deleted once this
-   * process has seen it unchanged for the lease duration.
+   * Detects expiry with the local clock. The server's clock only selects candidates: a dead holder's row is deleted
+   * once this process has seen it unchanged for the lease duration.
    */
   readonly #silence = new Silence()
   #releases = 0

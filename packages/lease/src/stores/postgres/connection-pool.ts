@@ -5,11 +5,17 @@ import { isConnectionUsableAfter } from './errors.ts'
 
 /** Maximum number of connections on which the PostgreSQL store runs statements concurrently. */
 const MAX_CONNECTIONS = 4
-/** Maximum number of connections for non-urgent statements. An acquisition can wait for a lock, and must not delay a renewal. */
+/**
+ * Maximum number of connections for non-urgent statements. An acquisition can wait for a lock, and must not delay a
+ * renewal.
+ */
 const MAX_ORDINARY_CONNECTIONS = MAX_CONNECTIONS - 1
 /** An unused connection is closed after this time. */
 const IDLE_MS = 10_000
-/** Maximum number of connection attempts that continue after their caller timed out. Connecting can take longer than a request may. */
+/**
+ * Maximum number of connection attempts that continue after their caller timed out. Connecting can take longer than a
+ * request may.
+ */
 const MAX_ABANDONED_CONNECTS = 100
 
 /** Runs statements on at most {@link MAX_CONNECTIONS} connections. */
@@ -105,7 +111,8 @@ export class ConnectionPool {
       if (isConnectionUsableAfter(error)) this.#keep(connection)
       else {
         connection.close()
-        // After a network partition or a failover the idle connections are dead too, and trying each one would cost a request timeout.
+        // After a network partition or a failover the idle connections are dead too, and trying each one would cost a
+        // request timeout.
         this.#closeIdle()
       }
       throw error

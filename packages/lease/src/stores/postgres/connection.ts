@@ -2,7 +2,10 @@
 
 /** A connection that the caller uses exclusively until it is closed. */
 export interface Connection {
-  /** Whether the connection is from the application's pool. If so, its session state is unknown and it is returned after each use. */
+  /**
+   * Whether the connection is from the application's pool. If so, its session state is unknown and it is returned after
+   * each use.
+   */
   readonly isBorrowed: boolean
   /** Aborts when the connection has failed or was closed. */
   readonly closed: AbortSignal
@@ -11,11 +14,19 @@ export interface Connection {
   /** The backend process ID that the server reported at login. A pooler reports a fake one. */
   readonly announcedPid: number | undefined
   onNotification: (channel: string, payload: string) => void
-  /** Sends statements in one message, as one transaction. Resolves to the text column `value` of the last statement's rows. */
+  /**
+   * Sends statements in one message, as one transaction. Resolves to the text column `value` of the last statement's
+   * rows.
+   */
   query(text: string): Promise<readonly string[]>
-  /** Marks the connection as idle or in use. An idle connection does not keep the process alive, if the driver supports that. */
+  /**
+   * Marks the connection as idle or in use. An idle connection does not keep the process alive, if the driver supports
+   * that.
+   */
   setIdle(isIdle: boolean): void
-  /** Closes the connection. With `isReusable`, a borrowed connection is returned to its pool instead of being destroyed. */
+  /**
+   * Closes the connection. With `isReusable`, a borrowed connection is returned to its pool instead of being destroyed.
+   */
   close(isReusable?: boolean): void
 }
 

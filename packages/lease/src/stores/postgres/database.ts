@@ -1,6 +1,6 @@
 /**
- * Access to the database of an application's pool. All stores and fenced transactions on that pool share one instance and its
- * connections.
+ * Access to the database of an application's pool. All stores and fenced transactions on that pool share one instance
+ * and its connections.
  */
 import { nodeClock, unlessAborted } from '@hearsay/runtime'
 import { untraced, withTimeout } from '@hearsay/runtime/internal'
@@ -91,7 +91,10 @@ export class Database {
   }
 }
 
-/** Calls `run` when the application ends its pool. Neither driver emits an event for that, so their `end` methods are wrapped. */
+/**
+ * Calls `run` when the application ends its pool. Neither driver emits an event for that, so their `end` methods are
+ * wrapped.
+ */
 function beforeEnd(driver: Driver, run: () => void): void {
   const methods = driver as unknown as Record<PropertyKey, unknown>
   for (const name of ['end', Symbol.asyncDispose]) {

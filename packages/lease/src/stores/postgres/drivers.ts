@@ -1,4 +1,7 @@
-/** The parts of the packages `pg` and `postgres` that the store uses. Neither package is needed to compile against these types. */
+/**
+ * The parts of the packages `pg` and `postgres` that the store uses. Neither package is needed to compile against these
+ * types.
+ */
 
 /** The subset of a pooled `pg` client that the store uses. */
 export interface PostgresClient {
@@ -23,7 +26,10 @@ export interface PostgresPool {
   readonly options?: { readonly max?: number | undefined } | undefined
 }
 
-/** The subset of a `postgres` (postgres.js) `sql` instance that the store uses. `Transaction` is the `sql` that `begin` passes to its callback. */
+/**
+ * The subset of a `postgres` (postgres.js) `sql` instance that the store uses. `Transaction` is the `sql` that `begin`
+ * passes to its callback.
+ */
 export interface PostgresJs<Transaction = unknown> {
   readonly options: object
   begin(mode: string, work: (transaction: Transaction) => Promise<unknown>): Promise<unknown>

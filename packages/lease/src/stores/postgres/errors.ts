@@ -24,7 +24,10 @@ export function sqlStateOf(error: unknown): string | undefined {
   return typeof code === 'string' && /^(?=.*\d)[0-9A-Z]{5}$/.test(code) ? code : undefined
 }
 
-/** Whether the connection can be reused after an error. Unlisted errors may mean that it is dead, or leads to a demoted primary. */
+/**
+ * Whether the connection can be reused after an error. Unlisted errors may mean that it is dead, or leads to a demoted
+ * primary.
+ */
 export function isConnectionUsableAfter(error: unknown): boolean {
   const code = sqlStateOf(error) ?? ''
   return code === LOCK_NOT_AVAILABLE || INVALID_TABLE.test(code)

@@ -1,7 +1,7 @@
 /**
- * Keeps fencing tokens increasing when rows are deleted. An internal row stores the highest token ever deleted, and a trigger raises
- * the token of every new row above it. The trigger also applies to older releases, which derive a new row's token from the clock
- * alone.
+ * Keeps fencing tokens increasing when rows are deleted. An internal row stores the highest token ever deleted, and a
+ * trigger raises the token of every new row above it. The trigger also applies to older releases, which derive a new
+ * row's token from the clock alone.
  */
 import { createHash } from 'node:crypto'
 import { reservedName } from './records.ts'
@@ -10,7 +10,10 @@ import { VERSION } from './statements.ts'
 
 const FLOOR_ROW = `'${reservedName('highest deleted fence')}'`
 const TRIGGER = 'hearsay_fence_floor'
-/** First key of the advisory lock that inserts take shared and deletions exclusively: "hear" in ASCII. The second is the table's OID. */
+/**
+ * First key of the advisory lock that inserts take shared and deletions exclusively: "hear" in ASCII. The second is the
+ * table's OID.
+ */
 const LOCK_CLASS = 0x68656172
 
 const raiseFloor = (table: string, fence: string): string =>
@@ -19,8 +22,8 @@ const raiseFloor = (table: string, fence: string): string =>
   ON CONFLICT (name) DO UPDATE SET fence = greatest(leases.fence, excluded.fence)`
 
 /**
- * Returns the SQL that lets the store delete unused leases when the service does not own the table. Run it once as the owner, and grant
- * DELETE on the table. It adds a trigger that keeps fencing tokens increasing.
+ * Returns the SQL that lets the store delete unused leases when the service does not own the table. Run it once as the
+ * owner, and grant DELETE on the table. It adds a trigger that keeps fencing tokens increasing.
  */
 export function postgresLeasesCleanupSql(table: string = DEFAULT_TABLE): string {
   const parts = partsOf(table)

@@ -23,7 +23,10 @@ export interface FencedTransactionOptions {
   readonly isolation?: 'read committed' | 'repeatable read' | 'serializable' | undefined
 }
 
-/** Maximum number of attempts to lock the lease's row. Above READ COMMITTED, the lock fails if the holder changed after the snapshot. */
+/**
+ * Maximum number of attempts to lock the lease's row. Above READ COMMITTED, the lock fails if the holder changed after
+ * the snapshot.
+ */
 const MAX_LOCK_ATTEMPTS = 5
 /** Timeout for locating the lease table, which is necessary only if no store on the same pool has located it yet. */
 const LOCATE_TIMEOUT_MS = 30_000
@@ -40,9 +43,9 @@ const checks = {
 }
 
 /**
- * Runs a transaction that only the lease holder can commit, for data in the same database as the leases. Rejects with `LOST` if another
- * process has acquired the lease in the meantime. No other process gets the lease while the transaction is open: one that takes over an
- * expired lease terminates the transaction first.
+ * Runs a transaction that only the lease holder can commit, for data in the same database as the leases. Rejects with
+ * `LOST` if another process has acquired the lease in the meantime. No other process gets the lease while the
+ * transaction is open: one that takes over an expired lease terminates the transaction first.
  */
 export function fencedTransaction<Sql, Result>(
   pool: PostgresJs<Sql>,
@@ -51,9 +54,9 @@ export function fencedTransaction<Sql, Result>(
   options?: FencedTransactionOptions,
 ): Promise<Result>
 /**
- * Runs a transaction that only the lease holder can commit, for data in the same database as the leases. Rejects with `LOST` if another
- * process has acquired the lease in the meantime. No other process gets the lease while the transaction is open: one that takes over an
- * expired lease terminates the transaction first.
+ * Runs a transaction that only the lease holder can commit, for data in the same database as the leases. Rejects with
+ * `LOST` if another process has acquired the lease in the meantime. No other process gets the lease while the
+ * transaction is open: one that takes over an expired lease terminates the transaction first.
  */
 export function fencedTransaction<Client extends PostgresClient, Result>(
   // The second signature of `connect` lets the compiler infer the type of the client.

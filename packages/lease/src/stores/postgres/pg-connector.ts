@@ -34,7 +34,10 @@ const RAW_TEXT = { getTypeParser: () => (text: string) => text }
 const isPgPool = (pool: PostgresPool): pool is PgPool =>
   hasMethods(pool, 'Client', 'rawListeners') && typeof pool.options === 'object'
 
-/** Returns a connector for a `pg` pool. `onSource` is called before each attempt with whether the connection is borrowed. */
+/**
+ * Returns a connector for a `pg` pool. `onSource` is called before each attempt with whether the connection is
+ * borrowed.
+ */
 export function pgConnector(pool: PostgresPool, onSource: (isBorrowing: boolean) => void): Connector {
   return async (signal) => {
     if (isPgPool(pool))
@@ -42,7 +45,8 @@ export function pgConnector(pool: PostgresPool, onSource: (isBorrowing: boolean)
         onSource(false)
         return await open(pool, signal)
       } catch (error) {
-        // If the server's connection limit is reached, borrow from the application's pool, which may hold all the connections.
+        // If the server's connection limit is reached, borrow from the application's pool, which may hold all the
+        // connections.
         if (sqlStateOf(error) !== TOO_MANY_CONNECTIONS) throw error
       }
     onSource(true)
@@ -81,7 +85,9 @@ async function open(pool: PgPool, signal: AbortSignal): Promise<Connection> {
   })
 }
 
-/** Returns a function that runs the pool's connection hooks, if it has any. They often set the role or the search path. */
+/**
+ * Returns a function that runs the pool's connection hooks, if it has any. They often set the role or the search path.
+ */
 function hooksOf(pool: PgPool, client: PgClient): (() => Promise<void>) | undefined {
   const { onConnect, verify } = pool.options
   // Skip listeners added with `once`, which are meant for one of the pool's own connections.
@@ -108,7 +114,8 @@ async function borrow(pool: PostgresPool): Promise<Connection> {
     announcedPid: undefined,
     onNotification: ignore,
     async query(text) {
-      // Attach event handlers only for LISTEN, whose connection is never returned. On other pooled clients they would accumulate.
+      // Attach event handlers only for LISTEN, whose connection is never returned. On other pooled clients they would
+      // accumulate.
       if (!hasEvents && connection.onNotification !== ignore) {
         hasEvents = true
         withEvents(client, closing, connection)

@@ -4,7 +4,10 @@ import { untraced } from '@hearsay/runtime/internal'
 import type { LeaseRecord } from '../silence.ts'
 import { ignore } from './connection.ts'
 
-/** Polling interval. Expiry is measured from when a renewal is observed, so polling delays a takeover by up to this long. */
+/**
+ * Polling interval. Expiry is measured from when a renewal is observed, so polling delays a takeover by up to this
+ * long.
+ */
 const POLL_MS = 500
 /** Timeout of a read, since its connection may be dead. */
 const READ_TIMEOUT_MS = 2000

@@ -1,4 +1,7 @@
-/** Opens dedicated connections with postgres.js. Each is a separate `sql` instance with the settings of the application's instance. */
+/**
+ * Opens dedicated connections with postgres.js. Each is a separate `sql` instance with the settings of the
+ * application's instance.
+ */
 import { unlessAborted } from '@hearsay/runtime'
 import { LeaseError } from '../../errors.ts'
 import { type Connection, type Connector, ignore, valuesOf } from './connection.ts'
@@ -36,7 +39,8 @@ export function postgresJsConnector(sql: PostgresJs, factory: () => PostgresJsFa
     } as never) as Instance
     closing.signal.addEventListener('abort', () => void instance.end({ timeout: 0 }).catch(ignore))
     try {
-      // Reject a factory from another major version, which would silently drop settings, including those for authentication.
+      // Reject a factory from another major version, which would silently drop settings, including those for
+      // authentication.
       if (Object.keys(sql.options).some((name) => !(name in instance.options))) throw cannotImport()
       const { state } = await unlessAborted(instance.unsafe('SELECT 1'), signal)
       connection = {

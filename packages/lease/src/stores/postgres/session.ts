@@ -1,11 +1,14 @@
 /**
- * Shields the store from session state. Behind a pooler in transaction mode, even a new connection inherits whatever other clients have `SET`, so
- * every transaction sets what it depends on, and only for itself.
+ * Shields the store from session state. Behind a pooler in transaction mode, even a new connection inherits whatever
+ * other clients have `SET`, so every transaction sets what it depends on, and only for itself.
  */
 import type { Connection } from './connection.ts'
 import { integer, text } from './sql-text.ts'
 
-/** The session that the application has configured: the defaults of the server, database, role and connection string, then the pool's hooks. */
+/**
+ * The session that the application has configured: the defaults of the server, database, role and connection string,
+ * then the pool's hooks.
+ */
 export interface Session {
   readonly role: string
   readonly searchPath: string
@@ -33,13 +36,16 @@ export async function startSession(connection: Connection): Promise<Session> {
   return read('', defaults.isBehindPooler ? 'COMMIT' : '')
 }
 
-/** SQL to run after `READ WRITE`. It restores a read-only default that an operator has configured, for example to retire a primary. */
+/**
+ * SQL to run after `READ WRITE`. It restores a read-only default that an operator has configured, for example to retire
+ * a primary.
+ */
 export const KEEP_CONFIGURED_READ_ONLY = `SET LOCAL default_transaction_read_only TO DEFAULT;
   SELECT set_config('transaction_read_only', current_setting('default_transaction_read_only'), true)`
 
 /**
- * SQL that forces a synchronous commit, because a write lost in a crash could leave two holders. Renewals need it too, since waiters
- * measure expiry from the last renewal that they saw.
+ * SQL that forces a synchronous commit, because a write lost in a crash could leave two holders. Renewals need it too,
+ * since waiters measure expiry from the last renewal that they saw.
  */
 const COMMIT_SYNCHRONOUSLY = `SELECT set_config('synchronous_commit', 'on', true)
   WHERE current_setting('synchronous_commit') NOT LIKE 'remote%'`

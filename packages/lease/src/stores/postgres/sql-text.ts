@@ -6,7 +6,10 @@ export const DEFAULT_TABLE = 'hearsay_leases'
 /** Maximum length of a schema or table name, in bytes. PostgreSQL truncates longer identifiers. */
 const MAX_IDENTIFIER_BYTES = 63
 
-/** Converts a string to a hex-encoded SQL expression, which is safe from injection under any session encoding and escape settings. */
+/**
+ * Converts a string to a hex-encoded SQL expression, which is safe from injection under any session encoding and escape
+ * settings.
+ */
 export const text = (value: string): string =>
   `convert_from(decode('${Buffer.from(value).toString('hex')}', 'hex'), 'UTF8')`
 

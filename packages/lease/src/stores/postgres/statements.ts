@@ -44,8 +44,8 @@ const notify = (channel: string, rows: string): string =>
 /**
  * Returns the SQL that acquires a lease if it is free, or still has `endedVersion`, a version known to have expired.
  *
- * FOR UPDATE waits for fenced transactions of the former holder, and makes later ones fail at every isolation level. A new row takes its fence from
- * the clock, so that fences keep growing even if rows are lost.
+ * FOR UPDATE waits for fenced transactions of the former holder, and makes later ones fail at every isolation level. A
+ * new row takes its fence from the clock, so that fences keep growing even if rows are lost.
  */
 export function take(table: string, channel: string, request: AcquireRequest, endedVersion = ''): string {
   const [name, holder, duration] = [text(request.lease), text(request.holder), interval(request.durationMs)]
@@ -80,7 +80,9 @@ export const release = (table: string, channel: string, { lease, holder }: Relea
 export const read = (table: string, leases: readonly string[]): string =>
   `SELECT ${NAMED_RECORD} FROM ${table} AS leases WHERE name = ANY (${textArray(leases)})`
 
-/** The key of the advisory lock that marks a holder's fenced transactions in `pg_locks`, which does not list row locks. */
+/**
+ * The key of the advisory lock that marks a holder's fenced transactions in `pg_locks`, which does not list row locks.
+ */
 function markerOf(table: string, lease: string, fence: number): readonly [number, number] {
   const hash = createHash('sha256').update(`${table}\0${lease}\0${fence}`).digest()
   return [hash.readUInt32BE(0) >>> 1, hash.readUInt32BE(4) >>> 1]
@@ -90,8 +92,8 @@ export const markTransaction = (table: string, lease: string, fence: number): st
   `SELECT pg_advisory_xact_lock_shared(${markerOf(table, lease, fence).join(', ')})`
 
 /**
- * Terminates the fenced transactions of a holder whose lease has expired. The server does not notice a dead client while a statement runs. The
- * permission to terminate belongs to the login role, hence the role `none`.
+ * Terminates the fenced transactions of a holder whose lease has expired. The server does not notice a dead client
+ * while a statement runs. The permission to terminate belongs to the login role, hence the role `none`.
  */
 export function evict(table: string, lease: string, endedVersion: string): string {
   const [high, low] = markerOf(table, lease, Number.parseInt(endedVersion, 10))

@@ -18,8 +18,8 @@ const MAX_ATTEMPTS = 5
 const MAX_NAMESAKES = 5
 
 /**
- * Returns the SQL that creates the lease table, for a service that is not allowed to create it. The service's role needs SELECT, INSERT and
- * UPDATE on the table.
+ * Returns the SQL that creates the lease table, for a service that is not allowed to create it. The service's role
+ * needs SELECT, INSERT and UPDATE on the table.
  */
 export const postgresLeasesSql = (table: string = DEFAULT_TABLE): string =>
   // Names use byte order, because a locale-dependent index is corrupted when the server's collation rules change.
@@ -38,7 +38,9 @@ export interface TableLocation {
   readonly schema: string
   /** The table name, schema-qualified and quoted. */
   readonly name: string
-  /** Other schemas in which this role can use a table of the same name. Empty if the application has named the schema. */
+  /**
+   * Other schemas in which this role can use a table of the same name. Empty if the application has named the schema.
+   */
   readonly namesakes: readonly string[]
 }
 
@@ -49,7 +51,10 @@ export class Table {
   readonly givenName: string
   readonly parts: readonly string[]
   readonly #database: Database
-  /** The cached location, set only once the table exists. Until then, another process may create it in any schema of the search path. */
+  /**
+   * The cached location, set only once the table exists. Until then, another process may create it in any schema of the
+   * search path.
+   */
   #location: TableLocation | undefined
 
   static of(database: Database, name: string): Table {

@@ -6,7 +6,10 @@ import type { PostgresJs, PostgresPool } from './drivers.ts'
 export interface Transaction {
   /** The client that is passed to the application's callback. */
   readonly client: unknown
-  /** Runs a statement and counts its rows. The values are not read, so the application's type parsers and transforms do not matter. */
+  /**
+   * Runs a statement and counts its rows. The values are not read, so the application's type parsers and transforms do
+   * not matter.
+   */
   count(statement: string, values: unknown[]): Promise<number>
 }
 
@@ -47,8 +50,9 @@ interface TransactionSql {
 }
 
 /**
- * Version 3 of postgres.js keeps using a transaction's connection after it has closed and reconnected, so statements would run outside the
- * transaction and commit without a fence. Once `begin` has rejected, neither the work nor the driver's own COMMIT or ROLLBACK may reach it.
+ * Version 3 of postgres.js keeps using a transaction's connection after it has closed and reconnected, so statements
+ * would run outside the transaction and commit without a fence. Once `begin` has rejected, neither the work nor the
+ * driver's own COMMIT or ROLLBACK may reach it.
  */
 export async function postgresJsTransaction<Result>(
   sql: PostgresJs,

@@ -35,7 +35,10 @@ export interface WatcherSettings {
 export class Watcher {
   readonly #settings: WatcherSettings
   readonly #poller: Poller
-  /** The signals of callers that already received the error about missing notifications. Their next `watch` polls instead of rejecting. */
+  /**
+   * The signals of callers that already received the error about missing notifications. Their next `watch` polls
+   * instead of rejecting.
+   */
   readonly #informed = new WeakSet<AbortSignal>()
   #listener: Promise<PostgresListener> | undefined
   #deaf: { readonly until: number; readonly error: LeaseError } | undefined
@@ -49,7 +52,8 @@ export class Watcher {
     if (signal.aborted) return
     const { table, silence, read } = this.#settings
     const reporter = reporterOf((record) => silence.stateOf(lease, record), onChange)
-    // Poll while the listener starts, because detecting dropped notifications takes seconds, during which the holder may die.
+    // Poll while the listener starts, because detecting dropped notifications takes seconds, during which the holder
+    // may die.
     const stopPolling = this.#poller.subscribe(lease, reporter.report)
     try {
       while (this.#informed.has(signal) && this.#deaf && nodeClock.now() < this.#deaf.until) {
@@ -122,8 +126,8 @@ export class Watcher {
 }
 
 /**
- * Reports each version of a lease once. Also reports the lease as free when it expires, because a dead holder does not update the
- * table.
+ * Reports each version of a lease once. Also reports the lease as free when it expires, because a dead holder does not
+ * update the table.
  */
 function reporterOf(
   stateOf: (record: LeaseRecord | undefined) => LeaseState,

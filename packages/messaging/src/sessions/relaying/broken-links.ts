@@ -1,5 +1,6 @@
 /**
- * Tracks the members that are reached through a relay. Each is redialled directly until that succeeds, and is reported in the meantime.
+ * Tracks the members that are reached through a relay. Each is redialled directly until that succeeds, and is reported
+ * in the meantime.
  */
 import type { MessagingSystem } from '../../system.ts'
 import type { BrokenLink } from '../../telemetry/metrics.ts'
@@ -9,13 +10,13 @@ import type { Hop } from './hops.ts'
 /** Delays between direct dials. The last one repeats. */
 const REDIAL_DELAYS_MS = [500, 1000, 2000, 4000]
 /**
- * Number of direct dials that must be blocked, while a relayed connection stays open, before a link is reported as broken. One is not
- * enough, because a relay can also connect first to a member that has just restarted or resumed.
+ * Number of direct dials that must be blocked, while a relayed connection stays open, before a link is reported as
+ * broken. One is not enough, because a relay can also connect first to a member that has just restarted or resumed.
  */
 const DIALS_BEFORE_REPORT = 2
 /**
- * Direct dials before a link is reported if they connect but get no reply, as behind a proxy. They span about 30 s, too long for a member
- * that is merely slow.
+ * Direct dials before a link is reported if they connect but get no reply, as behind a proxy. They span about 30 s, too
+ * long for a member that is merely slow.
  */
 const SLOW_DIALS_BEFORE_REPORT = 10
 

@@ -1,6 +1,6 @@
 /**
- * Distinguishes a broken link from a slow member. The operating system accepts connections even for a process that is paused or
- * overloaded.
+ * Distinguishes a broken link from a slow member. The operating system accepts connections even for a process that is
+ * paused or overloaded.
  */
 import type { MessagingSystem } from '../../system.ts'
 
@@ -9,7 +9,8 @@ export const JUDGE_DIAL_MS = 500
 
 /**
  * - `blocked`: the dial was refused or reset, or the transport has not connected.
- * - `slow`: the transport has connected but the member has not replied, or the dial timed out while this process was paused.
+ * - `slow`: the transport has connected but the member has not replied, or the dial timed out while this process was
+ *   paused.
  */
 export type Verdict = 'blocked' | 'slow'
 
@@ -22,7 +23,10 @@ export class DialWatch {
     this.#system = system
   }
 
-  /** Runs a dial, and calls `judged` at most once with its classification: never after the dial has succeeded, and before it rejects. */
+  /**
+   * Runs a dial, and calls `judged` at most once with its classification: never after the dial has succeeded, and
+   * before it rejects.
+   */
   async watch<T>(member: string, dial: () => Promise<T>, judged: (verdict: Verdict) => void): Promise<T> {
     const system = this.#system
     const dueAtMs = system.now() + JUDGE_DIAL_MS
@@ -40,7 +44,8 @@ export class DialWatch {
     try {
       return await dial()
     } catch (error) {
-      // A late timer means that this process was paused and the dial timed out before the sockets were read, so it counts as slow.
+      // A late timer means that this process was paused and the dial timed out before the sockets were read, so it
+      // counts as slow.
       settle(system.now() > dueAtMs + JUDGE_DIAL_MS / 2 ? 'slow' : 'blocked')
       throw error
     } finally {

@@ -1,4 +1,7 @@
-/** Hops: the streams between a relay and the two members that it connects. Each relayed connection uses two dedicated hops. */
+/**
+ * Hops: the streams between a relay and the two members that it connects. Each relayed connection uses two dedicated
+ * hops.
+ */
 import type { TransportStream } from '@hearsay/transport'
 import type { MessagingSystem } from '../../system.ts'
 import type { Counters } from '../../telemetry/metrics.ts'
@@ -115,8 +118,9 @@ export class Hops {
   }
 
   /**
-   * Opens a hop (a direct stream used for relaying), and calls `done` later with the result. Returns a function that cancels the request.
-   * Requests wait for a recent dial to the same member and fail with it, so that a dead or paused member is dialled only once.
+   * Opens a hop (a direct stream used for relaying), and calls `done` later with the result. Returns a function that
+   * cancels the request. Requests wait for a recent dial to the same member and fail with it, so that a dead or paused
+   * member is dialled only once.
    */
   dial(member: string, done: (hop: Hop | undefined) => void): () => void {
     const request: HopRequest = { member, done }

@@ -2,7 +2,9 @@
 import { hasSessions, isHello } from '../../wire/handshake.ts'
 import type { Hop, Hops, RelayContext } from './hops.ts'
 
-/** Maximum number of relay candidates that one search tries. Candidates that do not support relaying are not counted. */
+/**
+ * Maximum number of relay candidates that one search tries. Candidates that do not support relaying are not counted.
+ */
 export const MAX_RELAY_CANDIDATES = 8
 /** Interval at which the number of candidates in flight doubles while there is no result. */
 const WIDEN_MS = 200

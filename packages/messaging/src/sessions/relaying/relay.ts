@@ -8,7 +8,10 @@ import type { Hop, Hops, RelayContext } from './hops.ts'
 export const MAX_RELAYED_CONNECTIONS = 256
 /** Connections that a member relays at the request of any one member. */
 export const MAX_RELAYED_CONNECTIONS_PER_MEMBER = 64
-/** Idle timeout of a relayed connection at the relay. It is long enough that healthy endpoints would have closed the connection first. */
+/**
+ * Idle timeout of a relayed connection at the relay. It is long enough that healthy endpoints would have closed the
+ * connection first.
+ */
 const ABANDONED_MS = IDLE_MS + 2 * STALL_MS
 
 export class Relay {

@@ -4,7 +4,10 @@ import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { MAX_RELAY_DATA_BYTES, MAX_RELAY_WINDOW_BYTES, windowBytesOf } from '../../wire/relay-frames.ts'
 import type { Hop } from './hops.ts'
 
-/** Maximum bytes queued for the flow-control window of a relayed connection. A session exceeds it only if the peer withholds credit. */
+/**
+ * Maximum bytes queued for the flow-control window of a relayed connection. A session exceeds it only if the peer
+ * withholds credit.
+ */
 export const MAX_RELAY_QUEUE_BYTES = 16 * 1024 * 1024
 /** Flow-control credit is returned in increments of this size. */
 const CREDIT_BYTES = MAX_RELAY_WINDOW_BYTES / 4
@@ -19,7 +22,10 @@ export class RelayedStream implements TransportStream {
   #uncreditedBytes = 0
   #isEnding = false
 
-  /** `remote` is the advertised address of the other end. `receive` must be called before the hop delivers its next frame. */
+  /**
+   * `remote` is the advertised address of the other end. `receive` must be called before the hop delivers its next
+   * frame.
+   */
   constructor(hop: Hop, remote: string, closed: () => void) {
     this.#hop = hop
     this.remote = remote

@@ -14,15 +14,20 @@ export const MAX_OPENING_HOPS = 256
 /** Handshake timeout of an inbound relay stream (hop). */
 const HOP_HANDSHAKE_MS = 5000
 /**
- * Delay before a relay is tried for a member that accepts connections but does not respond, and is probably just slow. It is shorter than
- * the 3 s for which calls wait after a lost connection.
+ * Delay before a relay is tried for a member that accepts connections but does not respond, and is probably just slow.
+ * It is shorter than the 3 s for which calls wait after a lost connection.
  */
 const SLOW_MEMBER_MS = 2500
 /** Connect timeout for testing a direct link. A link is tested when a probe was answered only indirectly. */
 const LINK_TEST_MS = 1500
-/** How long a connection attempt whose direct dial has failed waits for a relay search, measured from the start of the search. */
+/**
+ * How long a connection attempt whose direct dial has failed waits for a relay search, measured from the start of the
+ * search.
+ */
 const SEARCH_WAIT_MS = 1500
-/** Delays after consecutive searches that found no relay, as when the target is dead or paused. The last one repeats. */
+/**
+ * Delays after consecutive searches that found no relay, as when the target is dead or paused. The last one repeats.
+ */
 const SEARCH_BACKOFF_MS = [500, 1000, 2000, 3000]
 
 /** Describes how a connection was established. */
@@ -114,8 +119,8 @@ export class Router {
   }
 
   /**
-   * Resolves with true after a connection was passed to `opened`, and with false if the member speaks only memberlist's protocol. Rejects with
-   * the error of the direct dial if no relay reaches the member either.
+   * Resolves with true after a connection was passed to `opened`, and with false if the member speaks only memberlist's
+   * protocol. Rejects with the error of the direct dial if no relay reaches the member either.
    */
   connect(member: string, id: number | undefined): Promise<boolean> {
     return new Promise((resolve, reject) => {
@@ -190,8 +195,8 @@ export class Router {
   }
 
   /**
-   * Detects a broken link that carries no calls. The test opens a hop, which does not affect any session, because a missed probe is
-   * usually just a lost packet.
+   * Detects a broken link that carries no calls. The test opens a hop, which does not affect any session, because a
+   * missed probe is usually just a lost packet.
    */
   #testLink(member: string): void {
     const { system, hasSessions } = this.#options
@@ -218,7 +223,10 @@ export class Router {
 
   // Searching for a relay
 
-  /** Starts a relay search if one is due, and fails the attempt once both the direct dial and the search have failed or timed out. */
+  /**
+   * Starts a relay search if one is due, and fails the attempt once both the direct dial and the search have failed or
+   * timed out.
+   */
   #advance(member: string, target: Target): void {
     const { host, system } = this.#options
     const now = system.now()
@@ -271,7 +279,8 @@ export class Router {
       .map(({ name }) => name)
       .filter((name) => name !== target && liveMember(host, name) && !this.#hops.hasDeclined(name))
       .sort()
-    // Starts at the name after this member's own, so that members that cannot reach the same target choose different relays.
+    // Starts at the name after this member's own, so that members that cannot reach the same target choose different
+    // relays.
     const ranked = rotated(names, names.filter((name) => name < host.name).length).sort((a, b) => rank(a) - rank(b))
     return rotated(ranked, skipCount)
   }

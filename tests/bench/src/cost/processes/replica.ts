@@ -1,12 +1,14 @@
 /**
- * One replica of a store, as a process. Writes are numbered from 0, and write N goes to key N modulo KEYS. It answers lines:
+ * One replica of a store, as a process. Writes are numbered from 0, and write N goes to key N modulo KEYS. It answers
+ * lines:
  *
  *   load SYSTEM KIND KEYS  imports the system
  *   open [ADDRESS]         opens the replica, connected to that address; its own address
  *   write FROM TO          makes the writes FROM up to TO as fast as it can
  *   pace FROM TO RATE      makes them at RATE per second
  *   wait TO                waits until the writes up to TO have arrived
- *   verify TO              reads every key and exits unless it has its last value; nanoseconds of CPU time for the reads
+ *   verify TO              reads every key and exits unless it has its last value; nanoseconds of CPU time for the
+ *                          reads
  *   lap                    nanoseconds of CPU time since the previous `lap`
  *   rss                    bytes of RSS
  *   growth                 bytes of live heap and buffers that were added since `load`

@@ -1,10 +1,13 @@
 /**
- * A process with many passive members, or with the one member that connects to all of them. It accepts these line commands:
+ * A process with many passive members, or with the one member that connects to all of them. It accepts these line
+ * commands:
  *
  *   start FIRST COUNT ADDRESS   starts members and joins; the address of the first
  *   members                     how many members the first one considers alive
- *   open                        the first member sends a message to each other one, and so opens a connection; how many are open
- *   memory                      bytes of the heap and outside of it, after a full collection, and those of the whole process
+ *   open                        the first member sends a message to each other one, and so opens a connection; how many
+ *                               are open
+ *   memory                      bytes of the heap and outside of it, after a full collection, and those of the whole
+ *                               process
  *   close                       closes the first member; how long it took, in nanoseconds
  */
 import { setFlagsFromString } from 'node:v8'

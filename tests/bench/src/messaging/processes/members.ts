@@ -17,7 +17,10 @@ import { createNode, type HearsayNode, register } from '@hearsay/node'
 import { answerLines } from '../../processes/lines.ts'
 import { loopbackBytes, now } from '../../processes/machine.ts'
 
-/** Number of keys that the changes cycle through. It ensures that no key is rewritten before its previous change's deadline. */
+/**
+ * Number of keys that the changes cycle through. It ensures that no key is rewritten before its previous change's
+ * deadline.
+ */
 const KEYS = 10_000
 const AGREEMENT_MS = 120_000
 

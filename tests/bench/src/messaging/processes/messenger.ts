@@ -26,7 +26,9 @@ export interface Messenger {
 }
 
 const BODY_BYTES = 100
-/** Number of messages between two flushes. The sender continues while at most `OPEN_CHUNKS` flushes are unacknowledged. */
+/**
+ * Number of messages between two flushes. The sender continues while at most `OPEN_CHUNKS` flushes are unacknowledged.
+ */
 const CHUNK = 1000
 const OPEN_CHUNKS = 4
 

@@ -1,4 +1,7 @@
-/** The baseline: fixed-size frames on a plain TCP connection, with no names, validation, metrics or ordering beyond TCP's. */
+/**
+ * The baseline: fixed-size frames on a plain TCP connection, with no names, validation, metrics or ordering beyond
+ * TCP's.
+ */
 import { once } from 'node:events'
 import { type AddressInfo, connect as connectTo, createServer, type Socket } from 'node:net'
 import type { Messenger } from './messenger.ts'

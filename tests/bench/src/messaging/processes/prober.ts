@@ -1,4 +1,7 @@
-/** Pings a member as its peers do. The command `ping ADDRESS NAME MS` returns the median and p99 ack latency in nanoseconds. */
+/**
+ * Pings a member as its peers do. The command `ping ADDRESS NAME MS` returns the median and p99 ack latency in
+ * nanoseconds.
+ */
 import { createSocket } from 'node:dgram'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { decodePacket, encodePacket, openPacket, Part, sealPacket } from '@hearsay/wire'

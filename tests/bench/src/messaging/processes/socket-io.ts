@@ -3,8 +3,8 @@
  *
  *   serve redis|hearsay ADDRESS   a server beside others; its port, and the address that the next one joins
  *   clients COUNT PORT PORT       connects COUNT clients to each server
- *   emit COUNT [singly]           the server sends COUNT broadcasts to the clients of all servers, each in a turn of the event loop of its
- *                                 own if they go singly; how long it took, in nanoseconds
+ *   emit COUNT [singly]           the server sends COUNT broadcasts to the clients of all servers, each in a turn of
+ *                                 the event loop of its own if they go singly; how long it took, in nanoseconds
  *   counted                       messages that all clients have received
  *   cpu                           processor time of this process so far, in microseconds
  */
@@ -21,7 +21,10 @@ import { answerLines } from '../../processes/lines.ts'
 
 const host = '127.0.0.1'
 const text = 'm'.repeat(100)
-/** Number of broadcasts between two that all clients must acknowledge. At most `OPEN_CHUNKS` of those may be outstanding. */
+/**
+ * Number of broadcasts between two that all clients must acknowledge. At most `OPEN_CHUNKS` of those may be
+ * outstanding.
+ */
 const CHUNK = 250
 const OPEN_CHUNKS = 4
 const CONFIRM_MS = 60_000
@@ -51,7 +54,10 @@ async function clients(count: number, ports: readonly string[]): Promise<string>
   return 'connected'
 }
 
-/** Connects a minimal client that only counts messages, so that the servers dominate the cost. Real clients run on other machines. */
+/**
+ * Connects a minimal client that only counts messages, so that the servers dominate the cost. Real clients run on other
+ * machines.
+ */
 function connect(address: string): Promise<void> {
   const socket = new WebSocket(`${address}/socket.io/?EIO=4&transport=websocket`)
   return new Promise((resolve) => {

@@ -57,7 +57,10 @@ export async function saturate(increment: Increment, keys: number, ms: number): 
   return figuresOf(latencies, startMs)
 }
 
-/** Calls random keys on a fixed schedule. Latency counts from the scheduled time, so a stall affects every call that was due in it. */
+/**
+ * Calls random keys on a fixed schedule. Latency counts from the scheduled time, so a stall affects every call that was
+ * due in it.
+ */
 export async function atRate(increment: Increment, keys: number, rate: number, signal: AbortSignal): Promise<Figures> {
   const latencies: number[] = []
   const calls: Promise<unknown>[] = []

@@ -2,7 +2,10 @@ import { MAX_INBOX_BYTES } from '@hearsay/kv'
 import { MAX_QUEUED_BYTES } from '@hearsay/membership/internal'
 import { kvLaw } from './law.ts'
 
-/** Relayed changes that may be queued per entry name. Changes with overlapping sets of names do not always supersede each other. */
+/**
+ * Relayed changes that may be queued per entry name. Changes with overlapping sets of names do not always supersede
+ * each other.
+ */
 const RELAYED_PER_NAME = 2
 
 /** Full states that a process may read in one turn before it merges the first. Each contains every key once. */

@@ -11,8 +11,8 @@ export const noKeyResurrection = kvLaw(
   (history, check) => {
     const deletions = new Map<StoreView, Map<string, number>>()
     /**
-     * The deletion that preceded a write, by the write. The deletion log repairs a store that missed the deletion at its next comparison, so
-     * only a check at the arrival of the write shows whether the write carried it.
+     * The deletion that preceded a write, by the write. The deletion log repairs a store that missed the deletion at
+     * its next comparison, so only a check at the arrival of the write shows whether the write carried it.
      */
     const preceding = new Map<string, number>()
     const isKept = (deletedAtMs: number): boolean => history.isKept(deletedAtMs, history.setting.obsoleteMs)

@@ -110,7 +110,8 @@ func recordFrames(r *recorder) {
 }
 
 // What no key opens. The version is not authenticated: a body of version 0 opens as one of version 1, padding and
-// all. The other way round the last byte of the message is taken for its padding, on which Go crashes: that is left out.
+// all. The other way round the last byte of the message is taken for its padding, on which Go crashes: that is left
+// out.
 func recordRefused(r *recorder) {
 	key, aad := keyOf(16), []byte("prod")
 	ring := [][]byte{key}

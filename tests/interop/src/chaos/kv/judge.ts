@@ -1,10 +1,10 @@
 /**
- * Consistency checker for a cluster's stores: no confirmed write may be lost, and no removed entry may be resurrected. It receives all
- * operations and store snapshots, and reads no clock.
+ * Consistency checker for a cluster's stores: no confirmed write may be lost, and no removed entry may be resurrected.
+ * It receives all operations and store snapshots, and reads no clock.
  *
- * A snapshot is checked against the previous snapshot of the same process, and against the operations that the process performed or
- * confirmed. Final snapshots are also checked against all confirmed operations. A write that was superseded by a newer entry or a
- * later removal does not count as lost.
+ * A snapshot is checked against the previous snapshot of the same process, and against the operations that the process
+ * performed or confirmed. Final snapshots are also checked against all confirmed operations. A write that was
+ * superseded by a newer entry or a later removal does not count as lost.
  */
 import type { Intent, Operation } from './operation.ts'
 import type { EntryView, Holds, KeyView, View } from './view.ts'
@@ -53,8 +53,9 @@ export class Judge {
   /** Number of times a snapshot was checked against a required operation. */
   checks = 0
   /**
-   * Deletions that a member confirmed by not having the key, after which it received the live key for the first time. A peer ignores
-   * the deletion of an unknown key. Nothing was resurrected on that member, so this alone is not a violation.
+   * Deletions that a member confirmed by not having the key, after which it received the live key for the first time. A
+   * peer ignores the deletion of an unknown key. Nothing was resurrected on that member, so this alone is not a
+   * violation.
    */
   readonly absences: Operation[] = []
   readonly #memory: Memory
@@ -139,7 +140,10 @@ export class Judge {
     return found
   }
 
-  /** Requires a member to reflect an operation. Replaces the previous requirement for the entry, unless that has a newer timestamp. */
+  /**
+   * Requires a member to reflect an operation. Replaces the previous requirement for the entry, unless that has a newer
+   * timestamp.
+   */
   #owes(member: string, operation: Operation, atMs: number): void {
     const life = this.#lives.get(member)
     if (life === undefined || life.startedMs > operation.startedMs) return

@@ -63,8 +63,8 @@ export class KvMember extends GoPeer {
   }
 
   /**
-   * Performs an operation, and resolves to its timestamp in Unix seconds, or to null for a no-op. A hearsay member then starts waiting
-   * for confirmations. Rejects if the process exits or the store rejects the operation.
+   * Performs an operation, and resolves to its timestamp in Unix seconds, or to null for a no-op. A hearsay member then
+   * starts waiting for confirmations. Rejects if the process exits or the store rejects the operation.
    */
   async perform(operation: Operation, value: EntryValue, wanted: ProofWanted): Promise<number | null> {
     const { id, kind, key, name } = operation

@@ -17,8 +17,8 @@ export interface Intent {
 }
 
 /**
- * Outcome of an operation. `done`: applied to the member's local store. `nothing`: a no-op. `unknown`: the process was killed before
- * it responded, so the operation may have been applied.
+ * Outcome of an operation. `done`: applied to the member's local store. `nothing`: a no-op. `unknown`: the process was
+ * killed before it responded, so the operation may have been applied.
  */
 export type Outcome = 'pending' | 'done' | 'nothing' | 'unknown'
 

@@ -1,6 +1,6 @@
 /**
- * A hearsay member with a store, run as a separate process. It implements the dskit peer's line protocol on standard input and output,
- * plus the command `proof`, which reports how far an operation has propagated.
+ * A hearsay member with a store, run as a separate process. It implements the dskit peer's line protocol on standard
+ * input and output, plus the command `proof`, which reports how far an operation has propagated.
  */
 import { createInterface } from 'node:readline'
 import { parseArgs } from 'node:util'
@@ -134,7 +134,10 @@ async function unregister(request: Request): Promise<number | null> {
 
 const texts = lastWriterMap<string>()
 
-/** Changes an entry of a hearsay value type. Its timestamp has millisecond precision and is returned as fractional seconds. */
+/**
+ * Changes an entry of a hearsay value type. Its timestamp has millisecond precision and is returned as fractional
+ * seconds.
+ */
 async function set(request: Request): Promise<number | null> {
   const { instance, addr } = request
   return dated(request, await node.kv.update(request.key, texts, (map) => map.set(instance, addr)))

@@ -68,7 +68,10 @@ async function restarted(cluster: KvCluster, chance: Chance, name: string): Prom
 
 const oneOf = (chance: Chance, ours: boolean): string => chance.pick(kvNames.filter((name) => isOurs(name) === ours))
 
-/** Picks one or two hearsay members and one Go member. Both sides are mixed, and at most one is large enough to confirm a write. */
+/**
+ * Picks one or two hearsay members and one Go member. Both sides are mixed, and at most one is large enough to confirm
+ * a write.
+ */
 function side(chance: Chance): string[] {
   const some = (ours: boolean, count: number): string[] => {
     const names = kvNames.filter((name) => isOurs(name) === ours)

@@ -54,14 +54,17 @@ export interface KvRun {
   readonly atMs: number
 }
 
-/** Mimir's settings, adjusted for faster repair. Its defaults are push/pull every 30 s, no rejoin, and 30 s retention of deleted keys. */
+/**
+ * Mimir's settings, adjusted for faster repair. Its defaults are push/pull every 30 s, no rejoin, and 30 s retention of
+ * deleted keys.
+ */
 const timing: StoreTiming = { pushPull: 10, rejoin: 10, leftIngesters: 300, obsoleteEntries: 120 }
 
 const work: WorkloadOptions = {
   perSecond: { ours: 10, go: 4 },
   keysPerSecond: 0.6,
-  // Requires three of the five other members. hearsay-only values require both other hearsay members, with a shorter timeout, since Go
-  // members never confirm them.
+  // Requires three of the five other members. hearsay-only values require both other hearsay members, with a shorter
+  // timeout, since Go members never confirm them.
   proof: { fraction: 0.5, waitMs: 60_000 },
   ownProof: { fraction: 0.4, waitMs: 20_000 },
 }

@@ -22,7 +22,9 @@ export interface KeyView {
 /** One store, by key. */
 export type View = ReadonlyMap<string, KeyView>
 
-/** Decodes a full state of rings and last-writer maps. Throws on any other type, which the test stores never contain. */
+/**
+ * Decodes a full state of rings and last-writer maps. Throws on any other type, which the test stores never contain.
+ */
 export function viewOf(state: Uint8Array): View {
   const { pairs, fault } = decodeFullState(state)
   if (fault !== undefined) throw new Error(`a full state that cannot be read: ${fault.detail}`)
@@ -58,8 +60,8 @@ function entryView(entry: InstanceDesc): EntryView {
 export type Holds = (member: string, key: string) => boolean
 
 /**
- * Compares the live entries of live keys in each store with the first store, which must be able to hold every key. Returns an empty
- * list if all stores agree.
+ * Compares the live entries of live keys in each store with the first store, which must be able to hold every key.
+ * Returns an empty list if all stores agree.
  */
 export function differencesBetween(views: ReadonlyMap<string, View>, holds: Holds = () => true): string[] {
   const [first, ...others] = [...views].map(([member, view]) => [member, visible(view)] as const)

@@ -1,7 +1,7 @@
 /**
- * Random workload: each member writes its own entries in shared rings, any member removes any entry, and keys are created and deleted.
- * hearsay members also share a value of a hearsay-only type. Ring timestamps are in seconds, and Go keeps its existing entry on a tie,
- * so only the owner writes an entry, at most once every two seconds.
+ * Random workload: each member writes its own entries in shared rings, any member removes any entry, and keys are
+ * created and deleted. hearsay members also share a value of a hearsay-only type. Ring timestamps are in seconds, and
+ * Go keeps its existing entry on a tie, so only the owner writes an entry, at most once every two seconds.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Chance } from '../../../hostile/chance.ts'
@@ -137,7 +137,10 @@ export class Workload {
     place.isWritten = false
   }
 
-  /** Lifecycle of a temporary key: two members write it, and a random member deletes it after a delay. It is never rewritten. */
+  /**
+   * Lifecycle of a temporary key: two members write it, and a random member deletes it after a delay. It is never
+   * rewritten.
+   */
   async #keyLife(signal: AbortSignal): Promise<void> {
     const key = `passing/${++this.#keys}`
     const first = this.#chance.pick(kvNames)

@@ -10,7 +10,10 @@ const cut = (from: readonly string[], to: readonly string[]): Fault[] =>
 
 const othersThan = (name: string): string[] => allNames.filter((other) => other !== name)
 
-/** Cuts two links in one direction: from a Go member to a hearsay member, and from another hearsay member to another Go member. */
+/**
+ * Cuts two links in one direction: from a Go member to a hearsay member, and from another hearsay member to another Go
+ * member.
+ */
 export async function cutBetweenTwo(cluster: Cluster, seconds: number): Promise<Finding> {
   const watch = new Watch(cluster, 'one-way cut between two')
   await watch.faults([...cut(['go-1'], ['ts-1']), ...cut(['ts-2'], ['go-2'])])

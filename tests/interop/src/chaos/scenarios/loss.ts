@@ -11,7 +11,10 @@ export interface LossOptions {
   readonly seconds: number
   /** User packets a second that every member sends to every other one, so that the filters have something to count. */
   readonly chatterPerSecond?: number
-  /** Extends the scenario up to fivefold, until a suspicion was refuted and each link carried enough packets. Default false. */
+  /**
+   * Extends the scenario up to fivefold, until a suspicion was refuted and each link carried enough packets. Default
+   * false.
+   */
   readonly isMeasured?: boolean
 }
 

@@ -52,7 +52,8 @@ function probe(chance: Chance): Script {
   const from = 3500
   const relays = chance.pick<Detours['relays']>(['nothing', 'ack', { nackAfterMs: 400 }, { nackAfterMs: 520 }])
   const streams = chance.pick<Detours['streams']>(['refused', 'hanging', 'answered'])
-  // Raises the health score only with a single peer. With more, a successful probe of another peer could lower it first.
+  // Raises the health score only with a single peer. With more, a successful probe of another peer could lower it
+  // first.
   const strain = hosts === 1 ? chance.below(6) : 0
   const inputs = range(strain).map((incarnation) =>
     say(from - 20 + incarnation, { kind: 'suspect', node: 'me', incarnation, by: 'stranger' }),
@@ -218,7 +219,10 @@ const tooEarly =
       .filter(({ name, after, atMs }) => name === 'n1' && after === undefined && atMs <= diedAtMs + TO_THE_DEAD_MS)
       .map(({ atMs }) => ({ atMs, what: 'forgotten' }))
 
-/** Returns packets sent to the dead member after its gossip period. Packets within the period are random, so they are not compared. */
+/**
+ * Returns packets sent to the dead member after its gossip period. Packets within the period are random, so they are
+ * not compared.
+ */
 const toldLate =
   (diedAtMs: number): Watch['instants'] =>
   (trace) =>

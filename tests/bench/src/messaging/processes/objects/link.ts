@@ -12,8 +12,8 @@ export interface Order {
 }
 
 /**
- * One end of a link between the processes `a` and `b`. `a` sends messages and requests. `b` decodes, and replies with the re-encoded
- * order.
+ * One end of a link between the processes `a` and `b`. `a` sends messages and requests. `b` decodes, and replies with
+ * the re-encoded order.
  */
 export interface Link {
   readonly address: string
@@ -27,7 +27,10 @@ export interface Link {
   }
 }
 
-/** @param address The server's address, if the system has one. Otherwise `a` gets the address of `b`, and `b` gets `none`. */
+/**
+ * @param address The server's address, if the system has one. Otherwise `a` gets the address of `b`, and `b` gets
+ * `none`.
+ */
 export type Connect = (address: string, name: string, onMessage: (order: Order) => void) => Promise<Link>
 
 export const noRequests: Link['request'] = () => Promise.reject(new Error('this link only publishes'))
