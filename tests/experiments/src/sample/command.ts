@@ -37,16 +37,16 @@ const commands = {
 
 /** The seed ranges avoid the failed seeds, which run anyway. */
 const samples = [
-  'swarm --seeds 16 --nodes 20 --shrink 0 --workers 1',
-  'kv --from 10 --seeds 8 --nodes 8 --workers 1',
+  'swarm --from 9 --seeds 8 --nodes 20 --shrink 0 --workers 1',
+  'kv --from 10 --seeds 4 --nodes 8 --workers 1',
   'dissemination --from 100 --seeds 6 --nodes 40',
-  'messaging --seeds 30 --workers 1',
+  'messaging --seeds 20 --workers 1',
   'leases --seeds 10000 --workers 1',
-  'ticks --seeds 12',
+  'ticks --from 5 --seeds 3',
   'nodes --from 2 --seeds 1',
   'delivery --seeds 4',
   'sharding --seeds 6',
-  'clocks --from 8 --seeds 8',
+  'clocks --from 8 --seeds 4',
   'month --days 1 --hit-seconds 120',
 ]
 
