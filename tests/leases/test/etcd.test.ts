@@ -106,13 +106,16 @@ it('renews the lease when an acquisition is retried after its response was lost'
 
 it('leaks no etcd lease when an acquisition is refused', async () => {
   const store = etcdLeases(client)
-  const before = (await client.leaseClient.leaseLeases()).leases.length
+  const ids = async () => (await client.leaseClient.leaseLeases()).leases.map(({ ID }) => ID)
+  // Leases of earlier tests may expire meanwhile.
+  const before = await ids()
+  const added = async () => (await ids()).filter((id) => !before.includes(id))
   const holders = Array.from({ length: 20 }, (_, index) => `h${index}`)
   const states = await Promise.all(holders.map((holder) => store.acquire({ ...request, lease: 'refused', holder })))
   expect(new Set(states.map(({ holder }) => holder)).size).toBe(1)
-  expect((await client.leaseClient.leaseLeases()).leases).toHaveLength(before + 1)
+  expect(await added()).toHaveLength(1)
   await store.release({ ...request, lease: 'refused', holder: states[0]!.holder! })
-  expect((await client.leaseClient.leaseLeases()).leases).toHaveLength(before)
+  expect(await added()).toEqual([])
 })
 
 it('reports the new holder to a former holder whose key was deleted', async () => {
