@@ -85,3 +85,10 @@ describe.each([
     expect(workers[0]!.metrics().messaging.drops.get('not-owner')).toBe(1)
   })
 })
+
+it('a former owner of ac46a89 refuses a key that it got from an excluded zone', async () => {
+  const { cluster, workers, ring } = await zonedCluster('today', 'ac46a89', { excludedZones: ['a'] })
+  const answers = Promise.allSettled(TOKENS.map((token) => ring.request(token, 'who', 1, { timeoutMs: 1000 })))
+  await cluster.finish(workers[1]!.ring('workers').setState('JOINING'))
+  expect((await cluster.finish(answers)).map(({ status }) => status)).toEqual(TOKENS.map(() => 'rejected'))
+})

@@ -87,3 +87,25 @@ it('a caller that excludes more zones than a request can carry is served', async
   const { answers } = await scene({ excludedZones: zones(65) }, {})
   expect(await answers()).toEqual(['b', 'b', 'b', 'b'])
 })
+
+it("an owner does not apply the caller's shorter timeout to its own heartbeat", async () => {
+  const { copy, answers } = await scene({ heartbeatTimeoutMs: 120_000 }, { heartbeatTimeoutMs: 3_600_000 })
+  const timestamp = BigInt(Math.floor(Date.now() / 1000) - 30)
+  await copy.update('r', ringDesc, (ring) => ring.with([['late', ring.get('late')!.with({ timestamp })]]))
+  expect(await answers()).toEqual(['a', 'late', 'b', 'a'])
+})
+
+it('a caller is served if its excluded zones are an unsplit string, which lookups tolerate', async () => {
+  const options = { excludedZones: 'a,c' as never }
+  const { answers } = await scene(options, options)
+  expect(await answers()).toEqual(['b', 'b', 'b', 'b'])
+})
+
+it('a caller is served after its list of excluded zones has changed', async () => {
+  const excludedZones = ['b']
+  const { copy, answers } = await scene({ excludedZones }, {})
+  excludedZones[0] = 'a'
+  const joining = new InstanceDesc({ timestamp: 1n, state: InstanceState.JOINING, tokens: [7] })
+  await copy.update('r', ringDesc, (ring) => ring.with([['joining', joining]]))
+  expect(await answers()).toEqual(['b', 'b', 'b', 'b'])
+})

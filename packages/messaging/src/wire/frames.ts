@@ -106,8 +106,8 @@ export interface RingKey {
   readonly token: number
   /** Absent if the caller's release does not send them. */
   readonly rules?: RingRules | undefined
-  /** Whether the key must be withheld from a receiver that cannot read `rules`, as it would find another owner. */
-  readonly needsRules?: boolean | undefined
+  /** The token to check instead, for a receiver that cannot read `rules` and would find another owner. */
+  readonly fallbackToken?: number | undefined
 }
 
 /** The ring options with which the caller chose the owner. */
@@ -368,7 +368,7 @@ export class BatchWriter {
   }
 
   /** Writes both forms of a ring key, because a request is encoded before its receiver's features are known. */
-  #ringKey({ ring, token, rules, needsRules }: RingKey): void {
+  #ringKey({ ring, token, rules, fallbackToken = token }: RingKey): void {
     if (rules) {
       const zones = rules.excludedZones
       const at = this.#begin(FrameKind.ringRules, RING_RULES_BYTES + 4 * zones.length)
@@ -378,10 +378,9 @@ export class BatchWriter {
       this.#bytes[at + 16] = zones.length
       for (const [index, zone] of zones.entries()) this.#uint32(at + RING_RULES_BYTES + 4 * index, zone)
     }
-    if (needsRules) return
     const at = this.#begin(FrameKind.ringKey, RING_KEY_BYTES)
     this.#uint32(at, ring)
-    this.#uint32(at + 4, token)
+    this.#uint32(at + 4, fallbackToken)
   }
 
   /** Writes the header, and returns where the body begins. */

@@ -144,10 +144,10 @@ export class Roster {
   ownerFor(
     token: number,
     wallNow: UnixMs,
-    heartbeatTimeoutMs: number,
+    timeoutOf: (instance: InstanceView) => number,
     isIgnored: (instance: InstanceView) => boolean,
   ): InstanceView | undefined {
-    if (this.whole !== undefined) return this.whole.ownerFor(token, wallNow, heartbeatTimeoutMs, isIgnored)
+    if (this.whole !== undefined) return this.whole.ownerFor(token, wallNow, timeoutOf, isIgnored)
     const { ring, rules } = this.#moment
     const { owners, index, names } = this.topology
     if (owners.length === 0) return undefined
@@ -157,9 +157,11 @@ export class Roster {
       const position = owners[(start + step) % owners.length]!
       if (skipped?.has(position)) continue
       const entry = ring.get(names[position]!)!
+      const instance = this.at(position)
+      const heartbeatTimeoutMs = timeoutOf(instance)
       const isHealthy =
         isRecent(entry, wallNow, { heartbeatTimeoutMs }) || isExcused(excusingMark(entry, wallNow, rules), rules)
-      if (isHealthy && entry.state === InstanceState.ACTIVE && !isIgnored(this.at(position))) return this.at(position)
+      if (isHealthy && entry.state === InstanceState.ACTIVE && !isIgnored(instance)) return instance
       skipped ??= new Set()
       skipped.add(position)
     }

@@ -15,12 +15,16 @@ interface OwnerRules {
   readonly excludedZones: readonly number[]
 }
 
-const rulesOf = ({ heartbeatTimeoutMs, excludedZones }: RingViewOptions): OwnerRules => ({
-  heartbeatTimeoutMs: heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS,
-  // The option is not validated, and lookups tolerate a single name or an unset variable in the list.
-  excludedZones: [excludedZones].flat().flatMap((zone) => (typeof zone === 'string' ? [fnv1a32(zone)] : [])),
-})
-const DEFAULT_RULES = rulesOf({})
+/**
+ * Returns the hashes of the zones that a ring leaves out. Its view decides, because the option is not validated and its
+ * array may have changed. The option only adds zones that the view does not know yet.
+ */
+function excludedZonesOf(ring: Ring, { excludedZones }: RingViewOptions): number[] {
+  const { whole, topology } = ring.view().roster
+  if (whole === undefined) return []
+  const isExcluded = (zone: string): boolean => typeof zone === 'string' && !topology.zones.includes(zone)
+  return [...new Set(whole.topology.zones.concat(excludedZones ?? []))].filter(isExcluded).map((zone) => fnv1a32(zone))
+}
 
 /** The data that a request carries for the ownership check. */
 interface RequestKey {
@@ -28,8 +32,8 @@ interface RequestKey {
   readonly token: number
   /** The caller's rules, unless its release does not send them. */
   readonly rules?: OwnerRules | undefined
-  /** Whether the key has another owner under the default rules. */
-  readonly needsRules?: boolean | undefined
+  /** A token that has the same owner under the default rules, unless `token` does. */
+  readonly fallbackToken?: number | undefined
 }
 
 export interface OwnedKeysHost {
@@ -51,14 +55,14 @@ export class OwnedKeys {
   readonly #opened = new Map<number, readonly Ring[]>()
   /** Lookup-only rings for stored rings that the application has not opened, at most one per id. */
   readonly #readers = new Map<number, readonly Ring[]>()
-  readonly #rules = new Map<Ring, OwnerRules>()
+  readonly #options = new Map<Ring, RingViewOptions>()
 
   constructor(host: OwnedKeysHost) {
     this.#host = host
   }
 
   add(ring: Ring, options: RingViewOptions): Ring {
-    this.#rules.set(ring, rulesOf(options))
+    this.#options.set(ring, options)
     const id = ringIdOf(ring.key)
     this.#opened.set(id, [...(this.#opened.get(id) ?? []), ring])
     this.#readers.delete(id)
@@ -67,10 +71,14 @@ export class OwnedKeys {
 
   /** Returns the key of a request that an added ring sends to the token's `owner`. */
   requestKey(ring: Ring, token: number, owner: InstanceView): RequestKey {
-    const rules = this.#rules.get(ring)!
-    const isDefault = rules.excludedZones.length === 0 && rules.heartbeatTimeoutMs === DEFAULT_HEARTBEAT_TIMEOUT_MS
-    const needsRules = !isDefault && this.#owner(ring, token, DEFAULT_RULES)?.id !== owner.id
-    return { ring: ringIdOf(ring.key), token, rules, needsRules }
+    const excludedZones = excludedZonesOf(ring, this.#options.get(ring)!)
+    const heartbeatTimeoutMs = this.#timeoutOf(ring)
+    const isDefaultOwner =
+      (excludedZones.length === 0 && heartbeatTimeoutMs === DEFAULT_HEARTBEAT_TIMEOUT_MS) ||
+      this.#owner(ring, token, [], () => DEFAULT_HEARTBEAT_TIMEOUT_MS)?.id === owner.id
+    // An instance owns the position just before each of its tokens, whichever other instances are left out.
+    const fallbackToken = isDefaultOwner ? undefined : (owner.tokens[0]! - 1) >>> 0
+    return { ring: ringIdOf(ring.key), token, rules: { heartbeatTimeoutMs, excludedZones }, fallbackToken }
   }
 
   /**
@@ -83,19 +91,44 @@ export class OwnedKeys {
     // checked.
     if (rings === undefined) return true
     const hasJoined = rings.some(isJoined)
+    const isLocal = (instance: InstanceView): boolean => this.#isLocal(instance, rings, hasJoined)
     for (const ring of rings) {
       if (hasJoined && !ring.isJoined) continue
-      const owner = rules ? this.#owner(ring, token, rules) : ring.ownerOfToken(token)
-      if (owner && this.#isLocal(owner, rings, hasJoined)) return true
+      const owner = rules ? this.#ownerForCaller(ring, token, rules, isLocal) : ring.ownerOfToken(token)
+      if (owner && isLocal(owner)) return true
     }
     return false
   }
 
-  #owner(ring: Ring, token: number, { heartbeatTimeoutMs, excludedZones }: OwnerRules): InstanceView | undefined {
+  /**
+   * The caller has judged heartbeats by its own clock. So if the two timeouts disagree about an instance, that is no
+   * proof of a stale view, and the one that favours this member applies.
+   */
+  #ownerForCaller(
+    ring: Ring,
+    token: number,
+    rules: OwnerRules,
+    isLocal: (instance: InstanceView) => boolean,
+  ): InstanceView | undefined {
+    const timeoutOf = (instance: InstanceView): number =>
+      (isLocal(instance) ? Math.max : Math.min)(rules.heartbeatTimeoutMs, this.#timeoutOf(ring))
+    return this.#owner(ring, token, rules.excludedZones, timeoutOf)
+  }
+
+  #timeoutOf(ring: Ring): number {
+    return this.#options.get(ring)?.heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS
+  }
+
+  #owner(
+    ring: Ring,
+    token: number,
+    excludedZones: readonly number[],
+    timeoutOf: (instance: InstanceView) => number,
+  ): InstanceView | undefined {
     const { deaths, system = nodeSystem } = this.#host
     const isIgnored = (instance: InstanceView): boolean =>
       excludedZones.includes(fnv1a32(instance.zone)) || deaths.isDead(instance)
-    return ring.view().roster.ownerFor(token, system.wallNow() as UnixMs, heartbeatTimeoutMs, isIgnored)
+    return ring.view().roster.ownerFor(token, system.wallNow() as UnixMs, timeoutOf, isIgnored)
   }
 
   #isLocal(owner: InstanceView, rings: readonly Ring[], hasJoined: boolean): boolean {
