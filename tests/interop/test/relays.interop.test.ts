@@ -7,6 +7,8 @@ import { NodeProcess } from '../src/nodes/node-process.ts'
 import { waitFor } from '../src/wait-for.ts'
 
 const CHANGES = 20
+/** A periodic push/pull could overtake gossip, and the changes that it delivers are not counted. */
+const tuning = { pushPull: { intervalMs: 3_600_000 } }
 
 it.each<readonly Version[]>([
   ['today', '46ded5b', 'today', '46ded5b', '46ded5b'],
@@ -17,7 +19,9 @@ it.each<readonly Version[]>([
   const nodes: NodeProcess[] = []
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.kill()))))
   for (const [index, version] of versions.entries())
-    nodes.push(await NodeProcess.start(`m${index}`, version, { join: nodes.slice(0, 1).map(({ address }) => address) }))
+    nodes.push(
+      await NodeProcess.start(`m${index}`, version, { tuning, join: nodes.slice(0, 1).map(({ address }) => address) }),
+    )
   const connected = nodes.filter(({ version }) => version !== '607bccd')
   for (const node of nodes)
     await waitFor(`${node.name} knows all`, async () => (await node.states()).length === nodes.length)
