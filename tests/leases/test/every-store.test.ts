@@ -33,8 +33,9 @@ function longJob() {
   return { run, started, end: () => end() }
 }
 
-// The tests of a store mostly wait for leases to expire, so they all run at once.
-vi.setConfig({ maxConcurrency: 20 })
+// The tests mostly wait for leases to expire. With more at once, their first requests to Kubernetes, each on a new TLS
+// connection, time out on a busy machine.
+vi.setConfig({ maxConcurrency: 4, testTimeout: 120_000 })
 afterAll(await buildReleased('46ded5b'))
 afterAll(await buildReleased('addca39'))
 afterAll(await buildReleased('ac46a89'))
