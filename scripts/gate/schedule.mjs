@@ -4,7 +4,7 @@
  * The steps of a stage, each with the number of suites of a lane that run in parallel.
  *
  * - `first` is the README's test command, which also installs the dependencies.
- * - `setup` compiles Go programs, which uses every core for minutes if Go's build cache is empty.
+ * - `setup` runs compilers and linters, which use every core, for minutes if Go's build cache is empty.
  * - `waiting` suites run real programs, which mostly wait for each other.
  * - `computing` suites keep one process busy. With more, they would make the real programs miss their deadlines.
  * - `alone` suites measure time or use every core.

@@ -26,6 +26,10 @@ const buildPeers = (suite) => ({
 /** Suites that need no Go peers, servers or browsers. */
 const check = [
   { name: 'npm test', run: 'npm test', shown: 30, lane: 'first' },
+  ...inLane('setup', [
+    { name: 'lint', run: 'npm run -s lint' },
+    { name: 'types', run: 'npm run -s typecheck' },
+  ]),
   ...inLane('waiting', [
     { name: 'the manual and the examples', run: 'npm run test:manual' },
     { name: 'bundled programs', run: 'npm run test:programs' },
@@ -34,8 +38,6 @@ const check = [
     { name: 'demo as JSON', run: 'npm run -s demo -- --once --json' },
   ]),
   ...inLane('computing', [
-    { name: 'lint', run: 'npm run -s lint' },
-    { name: 'types', run: 'npm run -s typecheck' },
     { name: 'generated files', run: 'npm run -s generate -- --check' },
     { name: 'simulation tests', run: 'npm run test:simulations -- --maxWorkers=1' },
     simulate('sampled simulations', 'sample'),
@@ -44,15 +46,19 @@ const check = [
   ]),
 ]
 
-/** Suites with real programs. The longest come first, so that the lanes finish together. */
+/**
+ * Suites with real programs. Long ones come first, so that the lanes finish together. Interop and leases each start
+ * many processes, and must not overlap: leases would miss their renewals.
+ */
 const interop = [
   ...inLane('setup', ['interop', 'leases'].map(buildPeers)),
+  { name: 'recorded vectors', run: 'node tests/interop/src/record-vectors.mjs --check', lane: 'setup' },
   ...inLane('waiting', [
     { name: 'interop', run: 'npm run interop', shown: 40 },
-    { name: 'leases on real servers', run: 'npm run leases', shown: 40 },
-    { name: 'packages', run: 'node tests/packages/main.mjs', shown: 40 },
     { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40 },
     { name: 'real processes', run: 'npx vitest run --root tests/deployment' },
+    { name: 'packages', run: 'node tests/packages/main.mjs', shown: 40 },
+    { name: 'leases on real servers', run: 'npm run leases', shown: 40 },
     { name: 'programs of released commits', run: 'npm run test:released' },
     { name: 'browser', run: 'node tests/browser/main.mjs' },
     { name: 'a week of ordinary operation', run: 'npm run -s scale -- week', shown: 30 },
@@ -62,7 +68,6 @@ const interop = [
     { name: 'demo in a terminal', run: 'node tests/terminal/demo.mjs' },
     { name: 'completion in shells', run: 'node tests/terminal/completion.mjs' },
   ]),
-  { name: 'recorded vectors', run: 'node tests/interop/src/record-vectors.mjs --check', lane: 'computing' },
   ...inLane('alone', [
     bench('bench', '--quick'),
     bench('propagation beside dskit', '--propagation --quick'),
