@@ -41,13 +41,13 @@ it.each(['46ded5b', 'addca39', 'ac46a89'] as const)(
 )
 
 /** A gateway, and a worker in each of the zones `a` and `b`, on virtual time. */
-async function zonedCluster(caller: Version, receiver: Version, options: RingOptions) {
+async function zonedCluster(caller: Version, receiver: Version, options: RingOptions, ofWorkers: RingOptions = {}) {
   const cluster = new MixedCluster()
   const gateway = await cluster.start('gateway', caller)
   const workers = [await cluster.start('a', receiver), await cluster.start('b', receiver)]
   for (const worker of workers) {
     worker.handle('who', () => worker.name)
-    await cluster.finish(worker.ring('workers', { zone: worker.name }).join())
+    await cluster.finish(worker.ring('workers', { ...ofWorkers, zone: worker.name }).join())
   }
   await cluster.wait(1000)
   return { cluster, workers, ring: gateway.ring('workers', options) }
@@ -55,10 +55,10 @@ async function zonedCluster(caller: Version, receiver: Version, options: RingOpt
 
 const TOKENS = Array.from({ length: 40 }, (_, at) => at * 100_000_000)
 
-// A caller of ac46a89 is missing: it requests the check without sending its options, so no receiver can apply them.
+// ac46a89 is missing: it neither sends nor reads the caller's options, and a caller cannot know that skipping its check
+// is safe.
 it.each([
   ['today', 'today'],
-  ['today', 'ac46a89'],
   ['today', 'addca39'],
   ['addca39', 'today'],
 ] as const)('a caller of %s that excludes a zone is served by the other zone of %s', async (caller, receiver) => {
@@ -86,9 +86,13 @@ describe.each([
   })
 })
 
-it('a former owner of ac46a89 refuses a key that it got from an excluded zone', async () => {
-  const { cluster, workers, ring } = await zonedCluster('today', 'ac46a89', { excludedZones: ['a'] })
-  const answers = Promise.allSettled(TOKENS.map((token) => ring.request(token, 'who', 1, { timeoutMs: 1000 })))
+it('a receiver of ac46a89 that excludes the same zone serves its keys, and refuses those that have moved', async () => {
+  const options = { excludedZones: ['a'] }
+  const { cluster, workers, ring } = await zonedCluster('today', 'ac46a89', options, options)
+  const answers = () =>
+    Promise.all(TOKENS.map((token) => ring.request(token, 'who', 1, { timeoutMs: 1000 }).catch(() => 'refused')))
+  expect(await cluster.finish(answers())).toEqual(TOKENS.map(() => 'b'))
+  const inFlight = answers()
   await cluster.finish(workers[1]!.ring('workers').setState('JOINING'))
-  expect((await cluster.finish(answers)).map(({ status }) => status)).toEqual(TOKENS.map(() => 'rejected'))
+  expect(await cluster.finish(inFlight)).toEqual(TOKENS.map(() => 'refused'))
 })

@@ -103,7 +103,7 @@ export class Rings {
   #askIn(ring: () => Ring): AskInstance {
     return (instance, name, body, time, token) => {
       const member = this.#deaths.memberOf(instance)
-      const key = this.#ownedKeys.requestKey(ring(), token!, instance)
+      const key = this.#ownedKeys.requestKey(ring(), token!)
       if (this.#node.member(member)?.status !== 'suspect')
         return this.#messages.request(member, name, body, time, undefined, key)
       // Fail fast: a connection to a crashed host stays open, and a request sent on it could not be retried on the next

@@ -36,8 +36,8 @@ export type MessagingErrorCode =
   | 'NO_HANDLER'
   /**
    * Until `ring.request` timed out, the member that the caller sees as the key's owner did not own it in its own view.
-   * The handler did not run. Fix: retry. If it persists, give all members the same ring options, and check their clocks
-   * and their access to the ring's store.
+   * The handler did not run. Fix: retry. If it persists, check the members' clocks and their access to the ring's
+   * store. Members of an older release also need the caller's ring options.
    */
   | 'NOT_OWNER'
   /** The handler threw. `cause` has the name, code and message of its error. Fix: see `cause` and the member's log. */

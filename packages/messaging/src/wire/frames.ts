@@ -106,8 +106,6 @@ export interface RingKey {
   readonly token: number
   /** Absent if the caller's release does not send them. */
   readonly rules?: RingRules | undefined
-  /** The token to check instead, for a receiver that cannot read `rules` and would find another owner. */
-  readonly fallbackToken?: number | undefined
 }
 
 /** The ring options with which the caller chose the owner. */
@@ -368,7 +366,7 @@ export class BatchWriter {
   }
 
   /** Writes both forms of a ring key, because a request is encoded before its receiver's features are known. */
-  #ringKey({ ring, token, rules, fallbackToken = token }: RingKey): void {
+  #ringKey({ ring, token, rules }: RingKey): void {
     if (rules) {
       const zones = rules.excludedZones
       const at = this.#begin(FrameKind.ringRules, RING_RULES_BYTES + 4 * zones.length)
@@ -380,7 +378,7 @@ export class BatchWriter {
     }
     const at = this.#begin(FrameKind.ringKey, RING_KEY_BYTES)
     this.#uint32(at, ring)
-    this.#uint32(at + 4, fallbackToken)
+    this.#uint32(at + 4, token)
   }
 
   /** Writes the header, and returns where the body begins. */

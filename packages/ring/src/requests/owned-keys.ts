@@ -32,8 +32,6 @@ interface RequestKey {
   readonly token: number
   /** The caller's rules, unless its release does not send them. */
   readonly rules?: OwnerRules | undefined
-  /** A token that has the same owner under the default rules, unless `token` does. */
-  readonly fallbackToken?: number | undefined
 }
 
 export interface OwnedKeysHost {
@@ -69,16 +67,11 @@ export class OwnedKeys {
     return ring
   }
 
-  /** Returns the key of a request that an added ring sends to the token's `owner`. */
-  requestKey(ring: Ring, token: number, owner: InstanceView): RequestKey {
+  /** Returns the key of a request that an added ring sends. */
+  requestKey(ring: Ring, token: number): RequestKey {
     const excludedZones = excludedZonesOf(ring, this.#options.get(ring)!)
     const heartbeatTimeoutMs = this.#timeoutOf(ring)
-    const isDefaultOwner =
-      (excludedZones.length === 0 && heartbeatTimeoutMs === DEFAULT_HEARTBEAT_TIMEOUT_MS) ||
-      this.#owner(ring, token, [], () => DEFAULT_HEARTBEAT_TIMEOUT_MS)?.id === owner.id
-    // An instance owns the position just before each of its tokens, whichever other instances are left out.
-    const fallbackToken = isDefaultOwner ? undefined : (owner.tokens[0]! - 1) >>> 0
-    return { ring: ringIdOf(ring.key), token, rules: { heartbeatTimeoutMs, excludedZones }, fallbackToken }
+    return { ring: ringIdOf(ring.key), token, rules: { heartbeatTimeoutMs, excludedZones } }
   }
 
   /**
@@ -112,23 +105,14 @@ export class OwnedKeys {
   ): InstanceView | undefined {
     const timeoutOf = (instance: InstanceView): number =>
       (isLocal(instance) ? Math.max : Math.min)(rules.heartbeatTimeoutMs, this.#timeoutOf(ring))
-    return this.#owner(ring, token, rules.excludedZones, timeoutOf)
+    const { deaths, system = nodeSystem } = this.#host
+    const isIgnored = (instance: InstanceView): boolean =>
+      rules.excludedZones.includes(fnv1a32(instance.zone)) || deaths.isDead(instance)
+    return ring.view().roster.ownerFor(token, system.wallNow() as UnixMs, timeoutOf, isIgnored)
   }
 
   #timeoutOf(ring: Ring): number {
     return this.#options.get(ring)?.heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS
-  }
-
-  #owner(
-    ring: Ring,
-    token: number,
-    excludedZones: readonly number[],
-    timeoutOf: (instance: InstanceView) => number,
-  ): InstanceView | undefined {
-    const { deaths, system = nodeSystem } = this.#host
-    const isIgnored = (instance: InstanceView): boolean =>
-      excludedZones.includes(fnv1a32(instance.zone)) || deaths.isDead(instance)
-    return ring.view().roster.ownerFor(token, system.wallNow() as UnixMs, timeoutOf, isIgnored)
   }
 
   #isLocal(owner: InstanceView, rings: readonly Ring[], hasJoined: boolean): boolean {
