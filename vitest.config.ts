@@ -26,8 +26,11 @@ const load = [
   'packages/kv/test/{accepted-writes,expiry-cost,large-values,size-limits,values-in-parts}.test.ts',
   'packages/membership/test/{broadcast-queue-scale,reading-turns}.test.ts',
 ]
-/** Unit tests that force garbage collections, which are slow in the large heap of a shared worker. */
-const heap = ['**/test/{allocations,ended-streams,ring-cost}.test.ts']
+/**
+ * Unit tests that need their own worker. They force garbage collections, which are slow in a large heap, or count all
+ * timers, including those that other files start.
+ */
+const heap = ['**/test/{allocations,ended-streams,packet-reader,ring-cost}.test.ts']
 
 /**
  * Reads `HEARSAY_TEST_SEED`: an integer, or `random` as in the nightly run. By default every run tests the same values.
