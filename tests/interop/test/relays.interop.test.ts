@@ -31,8 +31,8 @@ it.each<readonly Version[]>([
       async () => (await node.metrics()).messaging.openConnections >= connected.length - 1,
     )
 
-  const writeEverywhere = async (round: string): Promise<void> => {
-    for (const writer of nodes) {
+  const writeEverywhere = async (round: string, writers = nodes): Promise<void> => {
+    for (const writer of writers) {
       const prefix = `${round}-${writer.name}-`
       await writer.write(prefix, 'by', writer.name, CHANGES)
       for (const node of nodes)
@@ -47,11 +47,12 @@ it.each<readonly Version[]>([
   const before = await Promise.all(
     connected.map(async (node) => (await node.metrics()).kv.broadcastOutcomes.stored ?? 0),
   )
-  await writeEverywhere('counted')
+  // 607bccd only gossips, so a repair may overtake its changes.
+  await writeEverywhere('counted', connected)
   for (const [index, node] of connected.entries()) {
     const { kv } = await node.metrics()
     const stored = (kv.broadcastOutcomes.stored ?? 0) - before[index]!
-    expect([stored, kv.peerMessagesInvalid], node.name).toEqual([CHANGES * (nodes.length - 1), 0])
+    expect([stored, kv.peerMessagesInvalid], node.name).toEqual([CHANGES * (connected.length - 1), 0])
     expect(node.complaints()).toEqual([])
   }
 })
