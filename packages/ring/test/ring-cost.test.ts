@@ -1,5 +1,4 @@
-// Tests the memory and CPU cost of a large ring. Times are compared with a baseline operation, never with an absolute
-// limit.
+// Tests the memory of a large ring, and the work that it reuses. `npm run bench` measures the times.
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from 'vitest'
@@ -21,24 +20,8 @@ const instance = (index: number): [string, InstanceDesc] => {
   const tokens = Uint32Array.from({ length: 512 }, nextToken).sort()
   return [`instance-${index}`, new InstanceDesc({ timestamp: 1000, zone: `zone-${index % 3}`, tokens })]
 }
-const large = RingDesc.of(Array.from({ length: 1000 }, (_, index) => instance(index)))
-
-/** Returns the CPU time of one run, in microseconds. */
-function timeOf(act: () => unknown): number {
-  const started = process.cpuUsage()
-  act()
-  const { user, system } = process.cpuUsage(started)
-  return user + system
-}
-
-/**
- * Returns the cost of `act` relative to `other`. Runs alternate and the fastest counts, to discount other load on the
- * machine.
- */
-function costBeside(act: () => unknown, other: () => unknown, goes = 25): number {
-  const pairs = Array.from({ length: goes }, () => [timeOf(act), timeOf(other)] as const)
-  return Math.min(...pairs.map(([time]) => time)) / Math.min(...pairs.map(([, time]) => time))
-}
+const largeRing = () => RingDesc.of(Array.from({ length: 1000 }, (_, index) => instance(index)))
+const large = largeRing()
 
 setFlagsFromString('--expose-gc')
 const collectGarbage: () => void = runInNewContext('gc')
@@ -65,21 +48,22 @@ describe('a ring of 1,000 instances with 512 tokens each', () => {
     expect(view.tokenCount).toBe(512_000)
   })
 
-  it('is updated for one instance in at most a fifth of the time that it takes to build', () => {
-    const first = new RingView(large, now, options)
+  it('is updated for one instance without sorting the tokens of the others again', () => {
+    const ring = largeRing()
+    const first = new RingView(ring, now, options)
     // Indexes are lazy, so a lookup forces them to be built.
     first.get(1)
-    const next = large.with([instance(500)])
-    const changing = () => new RingView(next, now, options, first).get(1)
-    expect(costBeside(changing, () => new RingView(large, now, options).get(1))).toBeLessThanOrEqual(0.2)
+    const next = ring.with([instance(500)])
+    const owners = [...next].map(([id, { tokens }]) => ({ id, token: tokens[0]! }))
+    // A view that read these lists again would lose their tokens.
+    for (const [id, { tokens }] of next) if (id !== 'instance-500') tokens.fill(0)
+    const view = new RingView(next, now, options, first)
+    expect(owners.map(({ token }) => ({ id: view.owner(token - 1)?.instance.id, token }))).toEqual(owners)
+    expect(view.tokenCount).toBe(512_000)
   })
 
-  it('returns a cached shard of 900 instances as fast as one of 3', () => {
+  it.each([3, 900])('returns the cached shard of %i instances', (size) => {
     const view = new RingView(large, now, options)
-    const again = (size: number) => () => {
-      for (let time = 0; time < 50_000; time++) view.shard('tenant-1', size)
-    }
-    // The slower warm-up runs do not count.
-    expect(costBeside(again(900), again(3))).toBeLessThan(4)
+    expect(view.shard('tenant-1', size)).toBe(view.shard('tenant-1', size))
   })
 })
