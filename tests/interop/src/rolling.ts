@@ -165,5 +165,12 @@ async function startOurs(name: string, bindPort: number, { ours }: Settings): Pr
 const doubtedIn = ({ events }: Heard, self: string): string[] =>
   events.flatMap(({ type, member }) => (/leave|fail|suspect/.test(type) && member.name !== self ? [member.name] : []))
 
+/**
+ * Returns the input that a node rejected, except streams without data. Peers close their connections to a member that
+ * has left. If it still awaits an acknowledgement, it redials, and may stop before it has sent the handshake. A request
+ * that is rejected because of its keys or label is still reported, by the member that rejects it.
+ */
 const dropsOf = (node: HearsayNode): string[] =>
-  Object.entries(node.metrics().membership.drops).map(([reason, count]) => `${node.name} dropped ${count}: ${reason}`)
+  Object.entries(node.metrics().membership.drops).flatMap(([reason, count]) =>
+    reason === 'empty' ? [] : [`${node.name} dropped ${count}: ${reason}`],
+  )
