@@ -1038,6 +1038,9 @@ importers:
       '@hearsay/serf':
         specifier: workspace:^
         version: link:../../packages/serf
+      '@hearsay/simulator':
+        specifier: workspace:^
+        version: link:../../packages/simulator
       '@hearsay/transport':
         specifier: workspace:^
         version: link:../../packages/transport

@@ -1,15 +1,16 @@
 /**
- * Records hours of metrics from real nodes for Prometheus rule tests. The nodes run in memory on a fake clock, with
- * default timing.
+ * Records hours of metrics from real nodes for Prometheus rule tests. The nodes run in the simulator, with default
+ * timing.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createAdmin } from '@hearsay/admin'
-import { createNode, type HearsayNode, type MemoryNetwork, memoryNetwork, type NodeOptions } from '@hearsay/node'
-import { vi } from 'vitest'
+import { type Admin, createAdmin } from '@hearsay/admin'
+import { createNode, type HearsayNode, type MemoryNetwork, type NodeOptions } from '@hearsay/node'
+import { Host, World } from '@hearsay/simulator'
 import { requirePrograms } from '../../../scripts/debian-packages.mjs'
+import { advance, finish } from '../../experiments/src/nodes/time.ts'
 
 const SCRAPE_SECONDS = 15
 const JOB = 'cluster'
@@ -23,9 +24,10 @@ export interface Question {
 
 /** A cluster whose members are scraped every 15 s. */
 export class RecordedCluster {
-  readonly network: MemoryNetwork = memoryNetwork({ delayMs: 1 })
-  /** Nodes that are scraped. */
-  readonly #running = new Map<string, HearsayNode>()
+  readonly world: World = new World({ seed: 1 })
+  readonly network: MemoryNetwork = this.world.network({ delayMs: 1 })
+  /** The HTTP APIs of the nodes that are scraped. */
+  readonly #running = new Map<string, Admin>()
   readonly #all: HearsayNode[] = []
   readonly #series = new Map<string, string[]>()
   readonly #metrics: RegExp
@@ -34,29 +36,22 @@ export class RecordedCluster {
   /** Records the metrics whose names match. */
   constructor(metrics: RegExp) {
     this.#metrics = metrics
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'] })
   }
 
   /** Starts a node that joins the first one. Pass `isScraped = false` for a node of another cluster. */
   async start(name: string, options: NodeOptions = {}, isScraped = true): Promise<HearsayNode> {
     const [first] = this.#all
-    const node = await this.during(
-      createNode({ name, transport: this.network, join: first ? [first.address] : [], ...options }),
-    )
+    const process = new Host(this.world, this.network, `10.0.0.${this.#all.length + 1}:7946`).spawn()
+    const seeds = first ? [first.address] : []
+    const node = await this.during(createNode({ name, join: seeds, ...options, ...process.options }))
     this.#all.push(node)
-    if (isScraped) this.#running.set(name, node)
+    if (isScraped) this.#running.set(name, createAdmin(node))
     return node
   }
 
   /** Lets time pass until the promise settles. */
-  async during<T>(promise: Promise<T>): Promise<T> {
-    let isSettled = false
-    const settled = () => {
-      isSettled = true
-    }
-    promise.then(settled, settled)
-    while (!isSettled) await vi.advanceTimersByTimeAsync(50)
-    return promise
+  during<T>(promise: Promise<T>): Promise<T> {
+    return finish(this.world, 'a call', promise)
   }
 
   /** Cuts the links between two groups of nodes. */
@@ -82,8 +77,8 @@ export class RecordedCluster {
 
   async minutes(count: number): Promise<void> {
     for (let i = 0; i < (count * 60) / SCRAPE_SECONDS; i++) {
-      await vi.advanceTimersByTimeAsync(SCRAPE_SECONDS * 1000)
-      for (const [name, node] of this.#running) await this.#scrape(name, node)
+      await advance(this.world, SCRAPE_SECONDS * 1000)
+      for (const [name, admin] of this.#running) await this.#scrape(name, admin)
       this.scrapes++
       // Marks ended series as stale, as Prometheus does when a target disappears.
       for (const values of this.#series.values())
@@ -92,8 +87,8 @@ export class RecordedCluster {
     }
   }
 
-  async #scrape(instance: string, node: HearsayNode): Promise<void> {
-    const text = await (await createAdmin(node).fetch(new Request('http://localhost/metrics'))).text()
+  async #scrape(instance: string, admin: Admin): Promise<void> {
+    const text = await (await admin.fetch(new Request('http://localhost/metrics'))).text()
     for (const [, name = '', labels, value = ''] of text.matchAll(/^([a-z_]+)(?:\{(.*)\})? (\S+)$/gm)) {
       if (!this.#metrics.test(name)) continue
       const series = `${name}{job="${JOB}",instance="${instance}"${labels ? `,${labels}` : ''}}`
@@ -105,7 +100,6 @@ export class RecordedCluster {
 
   async close(): Promise<void> {
     await this.during(Promise.all(this.#all.map((node) => node.close())))
-    vi.useRealTimers()
   }
 
   /**

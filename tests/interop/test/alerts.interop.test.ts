@@ -76,10 +76,13 @@ it('GossipMemberOverloaded and GossipMembersFlap fire when a member receives no 
 
 it('GossipMembersFlap fires when a member pauses twice a minute', () =>
   alertsAfter(['GossipMembersFlap'], ([a, b, c, d]) => {
-    setInterval(() => {
+    const { world, network } = cluster
+    const pause = (): void => {
       cluster.cut([a!, b!, c!], [d!])
-      setTimeout(() => cluster.network.heal(), 4000)
-    }, 30_000)
+      world.schedule(4000, () => network.heal())
+      world.schedule(30_000, pause)
+    }
+    world.schedule(30_000, pause)
   }))
 
 const [key, otherKey] = [1, 2].map((byte) => new Uint8Array(32).fill(byte))
