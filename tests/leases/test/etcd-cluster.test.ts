@@ -68,15 +68,23 @@ describe.each(etcdVersions)('etcd %s', (version) => {
     const { expect, onTestFinished } = context
     const fault = faults[name]!
     const { cluster, victim, others, endpoints } = await setUp(version, fault, context)
-    const open = (index: number) => {
-      const store = etcdLeases({ endpoints: index % 3 === 2 ? endpoints.toReversed() : endpoints })
-      const leases = createLeases({ store, durationMs: DURATION_MS, logger: false })
-      onTestFinished(() => leases.close())
-      return leases
-    }
     const names = Array.from({ length: LEASES }, (_, index) => `job-${index}`)
-    const held = await Promise.all(names.map((name, index) => open(index).hold(name)))
-    const waiting = names.map((name, index) => open(index).hold(name))
+    // The clients connect one at a time. Otherwise a single stall could cost the victim its head start with all of
+    // them.
+    const connect = async () => {
+      const clients = []
+      for (const [index, lease] of names.entries()) {
+        const store = etcdLeases({ endpoints: index % 3 === 2 ? endpoints.toReversed() : endpoints })
+        const leases = createLeases({ store, durationMs: DURATION_MS, logger: false })
+        onTestFinished(() => leases.close())
+        await store.read({ lease, signal: context.signal })
+        clients.push(leases)
+      }
+      return clients
+    }
+    const [first, second] = [await connect(), await connect()]
+    const held = await Promise.all(names.map((name, index) => first[index]!.hold(name)))
+    const waiting = names.map((name, index) => second[index]!.hold(name))
     for (const each of waiting) each.catch(() => {})
     const watchers = (member: ServerProcess) => metricOf(member, 'etcd_debugging_mvcc_watcher_total')
     const total = async () => (await Promise.all(cluster.members.map(watchers))).reduce((sum, count) => sum + count)
