@@ -4,6 +4,6 @@ const isFull = process.env.HEARSAY_TEST_RUNS === 'full'
 const FEWEST_RUNS = 20
 
 /** Returns the number of repetitions of a randomized test: a tenth of `full` by default. */
-export function runs(full: number): number {
-  return isFull ? full : Math.min(full, Math.max(FEWEST_RUNS, Math.ceil(full / 10)))
+export function runs(full: number, fewest = FEWEST_RUNS): number {
+  return isFull ? full : Math.min(full, Math.max(fewest, Math.ceil(full / 10)))
 }

@@ -4,6 +4,7 @@ import { Memberlist } from '@hearsay/membership'
 import type { Presence, PresenceDiff } from '@hearsay/node'
 import { Host } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { Cluster, type Member } from './presence-cluster.ts'
 
 const room = ({ node }: Member) => node.presence('room')
@@ -338,7 +339,7 @@ function fold(cluster: Cluster, member: Member, random: () => number, mistakes: 
   return () => Array.from(state.values()).flat().sort()
 }
 
-const SEEDS = Array.from({ length: Number(process.env.PRESENCE_SEEDS ?? 12) }, (_, index) => index + 1)
+const SEEDS = Array.from({ length: runs(30, 3) }, (_, index) => index + 1)
 
 it.each(SEEDS)(
   'presence converges after random faults, and applying the diffs reproduces the list (seed %i)',
