@@ -6,7 +6,7 @@ import { NEWEST_NODE, SUPPORTED_NODES } from '../node-binary.mjs'
  * @typedef {object} Suite
  * @property {string} name
  * @property {string} run A shell command.
- * @property {'first' | 'setup' | 'waiting' | 'computing' | 'alone'} lane When it runs: see schedule.mjs.
+ * @property {'first' | 'setup' | 'waiting' | 'computing' | 'smoke' | 'alone'} lane When it runs: see schedule.mjs.
  * @property {string} [node] The version of Node.js.
  * @property {number} [shown] The number of output lines that are printed if it passes.
  */
@@ -68,7 +68,7 @@ const interop = [
     { name: 'demo in a terminal', run: 'node tests/terminal/demo.mjs' },
     { name: 'completion in shells', run: 'node tests/terminal/completion.mjs' },
   ]),
-  ...inLane('alone', [
+  ...inLane('smoke', [
     bench('bench', '--quick'),
     bench('propagation beside dskit', '--propagation --quick'),
     bench('speed of sharded state', '--sharding --quick'),
