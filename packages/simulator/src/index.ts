@@ -8,6 +8,7 @@ export * from './faults/plan.ts'
 export * from './faults/shrink.ts'
 export type { OpenFlags, SimDisk, SimFile, SimStats } from './hosts/disk.ts'
 export { Host, type HostProcess, type HostSystem, type ProcessResources, type SimIdentity } from './hosts/host.ts'
+export { LoadBalancer } from './hosts/load-balancer.ts'
 export * from './laws/all.ts'
 export { agrees, Beliefs, type Setting, sameRecord, type Touched, type View } from './laws/beliefs.ts'
 export {

@@ -1,6 +1,6 @@
 import type { TransportStream } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
-import { Host, type HostProcess, World } from '../src/index.ts'
+import { Host, type HostProcess, LoadBalancer, World } from '../src/index.ts'
 
 /** Logs the events of a stream. */
 function read(stream: TransportStream, log: string[]): void {
@@ -153,5 +153,28 @@ describe('a process on a host', () => {
   it('needs an address with a port', () => {
     const world = new World()
     expect(() => new Host(world, world.network(), 'web')).toThrow(expect.objectContaining({ code: 'BAD_OPTION' }))
+  })
+})
+
+describe('a load balancer', () => {
+  it('forwards each connection to the chosen backend, and resets it if there is none', async () => {
+    const world = new World()
+    const network = world.network({ delayMs: 1 })
+    const host = new Host(world, network, '10.0.0.1:7946')
+    const process = host.spawn()
+    const backendLog = await listen(world, process)
+    const backends = [host.address, '10.0.0.2:7946', undefined]
+    const { address } = new LoadBalancer(network, '10.0.1.1:7946', () => backends.shift())
+    const clientLog: string[] = []
+    while (backends.length > 0) {
+      const stream = await world.finish(process.options.transport.dial(address, { timeoutMs: 100 }))
+      read(stream, clientLog)
+      stream.write(Uint8Array.of(1))
+      stream.write(Uint8Array.of(2))
+      stream.end()
+      await world.advance(100)
+    }
+    expect(backendLog).toEqual(['data 1', 'data 2', 'end'])
+    expect(clientLog).toEqual(['reset', 'reset'])
   })
 })
