@@ -36,9 +36,9 @@ export async function bundle(options) {
  * Starts a bundled process by name. With `ownNetwork` it runs in a network namespace that has only a loopback device.
  * With `profile` it writes a CPU profile to that path, plus `.cpuprofile`, when it exits.
  */
-export function startProcess(name, { ownNetwork = false, profile } = {}) {
+export function startProcess(name, { ownNetwork = false, profile, env } = {}) {
   const args = [...profileFlags(profile), join(folder, `${name}.mjs`)]
-  return (ownNetwork ? startInOwnNetwork : startChild)(process.execPath, args)
+  return (ownNetwork ? startInOwnNetwork : startChild)(process.execPath, args, { env })
 }
 
 /** Node's flags for writing a CPU profile to `path`, plus `.cpuprofile`. Without a path there are none. */

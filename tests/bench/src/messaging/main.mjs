@@ -7,6 +7,7 @@ import { messages, requests } from './contest.mjs'
 import { objectParts, objects } from './objects.mjs'
 import { print, writePage } from './page.mjs'
 import { installServers, versionOf } from './servers.mjs'
+import { singlePublishes } from './single-publishes.mjs'
 import { socketIo } from './socket-io.mjs'
 import { idleTraffic } from './store.mjs'
 import { topics } from './topics.mjs'
@@ -15,6 +16,7 @@ import { topics } from './topics.mjs'
 const measurements = {
   objects,
   topics,
+  'single-publishes': singlePublishes,
   messages,
   requests,
   'socket.io': socketIo,
@@ -30,8 +32,9 @@ export async function messaging({ only, quick, json, write, ours, profile }) {
   const wanted = Object.entries(measurements).filter(isWanted)
   if (wanted.length === 0)
     throw new Error(`nothing is called ${only[0]}; there are ${Object.keys(measurements).flatMap(namesOf).join(', ')}`)
-  const isObjectsOnly = wanted.every(([name]) => name === 'objects' || name === 'topics')
-  if ((ours || profile) && !isObjectsOnly) throw new Error('--ours and --profile need --only objects or topics')
+  const isObjectsOnly = wanted.every(([name]) => ['objects', 'topics', 'single-publishes'].includes(name))
+  if ((ours || profile) && !isObjectsOnly)
+    throw new Error('--ours and --profile need --only objects, topics or single-publishes')
   if (!ours) installServers(isObjectsOnly ? ['nats-server'] : undefined)
   // The load from other processes indicates how reliable the figures are.
   const [load] = loadavg()

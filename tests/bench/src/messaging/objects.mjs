@@ -84,7 +84,7 @@ async function roundTripRows(run) {
   const encrypted = `${what} with encryptionKeys`
   const found = await measure(run, workloads.roundTrips, ['hearsay', 'encrypted', ...Object.keys(peerNames)])
   return [
-    ...besidePeers({ what: `${what}, median`, unit: 'ns' }, found, 'middle', { most: 0.8 }),
+    ...besidePeers({ what: `${what}, median`, unit: 'ns' }, found, 'middle', { most: 0.65 }),
     ...besidePeers({ what: `${what}, 99 of 100`, unit: 'ns' }, found, 'p99'),
     compare(
       { what: `${encrypted}, median`, other: 'the same without', unit: 'ns' },

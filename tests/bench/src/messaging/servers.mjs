@@ -1,7 +1,7 @@
 // Runs the third-party servers under comparison, each on a free loopback port. Missing ones are installed from Debian's
 // packages.
 
-import { spawn, spawnSync } from 'node:child_process'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
@@ -41,11 +41,15 @@ export function installServers(names = Object.keys(programs)) {
 export const versionOf = (name) =>
   /\d+\.\d+\.\d+/.exec(spawnSync(name, ['--version'], { env, encoding: 'utf8' }).stdout)?.[0] ?? 'not installed'
 
-/** Starts a server. Resolves with its address and a function that stops it. */
-export async function startServer(name) {
+/**
+ * Starts a server. Resolves with its address, its process ID and a function that stops it. With `tls`, which is only
+ * for NATS, `certificate` is the path of the certificate that clients must trust.
+ */
+export async function startServer(name, { tls = false } = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-bench-'))
   const port = await freePort()
-  const server = spawn(name, programs[name](String(port), folder), { env, stdio: 'ignore' })
+  const { certificate, flags = [] } = tls ? selfSigned(folder) : {}
+  const server = spawn(name, [...programs[name](String(port), folder), ...flags], { env, stdio: 'ignore' })
   const stop = async () => {
     if (server.exitCode === null && server.kill()) await once(server, 'exit')
     rmSync(folder, { recursive: true, force: true })
@@ -57,7 +61,16 @@ export async function startServer(name) {
     await stop()
     throw error
   }
-  return { address: `${host}:${port}`, stop }
+  return { address: `${host}:${port}`, pid: server.pid, certificate, stop }
+}
+
+function selfSigned(folder) {
+  requirePrograms({ openssl: 'openssl' })
+  const [certificate, key] = [join(folder, 'certificate.pem'), join(folder, 'key.pem')]
+  const subject = ['-subj', '/CN=localhost', '-addext', `subjectAltName=DNS:localhost,IP:${host}`]
+  const request = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', ...subject]
+  execFileSync('openssl', [...request, '-keyout', key, '-out', certificate], { stdio: 'pipe' })
+  return { certificate, flags: ['--tls', '--tlscert', certificate, '--tlskey', key] }
 }
 
 async function freePort() {

@@ -15,23 +15,30 @@ export async function topics(options) {
   return rows
 }
 
+/**
+ * Starts and connects a publisher and `count` subscribers, and returns them in that order. Each is also added to
+ * `started`, so that the caller can stop them after a failure.
+ */
+export async function startGroup(system, count, { server, profile, started }) {
+  const group = []
+  let address = server?.address ?? 'none'
+  for (const name of ['publisher', ...Array.from({ length: count }, (_, index) => `subscriber-${index}`)]) {
+    const label = `${system}${server?.certificate ? '-tls' : ''}-${count}-${name}`
+    const env = server?.certificate && { NODE_EXTRA_CA_CERTS: server.certificate }
+    const child = startProcess('objects', { profile: profile && `${profile}/${label}`, env })
+    started.push(child)
+    group.push(child)
+    address = await child.ask(`connect ${system} ${address} ${name}`)
+  }
+  return group
+}
+
 async function measure(count, { rounds, quick, ours, profile }) {
   const server = ours ? undefined : await startServer('nats-server')
-  const children = []
-  const startGroup = async (system, serverAddress) => {
-    const group = []
-    let address = serverAddress ?? 'none'
-    for (const name of ['publisher', ...Array.from({ length: count }, (_, index) => `subscriber-${index}`)]) {
-      const child = startProcess('objects', { profile: profile && `${profile}/${system}-${count}-${name}` })
-      children.push(child)
-      group.push(child)
-      address = await child.ask(`connect ${system} ${address} ${name}`)
-    }
-    return group
-  }
+  const started = []
   try {
-    const groups = { hearsay: await startGroup('hearsay-topics') }
-    if (server) groups.nats = await startGroup('nats-topics', server.address)
+    const groups = { hearsay: await startGroup('hearsay-topics', count, { profile, started }) }
+    if (server) groups.nats = await startGroup('nats-topics', count, { server, profile, started })
     const round = (group) => publishFor(group, quick ? ROUND_MS / 5 : ROUND_MS)
     await takeTurns(groups, quick ? 1 : WARM_UP_ROUNDS, round)
     const found = await takeTurns(groups, rounds, round)
@@ -47,7 +54,7 @@ async function measure(count, { rounds, quick, ours, profile }) {
       { what: `${what}: CPU of a subscriber`, unit: 'ns', ours: median(column('hearsay', 'subscriberCpu')) },
     ]
   } finally {
-    await Promise.all(children.map((child) => child.stop()))
+    await Promise.all(started.map((child) => child.stop()))
     await server?.stop()
   }
 }

@@ -4,10 +4,15 @@
  *   connect SYSTEM ADDRESS NAME   connects to a server or to the other process; its own address
  *   send MS                       sends for MS; the start time, how many it sent, and how many it has sent in all
  *   received TOTAL                waits until TOTAL messages have arrived; the time of the last one
+ *   publish-each-ms COUNT         sends one message on each tick of a 1 ms timer; COUNT, and how many it has sent in
+ *                                 all
+ *   publish-in-turn COUNT         the same, but each as soon as the previous one is acknowledged
+ *   poll-received TOTAL           like `received`, for a TOTAL that is not a whole number of chunks
  *   pipeline MS IN_FLIGHT         keeps IN_FLIGHT requests in flight for MS; how many were answered, and in what time
  *   request MS                    sends sequential requests for MS; how many were answered, and their median and p99
  *   cpu                           processor time of this process so far
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { answerLines } from '../../processes/lines.ts'
 import { assertOrder, type Connect, type Link, type Order, orderOf } from './objects/link.ts'
 import { quantiles } from './quantiles.ts'
@@ -21,6 +26,7 @@ const systems: Readonly<Record<string, () => Promise<Connect>>> = {
   encrypted: async () => (await import('./objects/hearsay.ts')).connectEncrypted,
   nats: async () => (await import('./objects/nats.ts')).connect,
   'hearsay-topics': async () => (await import('./objects/hearsay.ts')).connectTopics,
+  'encrypted-topics': async () => (await import('./objects/hearsay.ts')).connectEncryptedTopics,
   'nats-topics': async () => (await import('./objects/nats.ts')).connectTopics,
   moleculer: async () => (await import('./objects/moleculer.ts')).connect,
   undici: async () => (await import('./objects/undici.ts')).connect,
@@ -59,6 +65,35 @@ async function send(ms: number): Promise<string> {
   return `${startedAt} ${sentCount - before} ${sentCount}`
 }
 
+async function publishEachMs(count: number): Promise<string> {
+  const oneWay = link.oneWay!
+  const total = sentCount + count
+  await new Promise<void>((resolve) => {
+    const timer = setInterval(() => {
+      oneWay.send(orderOf(sentCount++))
+      if (sentCount < total) return
+      clearInterval(timer)
+      resolve()
+    }, 1)
+  })
+  await oneWay.flush()
+  return `${count} ${sentCount}`
+}
+
+async function publishInTurn(count: number): Promise<string> {
+  const oneWay = link.oneWay!
+  for (let index = 0; index < count; index++) {
+    oneWay.send(orderOf(sentCount++))
+    await oneWay.flush()
+  }
+  return `${count} ${sentCount}`
+}
+
+async function pollReceived(total: number): Promise<string> {
+  while (receivedCount < total) await sleep(1)
+  return String(receivedCount)
+}
+
 async function pipeline(ms: number, inFlight: number): Promise<string> {
   const startedAt = process.hrtime.bigint()
   const before = requestCount
@@ -93,6 +128,9 @@ answerLines({
   },
   send: ([ms]) => send(Number(ms)),
   received: ([total]) => received(Number(total)),
+  'publish-each-ms': ([count]) => publishEachMs(Number(count)),
+  'publish-in-turn': ([count]) => publishInTurn(Number(count)),
+  'poll-received': ([total]) => pollReceived(Number(total)),
   pipeline: ([ms, inFlight]) => pipeline(Number(ms), Number(inFlight)),
   request: ([ms]) => request(Number(ms)),
   cpu: () => {
