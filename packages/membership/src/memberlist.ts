@@ -14,6 +14,7 @@ import { type ConnectionHandler, Connections, type MemberConnection } from './io
 import { MembershipDriver } from './io/driver.ts'
 import { LinkHints, type LinkMonitor } from './io/link-hints.ts'
 import { Network } from './io/network.ts'
+import { noticePart } from './io/packet-notices.ts'
 import { Counters, type MemberlistMetrics } from './metrics.ts'
 import { checkOptions, type MemberlistInit, type MemberlistSettings } from './options.ts'
 import { PortRangeJoiner } from './port-range.ts'
@@ -29,6 +30,8 @@ import { AdvertisedAddress, type MemberProblem, NameConflictTracker } from './se
 
 const DEFAULT_LEAVE_TIMEOUT_MS = 20_000
 const DEFAULT_META_TIMEOUT_MS = 10_000
+/** Minimum event loop lag that counts as a pause. After 3 s, senders stop waiting for acknowledgements. */
+const MIN_PAUSE_MS = 2000
 
 /** Timeout and cancellation options for a call. */
 export interface WaitOptions {
@@ -68,6 +71,7 @@ export class Memberlist {
    */
   #ownsTransport = false
   #onDeclaredDead: ((by: string, incarnation: number) => void) | undefined
+  #resumedAtMs = Number.NEGATIVE_INFINITY
   #starting: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
@@ -127,6 +131,26 @@ export class Memberlist {
   /** @internal Probes the named members immediately, and suspects those that do not respond. */
   probeMembers(names: readonly string[]): void {
     this.#input({ kind: 'check-members', names })
+  }
+
+  /** @internal When the latest pause of this process ended, on the monotonic clock. */
+  get resumedAtMs(): number {
+    return this.#resumedAtMs
+  }
+
+  /** @internal Sends 1 to 64 bytes to a known member in one packet, without an acknowledgement. */
+  sendNotice(name: string, notice: Uint8Array): void {
+    const to = this.member(name)?.address
+    if (to === undefined || this.#closing) return
+    const parts = [noticePart(this.name, name, notice)]
+    this.#network.send({ kind: 'send-packet', to, parts, checksum: false, lane: 'probe' })
+  }
+
+  /** @internal Sets the callback for {@link sendNotice}. The bytes are borrowed, and the callback must not throw. */
+  onNotice(callback: (from: string, notice: Uint8Array) => void): void {
+    this.#network.onNotice = (from, to, notice) => {
+      if (to === this.name && this.#machine && !this.#closing) callback(from, notice)
+    }
   }
 
   /** @internal See {@link Network.hasMetFarClock}. */
@@ -487,7 +511,10 @@ export class Memberlist {
         this.#calls.fail(input, error)
       },
       overload: () => this.#counters.drops.add('overload'),
-      lag: (lagMs: number) => this.#counters.late(lagMs),
+      lag: (lagMs: number) => {
+        this.#counters.late(lagMs)
+        if (lagMs >= MIN_PAUSE_MS) this.#resumedAtMs = system.now()
+      },
     }
     this.#driver = new MembershipDriver(machine, host, system, tuning.probe.timeoutMs, watcher, {
       drainsBeforeVerdicts: policy.lagAwareness,

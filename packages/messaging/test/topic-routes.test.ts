@@ -13,6 +13,7 @@ function publisher() {
       system: { now: () => 0, arm: () => () => {}, afterIo() {} },
       counters: new Counters(),
       liveMembers: () => ['b'],
+      released() {},
       isLive: () => true,
       ask() {},
       send: (_, frame) => sent.push(frame),

@@ -16,6 +16,7 @@ function subscribed() {
       system: { now: () => 10 * heard.length, arm: () => ignore, afterIo: (run) => afterIo.push(run) },
       counters: new Counters(),
       liveMembers: () => [],
+      released() {},
       isLive: () => true,
       ask: ignore,
       send: ignore,

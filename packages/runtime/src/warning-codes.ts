@@ -281,6 +281,17 @@ export type WarningCode =
    */
   | 'HEARSAY_MESSAGES_LOST'
   /**
+   * Broadcasts, topic messages or retained notifications have resolved, but no member is acknowledging them. They are
+   * lost if this process stops before it reconnects. Fix: check its network or proxy, unless `members` have crashed.
+   */
+  | 'HEARSAY_MESSAGES_UNACKNOWLEDGED'
+  /**
+   * The member stopped with at least `count` messages whose calls had resolved, but which `members` had not
+   * acknowledged. Fix: stop a sidecar proxy only after `leave()` has resolved. Receivers that are still running may
+   * have had no gap, and must reload.
+   */
+  | 'HEARSAY_MESSAGES_UNDELIVERED'
+  /**
    * A `MultiClient` wrote to its primary store, but failed to write to a secondary one. Fix: see `store` and `error`.
    */
   | 'HEARSAY_MIRROR_WRITE_FAILED'

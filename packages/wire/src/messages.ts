@@ -41,7 +41,7 @@ export interface Ping {
   readonly sourceAddress: Bytes
   readonly sourcePort: number
   readonly sourceNode: string
-  /** A hearsay extension that requests a persistent stream; see {@link MAX_HELLO_BYTES}. Ignored in packets. */
+  /** A hearsay extension that requests a persistent stream; see {@link MAX_HELLO_BYTES}. In a packet, a notice. */
   readonly connection?: Uint8Array
 }
 

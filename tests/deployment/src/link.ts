@@ -1,4 +1,5 @@
-/** A TCP proxy on loopback that limits bandwidth, and can drop its open flows as a NAT gateway does. */
+/** A TCP proxy on loopback that limits bandwidth, can drop its open flows as a NAT gateway does, and can stop. */
+import { createSocket, type Socket as PacketSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 
@@ -7,6 +8,7 @@ export class Link implements Disposable {
   /** Bandwidth limit for each direction of each flow. */
   bytesPerMs = Number.POSITIVE_INFINITY
   readonly #server = createServer({ allowHalfOpen: true }, (near) => this.#forward(near))
+  #packets: PacketSocket | undefined
   readonly #sockets = new Set<Socket>()
   readonly #dropped = new Set<Socket>()
 
@@ -16,14 +18,27 @@ export class Link implements Disposable {
     return (this.#server.address() as AddressInfo).port
   }
 
+  /** Like {@link listen}, and also forwards the UDP packets that arrive on the same port. */
+  async listenWithPackets(port: number): Promise<void> {
+    await once(this.#server.listen(port, '127.0.0.1'), 'listening')
+    this.#packets = createSocket('udp4', (packet) => this.#packets?.send(packet, this.targetPort, '127.0.0.1'))
+    await once(this.#packets.bind(port, '127.0.0.1'), 'listening')
+  }
+
+  /** Closes the open flows and refuses new ones, as a sidecar that has exited. Packets still pass. */
+  stop(): void {
+    this.#server.close()
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
   /** Silently drops all traffic of the open flows, without a reset. New flows are not affected. */
   dropFlows(): void {
     for (const socket of this.#sockets) this.#dropped.add(socket)
   }
 
   [Symbol.dispose](): void {
-    this.#server.close()
-    for (const socket of this.#sockets) socket.destroy()
+    this.stop()
+    this.#packets?.close()
   }
 
   #forward(near: Socket): void {

@@ -8,9 +8,9 @@ import { createNode } from '@hearsay/node'
 const warnings: string[] = []
 const warn = (_: string, fields?: Readonly<Record<string, unknown>>): void => void warnings.push(String(fields?.code))
 const node = await createNode({
-  ...JSON.parse(process.argv[2]!),
   bindAddress: '127.0.0.1',
   bindPort: 0,
+  ...JSON.parse(process.argv[2]!),
   logger: { debug() {}, info() {}, warn, error: warn },
 })
 const heard: unknown[] = []
@@ -43,6 +43,9 @@ export const commands = {
     ...{ heard, events, warnings, notified, peakBytes: process.resourceUsage().maxRSS * 1024 },
   }),
   announce: () => node.announce(),
+  leave: () => node.leave(),
+  subscribe: async (topic: string) => void (await node.topic(topic).subscribe((body) => heard.push(body))),
+  publish: (topic: string, body: number) => node.topic(topic).publish(body),
   broadcast: (body: number) => node.broadcast(body, { to: 'all' }),
   broadcastBytes: (size: number) => node.broadcast(new Uint8Array(size).fill(0xff), { to: 'all' }),
   block: (ms: number) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),

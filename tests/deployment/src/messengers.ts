@@ -3,6 +3,7 @@ import { fork } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { NodeOptions } from '@hearsay/node'
 import { build } from 'esbuild'
 import { packagesAt, RELEASED_COMMITS, type Release } from '../../released/sources.ts'
 import type { commands } from './messenger.ts'
@@ -19,6 +20,8 @@ export interface MessengerOptions {
   readonly join?: Messenger
   readonly release?: Release
   readonly heapMegabytes?: number
+  /** Further options of the node, which must survive JSON. */
+  readonly node?: NodeOptions
 }
 
 /** Disposing of the result kills the process. */
@@ -41,7 +44,7 @@ export async function startMessenger(name: string, options: MessengerOptions = {
   })
   const seeds = options.join ? [(await options.join.state()).address] : []
   const execArgv = options.heapMegabytes ? [`--max-old-space-size=${options.heapMegabytes}`] : []
-  const child = fork(program, [JSON.stringify({ name, join: seeds })], { execArgv })
+  const child = fork(program, [JSON.stringify({ name, join: seeds, ...options.node })], { execArgv })
   const waiting = new Map<number, { resolve(result: unknown): void; reject(error: Error): void }>()
   const answerTo = (id: number): Promise<unknown> =>
     new Promise((resolve, reject) => waiting.set(id, { resolve, reject }))

@@ -1,13 +1,16 @@
 /** Whole nodes with default options on virtual time. */
-import { createNode, type HearsayNode } from '@hearsay/node'
+import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import { advance, finish } from '../../experiments/src/nodes/time.ts'
+import type { Sidecar } from './sidecar.ts'
 
 export interface Member {
   readonly node: HearsayNode
   readonly process: HostProcess
   readonly warnings: string[]
 }
+
+type StartOptions = NodeOptions & { readonly sidecar?: Sidecar }
 
 export const upTo = (count: number) => Array.from({ length: count }, (_, index) => index)
 
@@ -25,19 +28,21 @@ export class Cluster {
   /**
    * Starts a process, reusing the host of an earlier one with the same name. The caller must advance time meanwhile.
    */
-  async spawn(name: string, seed?: Member): Promise<Member> {
+  async spawn(name: string, seed?: Member, { sidecar, ...options }: StartOptions = {}): Promise<Member> {
     const host = this.#hosts.get(name) ?? new Host(this.world, this.network, `10.0.0.${this.#hosts.size + 1}:7946`)
     this.#hosts.set(name, host)
     const process = host.spawn()
     const warnings: string[] = []
     const warn = (_: string, fields?: Record<string, unknown>) => void warnings.push(String(fields?.code))
     const logger = { debug() {}, info() {}, warn, error: warn }
-    const node = await createNode({ name, join: seed ? [seed.node.address] : [], logger, ...process.options })
+    const transport = sidecar?.wrap(process.options) ?? process.options.transport
+    const join = seed ? [seed.node.address] : []
+    const node = await createNode({ name, join, logger, ...process.options, transport, ...options })
     return { node, process, warnings }
   }
 
-  start(name: string, seed?: Member): Promise<Member> {
-    return this.finish(this.spawn(name, seed))
+  start(name: string, seed?: Member, options?: StartOptions): Promise<Member> {
+    return this.finish(this.spawn(name, seed, options))
   }
 
   hostOf({ node }: Member): Host {

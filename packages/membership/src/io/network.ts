@@ -25,6 +25,7 @@ import { hostOf } from '../protocol/members.ts'
 import type { CarriedPackets } from './carried-packets.ts'
 import { LargePackets, PROMPT_LIMITS, type ReadPacket, type Refusal } from './large-packets.ts'
 import type { LinkHints } from './link-hints.ts'
+import { isNotice } from './packet-notices.ts'
 import { ReadingTurns } from './reading-turns.ts'
 import { type EffectOf, Streams } from './streams.ts'
 
@@ -68,6 +69,8 @@ export class Network implements TransportHandler {
   /** If set, each outbound packet is offered to this carrier before the transport. */
   carried: CarriedPackets | undefined
   links: LinkHints | undefined
+  /** Called for each notice in a packet. The bytes are borrowed: valid only during the call. */
+  onNotice: ((from: string, to: string, notice: Uint8Array) => void) | undefined
   /** Returns whether a push/pull with this application state is better sent uncompressed. */
   isIncompressible: ((state: Uint8Array) => boolean) | undefined
   /** Total bytes received since the start. Read-only outside this class. */
@@ -139,6 +142,7 @@ export class Network implements TransportHandler {
     const taken = this.#limitPings(from, messages)
     for (const message of taken) {
       this.counters.messagesIn.add(message.type)
+      if (isNotice(message)) this.onNotice?.(message.sourceNode, message.node, message.connection)
       if (message.type !== 'ack') continue
       this.carried?.answered(from)
       this.links?.acked(message.seqNo, from)

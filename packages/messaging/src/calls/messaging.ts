@@ -8,6 +8,7 @@ import type { Call, RetainedCall } from '../sessions/call.ts'
 import { Connections } from '../sessions/connections.ts'
 import type { MessagingHost } from '../sessions/host.ts'
 import type { ConnectionsEffect, ConnectionsInput, SendProblem } from '../sessions/inputs-effects.ts'
+import { REPLACE_AFTER_MS } from '../sessions/liveness.ts'
 import { type CarrierConnections, PacketCarrier } from '../sessions/packet-carrier.ts'
 import type { RemoteProcess } from '../sessions/peer.ts'
 import type { Session } from '../sessions/session.ts'
@@ -35,7 +36,7 @@ import { MessageCall } from './message-call.ts'
 import type { Broadcast, ClocksPort, MessagingOptions, StalledConsumer, TopicsPort } from './options.ts'
 import { Receiver } from './receiver.ts'
 import { type Caller, type RequestOptions, Requests } from './requests.ts'
-import { RetainedCalls } from './retained-calls.ts'
+import { isReleased, RetainedCalls } from './retained-calls.ts'
 
 /** The work that closing would interrupt. */
 interface Unfinished {
@@ -59,6 +60,8 @@ export class Messaging {
   readonly drain: Drain
   /** Whether this member owns the key of a ring's request. A node sets it; without rings, every request is handled. */
   ownsKey: (key: RingKey) => boolean = () => true
+  /** @internal Called when a message's call resolves without an acknowledgement. A node sets it. */
+  onReleased: () => void = () => {}
   readonly #host: MessagingHost
   readonly #options: MessagingOptions
   readonly #system: MessagingSystem
@@ -101,7 +104,12 @@ export class Messaging {
     this.#system = system
     this.#localTurns = new LocalTurns(system)
     const overdueMs = (member: string): number | undefined => this.#machine.overdueMs(member, system.now())
-    this.#retained = new RetainedCalls({ system, overdueMs, yieldIfBusy: () => this.yieldIfBusy() })
+    this.#retained = new RetainedCalls({
+      system,
+      overdueMs,
+      released: () => this.onReleased(),
+      yieldIfBusy: () => this.yieldIfBusy(),
+    })
     this.#clock = new BatchClock(system)
     const perform = (effect: ConnectionsEffect<Call>): void => {
       this.#isPerforming = true
@@ -447,6 +455,28 @@ export class Messaging {
   /** Members that have not acknowledged a broadcast, a topic message or a gap notice. */
   owed(): readonly string[] {
     return this.#machine.owed()
+  }
+
+  /** @internal Returns the encoded frames for a member that are unacknowledged although their calls have resolved. */
+  releasedFrames(member: string): Uint8Array[] {
+    const frames: Uint8Array[] = []
+    this.#machine.peer(member)?.session.filter((segment) => {
+      const { traffic, isStale, calls } = segment
+      if (traffic === 'retained' && (isStale || calls.some(isReleased))) frames.push(segment.bytes)
+      return true
+    })
+    return frames
+  }
+
+  /** @internal Returns the notice that tells a member, without a connection, that it lacks messages of this process. */
+  lossNotice(): Uint8Array {
+    return this.#streams.lossNotice()
+  }
+
+  /** @internal Whether any member has an open connection on which no acknowledgement is long overdue. */
+  get hasResponsiveMember(): boolean {
+    const now = this.#system.now()
+    return this.connected().some((member) => (this.#machine.overdueMs(member, now) ?? Infinity) < REPLACE_AFTER_MS)
   }
 
   /** Members with an open connection. */

@@ -31,6 +31,8 @@ export interface RetainedCallsHost {
   overdueMs(member: string): number | undefined
   /** Resolves immediately, or after pending I/O if local calls have kept the event loop busy. */
   yieldIfBusy(): Promise<void>
+  /** Called when a call stops waiting for its acknowledgement. */
+  released(): void
 }
 
 /** The responsiveness of one member and the calls that await its acknowledgement, oldest first. */
@@ -81,6 +83,7 @@ class WatchedCall implements RetainedCall {
   retained(): void {
     if (!this.#settle()) return
     this.#recipient.isUnresponsive ||= this.#host.system.now() - this.startedAtMs >= SLOW_FAILURE_MS
+    this.#host.released()
     void this.#host.yieldIfBusy().then(() => this.#call.retained())
   }
 
@@ -92,6 +95,9 @@ class WatchedCall implements RetainedCall {
     return true
   }
 }
+
+/** Whether the caller no longer waits for the acknowledgement of a queued call. */
+export const isReleased = (call: unknown): boolean => call instanceof WatchedCall && call.isSettled
 
 export class RetainedCalls {
   readonly #host: RetainedCallsHost

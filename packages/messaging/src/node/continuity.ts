@@ -1,12 +1,14 @@
 /**
  * Decides whether to emit a `gap` event when another member's process stops. A running sender reports its own losses in
- * its session. A stopped sender is assumed to have lost nothing in two cases: it left gracefully and no other member
- * reports undelivered messages, or it crashed while its connection to this member was healthy.
+ * its session. A stopped sender causes a gap, unless it confirmed complete delivery, or this member was responsive and
+ * its connection unbroken until the sender's last sign of life, and nobody reports undelivered messages.
  */
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
+import { pause } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import type { RemoteProcess } from '../sessions/peer.ts'
 import type { MessagingSystem } from '../system.ts'
+import { isLossNotice, runOf } from '../wire/handshake.ts'
 import {
   type Departure,
   type DepartureNotice,
@@ -31,6 +33,8 @@ const CLOSE_BEFORE_DEATH_MS = 60_000
  * them all at once, so a larger difference means that one of the two was already disconnected.
  */
 const CLOSE_TOLERANCE_MS = 1000
+/** How long the packets of a stopping process may lag behind the closing of its connections. */
+const LAST_PACKETS_MS = 100
 
 export interface ContinuityHost extends Pick<WitnessHost, 'owed' | 'tell'> {
   readonly memberlist: Memberlist
@@ -62,6 +66,8 @@ export class Continuity {
   readonly #startedAtMs: number
   readonly #endings = new Map<string, Ending>()
   readonly #silent = new Map<string, Silent>()
+  /** For each member, the time of a connection loss that does not show when its process stopped. */
+  readonly #doubtedCloses = new Map<string, number>()
   /** Whether all other members were declared dead, as happens on the minority side of a partition. */
   #isIsolated = false
   readonly #closed = new AbortController()
@@ -75,6 +81,11 @@ export class Continuity {
       liveMembers: () => this.#liveMembers(),
       isLive: (member) => this.#isLive(member),
       isConnected: (member) => messaging.isConnected(member),
+      isBroken: (member) => messaging.process(member)?.closedAtMs !== undefined,
+      sendLossNotice: (member) => memberlist.sendNotice(member, messaging.lossNotice()),
+    })
+    memberlist.onNotice((from, notice) => {
+      if (isLossNotice(notice) && memberlist.member(from)) this.#raise(from, runOf(notice))
     })
     memberlist.on('member', (event) => this.#memberChanged(event))
   }
@@ -85,8 +96,37 @@ export class Continuity {
   connected(member: string): void {
     const run = this.#host.messaging.process(member)?.run
     if (run === undefined || !this.#isLive(member)) return
+    this.witness.connected(member)
     if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
     if (this.#endings.delete(keyOf(member, run))) this.witness.retract(member, run)
+  }
+
+  /**
+   * Called when a member's last connection closes. A proxy that stops closes it just as a crash does, so this checks
+   * whether the process has outlived it.
+   */
+  async disconnected(member: string): Promise<void> {
+    const { memberlist, messaging, system } = this.#host
+    const { signal } = this.#closed
+    const closedAtMs = messaging.process(member)?.closedAtMs
+    if (closedAtMs === undefined) return
+    const isStillClosedAfter = async (delayMs: number): Promise<boolean> => {
+      await pause(system, delayMs, signal, false)
+      return !signal.aborted && messaging.process(member)?.closedAtMs === closedAtMs
+    }
+    if (!(await isStillClosedAfter(LAST_PACKETS_MS))) return
+    if (!this.#wasPausedAt(closedAtMs)) {
+      if (!this.#isLive(member) || this.#hasLeft) return
+      const isAnswered = await memberlist.ping(member, { signal }).then(
+        () => true,
+        () => false,
+      )
+      if (!isAnswered) return
+      // Connects, because a restarted process may have answered.
+      messaging.open(member)
+      if (!(await isStillClosedAfter(CLOSE_TOLERANCE_MS))) return
+    }
+    remember(this.#doubtedCloses, member, closedAtMs)
   }
 
   /** Called when a new connection shows that a member's process has been replaced. */
@@ -95,7 +135,7 @@ export class Continuity {
     const isSilent = this.#forgetSilent(member)
     if (!isSilent && this.#endings.has(keyOf(member, previous.run))) return
     const departure = this.#crashed(member, previous)
-    if (departure.cause === 'vanished') this.#raise(member, previous.run)
+    if (departure.cause === 'vanished' || this.#isCloseDoubted(member, previous)) this.#raise(member, previous.run)
     this.witness.departed(departure, previous.hasSent)
   }
 
@@ -132,9 +172,10 @@ export class Continuity {
       else this.witness.report(member, [{ member: from, run, cause: 'missed', atMs: system.now() }])
   }
 
-  close(): void {
+  /** `lacking` lists the members that have not acknowledged messages whose calls have resolved. */
+  close(lacking: readonly string[]): void {
     this.#closed.abort()
-    this.witness.stop()
+    this.witness.close(lacking)
     for (const { disarm } of this.#silent.values()) disarm()
   }
 
@@ -167,7 +208,7 @@ export class Continuity {
     if (process === undefined || this.#silent.has(member) || this.#endings.get(keyOf(member, process.run))?.hasLeft)
       return
     const departure = this.#crashed(member, process)
-    if (departure.cause === 'closed') return this.#reportUnlessRefuted(departure, process.hasSent)
+    if (departure.cause === 'closed') return this.#reportUnlessRefuted(departure, process)
     // The entry is kept after the timeout: if this member is the partitioned one, more messages can be lost until it
     // rejoins.
     const disarm = system.arm(MAX_SENDER_SILENCE_MS, () => {
@@ -184,12 +225,14 @@ export class Continuity {
    * Delays the report to allow a refutation. A member that declares this one dead also closes its connection, and may
    * be wrongly suspected in turn.
    */
-  #reportUnlessRefuted(departure: Departure, isSender: boolean): void {
+  #reportUnlessRefuted(departure: Departure, process: RemoteProcess): void {
     const { messaging, system } = this.#host
     const { member, run } = departure
     system.arm(REFUTATION_MS, () => {
-      if (this.#isLive(member) && messaging.process(member)?.run === run) this.#endings.delete(keyOf(member, run))
-      else this.witness.departed(departure, isSender)
+      const isRefuted = this.#isLive(member) && messaging.process(member)?.run === run
+      if (isRefuted) return void this.#endings.delete(keyOf(member, run))
+      if (this.#isCloseDoubted(member, process)) this.#raise(member, run)
+      this.witness.departed(departure, process.hasSent)
     })
   }
 
@@ -198,8 +241,26 @@ export class Continuity {
     this.witness.left(member)
     this.#ending(member, process?.run ?? '').hasLeft = true
     if (process === undefined) return
-    const departure = { member, run: process.run, cause: 'left', atMs: this.#host.system.now() } as const
-    this.witness.departed(departure, process.hasSent)
+    const { run, closedAtMs, hasSent } = process
+    const atMs = this.#host.system.now()
+    // The leave message is a sign of life, so the process could send while this member could not receive.
+    const wasCutOff = atMs - (closedAtMs ?? atMs) > LAST_PACKETS_MS || this.#wasPausedAt(atMs)
+    if (wasCutOff && !this.#hasLeft) this.senderGone(member, run)
+    this.witness.departed({ member, run, cause: 'left', atMs }, hasSent)
+  }
+
+  /** Whether the process may have sent messages that were lost before or after its connection closed. */
+  #isCloseDoubted(member: string, { closedAtMs }: RemoteProcess): boolean {
+    return closedAtMs !== undefined && (this.#doubtedCloses.get(member) === closedAtMs || this.#wasPausedAt(closedAtMs))
+  }
+
+  /** Whether an event that was read at this time may have happened during a pause of this process. */
+  #wasPausedAt(atMs: number): boolean {
+    return Math.abs(atMs - this.#host.memberlist.resumedAtMs) <= LAST_PACKETS_MS
+  }
+
+  get #hasLeft(): boolean {
+    return this.#host.memberlist.self.status === 'left'
   }
 
   /** Records that a process has stopped without leaving gracefully. */

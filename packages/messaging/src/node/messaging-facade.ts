@@ -48,6 +48,7 @@ import { Continuity } from './continuity.ts'
 import { MessageReaders } from './message-readers.ts'
 import { ReceivedMessage } from './node-message.ts'
 import { Reports } from './reports.ts'
+import { Undelivered } from './undelivered.ts'
 
 /** Bytes queued for listeners, above which acknowledgements are delayed. */
 const MAX_UNDELIVERED_BYTES = 256 * 1024
@@ -93,6 +94,7 @@ export class MessagingFacade {
   readonly continuity: Continuity
   readonly #memberlist: Memberlist
   readonly #announcements: Announcements
+  readonly #undelivered: Undelivered
   readonly #validation: BodyValidation
   readonly #payloadError: FacadeOptions['payloadError']
   /** The last incarnation at which this member is known to have been declared dead. */
@@ -134,7 +136,8 @@ export class MessagingFacade {
       onGap: (member) => gap(member, true),
       onDeclaredDead: declaredDead,
       onConnected: (member, isConnected) => {
-        if (!isConnected) return
+        if (!isConnected) return void this.continuity.disconnected(member)
+        this.#undelivered.connected()
         this.continuity.connected(member)
         this.presences.connected(member)
       },
@@ -165,7 +168,16 @@ export class MessagingFacade {
       owed: () => [...messaging.owed(), ...this.topics.owed()],
       tell: (member, notice, signal) => this.#announcements.tell(member, notice, signal),
     })
+    this.#undelivered = new Undelivered({ memberlist, messaging, system, reports, topics: this.topics })
+    messaging.onReleased = () => this.#undelivered.released()
     memberlist.onDeclaredDead(declaredDead)
+  }
+
+  /** Reports the messages that can no longer be delivered, and closes all connections. */
+  close(): void {
+    this.presences.close()
+    this.continuity.close(this.#undelivered.close())
+    this.messaging.close()
   }
 
   send(to: string, body: unknown, options?: SendOptions): Promise<void> {
@@ -300,6 +312,7 @@ export class MessagingFacade {
     const bytes = this.#fallbackBytes(live, encoded)
     const fallBack = (member: string): Promise<void> => this.#sendOnStream(member, bytes, signal)
     const isAlone = live.length + absent.length === 0
+    if (isAlone) this.#undelivered.released()
     const outcome = new BroadcastOutcome({ live, absent, signal: isAlone ? undefined : signal, fallBack })
     // The broadcast is counted even without recipients, so that members whose retention period has expired receive a
     // gap on rejoining.

@@ -158,12 +158,26 @@ export class Reports {
     ]
   }
 
+  /** `counts` holds the number of messages for each member. */
+  unacknowledged(counts: ReadonlyMap<string, number>): void {
+    this.#log.warn(
+      'unacknowledged',
+      'no member is acknowledging messages, and they are lost if this process stops now; check its network or proxy, unless the other members have crashed',
+      { ...lacking(counts), code: 'HEARSAY_MESSAGES_UNACKNOWLEDGED' },
+    )
+  }
+
+  undelivered(counts: ReadonlyMap<string, number>): void {
+    this.#logger?.warn(
+      'this member is stopping with messages that their receivers have not acknowledged; keep its network or proxy running until leave() has resolved, and make receivers that are still running reload',
+      { ...lacking(counts), code: 'HEARSAY_MESSAGES_UNDELIVERED' },
+    )
+  }
+
   /** Logs a warning if `leave()` ends with unfinished work. */
   cutShort(messaging: Messaging): void {
     const { handlers, members, requests, hasUnread } = messaging.unfinished()
     if (handlers.length + members.length + requests === 0 && !hasUnread) return
-    const listed = (names: readonly string[]): string | undefined =>
-      names.slice(0, MAX_LOGGED_NAMES).join(', ') || undefined
     this.#logger?.warn(
       'this member is leaving with unfinished work; increase flushTimeoutMs, or finish it before leave()',
       {
@@ -198,6 +212,15 @@ export class Reports {
     })
   }
 }
+
+const listed = (names: readonly string[]): string | undefined =>
+  names.slice(0, MAX_LOGGED_NAMES).join(', ') || undefined
+
+/** The log fields for unacknowledged messages. `count` is the total over all members. */
+const lacking = (counts: ReadonlyMap<string, number>): { members: string | undefined; count: number } => ({
+  members: listed(Array.from(counts, ([member, count]) => `${member} (${count})`)),
+  count: Array.from(counts.values()).reduce((sum, count) => sum + count, 0),
+})
 
 const stalledSchemaProblem = (name: string): MemberProblem => ({
   code: 'HEARSAY_CONSUMER_STALLED',

@@ -2,6 +2,7 @@
  * A stopped process cannot report what it failed to deliver, so the members that saw it stop (witnesses) report on its
  * behalf. A witness queues a notice for each member that may have missed messages, until that member is reachable.
  */
+import { withTimeout } from '@hearsay/runtime/internal'
 import type { MessagingSystem } from '../system.ts'
 import {
   type Departure,
@@ -24,6 +25,8 @@ const RETRY_MS = 1000
  * undelivered.
  */
 const LAST_ACKNOWLEDGEMENTS_MS = 300
+/** How long a leaving member tries to confirm delivery to the members whose connections broke. */
+const RECONNECT_MS = 300
 const POLL_MS = 10
 /** Maximum time for one attempt by `leave()` to report which members have not received its messages. */
 export const HANDOVER_TIMEOUT_MS = 1500
@@ -36,6 +39,10 @@ export interface WitnessHost {
   liveMembers(): string[]
   isLive(member: string): boolean
   isConnected(member: string): boolean
+  /** Whether the last connection to the member was closed abruptly. */
+  isBroken(member: string): boolean
+  /** Notifies a member by packet that it lacks messages, for the case that only connections fail. */
+  sendLossNotice(member: string): void
   /** Returns the members that have not acknowledged this member's broadcasts, topic messages or gaps. */
   owed(): string[]
   /** Sends a notice. Resolves with true if the member answered, or if its release does not support notices. */
@@ -124,6 +131,22 @@ export class Witness {
     void this.#send(member)
   }
 
+  /** Called when a connection opens. One that opens during the leave has missed the confirmation of delivery. */
+  connected(member: string): void {
+    const { system, owed, tell } = this.#host
+    if (this.#handover === 'due' || owed().includes(member)) return
+    // Awaits no answer, because the leave would count it as unfinished work.
+    const written = new AbortController()
+    void tell(member, { isComplete: true }, written.signal)
+    system.afterIo(() => system.afterIo(() => written.abort()))
+  }
+
+  /** Called when this member closes. Notifies the members in `lacking`, unless a leave has already done so. */
+  close(lacking: readonly string[]): void {
+    this.stop()
+    if (this.#handover === 'due') for (const member of lacking) this.#host.sendLossNotice(member)
+  }
+
   /** Whether the report of undelivered messages has been sent, and no member has acknowledged it yet. */
   get isHandoverUnconfirmed(): boolean {
     return this.#handover === 'sent'
@@ -154,8 +177,9 @@ export class Witness {
   async handOverInHaste(): Promise<void> {
     if (this.#handover !== 'due') return
     const written = new AbortController()
+    void this.#confirmDelivery(written.signal)
     void this.#notifyWitnesses(this.#host.owed(), written.signal)
-    if (this.isHandoverUnconfirmed) await new Promise<void>((resolve) => this.#host.system.afterIo(resolve))
+    await new Promise<void>((resolve) => this.#host.system.afterIo(resolve))
     written.abort()
   }
 
@@ -186,15 +210,21 @@ export class Witness {
   }
 
   /**
-   * Notifies connected members that they have received all messages, in case the other side of a partition has declared
-   * them dead.
+   * Notifies members that they have received all messages, in case their connection broke, or the other side of a
+   * partition has declared them dead.
    */
   async #confirmDelivery(signal: AbortSignal): Promise<void> {
-    const { system, liveMembers, isConnected, tell } = this.#host
+    const { system, liveMembers, isConnected, isBroken, tell } = this.#host
     const owed = new Set(this.#host.owed())
-    const complete = liveMembers().filter((member) => isConnected(member) && !owed.has(member))
-    for (const member of complete) void tell(member, { isComplete: true }, signal)
-    if (complete.length > 0) await new Promise<void>((resolve) => system.afterIo(resolve))
+    const complete = liveMembers().filter((member) => !owed.has(member))
+    const connected = complete.filter(isConnected)
+    const broken = complete.filter(isBroken)
+    for (const member of connected) void tell(member, { isComplete: true }, signal)
+    if (broken.length > 0)
+      await withTimeout(system, RECONNECT_MS, signal, (limit) =>
+        Promise.all(broken.map((member) => tell(member, { isComplete: true }, limit))),
+      )
+    else if (connected.length > 0) await new Promise<void>((resolve) => system.afterIo(resolve))
   }
 
   async #notifyWitnesses(lacking: readonly string[], signal: AbortSignal): Promise<void> {
@@ -204,6 +234,7 @@ export class Witness {
     const owed = new Set([...lacking, ...unnotified.filter(isLive)])
     this.#handover = owed.size === 0 ? 'done' : 'sent'
     if (owed.size === 0) return
+    for (const member of lacking) this.#host.sendLossNotice(member)
     // Members with undelivered messages are chosen last, because they are the least likely to answer.
     const rank = (member: string): number => (owed.has(member) ? 2 : isConnected(member) ? 0 : 1)
     const witnesses = liveMembers()

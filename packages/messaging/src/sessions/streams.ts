@@ -86,6 +86,10 @@ export class Streams {
     this.#handshake.offerClocks()
   }
 
+  lossNotice(): Uint8Array {
+    return this.#handshake.lossNotice()
+  }
+
   connect(dial: Dial): void {
     if (!dial.isForBroadcast) return void this.#dial(dial)
     this.#waitingDials.push(dial)

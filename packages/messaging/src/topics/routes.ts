@@ -7,10 +7,11 @@ import { MessagingError } from '../errors.ts'
 import type { RetainedCall } from '../sessions/call.ts'
 import { MAX_WAITING_BYTES } from '../sessions/outbox.ts'
 import { RETENTION_MS } from '../sessions/retention.ts'
+import { FRAME_HEADER_BYTES } from '../wire/frames.ts'
 import { isUnsupported, TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
 import { PauseWaits } from './pause-waits.ts'
 import { MAX_SUBSCRIPTIONS } from './subscriptions.ts'
-import { filterFrame, Interest, ReplyFlag, type Update, UpdateFlag } from './wire.ts'
+import { filterFrame, Interest, ReplyFlag, TopicReader, type Update, UpdateFlag } from './wire.ts'
 
 /** Topics that one other member may subscribe to. Its updates are rejected beyond that. */
 export const MAX_TOPICS_PER_MEMBER = MAX_SUBSCRIPTIONS
@@ -119,9 +120,20 @@ export class Routes {
     return Array.from(this.#routes.values()).flatMap((route) => (isOwed(route) ? [route.member] : []))
   }
 
+  /** Counts the held messages whose calls have resolved. Returns `undefined` if the member has no route. */
+  unsentCount(member: string): number | undefined {
+    const route = this.#routes.get(member)
+    if (route === undefined) return undefined
+    let count = 0
+    for (const { frame, done } of route.held)
+      if (!done) for (const reader = new TopicReader(frame.subarray(FRAME_HEADER_BYTES)); reader.next(); ) count++
+    return count
+  }
+
   /** Returns the routes of the members that subscribe to a topic, or whose subscriptions are not known yet. */
   recipients(topic: string): readonly Route[] {
     if (!this.#isPublishing) this.#beginPublishing()
+    if (this.#routes.size === 0) this.#host.released()
     const recipients: Route[] = []
     for (const route of this.#routes.values())
       if (route.table !== 'complete' || route.admits(topic)) recipients.push(route)
@@ -155,7 +167,7 @@ export class Routes {
     }
     route.held.push({ frame, done: route.isResponsive ? done : undefined })
     route.heldBytes += sizeBytes
-    if (!route.isResponsive) done()
+    if (!route.isResponsive) this.#stopWaitingFor(done)
   }
 
   /** Applies the update of a subscriber, and returns the flags of the reply. Throws TOO_MANY_SUBSCRIPTIONS. */
@@ -324,9 +336,14 @@ export class Routes {
   #stopWaiting(route: Route): void {
     route.isResponsive = false
     for (const held of route.held) {
-      held.done?.()
+      if (held.done) this.#stopWaitingFor(held.done)
       held.done = undefined
     }
+  }
+
+  #stopWaitingFor(done: () => void): void {
+    this.#host.released()
+    done()
   }
 
   #complete(route: Route): void {

@@ -64,12 +64,14 @@ export class Topics implements TopicsPort {
   readonly #validating = new Map<string, Promise<unknown>>()
   readonly #pendingValidations: PendingValidations
   readonly #reports: TopicReports
+  readonly #counters: TopicsHost['counters']
   #closed: MessagingError | undefined
 
   constructor(memberlist: Memberlist, messaging: Messaging, system: MessagingSystem, reports: TopicReports) {
     const host = hostOf(memberlist, messaging, system, messaging.attachTopics(this))
     this.#messaging = messaging
     this.#reports = reports
+    this.#counters = host.counters
     this.#pendingValidations = new PendingValidations(system)
     this.#subscriptions = new Subscriptions(
       host,
@@ -115,6 +117,16 @@ export class Topics implements TopicsPort {
   replaced(member: string): void {
     this.#publisher.flush()
     this.#routes.replaced(member)
+  }
+
+  /** The number of messages that this member has published. */
+  get publishedCount(): number {
+    return this.#counters.topicMessagesPublished
+  }
+
+  /** See {@link Routes.unsentCount}. */
+  unsentCount(member: string): number | undefined {
+    return this.#routes.unsentCount(member)
   }
 
   /** Members with topic messages that were held or discarded before they reached the send queue. */
@@ -320,6 +332,7 @@ function hostOf(memberlist: Memberlist, messaging: Messaging, system: MessagingS
       const caller = { answered: (reply: Body): void => done(reply.bytes[0] ?? 0, reply.bytes), failed: done }
       messaging.ask(member, undefined, { format: UPDATE_FORMAT, bytes }, { timeoutMs }, caller)
     },
+    released: () => messaging.onReleased(),
     send: (member, frame, call) => messaging.sendTopicFrame(member, frame, call),
   }
 }

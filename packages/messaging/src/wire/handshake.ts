@@ -11,6 +11,8 @@ const VERSION = 1
  */
 const HOP_VERSION = 0x81
 const HOP_HELLO_BYTES = 1 + 16
+/** The first byte of the notice by which a stopping process reports undelivered messages without a connection. */
+const LOSS_NOTICE = 0x82
 const RUN_BYTES = 8
 const HELLO_BYTES = 1 + RUN_BYTES + 16
 
@@ -47,12 +49,18 @@ export class Handshake {
     this.#features[0]! |= HAS_CLOCKS
   }
 
+  lossNotice(): Uint8Array {
+    return concatBytes([Uint8Array.of(LOSS_NOTICE), this.#run])
+  }
+
   newHello(): Uint8Array {
     return concatBytes([Uint8Array.of(VERSION), this.#run, randomBytes(HELLO_BYTES - 1 - RUN_BYTES), this.#features])
   }
 }
 
 export const isHello = (hello: Uint8Array): boolean => hello[0] === VERSION && hello.length >= HELLO_BYTES
+
+export const isLossNotice = (notice: Uint8Array): boolean => notice[0] === LOSS_NOTICE && notice.length > RUN_BYTES
 
 export const newHopHello = (): Uint8Array => concatBytes([Uint8Array.of(HOP_VERSION), randomBytes(HOP_HELLO_BYTES - 1)])
 
@@ -82,5 +90,5 @@ export const lacksStore = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?
 /** Whether the sender of a hello responds to clock frames. */
 export const hasClocks = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & HAS_CLOCKS) !== 0
 
-/** Returns the ID of the process that sent a hello. */
+/** Returns the ID of the process that sent a hello or a loss notice. */
 export const runOf = (hello: Uint8Array): string => toHex(hello.subarray(1, 1 + RUN_BYTES))

@@ -1,0 +1,34 @@
+// Goal: leaving loses nothing silently when the network in front of a process stops or is slow. Method: real processes,
+// each of which is reached through a proxy on loopback.
+import { expect, it, vi } from 'vitest'
+import { Link } from '../src/link.ts'
+import { type MessengerOptions, startMessenger } from '../src/messengers.ts'
+import { freeRange } from '../src/ports.ts'
+
+async function startBehind(link: Link, name: string, options: MessengerOptions = {}) {
+  const { first: advertisePort, last: bindPort } = await freeRange(2)
+  link.targetPort = bindPort
+  await link.listenWithPackets(advertisePort)
+  const node = { advertiseAddress: '127.0.0.1', advertisePort, bindPort, ...options.node }
+  return startMessenger(name, { ...options, node })
+}
+
+it.concurrent.each(['udp', 'tcp'] as const)(
+  'the loss is reported if the TCP proxies stop before a sender publishes and leaves (%s transport)',
+  async (transport) => {
+    using near = new Link()
+    using far = new Link()
+    using receiver = await startBehind(far, 'receiver', { node: { transport } })
+    using sender = await startBehind(near, 'sender', { join: receiver, node: { transport, goodbyeTimeoutMs: 1000 } })
+    await receiver.subscribe('news')
+    await sender.publish('news', 1)
+    for (const link of [near, far]) link.stop()
+    await sender.publish('news', 2)
+    await sender.broadcast(3)
+    await sender.leave()
+    expect((await sender.state()).warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
+    expect((await receiver.state()).heard).toEqual([1])
+    if (transport === 'udp')
+      await vi.waitFor(async () => expect((await receiver.state()).events).toContain('gap'), { timeout: 10_000 })
+  },
+)

@@ -1,0 +1,154 @@
+// Goal: a message whose call resolved is delivered, or its receiver gets a gap, or its sender a warning. Method: whole
+// nodes on virtual time, with a proxy in front of the sender.
+import { describe, expect, it } from 'vitest'
+import { Sidecar } from './sidecar.ts'
+import { Cluster } from './topic-cluster.ts'
+
+const UNDELIVERED = 'HEARSAY_MESSAGES_UNDELIVERED'
+const UNACKNOWLEDGED = 'HEARSAY_MESSAGES_UNACKNOWLEDGED'
+
+async function setUp(size: number, { hasPublished = true } = {}) {
+  const cluster = new Cluster()
+  const sidecar = new Sidecar()
+  const warned: Record<string, unknown>[] = []
+  const warn = (_: string, fields: Record<string, unknown> = {}) => void warned.push(fields)
+  const a = await cluster.start('a')
+  const sender = await cluster.start('sender', a, { sidecar, logger: { debug() {}, info() {}, warn, error: warn } })
+  const receivers = size === 2 ? [a] : [a, await cluster.start('b', a)]
+  const heard: unknown[][] = []
+  for (const receiver of receivers) heard.push(await cluster.listen(receiver, 'news'))
+  await cluster.wait(5000)
+  if (hasPublished) await cluster.publish(sender, 'news', 'before')
+  for (const each of heard) each.length = 0
+  const send = async (): Promise<void> => {
+    await cluster.finish(Promise.all([1, 2].map((body) => sender.node.topic('news').publish(body))))
+    await cluster.finish(sender.node.broadcast(3, { to: 'all' }))
+  }
+  const stop = async (how: string): Promise<void> => {
+    if (how.startsWith('leaves')) await cluster.finish(sender.node.leave())
+    if (how.startsWith('closes')) await cluster.finish(sender.node.close())
+    sender.process.crash()
+    if (how.endsWith('restarts')) await cluster.start('sender', a)
+  }
+  const warningsOf = (code: string) => warned.filter((fields) => fields.code === code)
+  const gaps = receivers.map(() => ['gap of sender'])
+  return { cluster, sidecar, a, sender, heard, gaps, send, stop, warningsOf }
+}
+
+describe.each([2, 3])('in a cluster of %i', (size) => {
+  const lacking = size === 2 ? { members: 'a (3)', count: 3 } : { members: 'a (3), b (3)', count: 6 }
+
+  describe.each(['refused', 'dropped'] as const)('whose sender has its connections %s', (fault) => {
+    it.each(['leaves', 'closes', 'leaves and restarts'])(
+      'the receivers get a gap and the sender a warning if packets pass and the sender %s',
+      async (how) => {
+        const { cluster, sidecar, heard, gaps, send, stop, warningsOf } = await setUp(size)
+        sidecar.stop(fault, true)
+        await send()
+        await stop(how)
+        await cluster.wait(1000)
+        expect(heard).toEqual(gaps)
+        expect(warningsOf(UNDELIVERED)).toMatchObject([lacking])
+      },
+    )
+
+    it.each(['leaves', 'closes', 'crashes'])('the sender is warned if no packet passes and it %s', async (how) => {
+      const { sidecar, send, stop, warningsOf } = await setUp(size)
+      sidecar.stop(fault, false)
+      await send()
+      await stop(how)
+      expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
+      expect(warningsOf(UNDELIVERED)).toMatchObject(how === 'crashes' ? [] : [lacking])
+    })
+  })
+
+  it.each(['crashes', 'crashes and restarts'])(
+    'the receivers get a gap if the sender outlives its connections and then %s',
+    async (how) => {
+      const { cluster, sidecar, heard, gaps, send, stop } = await setUp(size)
+      sidecar.stop('refused', true)
+      await send()
+      await cluster.wait(2000)
+      await stop(how)
+      await cluster.wait(20_000)
+      expect(heard).toEqual(gaps)
+    },
+  )
+
+  it('the receivers get a gap if the sender publishes for the first time after its proxy has stopped', async () => {
+    const { cluster, sidecar, heard, gaps, send, stop, warningsOf } = await setUp(size, { hasPublished: false })
+    await cluster.wait(70_000)
+    sidecar.stop('refused', true)
+    await send()
+    await stop('leaves')
+    await cluster.wait(1000)
+    expect(heard).toEqual(gaps)
+    expect(warningsOf(UNDELIVERED)).toMatchObject([lacking])
+  })
+
+  it('the receivers get a gap if a leave follows the end of the connection without a confirmation', async () => {
+    const { cluster, sidecar, heard, gaps, stop } = await setUp(size)
+    sidecar.stop('refused', true)
+    await cluster.wait(200)
+    await stop('leaves')
+    await cluster.wait(1000)
+    expect(heard).toEqual(gaps)
+  })
+
+  it('the sender is warned if it publishes after it has declared all others dead', async () => {
+    const { cluster, sidecar, sender, stop, warningsOf } = await setUp(size)
+    sidecar.stop('refused', false)
+    await cluster.wait(120_000)
+    await cluster.publish(sender, 'news', 1)
+    await cluster.wait(10)
+    await stop('leaves')
+    for (const code of [UNACKNOWLEDGED, UNDELIVERED]) expect(warningsOf(code)).toMatchObject([{ count: size - 1 }])
+  })
+
+  it.each([true, false])('a proxy that restarts causes no gap and no loss (messages meanwhile: %s)', async (sends) => {
+    const { cluster, sidecar, heard, send, stop, warningsOf } = await setUp(size)
+    sidecar.stop('refused', true)
+    if (sends) await send()
+    await cluster.wait(2000)
+    sidecar.start()
+    await cluster.wait(5000)
+    await stop('leaves')
+    await cluster.wait(20_000)
+    expect([heard, warningsOf(UNDELIVERED)]).toEqual([heard.map(() => (sends ? [1, 2] : [])), []])
+  })
+
+  it.each(['leaves', 'closes', 'crashes', 'crashes and restarts'])(
+    'there is no gap and no warning if a connected sender %s',
+    async (how) => {
+      const { cluster, heard, send, stop, warningsOf } = await setUp(size)
+      await send()
+      await stop(how)
+      await cluster.wait(20_000)
+      expect([heard, warningsOf(UNDELIVERED), warningsOf(UNACKNOWLEDGED)]).toEqual([heard.map(() => [1, 2]), [], []])
+    },
+  )
+})
+
+it.each(['crashes', 'crashes and restarts'])(
+  'a receiver without a witness gets a gap if the sender %s while the receiver is paused',
+  async (how) => {
+    const { cluster, a, sidecar, sender, heard, gaps, stop } = await setUp(2)
+    a.process.pause(4000)
+    // The socket buffers of a paused process fill up.
+    sidecar.stop('dropped', true)
+    await cluster.publish(sender, 'news', 1)
+    await stop(how)
+    await cluster.wait(20_000)
+    expect(heard).toEqual(gaps)
+  },
+)
+
+it('a sender is not warned of a member that crashed long ago while others were alive', async () => {
+  const { cluster, a, send, stop, warningsOf } = await setUp(3)
+  a.process.crash()
+  await send()
+  await cluster.wait(90_000)
+  await send()
+  await stop('leaves')
+  expect([warningsOf(UNDELIVERED), warningsOf(UNACKNOWLEDGED)]).toEqual([[], []])
+})
