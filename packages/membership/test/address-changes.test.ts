@@ -276,7 +276,7 @@ describe('a live member whose name or address is announced by another member', (
   it('is not probed early when the announcement is stale, it is no longer live, or provenTakeover is off', () => {
     expect(sent(contest(six(), 5))).toEqual([])
     expect(sent(contest(six({ policy: { provenTakeover: false } })))).toEqual([])
-    const bench = six()
+    const bench = six({ policy: { verifiedDeaths: false } })
     bench.hear(peer, { type: 'dead', incarnation: 5, node: 'n2', from: 'x' })
     expect(sent(contest(bench))).toEqual([])
   })
@@ -341,7 +341,7 @@ describe('a live member whose name or address is announced by another member', (
     const moved = six({ isAuthenticated: () => true })
     moved.hear(peer, { type: 'dead', incarnation: 5, node: 'n6', from: 'n6' })
     expect(pinged(moved.hear(peer, renamed(6, 1))).map(({ node }) => node)).toEqual(['n2'])
-    const back = six()
+    const back = six({ policy: { verifiedDeaths: false } })
     const [{ seqNo }] = pinged(back.hear(peer, renamed(7, 1))) as [Ping]
     back.hear(peer, { type: 'ack', seqNo, payload: null }, { type: 'dead', incarnation: 1, node: 'n7', from: 'x' })
     expect(pinged(back.hear(peer, renamed(7, 2))).map(({ node }) => node)).toEqual(['n2'])

@@ -119,6 +119,7 @@ describe('probing never targets the local member or dead or left members', () =>
     for (const options of [go, alone, ours]) {
       const bench = known([2, 3, 4, 5, 6], {
         ...options,
+        policy: { ...options.policy, verifiedDeaths: false },
         tuning: { ...tuning, gossip: { ...tuning.gossip, toTheDeadMs: 1e9 } },
       })
       const early = new Set(run(bench, 20_000).map(({ node }) => node))

@@ -245,7 +245,7 @@ describe('a probe', () => {
   })
 
   it('never goes to the local member, or to dead or left members', () => {
-    const bench = new Bench({ tuning: probing })
+    const bench = new Bench({ tuning: probing, policy: { verifiedDeaths: false } })
     bench.known(2, 'dead', 1)
     bench.known(3, 'left', 1)
     bench.runTo(20_000)

@@ -158,7 +158,10 @@ describe('a member that is declared dead during its probe', () => {
     [true, 0],
     [false, 1],
   ])('with guardedGossip %s, is the target of %i indirect pings', (guardedGossip, count) => {
-    const made = new Bench({ tuning: { ...tuned(), probe: lan.probe }, policy: { guardedGossip } })
+    const made = new Bench({
+      tuning: { ...tuned(), probe: lan.probe },
+      policy: { guardedGossip, verifiedDeaths: false },
+    })
     made.hear(peer, aliveOf(2, 1), aliveOf(3, 1))
     const sent = () => made.take().flatMap((effect) => (effect.kind === 'send-packet' ? effect.parts : []))
     while (made.machine.nextDeadline()!.reason !== 'probe-direct') made.runTo(made.machine.nextDeadline()!.at)

@@ -330,6 +330,7 @@ export class Machine {
   #packet(messages: readonly PacketMessage[], from: string, now: number): void {
     const pingsLast = messages.length > 1 && this.#context.policy.hearings
     let isAccused = false
+    this.#sweeps.heardFrom(from, now)
     for (const message of messages) {
       if (pingsLast && message.type === 'ping') continue
       this.#message(message, from, now)

@@ -81,6 +81,11 @@ export interface Policy {
    * Sends a dead member only its own dead message, since a member of another cluster may have taken over its address.
    */
   readonly guardedGossip?: boolean
+  /**
+   * Treats a gossiped dead message as a suspicion with the minimum timeout, unless the member has already ignored a
+   * local probe, or probing is off.
+   */
+  readonly verifiedDeaths?: boolean
 }
 
 /** The default policy: all corrections are enabled. */
@@ -105,6 +110,7 @@ export const improved: Policy = {
   gossipBursts: true,
   checkedProbes: true,
   guardedGossip: true,
+  verifiedDeaths: true,
 }
 
 /** Behaves like memberlist v0.7.0: all corrections are disabled. */

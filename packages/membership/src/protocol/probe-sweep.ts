@@ -1,6 +1,9 @@
 /**
  * Probes many members at once. When most members fail together, the regular detector takes minutes: it probes one
  * member at a time, slows down as its relays stop responding, and has no members left to confirm its suspicions.
+ *
+ * A member that all others refuse cannot tell whether they crashed or its own network failed. So it gossips only
+ * ordinary suspicions, and any packet from a member that refused cancels the verdicts that are still pending.
  */
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
@@ -27,6 +30,8 @@ interface Target {
   nackCount: number
   exchange: number | undefined
   outcome: 'silent' | 'refused' | 'answered'
+  /** Whether any packet has arrived from the target's address during the sweep. */
+  isHeard: boolean
 }
 
 interface Sweep {
@@ -51,6 +56,8 @@ export class ProbeSweeps {
   readonly #changes: StatusChanges
   readonly #localMember: LocalMember
   #sweep: Sweep | undefined
+  /** The endpoints whose suspicions the latest sweep has shortened. */
+  #accused: ReadonlySet<string> | undefined
 
   constructor(context: Context, changes: StatusChanges, localMember: LocalMember) {
     this.#context = context
@@ -58,7 +65,7 @@ export class ProbeSweeps {
     this.#localMember = localMember
   }
 
-  /** Starts a sweep for members whose process has exited. The resulting suspicions need no confirmations. */
+  /** Starts a sweep for members whose process has exited. The resulting suspicions end at their minimum timeout. */
   findCrashed(now: number): void {
     this.#begin(() => true, false, now)
   }
@@ -70,6 +77,16 @@ export class ProbeSweeps {
     const { table } = this.#context
     const wanted = new Set(names)
     this.#begin((peer) => wanted.has(table.name(peer)), true, now)
+  }
+
+  /** Records a packet. If its sender was taken for crashed, the other refusals prove nothing either. */
+  heardFrom(endpoint: string, now: number): void {
+    const target = this.#sweep?.targets.find((each) => each.endpoint === endpoint)
+    if (target) target.isHeard = true
+    if (!this.#accused?.has(endpoint)) return
+    this.#accused = undefined
+    // mutant: cancel-sweep
+    if (this.#context.suspicions.restoreShortened(now)) this.findCrashed(now)
   }
 
   /** Handles an ack. Returns true if it belongs to the sweep. */
@@ -142,6 +159,7 @@ export class ProbeSweeps {
         nackCount: 0,
         exchange: undefined,
         outcome: 'silent',
+        isHeard: false,
       }),
     )
     this.#sweep = { targets, startedAtMs: now, suspectsSilent, phase: 'direct', hasLagged: false }
@@ -192,12 +210,24 @@ export class ProbeSweeps {
   #judge({ targets, startedAtMs, suspectsSilent }: Sweep, missing: readonly Target[], now: number): void {
     const count = (wanted: Target['outcome']): number => targets.filter(({ outcome }) => outcome === wanted).length
     const isMassCrash = !suspectsSilent && (count('refused') > 1 || count('answered') < ENOUGH_WITNESSES)
-    const from = this.#context.self.name
-    for (const { name: node, incarnation, outcome, relays, nackCount, exchange } of missing) {
-      const isDecisive = isMassCrash && outcome === 'refused'
-      if (!isDecisive && !suspectsSilent) continue
+    const crashed = isMassCrash ? missing.filter(({ outcome }) => outcome === 'refused') : []
+    if (crashed.some(({ isHeard }) => isHeard)) return this.findCrashed(now)
+    if (crashed.length > 0) this.#accused = new Set(crashed.map(({ endpoint }) => endpoint))
+    const { self, table, suspicions } = this.#context
+    for (const target of suspectsSilent ? missing : crashed) {
+      const { name: node, incarnation, relays, nackCount, exchange } = target
       const probe = { durationMs: now - startedAtMs, relays, nackCount, triedStream: exchange !== undefined }
-      this.#changes.suspect({ type: 'suspect', incarnation, node, from }, 'probe', now, undefined, isDecisive, probe)
+      this.#changes.suspect(
+        { type: 'suspect', incarnation, node, from: self.name },
+        'probe',
+        now,
+        undefined,
+        false,
+        probe,
+      )
+      const peer = this.#peerOf(target)
+      const suspicion = suspicions.get(peer)
+      if (!suspectsSilent && suspicion && table.incarnation(peer) === incarnation) suspicions.shorten(suspicion, now)
     }
   }
 

@@ -31,7 +31,7 @@ import {
 } from './members.ts'
 import { type AddressChanges, NameClaims, type PreviousAddress, reportNameConflict } from './name-conflict.ts'
 import { deadMessageOf, type Reaper } from './reaping.ts'
-import { lacksConfirmers, Reminders, type Suspicion, suspicionTimetable } from './suspicion.ts'
+import { hasIgnoredProbe, lacksConfirmers, Reminders, type Suspicion, suspicionTimetable } from './suspicion.ts'
 import { ACCUSATION_CEILING, MAX_INCARNATION, MAX_MEMBERS, MAX_META_BYTES, MAX_NAME_BYTES } from './tuning.ts'
 
 type Source = Evidence['source']
@@ -153,7 +153,7 @@ export class StatusChanges {
 
   /** Applies a dead message. A message sent in the member's own name is a graceful leave. */
   dead(message: Dead, source: Source, now: number, from?: string): void {
-    const { table, out, queue, suspicions } = this.#context
+    const { table, out, queue, suspicions, policy, tuning } = this.#context
     const peer = this.#accused(message, source, from)
     if (peer === NO_PEER) return
     if (peer === table.selfIndex) return this.#accusedSelf(message, now, from)
@@ -161,10 +161,18 @@ export class StatusChanges {
     if (verdict === 'stale') return out.ignored('stale-dead', from)
     this.#remember(peer, message.incarnation)
     if (verdict === 'note') return out.ignored('repeated-dead', from)
-    const suspicion = suspicions.end(peer)
-    queue.control(peer, new Part(message)) // mutant: pass-on-verdict
-    this.#raise(peer, message.incarnation)
     const left = message.from === message.node // mutant: has-left
+    const suspicion = suspicions.get(peer)
+    const isHearsay = source === 'gossip' && !left && policy.verifiedDeaths && tuning.probe.intervalMs > 0
+    // The accuser's own network may have failed, so the member first gets a chance to answer a probe from here.
+    // mutant: verify-death
+    if (isHearsay && !(suspicion && hasIgnoredProbe(suspicion, tuning, now)))
+      return this.suspect({ ...message, type: 'suspect' }, source, now, from, true)
+    // mutant: keep-verdict-local
+    const isLocal = source === 'suspicion-timeout' && suspicions.isShortened(suspicion!, now)
+    suspicions.end(peer)
+    if (!isLocal) queue.control(peer, new Part(message)) // mutant: pass-on-verdict
+    this.#raise(peer, message.incarnation)
     table.setStatus(peer, left ? 'left' : 'dead', now)
     this.#claims.settle(peer, false)
     this.#parts.reaper.note(peer, now)

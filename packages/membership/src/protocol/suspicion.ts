@@ -101,8 +101,18 @@ interface SuspectProbe extends Timed {
  * refutation after.
  */
 const PROBE_SHARE = 0.5
+/** The same for a shortened suspicion. An answer is the earliest sign that the local network has recovered. */
+const SHORTENED_PROBE_SHARE = 0.125
 
 const none: readonly string[] = []
+
+/** Returns when a suspicion ends, given only its confirmations. */
+const regularEndOf = ({ startedAtMs, times, confirmedBy }: Suspicion): number =>
+  startedAtMs + suspicionTimeoutMs(times, confirmedBy.length)
+
+/** Returns whether the suspect has had time to answer the local member's own probe. */
+export const hasIgnoredProbe = ({ startedAtMs, times }: Suspicion, tuning: Tuning, now: number): boolean =>
+  now >= startedAtMs + times.minMs * PROBE_SHARE + tuning.probe.timeoutMs
 
 /** One suspicion for each suspected member. */
 export class Suspicions {
@@ -110,6 +120,8 @@ export class Suspicions {
   readonly #timeouts: DeadlineHeap<Suspicion>
   readonly #probes: DeadlineHeap<SuspectProbe>
   readonly #probesSuspects: boolean
+  /** Suspicions that will end early because the suspect refused a connection. */
+  readonly #shortened = new Set<Suspicion>()
 
   /** `probesSuspects`: whether to probe suspects again before they are declared dead. */
   constructor(probesSuspects = false, deadlines?: Deadlines) {
@@ -142,7 +154,7 @@ export class Suspicions {
     this.#byPeer.set(peer, suspicion)
     this.#timeouts.add(suspicion)
     // Probe every suspect. With a limit, forged names could keep live members from being probed.
-    if (this.#probesSuspects) this.#planProbe(suspicion, now)
+    if (this.#probesSuspects) this.#planProbe(suspicion, now + times.minMs * PROBE_SHARE)
   }
 
   /** Records a confirmation. Returns false if it is a duplicate or no more are needed. */
@@ -155,14 +167,36 @@ export class Suspicions {
     )
       return false
     suspicion.confirmedBy = [...confirmedBy, accuser]
-    const at = suspicion.startedAtMs + suspicionTimeoutMs(times, suspicion.confirmedBy.length)
-    this.#timeouts.move(suspicion, Math.min(suspicion.at, at)) // mutant: confirmation-shortens
+    this.#timeouts.move(suspicion, Math.min(suspicion.at, regularEndOf(suspicion))) // mutant: confirmation-shortens
     return true
   }
 
   /** Reduces the timeout to its minimum, regardless of confirmations. */
   hasten(suspicion: Suspicion): void {
     this.#timeouts.move(suspicion, Math.min(suspicion.at, suspicion.startedAtMs + suspicion.times.minMs))
+  }
+
+  /** Like {@link hasten}, but on evidence that may only mean that the local network is broken. */
+  shorten(suspicion: Suspicion, now: number): void {
+    this.hasten(suspicion)
+    this.#shortened.add(suspicion)
+    this.#planProbe(suspicion, now)
+  }
+
+  /** Whether a suspicion would still be running at `now` without {@link shorten}. */
+  isShortened(suspicion: Suspicion, now: number): boolean {
+    return this.#shortened.has(suspicion) && now < regularEndOf(suspicion)
+  }
+
+  /** Reverts every {@link shorten}, and probes those suspects now. Returns false if there were none. */
+  restoreShortened(now: number): boolean {
+    const hadAny = this.#shortened.size > 0
+    for (const suspicion of this.#shortened) {
+      this.#timeouts.move(suspicion, regularEndOf(suspicion))
+      this.#planProbe(suspicion, now)
+    }
+    this.#shortened.clear()
+    return hadAny
   }
 
   /** Postpones the suspicions that are due by `delayMs`, but never beyond their maximum timeout. */
@@ -179,6 +213,7 @@ export class Suspicions {
     const suspicion = this.#byPeer.take(peer)
     if (!suspicion) return undefined
     this.#timeouts.remove(suspicion)
+    this.#shortened.delete(suspicion)
     if (suspicion.probe) this.#probes.remove(suspicion.probe)
     return suspicion
   }
@@ -188,21 +223,22 @@ export class Suspicions {
     if (this.#probes.nextAt > now) return undefined
     const { suspicion } = this.#probes.shift()!
     suspicion.probe = undefined
-    this.#planProbe(suspicion, now)
+    const share = this.#shortened.has(suspicion) ? SHORTENED_PROBE_SHARE : PROBE_SHARE
+    this.#planProbe(suspicion, now + suspicion.times.minMs * share)
     return suspicion.peer
   }
 
   clear(): void {
     this.#byPeer.clear()
+    this.#shortened.clear()
     this.#timeouts.clear()
     this.#probes.clear()
   }
 
-  #planProbe(suspicion: Suspicion, now: number): void {
-    const at = now + suspicion.times.minMs * PROBE_SHARE
-    if (at >= suspicion.at) return
-    suspicion.probe = { at, order: 0, position: -1, suspicion }
-    this.#probes.add(suspicion.probe)
+  #planProbe(suspicion: Suspicion, at: number): void {
+    if (suspicion.probe) this.#probes.remove(suspicion.probe)
+    suspicion.probe = at < suspicion.at ? { at, order: 0, position: -1, suspicion } : undefined
+    if (suspicion.probe) this.#probes.add(suspicion.probe)
   }
 }
 

@@ -33,7 +33,10 @@ export interface ReferenceRecord {
 /** Options that affect the expected state. */
 export interface ReferenceOptions {
   readonly tuning: Tuning
-  readonly policy: Pick<Policy, 'incarnationCeiling' | 'evidenceMemory' | 'provenTakeover' | 'directGoodbye'>
+  readonly policy: Pick<
+    Policy,
+    'incarnationCeiling' | 'evidenceMemory' | 'provenTakeover' | 'directGoodbye' | 'verifiedDeaths'
+  >
 }
 
 const ACCUSATIONS_FROM = 2 ** 32 - 2 ** 16
@@ -77,7 +80,23 @@ export class Reference {
     if (this.#options.policy.evidenceMemory) record.evidence = Math.max(record.evidence, claim.incarnation)
     if (record.status === 'dead' || record.status === 'left') return
     if (claim.type === 'suspect' && record.episode) this.#confirm(record.episode, claim.from)
+    else if (this.#isUnverified(record, claim, now)) this.#doubt(record, claim, now)
     else this.#accuse(record, claim, now)
+  }
+
+  /** Whether a claim is a death that the local probe, sent halfway to the minimum timeout, has not yet confirmed. */
+  #isUnverified({ episode }: ReferenceRecord, { type, node, from }: Claim, now: number): boolean {
+    const { policy, tuning } = this.#options
+    if (type !== 'dead' || from === node || !policy.verifiedDeaths || tuning.probe.intervalMs <= 0) return false
+    return !episode || now < episode.startedAtMs + episode.minMs / 2 + tuning.probe.timeoutMs
+  }
+
+  /** Turns an unverified death into a suspicion that ends at its minimum timeout. */
+  #doubt(record: ReferenceRecord, claim: Claim, now: number): void {
+    if (record.episode) this.#confirm(record.episode, claim.from)
+    else this.#accuse(record, { ...claim, type: 'suspect' }, now, true)
+    const episode = record.episode!
+    episode.deadlineMs = Math.min(episode.deadlineMs, episode.startedAtMs + episode.minMs)
   }
 
   /** Returns the record whose suspicion expires first, if any. */
@@ -181,22 +200,22 @@ export class Reference {
   }
 
   /** Applies a suspect or dead message to a record. */
-  #accuse(record: ReferenceRecord, claim: Omit<Claim, 'address' | 'meta'>, now: number): void {
+  #accuse(record: ReferenceRecord, claim: Omit<Claim, 'address' | 'meta'>, now: number, isFixed = false): void {
     const { type, node, from, incarnation } = claim
     record.status = type === 'suspect' ? 'suspect' : from === node ? 'left' : 'dead'
     record.incarnation = incarnation
     record.evidence = Math.max(record.evidence, incarnation)
     record.sinceMs = now
-    record.episode = type === 'suspect' ? this.#episode(from, now, this.contested.has(node)) : undefined
+    record.episode = type === 'suspect' ? this.#episode(from, now, this.contested.has(node), isFixed) : undefined
   }
 
-  #episode(accuser: string, now: number, isOpen: boolean): ReferenceEpisode {
+  #episode(accuser: string, now: number, isOpen: boolean, isFixed = false): ReferenceEpisode {
     const { suspicion, probe } = this.#options.tuning
     const n = this.size
     const wanted = Math.max(0, suspicion.multiplier - 2)
     const left = [...this.records.values()].filter(({ status }) => status === 'left').length
     const possibleConfirmers = n - 2 - (this.#options.policy.directGoodbye ? left : 0)
-    const expected = possibleConfirmers < wanted ? 0 : wanted
+    const expected = isFixed || possibleConfirmers < wanted ? 0 : wanted
     const minMs = (suspicion.multiplier * Math.floor(Math.max(1, Math.log10(n)) * 1000) * probe.intervalMs) / 1000
     const maxMs = suspicion.maxTimeoutMultiplier * minMs
     const deadlineMs = now + (expected > 0 ? maxMs : minMs)

@@ -85,9 +85,9 @@ describe('precedence', () => {
     ['a suspicion at the same incarnation', [suspect('b', 1)], { status: 'suspect' }],
     ['a refutation', [suspect('b', 1), alive('b', 2)], { status: 'alive', incarnation: 2 }],
     ['an alive that is not newer', [suspect('b', 1), alive('b', 1)], { status: 'suspect' }],
-    ['a death', [dead('b', 3, 'c')], { status: 'dead', incarnation: 3 }],
+    ['an unverified death', [dead('b', 3, 'c')], { status: 'suspect', incarnation: 3 }],
     ['a leave', [dead('b', 3, 'b')], { status: 'left', incarnation: 3 }],
-    ['a leave by a dead member', [dead('b', 1, 'c'), dead('b', 1, 'b')], { status: 'dead' }],
+    ['a death after a leave', [dead('b', 1, 'b'), dead('b', 1, 'c')], { status: 'left' }],
     ['a stale accusation', [alive('b', 4), suspect('b', 3)], { incarnation: 4 }],
     ['a claim from another address', [alive('b', 9, 'z')], {}],
   ] as const
