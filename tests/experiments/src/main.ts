@@ -17,6 +17,7 @@ const summaries: Readonly<Record<string, string>> = {
   ticks: 'replicas that run a scheduled job once per tick, with crashes and skewed clocks',
   nodes: 'whole nodes through deploys, crashes, pauses and jumps of the clock',
   delivery: 'the messaging of whole nodes under broken links, partitions, pauses and slow listeners',
+  outages: 'whole nodes while the proxy or network of one member fails, behind a load balancer, and on slow links',
   sharding: 'sharded state through simultaneous joins and leaves, crashes, pauses and partitions',
   clocks: 'the store of whole nodes under wrong clocks, deletions, expiry and restored values',
   month: 'a rate limiter and a ban list on whole nodes, through a month of daily deploys',

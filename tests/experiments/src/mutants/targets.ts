@@ -6,6 +6,7 @@ import { storeMutants } from '../kv/mutants.ts'
 import { leaseMutants } from '../leases/mutants.ts'
 import { messagingMutants } from '../messaging/mutants.ts'
 import { nodeMutants } from '../nodes/mutants.ts'
+import { outageMutants } from '../outages/mutants.ts'
 import { relayMutants } from '../relays/mutants.ts'
 import { shardingMutants } from '../sharding/mutants.ts'
 import { tickMutants } from '../ticks/mutants.ts'
@@ -87,6 +88,13 @@ export const targets: Readonly<Record<string, Target>> = {
     search: 'delivery/mutant-search.ts',
     seeds: 200,
     maxNodes: 4,
+  },
+  outages: {
+    mutants: outageMutants,
+    sources: ['packages/membership/src', 'packages/messaging/src', 'packages/discovery/src', 'packages/kv/src'],
+    search: 'outages/mutant-search.ts',
+    seeds: 1000,
+    maxNodes: 6,
   },
   sharding: {
     mutants: shardingMutants,

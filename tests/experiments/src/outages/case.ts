@@ -1,0 +1,71 @@
+/** Generates a case from a seed: a cluster, an outage of its last member's network, and what that member does in it. */
+import { randomFrom, seedOf } from '../statistics/random.ts'
+
+export interface Outage {
+  /** With the `tcp` transport, a fault of TCP affects packets too, which corresponds to `both`. */
+  readonly protocol: 'tcp' | 'udp' | 'both'
+  /** `refuse` resets open connections and refuses new ones, like a stopped proxy. `drop` stalls them silently. */
+  readonly mode: 'refuse' | 'drop'
+  /** Whose packets and dials fail. A connection fails in both directions if its dial would. */
+  readonly direction: 'outbound' | 'inbound' | 'both'
+  /** Whether only the link to the first member fails. */
+  readonly isOneLink: boolean
+  readonly durationMs: number
+}
+
+export interface OutageCase {
+  readonly seed: number
+  readonly size: number
+  readonly maxDelayMs: number
+  /** Whether the only seed is a load balancer, which may send a connection back to its origin. */
+  readonly isBalanced: boolean
+  readonly outage: Outage | undefined
+  /** What the last member does. `replace` starts a successor on another host first, and then leaves. */
+  readonly ending: 'stay' | 'leave' | 'crash' | 'replace'
+  /** Delay of the ending from the start of the outage. For `replace`, delay of the leave from the successor's start. */
+  readonly endingAfterMs: number
+  /** Limits the connections to {@link SLOW_BYTES_PER_MS}, and fills the store with this many values first. */
+  readonly slowValueCount: number
+}
+
+/** 0.5 Mbit/s. A tenth of a realistic rate keeps the store, and so the cost of a run, small. */
+export const SLOW_BYTES_PER_MS = 62.5
+export const MAX_NODES = 20
+
+const MIN_OUTAGE_MS = 1000
+const MAX_OUTAGE_MS = 30_000
+/** Half of the outages end while the first suspicions time out, because members disagree most at that time. */
+const SHORT_OUTAGE_MS = 10_000
+
+/** Whether the outage ends before any unconfirmed suspicion does. Those of three members need no confirmation. */
+export const isBrief = (size: number, { durationMs }: Outage): boolean => size > 3 && durationMs <= SHORT_OUTAGE_MS
+
+export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
+  const random = randomFrom(seedOf('outages', seed))
+  const between = (min: number, max: number): number => min + Math.floor(random() * (max - min + 1))
+  const oneOf = <const Item>(...items: Item[]): Item => items[between(0, items.length - 1)]!
+  const common = { seed, maxDelayMs: between(1, 10), isBalanced: random() < 0.25, slowValueCount: 0 }
+  const size = Math.min(maxNodes, random() < 0.03 ? MAX_NODES : oneOf(2, 2, 2, 3, 3, 4, 5, 5, 6))
+  const kind = oneOf('slow', 'calm', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage')
+  if (kind === 'slow') {
+    const transfer = { slowValueCount: between(20, 800), endingAfterMs: between(0, 4000) }
+    return { ...common, ...transfer, size: 1, isBalanced: false, outage: undefined, ending: 'replace' }
+  }
+  if (kind === 'calm')
+    return {
+      ...common,
+      size,
+      outage: undefined,
+      ending: oneOf('leave', 'crash', 'replace'),
+      endingAfterMs: between(0, 2000),
+    }
+  const outage: Outage = {
+    protocol: oneOf('both', 'both', 'tcp', 'tcp', 'udp'),
+    mode: oneOf('refuse', 'refuse', 'drop'),
+    direction: oneOf('both', 'both', 'outbound', 'inbound'),
+    isOneLink: random() < 0.15,
+    durationMs: between(MIN_OUTAGE_MS, oneOf(SHORT_OUTAGE_MS, MAX_OUTAGE_MS)),
+  }
+  const ending = oneOf('stay', 'stay', 'stay', 'leave', 'leave', 'crash')
+  return { ...common, size, outage, ending, endingAfterMs: between(0, outage.durationMs) }
+}

@@ -1,0 +1,115 @@
+/** Checks what the applications observed against the outage that was injected, without inspecting node internals. */
+import type { Violation } from '@hearsay/simulator'
+import { isBrief, type OutageCase } from './case.ts'
+import type { Replica, Sent } from './replica.ts'
+
+/** Warnings that tell an application that its messages may not arrive. */
+const MESSAGE_LOSS_CODES = ['HEARSAY_MESSAGES_UNACKNOWLEDGED', 'HEARSAY_MESSAGES_UNDELIVERED']
+
+/** Time for a member to notice that its network has recovered. */
+const RECOVERY_MS = 600
+
+export interface Outcome {
+  readonly case: OutageCase
+  /** The members that ran from the start. The last is the affected one. */
+  readonly replicas: readonly Replica[]
+  readonly successor: Replica | undefined
+  /** The end of the outage. */
+  readonly healMs: number
+}
+
+export interface OutageViolation extends Violation {
+  readonly checker: keyof typeof invariants | 'no-exception'
+}
+
+type Finding = readonly [atMs: number, what: string]
+
+const invariants = {
+  /** Members that could reach each other throughout never declare each other dead. */
+  *'no-false-death'(outcome) {
+    for (const [observer, other] of connectedPairs(outcome))
+      for (const { name, atMs } of observer.deaths)
+        if (name === other.name && other.state !== 'crashed') yield [atMs, `${observer.name} declared ${name} dead`]
+  },
+
+  /** Go members accept every death that they are told, so none may be sent before an ordinary suspicion has ended. */
+  *'no-early-death-gossiped'({ case: { size, outage }, replicas }) {
+    if (outage === undefined || !isBrief(size, outage)) return
+    for (const [observer, other] of pairs(replicas.slice(0, -1)))
+      for (const { name, atMs } of observer.toldDeaths)
+        if (name === other.name) yield [atMs, `${observer.name} was told that ${name} is dead`]
+  },
+
+  *'no-death-after-recovery'({ case: { size, outage }, replicas, healMs }) {
+    if (outage === undefined || !isBrief(size, outage)) return
+    const { name: observer, deaths } = replicas.at(-1)!
+    for (const { name, atMs } of deaths)
+      if (atMs > healMs + RECOVERY_MS) yield [atMs, `${observer} declared ${name} dead after its network had recovered`]
+  },
+
+  *'delivered-or-reported'({ replicas }) {
+    for (const [receiver, sender] of pairs(replicas)) {
+      if (receiver.state !== 'running') continue
+      for (const message of sender.sent)
+        if (!receiver.received.has(message.id) && !isReported(message, sender, receiver))
+          yield [message.atMs, `${receiver.name} got neither the ${message.channel} message ${message.id} nor a gap`]
+    }
+  },
+
+  /** An outage of at most 30 s is within the retention time, and an ordinary crash or deploy loses nothing. */
+  *'no-needless-gap'({ case: { outage }, replicas }) {
+    for (const [receiver, sender] of pairs(replicas)) {
+      if (outage !== undefined && (sender.state !== 'running' || receiver.state !== 'running')) continue
+      for (const { from, atMs } of receiver.gaps)
+        if (from === sender.name) yield [atMs, `${receiver.name} got a gap from ${from}`]
+    }
+  },
+
+  *'required-join'({ replicas }) {
+    for (const { name, firstMemberCount } of replicas.slice(1))
+      if (firstMemberCount < 2) yield [0, `${name} passed requireJoin without knowing another member`]
+  },
+
+  *'store-survives'({ case: { slowValueCount }, successor }) {
+    const count = successor?.countValues(slowValueCount) ?? 0
+    if (count < slowValueCount) yield [0, `only ${count} of ${slowValueCount} values reached the successor`]
+  },
+
+  *converges({ replicas, successor }) {
+    const running = [...replicas, ...(successor ? [successor] : [])].filter(({ state }) => state === 'running')
+    const expected = running.map(({ name }) => name).join()
+    for (const { name, node } of running) {
+      const live = node.members().filter(({ status }) => status === 'alive' || status === 'suspect')
+      const names = running.flatMap(({ name }) => (live.some((member) => member.name === name) ? [name] : []))
+      if (live.length !== running.length || names.join() !== expected)
+        yield [Infinity, `${name} ends with the members ${live.map((member) => member.name)}`]
+    }
+  },
+} satisfies Record<string, (outcome: Outcome) => Generator<Finding, void>>
+
+/** Returns the earliest violation of each invariant. */
+export function judge(outcome: Outcome): OutageViolation[] {
+  return Object.entries(invariants).flatMap(([name, check]) => {
+    const [first] = [...check(outcome)].sort(([a], [b]) => a - b)
+    return first ? [{ checker: name as keyof typeof invariants, atMs: first[0], node: undefined, what: first[1] }] : []
+  })
+}
+
+const pairs = (replicas: readonly Replica[]): (readonly [Replica, Replica])[] =>
+  replicas.flatMap((a) => replicas.flatMap((b) => (a === b ? [] : [[a, b] as const])))
+
+/** Returns the pairs that a probe could connect throughout: by UDP, by TCP, or through a third member. */
+function connectedPairs({ case: { outage }, replicas }: Outcome): (readonly [Replica, Replica])[] {
+  const isIsolated = outage?.protocol === 'both' && (!outage.isOneLink || replicas.length === 2)
+  return pairs(isIsolated ? replicas.slice(0, -1) : replicas)
+}
+
+/** Whether the receiver got a gap, or the sender has stopped and was told that the message might not arrive. */
+function isReported({ channel, atMs, unreached }: Sent, sender: Replica, receiver: Replica): boolean {
+  if (receiver.gaps.some((gap) => gap.channel === channel && gap.from === sender.name && gap.atMs >= atMs)) return true
+  if (sender.state === 'running') return false
+  return warns(sender, MESSAGE_LOSS_CODES, atMs) || (sender.state === 'crashed' && unreached.includes(receiver.name))
+}
+
+const warns = ({ warnings }: Replica, codes: readonly string[], sinceMs: number): boolean =>
+  warnings.some(({ code, atMs }) => atMs >= sinceMs && codes.includes(code))

@@ -1,0 +1,27 @@
+/** Mutants of the handling of outages. Each names the invariant that must catch it. */
+import { code, condition, type Mutant } from '../mutants/mutant.ts'
+import type { OutageViolation } from './invariants.ts'
+
+export const outageMutants: readonly (Mutant & { readonly invariant: OutageViolation['checker'] })[] = [
+  {
+    name: 'gossiped death trusted',
+    wrong: 'a member accepts the verdict of one whose own network had failed',
+    at: 'verify-death',
+    change: condition(false),
+    invariant: 'no-false-death',
+  },
+  {
+    name: 'verdict from refusals gossiped',
+    wrong: 'a member that all others refused tells them that they are dead',
+    at: 'keep-verdict-local',
+    change: code('false'),
+    invariant: 'no-early-death-gossiped',
+  },
+  {
+    name: 'sweep not cancelled',
+    wrong: 'the verdicts of a sweep stay pending although one of the accused has answered',
+    at: 'cancel-sweep',
+    change: condition(false),
+    invariant: 'no-death-after-recovery',
+  },
+]

@@ -1,0 +1,156 @@
+/** A proxy in front of each simulated process, which fails TCP and UDP separately and limits the bandwidth. */
+import type { HostProcess, World } from '@hearsay/simulator'
+import { type Address, type Transport, TransportError, type TransportStream } from '@hearsay/transport'
+import type { Outage } from './case.ts'
+
+/** Size of the pieces in which a slow link delivers a write. */
+const SEGMENT_BYTES = 4096
+/** Interval at which a dropped dial is retransmitted. */
+const DIAL_RETRY_MS = 1000
+const REFUSAL_MS = 0.1
+
+interface Fault extends Outage {
+  /** The member whose network fails. */
+  readonly address: Address
+  /** The other end of the link, if only one fails. */
+  readonly peer: Address
+}
+
+export class Proxies {
+  /** The bandwidth of each direction of a connection. */
+  bytesPerMs = Number.POSITIVE_INFINITY
+  readonly #world: World
+  readonly #streams = new Set<ProxiedStream>()
+  #fault: Fault | undefined
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  /** Starts an outage, or ends it if there is none. */
+  set(fault: Fault | undefined): void {
+    this.#fault = fault
+    for (const stream of [...this.#streams]) stream.flush()
+  }
+
+  /** Returns the transport of a process, behind its proxy. `inspect` sees each packet that arrives. */
+  transport(address: Address, process: HostProcess, inspect: (packet: Uint8Array) => void): Transport {
+    const { transport: inner, system } = process.options
+    const sleep = (durationMs: number): Promise<void> => new Promise((resolve) => system.arm(durationMs, resolve))
+    return {
+      packetBudgetBytes: inner.packetBudgetBytes,
+      stats: () => inner.stats(),
+      activity: () => inner.activity?.() ?? 0,
+      close: () => inner.close(),
+      listen: (handler) =>
+        inner.listen({
+          onPacket: (from, bytes) => {
+            inspect(bytes)
+            handler.onPacket(from, bytes)
+          },
+          onDrop: (...drop) => handler.onDrop(...drop),
+          onStream: (stream) => handler.onStream(this.#wrap(stream, stream.remote, address)),
+        }),
+      send: (to, packet, lane) => {
+        if (this.#modeOf('udp', address, to) === undefined) inner.send(to, packet, lane)
+      },
+      dial: async (to, options) => {
+        for (let leftMs = options.timeoutMs; this.#modeOf('tcp', address, to) === 'drop'; leftMs -= DIAL_RETRY_MS) {
+          await sleep(Math.min(leftMs, DIAL_RETRY_MS))
+          if (leftMs <= DIAL_RETRY_MS) throw new TransportError('DIAL_TIMEOUT', `${to} did not answer.`, to)
+        }
+        if (this.#modeOf('tcp', address, to) === undefined)
+          return this.#wrap(await inner.dial(to, options), address, to)
+        await sleep(REFUSAL_MS)
+        throw new TransportError('DIAL_REFUSED', `The proxy refused the connection to ${to}.`, to)
+      },
+    }
+  }
+
+  #modeOf(protocol: 'tcp' | 'udp', from: Address, to: Address): Outage['mode'] | undefined {
+    const fault = this.#fault
+    if (fault === undefined || (fault.protocol !== protocol && fault.protocol !== 'both')) return undefined
+    if (fault.isOneLink && from !== fault.peer && to !== fault.peer) return undefined
+    const isOutbound = from === fault.address && fault.direction !== 'inbound'
+    const isInbound = to === fault.address && fault.direction !== 'outbound'
+    return isOutbound || isInbound ? fault.mode : undefined
+  }
+
+  #wrap(inner: TransportStream, dialer: Address, acceptor: Address): TransportStream {
+    const stream: ProxiedStream = new ProxiedStream(inner, {
+      world: this.#world,
+      bytesPerMs: this.bytesPerMs,
+      mode: () => this.#modeOf('tcp', dialer, acceptor),
+      onClosed: () => this.#streams.delete(stream),
+    })
+    this.#streams.add(stream)
+    return stream
+  }
+}
+
+interface Path {
+  readonly world: World
+  readonly bytesPerMs: number
+  mode(): Outage['mode'] | undefined
+  onClosed(): void
+}
+
+/** Delays the writes of one end of a connection. Those that are still queued when it is destroyed are lost. */
+class ProxiedStream implements TransportStream {
+  readonly remote: Address
+  readonly #inner: TransportStream
+  readonly #path: Path
+  readonly #queue: (Uint8Array | 'end')[] = []
+  #isTransmitting = false
+
+  constructor(inner: TransportStream, path: Path) {
+    this.remote = inner.remote
+    this.#inner = inner
+    this.#path = path
+  }
+
+  receive(handler: Parameters<TransportStream['receive']>[0]): void {
+    this.#inner.receive({
+      onData: (chunk) => handler.onData(chunk),
+      onEnd: () => handler.onEnd(),
+      onClose: (error) => {
+        this.#queue.length = 0
+        this.#path.onClosed()
+        handler.onClose(error)
+      },
+    })
+  }
+
+  write(bytes: Uint8Array): void {
+    const step = Number.isFinite(this.#path.bytesPerMs) ? SEGMENT_BYTES : bytes.length
+    for (let at = 0; at < bytes.length; at += step) this.#queue.push(Uint8Array.from(bytes.subarray(at, at + step)))
+    this.flush()
+  }
+
+  end(): void {
+    this.#queue.push('end')
+    this.flush()
+  }
+
+  destroy(): void {
+    this.#queue.length = 0
+    this.#inner.destroy()
+  }
+
+  /** Passes on as much as the state of the path allows. */
+  flush(): void {
+    const { world, bytesPerMs, mode } = this.#path
+    if (mode() === 'refuse') return this.destroy()
+    while (this.#queue.length > 0 && !this.#isTransmitting && mode() === undefined) {
+      const item = this.#queue.shift()!
+      if (item === 'end') return this.#inner.end()
+      this.#inner.write(item)
+      if (!Number.isFinite(bytesPerMs)) continue
+      this.#isTransmitting = true
+      world.schedule(item.length / bytesPerMs, () => {
+        this.#isTransmitting = false
+        this.flush()
+      })
+    }
+  }
+}

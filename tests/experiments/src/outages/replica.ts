@@ -1,0 +1,151 @@
+/** One process of the simulated service, with a record of what it sent and observed. */
+import { createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
+import type { Host, HostProcess, World } from '@hearsay/simulator'
+import { decodePacket } from '@hearsay/wire'
+import { randomFrom } from '../statistics/random.ts'
+import type { Proxies } from './proxy.ts'
+
+const TICK_MS = 400
+const VALUE_BYTES = 1000
+const bytes = register<Uint8Array>()
+
+export type Channel = 'topic' | 'broadcast'
+
+/** A message whose call has resolved. */
+export interface Sent {
+  readonly id: string
+  readonly channel: Channel
+  readonly atMs: number
+  /** The members that the call's result lists as not reached. */
+  readonly unreached: readonly string[]
+}
+
+export class Replica {
+  readonly name: string
+  readonly address: string
+  readonly sent: Sent[] = []
+  readonly received = new Set<string>()
+  readonly gaps: { readonly channel: Channel; readonly from: string; readonly atMs: number }[] = []
+  readonly deaths: { readonly name: string; readonly atMs: number }[] = []
+  /** The deaths that other members told this one, whether or not it believed them. */
+  readonly toldDeaths: { readonly name: string; readonly atMs: number }[] = []
+  readonly warnings: { readonly code: string; readonly atMs: number }[] = []
+  /** The number of members that the node knew when `createNode` resolved. */
+  firstMemberCount = 0
+  state: 'starting' | 'running' | 'leaving' | 'left' | 'crashed' = 'starting'
+  node!: HearsayNode
+  readonly #world: World
+  readonly #process: HostProcess
+  readonly #trace: (text: string) => void
+  #stopTicking: (() => void) | undefined
+  #lastId = 0
+
+  constructor(world: World, host: Host, name: string, trace: (text: string) => void) {
+    this.name = name
+    this.address = host.address
+    this.#world = world
+    this.#process = host.spawn()
+    this.#trace = (text) => trace(`${name} ${text}`)
+  }
+
+  async start(proxies: Proxies, options: Pick<NodeOptions, 'join' | 'requireJoin'>): Promise<void> {
+    const log = (message: string, fields?: object): void => {
+      const { code = message } = (fields ?? {}) as { readonly code?: string }
+      this.warnings.push({ code, atMs: this.#world.now })
+      this.#trace(`logs ${code}: ${message}`)
+    }
+    const node = await createNode({
+      ...options,
+      name: this.name,
+      system: this.#process.options.system,
+      transport: proxies.transport(this.address, this.#process, (packet) => this.#inspect(packet)),
+      logger: { debug() {}, info() {}, warn: log, error: log },
+    })
+    this.node = node
+    this.firstMemberCount = node.members().length
+    node.on('member', ({ type, member: { name } }) => {
+      if (type === 'fail') this.deaths.push({ name, atMs: this.#world.now })
+      this.#trace(`sees ${type} of ${name}`)
+    })
+    node.on('message', ({ data }) => this.received.add(data as string))
+    node.on('gap', ({ member }) => this.#gap('broadcast', member))
+    const onGap = ({ member }: { readonly member: string }): void => this.#gap('topic', member)
+    await node.topic<string>('news').subscribe((id) => this.received.add(id), { onGap })
+    await node.announce()
+    this.state = 'running'
+  }
+
+  /** Publishes and broadcasts until {@link rest}. */
+  work(): void {
+    const { arm, random } = this.#process.options.system
+    this.#stopTicking = arm(TICK_MS * (0.5 + random()), () => {
+      this.work()
+      void this.#send(random() < 0.5 ? 'topic' : 'broadcast')
+    })
+  }
+
+  rest(): void {
+    this.#stopTicking?.()
+  }
+
+  /** Stores values that do not compress. */
+  async fill(count: number): Promise<void> {
+    const random = randomFrom(count)
+    for (let index = 0; index < count; index++) {
+      const value = Uint8Array.from({ length: VALUE_BYTES }, () => random() * 256)
+      await this.node.kv.update(`value/${index}`, bytes, (state) => state.set(value))
+    }
+  }
+
+  countValues(count: number): number {
+    return Array.from({ length: count }, (_, index) => this.node.kv.get(`value/${index}`, bytes)).filter(Boolean).length
+  }
+
+  /** Awaits a last message on each channel, as a job does, and leaves. */
+  async leave(): Promise<void> {
+    this.rest()
+    this.state = 'leaving'
+    await this.#send('topic')
+    await this.#send('broadcast')
+    this.#trace('begins to leave')
+    await this.node.leave()
+    this.#end('left')
+  }
+
+  crash(): void {
+    this.#end('crashed')
+  }
+
+  #end(state: 'left' | 'crashed'): void {
+    this.state = state
+    this.#trace(`has ${state}`)
+    this.#process.crash()
+  }
+
+  async #send(channel: Channel): Promise<void> {
+    const id = `${this.name}/${++this.#lastId}`
+    const atMs = this.#world.now
+    try {
+      if (channel === 'topic') {
+        await this.node.topic<string>('news').publish(id)
+        this.sent.push({ id, channel, atMs, unreached: [] })
+      } else {
+        const { missed, retained = [] } = await this.node.broadcast(id, { to: 'all' })
+        this.sent.push({ id, channel, atMs, unreached: [...missed, ...retained] })
+      }
+    } catch (error) {
+      this.#trace(`fails to send ${id}: ${error}`)
+    }
+  }
+
+  #inspect(packet: Uint8Array): void {
+    for (const message of decodePacket(packet).messages)
+      if (message.type === 'dead' && message.from !== message.node && message.node !== this.name)
+        this.toldDeaths.push({ name: message.node, atMs: this.#world.now })
+  }
+
+  #gap(channel: Channel, from: string): void {
+    this.gaps.push({ channel, from, atMs: this.#world.now })
+    this.#trace(`gets a gap in ${channel} from ${from}`)
+  }
+}

@@ -1,0 +1,121 @@
+/** One run: whole nodes exchange messages while the network of the last one fails. */
+import { createHash } from 'node:crypto'
+import { inspect } from 'node:util'
+import { Host, LoadBalancer, World } from '@hearsay/simulator'
+import { advance, finish } from '../nodes/time.ts'
+import { type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
+import { judge, type OutageViolation } from './invariants.ts'
+import { Proxies } from './proxy.ts'
+import { Replica } from './replica.ts'
+
+const BALANCER = '10.0.1.1:7946'
+/** Time for a new cluster to connect, and the duration of the traffic before and after the outage. */
+const CALM_MS = 3000
+/** Broadcasts count only after a sender's first 10 s, or its `announce()`. Members take this long to reconnect. */
+const RECOVERY_MS = 45_000
+/** A member that fell silent is presumed to have stopped after 120 s, and only then causes a gap. */
+const SILENCE_MS = 150_000
+/** Members that send. More would add cost, but no new situation. */
+const SENDERS = 3
+
+export interface OutageResult {
+  readonly violations: readonly OutageViolation[]
+  readonly lines: readonly { readonly atMs: number; readonly text: string }[]
+  /** Digest of the whole trace, including times. */
+  readonly digest: string
+  readonly counts: Readonly<Record<string, number>>
+}
+
+export async function outageTrial(each: OutageCase): Promise<OutageResult> {
+  const { outage, ending, endingAfterMs, slowValueCount } = each
+  const world = new World({ seed: each.seed })
+  const random = world.random('network')
+  const network = world.network({ delayMs: () => 0.1 + random() * each.maxDelayMs })
+  const proxies = new Proxies(world)
+  const lines: { atMs: number; text: string }[] = []
+  const trace = (text: string): void => void lines.push({ atMs: world.now, text })
+  const replicas: Replica[] = []
+  let successor: Replica | undefined
+  let hostCount = 0
+
+  /** Starts a replica, and starts it again, as an orchestrator would, if it could not join. */
+  async function start(name: string): Promise<Replica> {
+    const host = new Host(world, network, `10.0.0.${++hostCount}:7946`)
+    const seeds = replicas.slice(0, 1).map(({ address }) => address)
+    const options = {
+      join: each.isBalanced ? [BALANCER] : seeds,
+      requireJoin: seeds.length > 0 && slowValueCount === 0,
+    }
+    for (;;) {
+      const replica = new Replica(world, host, name, trace)
+      try {
+        await replica.start(proxies, options)
+        return replica
+      } catch (error) {
+        if ((error as { readonly code?: string }).code !== 'JOIN_FAILED' || !each.isBalanced) throw error
+        replica.crash()
+      }
+    }
+  }
+
+  async function end(replica: Replica): Promise<void> {
+    const starting = ending === 'replace' ? start('successor') : undefined
+    await new Promise<void>((resolve) => world.schedule(endingAfterMs, resolve))
+    // An orchestrator stops the old replica once it sees the new one, which may still be fetching the store.
+    while (starting && replica.node.member('successor') === undefined)
+      await new Promise<void>((resolve) => world.schedule(100, resolve))
+    if (ending === 'crash') replica.crash()
+    else if (ending !== 'stay') await replica.leave()
+    successor = await starting
+  }
+
+  async function run(): Promise<OutageViolation[]> {
+    const running = (): string[] => replicas.filter(({ state }) => state === 'running').map(({ address }) => address)
+    if (each.isBalanced)
+      new LoadBalancer(network, BALANCER, (client) => {
+        const backends = running()
+        return random() < 0.5 ? client : (backends[Math.floor(random() * backends.length)] ?? client)
+      })
+    while (replicas.length < each.size) replicas.push(await finish(world, 'a start', start(`m${replicas.length}`)))
+    const affected = replicas.at(-1)!
+    await finish(world, 'the writes', affected.fill(slowValueCount))
+    if (slowValueCount > 0) proxies.bytesPerMs = SLOW_BYTES_PER_MS
+    await advance(world, CALM_MS)
+    for (const replica of replicas.slice(-SENDERS)) replica.work()
+    await advance(world, CALM_MS)
+
+    trace('OUTAGE BEGINS')
+    proxies.set(outage && { ...outage, address: affected.address, peer: replicas[0]!.address })
+    const ended = end(affected)
+    ended.catch(() => {})
+    await advance(world, outage?.durationMs ?? 0)
+    proxies.set(undefined)
+    const healMs = world.now
+    trace('OUTAGE ENDS')
+    await finish(world, 'the ending', ended, SILENCE_MS)
+    await advance(world, CALM_MS)
+    for (const replica of replicas) replica.rest()
+    await advance(world, ending === 'stay' ? RECOVERY_MS : SILENCE_MS)
+    return judge({ case: each, replicas, successor, healMs })
+  }
+
+  const violations = await run().catch((error: unknown): OutageViolation[] => [
+    { checker: 'no-exception', atMs: world.now, node: undefined, what: inspect(error) },
+  ])
+  const sum = (count: (replica: Replica) => number): number => replicas.reduce((total, one) => total + count(one), 0)
+  const counts = {
+    events: world.eventCount,
+    [`members: ${String(each.size).padStart(2)}`]: 1,
+    [`outage: ${outage ? `${outage.mode} ${outage.protocol}` : 'none'}`]: 1,
+    [`ending: ${ending}`]: 1,
+    'balanced seeds': Number(each.isBalanced),
+    'slow links': Number(slowValueCount > 0),
+    'messages received': sum(({ received }) => received.size),
+    gaps: sum(({ gaps }) => gaps.length),
+  }
+  const digest = createHash('sha256')
+    .update(JSON.stringify([lines, counts]))
+    .digest('hex')
+    .slice(0, 16)
+  return { violations, lines, digest, counts }
+}
