@@ -29,7 +29,7 @@ export interface SeedOptions {
   readonly requireJoin?: boolean | undefined
   /**
    * Number of members that the first round must reach when `requireJoin` is set; at least 1. As in dskit, the node
-   * itself counts if it is among the seeds. Default 1.
+   * itself counts if its own address is among the seeds, but not if a load balancer leads back to it. Default 1.
    */
   readonly joinMinNodes?: number | undefined
   /** Retries after a first round in which no seed was joined. */

@@ -64,6 +64,9 @@ const MAX_SEEDS_FOR_IPS = 16
 /** Time after a join within which gossip usually reveals a name conflict between two members that started together. */
 const NAME_CONFLICT_WAIT_MS = 250
 
+/** Delay between the rounds at startup while a join is required and a seed leads back to this node. */
+const SELF_RETRY_MS = 500
+
 /** Joins the configured seeds, retries as needed, and tracks the status of each. */
 export class SeedJoiner {
   readonly #settings: Settings
@@ -76,6 +79,9 @@ export class SeedJoiner {
   #joined: boolean
   /** Whether one of the seeds resolves to this node. */
   #isSeed = false
+  /** Whether one of the seeds has led back to this node from another address, as a load balancer does. */
+  #isBehindSeed = false
+  #roundsInFlight = 0
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID` that lists every invalid option. */
   constructor(memberlist: Memberlist, options: SeedJoinerOptions = {}) {
@@ -91,14 +97,17 @@ export class SeedJoiner {
 
   /**
    * True once a seed has been joined, or from the start if there are no seeds. A node that is itself a seed also counts
-   * as joined when another member has joined it, or when there is no other seed.
+   * as joined when another member has joined it, or when there is no other seed. A node that reaches only itself
+   * through a load balancer counts as joined when another member has joined it.
    */
   get joined(): boolean {
-    if (!this.#joined && this.#isSeed) {
-      const seeds = this.#seeds.status()
-      const isInUse = seeds.some(({ code }) => code === 'NAME_IN_USE')
-      this.#joined = !isInUse && (!isAlone(this.#memberlist) || seeds.every(({ outcome }) => outcome === 'joined'))
-    }
+    if (this.#joined) return true
+    const seeds = this.#seeds.status()
+    if (seeds.some(({ code }) => code === 'NAME_IN_USE')) return false
+    // Membership retries the seeds too, and often succeeds before the next round.
+    this.#joined = seeds.some(({ seed }) => this.#memberlist.hasJoinedSeed(seed))
+    if (this.#isSeed || this.#isBehindSeed)
+      this.#joined ||= !isAlone(this.#memberlist) || seeds.every(({ outcome }) => outcome === 'joined')
     return this.#joined
   }
 
@@ -115,7 +124,7 @@ export class SeedJoiner {
     const last = this.#seeds.status()
     if (!this.joined) return last
     return last.map((status) =>
-      status.outcome === 'failed' && !status.code && this.#memberlist.isSeedAlive(status.seed)
+      status.outcome === 'failed' && !status.code && this.#memberlist.hasJoinedSeed(status.seed)
         ? { seed: status.seed, outcome: 'joined' }
         : status,
     )
@@ -140,13 +149,23 @@ export class SeedJoiner {
 
   /**
    * Tries every seed once, within `joinTimeoutMs`. Resolves with a failure if `requireJoin` is set and too few members
-   * were reached.
+   * were reached. In that case, a seed that leads back to this node is tried for the whole of `joinTimeoutMs`.
    */
   async joinFirst(): Promise<JoinFailure | undefined> {
     if (!this.#hasTargets) return
-    const reachedCount = await this.#round()
-    const isInUse = this.status().some(({ code }) => code === 'NAME_IN_USE')
+    const untilMs = this.#system.now() + this.#settings.joinTimeoutMs
+    let reachedCount = await this.#round()
     if (!this.#settings.requireJoin) return
+    // Replicas that start together behind a load balancer would otherwise each give up before the next one listens.
+    while (reachedCount === 0 && this.#isBehindSeed && !this.joined && !this.isNameInUse) {
+      const leftMs = untilMs - this.#system.now() - SELF_RETRY_MS
+      if (leftMs < SELF_RETRY_MS || this.#stopped.signal.aborted) break
+      await pause(this.#system, SELF_RETRY_MS, this.#stopped.signal)
+      reachedCount = await this.#round(this.#seeds, leftMs)
+    }
+    // Another member may have joined this one through the load balancer.
+    if (this.#isBehindSeed && this.joined) reachedCount ||= 1
+    const isInUse = this.status().some(({ code }) => code === 'NAME_IN_USE')
     // `joinMinNodes` does not apply without seeds, because the first member of a port range has no peer to join.
     if (isInUse || (!this.#seeds.isEmpty && reachedCount < this.#settings.joinMinNodes)) return this.#failure()
     if (!isAlone(this.#memberlist)) await pause(this.#system, NAME_CONFLICT_WAIT_MS, this.#stopped.signal)
@@ -160,12 +179,21 @@ export class SeedJoiner {
     this.#seeds.watch(() => void detached(() => this.#round()), this.#stopped.signal)
     // mutant: joined-later
     if (this.#hasTargets && rejoinIntervalMs > 0) void this.#untilJoined().then(() => this.#whileAlone())
+    if (!this.joined && rejoinIntervalMs > 0) this.#memberlist.on('member', this.#onFirstPeer)
     if (!this.#rejoinSeeds.isEmpty && rejoinEveryMs > 0) void this.#rejoinPeriodically()
   }
 
   /** Stops the background rounds and aborts any round in progress. */
   stop(): void {
+    this.#memberlist.off('member', this.#onFirstPeer)
     detached(() => this.#stopped.abort())
+  }
+
+  /** Runs a round at once when the first member joins this one, which suggests that the seeds have become usable. */
+  readonly #onFirstPeer = (): void => {
+    if (isAlone(this.#memberlist)) return
+    this.#memberlist.off('member', this.#onFirstPeer)
+    if (!this.joined && this.#roundsInFlight === 0) void detached(() => this.#round())
   }
 
   /** Whether there is anything to join: seeds, or a port range on the local host. */
@@ -191,7 +219,7 @@ export class SeedJoiner {
     for (let retry = 0; !this.joined; retry++) {
       if (maxRetries > 0 && retry === maxRetries) {
         // A node that is itself a seed reports no failure: the other members may start later and join it.
-        if (this.#isSeed) return
+        if (this.#isSeed || this.#isBehindSeed) return
         const error = this.#failure()
         logger?.error('joining has failed; the node runs alone and keeps retrying', {
           retries: retry,
@@ -202,13 +230,22 @@ export class SeedJoiner {
         return
       }
       if (await this.#isStoppedAfter(nextPause())) return
-      await this.#round()
+      if (this.joined) this.#noteJoinedSeeds()
+      else await this.#round()
     }
   }
 
   async #whileAlone(): Promise<void> {
     while (!(await this.#isStoppedAfter(this.#settings.rejoinIntervalMs)))
       if (isAlone(this.#memberlist) || !this.joined || (await this.#hasNewSeeds())) await this.#round()
+      else this.#noteJoinedSeeds()
+  }
+
+  /** Records and reports the seeds that membership has joined since the last round. */
+  #noteJoinedSeeds(): void {
+    const noted = this.#seeds.status()
+    for (const [index, status] of this.status().entries())
+      if (status.outcome !== noted[index]!.outcome) this.#report(this.#seeds, status)
   }
 
   /** Returns whether a provider lists seeds that have never been tried. Membership itself retries all other seeds. */
@@ -231,10 +268,11 @@ export class SeedJoiner {
   }
 
   /** Runs one join round and returns the number of addresses reached. */
-  async #round(list = this.#seeds): Promise<number> {
-    const { logger, joinTimeoutMs } = this.#settings
+  async #round(list = this.#seeds, timeoutMs = this.#settings.joinTimeoutMs): Promise<number> {
+    const { logger } = this.#settings
     let seeds: readonly string[] = []
-    const result = await withTimeout(this.#system, joinTimeoutMs, this.#stopped.signal, async (signal) => {
+    this.#roundsInFlight++
+    const result = await withTimeout(this.#system, timeoutMs, this.#stopped.signal, async (signal) => {
       seeds = await list.ask(signal)
       return seeds.length > 0 || this.#memberlist.portRange ? await this.#memberlist.join(seeds, { signal }) : undefined
     }).catch((error: unknown) => {
@@ -243,7 +281,11 @@ export class SeedJoiner {
         logger?.warn('joining failed', { error: messageOf(error), code: 'HEARSAY_JOIN_ROUND_FAILED' })
       return undefined
     })
-    if (list === this.#seeds) this.#isSeed = result?.includesSelf ?? this.#isSeed
+    this.#roundsInFlight--
+    if (list === this.#seeds && result) {
+      this.#isSeed ||= result.includesSelf === true
+      this.#isBehindSeed ||= result.seeds.some((seed) => !seed.ok && seed.reachedSelf)
+    }
     for (const seed of seeds) this.#note(list, seed, result)
     return (result?.reachedCount ?? 0) + Number(result?.includesSelf ?? false)
   }
@@ -278,6 +320,10 @@ export class SeedJoiner {
           code: 'HEARSAY_SEED_PORT_MISSING',
         },
       )
+    this.#report(list, status)
+  }
+
+  #report(list: SeedList, status: SeedStatus): void {
     list.note(status)
     this.#callBack(() => this.#settings.onOutcome?.(status))
   }

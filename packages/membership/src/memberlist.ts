@@ -480,6 +480,7 @@ export class Memberlist {
     })
     if (this.#closing) throw closed()
     this.#listening = listening
+    network.identify(this.#settings.name, listening.advertised)
     this.#isOwnEndpoint = ownEndpoints(listening, system.hostAddresses ?? (() => []))
     this.#advertised = new AdvertisedAddress(listening.advertised, system, logger, this.#settings.isPartOfNode)
     if (listening.portRange) {
@@ -585,6 +586,16 @@ export class Memberlist {
   isSeedAlive(seed: string): boolean {
     const addresses = this.#seeds.addressesOf(seed).flatMap((address) => this.#rangeJoiner?.peersAt(address) ?? address)
     return addresses.some((address) => this.#isLive(address) && !this.#isOwnEndpoint(address))
+  }
+
+  /**
+   * Returns whether this member has received the state of a seed's cluster, even if the join with that seed failed: a
+   * retry may have succeeded since, or the seed may have joined this member.
+   */
+  hasJoinedSeed(seed: string): boolean {
+    const machine = this.#machine
+    if (!machine?.hasJoined) return false
+    return this.isSeedAlive(seed) || this.#seeds.addressesOf(seed).some((address) => machine.hasRejoined(address))
   }
 
   /** Returns whether an address belongs to a live peer or to the local member. */

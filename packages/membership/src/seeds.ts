@@ -196,6 +196,8 @@ export type JoinedSeed =
       readonly reason: string
       /** Set if the seed resolves only to this member. */
       readonly isSelf?: true
+      /** Set if the seed has an address, such as that of a load balancer, whose connections led back to this member. */
+      readonly reachedSelf?: true
       /** The address of another live member with this member's name, if that caused the failure. */
       readonly nameHolder?: string
     }
@@ -305,7 +307,9 @@ function resultOf({ seed, addresses, reason }: FoundSeed, outcomes: ReadonlyMap<
   const reasons = failures.join('; ')
   // Each reason begins with the address, so the seed is not repeated if it is that address.
   const [first] = addresses
-  return { seed, ok: false, reason: (first === seed ? reasons : `${seed}: ${reasons}`) + portHint(seed) }
+  const reachedSelf = answers.some((answer) => !answer.ok && answer.reachedSelf)
+  const explanation = (first === seed ? reasons : `${seed}: ${reasons}`) + portHint(seed)
+  return { seed, ok: false, reason: explanation, ...(reachedSelf && { reachedSelf }) }
 }
 
 /**

@@ -216,6 +216,11 @@ export interface PushPull {
   /** The sender's clock, in whole Unix seconds. Other implementations neither send nor read it. */
   readonly clock?: number
   /**
+   * Identifies the sender's process, so that it recognizes a connection that leads back to itself. From 1 to 2³² − 1.
+   * Other implementations ignore it.
+   */
+  readonly processId?: number
+  /**
    * In a reply to an observer, the members that the sender cannot connect to directly. Other implementations ignore it.
    */
   readonly brokenLinks?: readonly string[]
@@ -232,6 +237,8 @@ export interface PushPullHeader {
   readonly withoutUserState: number
   /** A hearsay extension that carries {@link PushPull.brokenLinks} as newline-separated names. */
   readonly brokenLinks: string
+  /** A hearsay extension that carries {@link PushPull.processId}, or 0 if it is not set. */
+  readonly processId: number
 }
 
 export const pushPullHeader = bodyCodec(
@@ -239,14 +246,16 @@ export const pushPullHeader = bodyCodec(
     { key: 'BrokenLinks', type: 'text', property: 'brokenLinks', omitEmpty: true },
     { key: 'Join', type: 'bool', property: 'join' },
     { key: 'Nodes', type: 'int', property: 'nodeCount' },
+    { key: 'ProcessID', type: 'uint32', property: 'processId', omitEmpty: true },
     { key: 'UserStateLen', type: 'int', property: 'userStateBytes' },
     { key: 'WallClock', type: 'uint32', property: 'clock', omitEmpty: true },
     { key: 'WithoutUserState', type: 'uint8', property: 'withoutUserState', omitEmpty: true },
   ],
-  (brokenLinks, join, nodeCount, userStateBytes, clock, withoutUserState): PushPullHeader => ({
+  (brokenLinks, join, nodeCount, processId, userStateBytes, clock, withoutUserState): PushPullHeader => ({
     brokenLinks,
     join,
     nodeCount,
+    processId,
     userStateBytes,
     clock,
     withoutUserState,

@@ -135,9 +135,10 @@ function framed<Body extends object>(
 const MAX_BROKEN_LINKS = 64
 
 /** Upper bound on the size of a push/pull header, excluding broken links. */
-const HEADER_BYTES = 96
+const HEADER_BYTES = 112
 
-function encodePushPull({ join, nodes, userState, membersOnly, clock = 0, brokenLinks = [] }: PushPull): Uint8Array {
+function encodePushPull(message: PushPull): Uint8Array {
+  const { join, nodes, userState, membersOnly, clock = 0, processId = 0, brokenLinks = [] } = message
   const { bytes } = PackedStates.of(nodes)
   const writer = new ByteWriter(HEADER_BYTES + bytes.length + userState.length)
   writer.u8(MessageType.pushPull)
@@ -146,6 +147,7 @@ function encodePushPull({ join, nodes, userState, membersOnly, clock = 0, broken
     nodeCount: nodes.length,
     userStateBytes: userState.length,
     clock,
+    processId,
     withoutUserState: Number(membersOnly === true),
     brokenLinks: brokenLinks.join('\n'),
   })
@@ -290,6 +292,7 @@ class MessageReader {
       nodes,
       userState: reader.take(userStateBytes),
       ...(header.clock > 0 && { clock: header.clock }),
+      ...(header.processId > 0 && { processId: header.processId }),
       ...(header.withoutUserState > 0 && { membersOnly: true }),
       ...(header.brokenLinks !== '' && { brokenLinks: header.brokenLinks.split('\n', MAX_BROKEN_LINKS) }),
     }

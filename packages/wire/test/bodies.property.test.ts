@@ -43,6 +43,7 @@ const codecs: readonly (readonly [name: string, codec: AnyCodec, bodies: fc.Arbi
       userStateBytes: int,
       clock: fc.nat(0xffff_ffff),
       withoutUserState: fc.nat(255),
+      processId: fc.nat(),
       brokenLinks: fc.string(),
     }),
   ],

@@ -156,6 +156,7 @@ export const messageItems = (): Item[] =>
       userStateBytes: 70_000,
       clock: 0,
       withoutUserState: 0,
+      processId: 0,
       brokenLinks: '',
     }),
     ...[0, 64, 512].map((metaBytes) =>

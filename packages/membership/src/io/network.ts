@@ -14,6 +14,7 @@ import {
   type PacketLimits,
   type PacketMessage,
   type Ping,
+  type PushPull,
   type StreamMessage,
   sealPacket,
 } from '@hearsay/wire'
@@ -21,6 +22,7 @@ import {
 import type { Counters } from '../metrics.ts'
 import type { MemberlistSettings } from '../options.ts'
 import type { Input } from '../protocol/inputs-effects.ts'
+import { hashBytes } from '../protocol/member-index.ts'
 import { hostOf } from '../protocol/members.ts'
 import type { CarriedPackets } from './carried-packets.ts'
 import { LargePackets, PROMPT_LIMITS, type ReadPacket, type Refusal } from './large-packets.ts'
@@ -81,6 +83,7 @@ export class Network implements TransportHandler {
   readonly #ownClock: OwnClock
   /** Whether a push/pull has come from a member whose clock is more than 30 minutes from the local one. */
   hasMetFarClock = false
+  #processId = 0
   #activity = 0
 
   constructor(settings: NetworkSettings, counters: Counters, input: (input: Input) => void) {
@@ -203,8 +206,8 @@ export class Network implements TransportHandler {
     const isPlain = message.type === 'push-pull' && this.isIncompressible?.(message.userState)
     const compression = isPlain && streamCompression !== 'always' ? 'none' : this.settings.compression
     const clock = Math.min(MAX_CLOCK_SECONDS, Math.max(0, Math.floor(system.wallNow() / 1000)))
-    const dated = message.type === 'push-pull' ? { ...message, clock } : message
-    const bytes = encodeStreamMessage(dated, { compression, when: streamCompression, label, encryption })
+    const stamped = message.type === 'push-pull' ? { ...message, clock, processId: this.#idFor(message) } : message
+    const bytes = encodeStreamMessage(stamped, { compression, when: streamCompression, label, encryption })
     if (isFrameTooLarge(bytes)) {
       this.counters.drops.add('own-state-too-large')
       this.#warnings.warn(
@@ -219,6 +222,26 @@ export class Network implements TransportHandler {
       )
     }
     return bytes
+  }
+
+  /**
+   * Derives the ID of this process. The name alone is not sufficient, since a second process with the same name must be
+   * reported as a conflict.
+   */
+  identify(name: string, advertised: Address): void {
+    const { system } = this.settings
+    const identity = new TextEncoder().encode(`${name} ${advertised} ${system.wallNow()} ${system.now()}`)
+    this.#processId = hashBytes(identity, 0, identity.length, 0) || 1
+  }
+
+  /** Returns whether this process sent the message, and a load balancer or an address translation returned it. */
+  isOwn(message: StreamMessage): boolean {
+    return message.type === 'push-pull' && message.processId === this.#processId
+  }
+
+  /** Only joins and inquiries carry the process ID. Other push/pulls go to the address of a known member. */
+  #idFor({ join, nodes }: PushPull): number {
+    return join || nodes.length === 0 ? this.#processId : 0
   }
 
   /** Checks for clock skew, using the timestamp that hearsay members include in a push/pull. */

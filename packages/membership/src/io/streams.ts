@@ -217,6 +217,7 @@ export class Streams {
         return this.#closed(exchange, incoming)
       }
     }
+    if (this.#network.isOwn(message)) return this.close({ kind: 'close-stream', exchange, reply: emptyState })
     if (message.type === 'push-pull' && !this.#admitPushPull(incoming)) return
     incoming.waitsSinceMs = undefined
     incoming.isObserver = message.type === 'push-pull' && message.nodes.length === 0
@@ -373,6 +374,7 @@ export class Streams {
 
   #reply(effect: EffectOf<'open-stream'>, message: StreamMessage): void {
     this.#counters.messagesIn.add(`stream-${message.type}`)
+    if (this.#network.isOwn(message)) return this.#fail(effect, true, ledBack(effect.to), { reachedSelf: true })
     this.#network.compareClocks(message, effect.to)
     this.#done({ kind: 'stream-reply', exchange: effect.exchange, message })
   }
@@ -386,13 +388,21 @@ export class Streams {
     effect: EffectOf<'open-stream'>,
     contacted: boolean,
     reason: string,
-    { isTooLarge = false, isRefused = false } = {},
+    { isTooLarge = false, isRefused = false, reachedSelf = false } = {},
   ): void {
     if (!this.#outgoing.delete(effect.exchange) || this.#stopped) return
-    if (effect.message.type === 'push-pull') this.#counters.pushPullsFailed++
-    this.#network.input({ kind: 'stream-failed', exchange: effect.exchange, contacted, reason, isTooLarge, isRefused })
+    const { exchange, message } = effect
+    if (message.type === 'push-pull') this.#counters.pushPullsFailed++
+    this.#network.input({ kind: 'stream-failed', exchange, contacted, reason, isTooLarge, isRefused, reachedSelf })
   }
 }
+
+/** The reply to a member's own request. Only the process ID that is added to it matters. */
+const emptyState: StreamMessage = { type: 'push-pull', join: false, nodes: [], userState: new Uint8Array(0) }
+
+const ledBack = (address: string): string =>
+  `${address} leads back to this member, as a load balancer may; start another member, ` +
+  "or use a name that resolves to the members' own addresses"
 
 /** Creates a reader for one stream message, using this member's label, encryption and limits. */
 export function streamReader(settings: NetworkSettings, role: StreamRole): StreamReader {

@@ -44,6 +44,8 @@ export type Input =
       readonly isTooLarge?: boolean
       /** Whether the connection was refused, because nothing listens at the address or a firewall rejected it. */
       readonly isRefused?: boolean
+      /** Whether the local member itself answered. */
+      readonly reachedSelf?: boolean
     }
   /** A message on a stream without a reply was handed to the operating system. */
   | { readonly kind: 'stream-done'; readonly exchange: ExchangeId }
@@ -71,6 +73,8 @@ export type SeedOutcome =
       readonly reason: string
       /** Set if the address is the local member's own. */
       readonly isSelf?: true
+      /** Set if the address is not the local member's own, but every connection to it led back to the local member. */
+      readonly reachedSelf?: true
       /** The address of another live member with the local member's name, if that caused the failure. */
       readonly nameHolder?: string
     }

@@ -56,6 +56,12 @@ export function join(
 }
 
 /**
+ * Maximum number of connections in one join through an address that lead back to the local member. A load balancer that
+ * picks one of two members at random does that so many times in a row in one of a million joins.
+ */
+const MAX_SELF_CONNECTIONS = 20
+
+/**
  * Joins through one address, in up to two push/pulls. The peer sends its state before merging the local one, so only a
  * second exchange can confirm that it accepted this member. That exchange is also a join, so that the peer's
  * application can veto it.
@@ -72,8 +78,19 @@ function contact(
   done: (outcome: SeedOutcome) => void,
 ): void {
   const { name } = context.self
-  const settle = (end: ExchangeEnd): void =>
-    done(end.ok ? { address: to, ok: true, confirmed: end.sawUs } : { address: to, ok: false, reason: end.reason })
+  const settle = (end: ExchangeEnd): void => {
+    if (end.ok) done({ address: to, ok: true, confirmed: end.sawUs })
+    else done({ address: to, ok: false, reason: end.reason, ...(end.reachedSelf && { reachedSelf: true }) })
+  }
+  let selfConnections = 0
+  const exchange = (membersOnly: boolean, onEnd: (end: ExchangeEnd) => void): void => {
+    const unlessSelf = (end: ExchangeEnd): void => {
+      const triesAgain = !end.ok && end.reachedSelf && ++selfConnections < MAX_SELF_CONNECTIONS
+      if (triesAgain) exchange(membersOnly, onEnd)
+      else onEnd(end)
+    }
+    pushPulls.begin({ to, join: true, membersOnly, onEnd: unlessSelf })
+  }
   const { confirmedJoin } = context.policy
   const unlessInUse = (end: ExchangeEnd, goOn: () => void): void => {
     if (!end.ok) return settle(end)
@@ -96,9 +113,9 @@ function contact(
         const end = second.ok || !membersOnly ? second : first
         unlessInUse(end, () => settle(end))
       }
-      pushPulls.begin({ to, join: true, membersOnly, onEnd: onSecondEnd })
+      exchange(membersOnly, onSecondEnd)
     })
-  pushPulls.begin({ to, join: true, membersOnly: confirmedJoin, onEnd })
+  exchange(confirmedJoin, onEnd)
 }
 
 /** Random variation of the delay between rejoin attempts, as a fraction of it. */
@@ -111,6 +128,9 @@ export interface RejoinCounts {
   readonly attempts: number
   readonly successes: number
 }
+
+/** How an attempt to rejoin ended. `declined`: a member answered, but was not joined. `self`: the local one answered. */
+export type AttemptEnd = 'joined' | 'declined' | 'self' | 'failed'
 
 /** Minimum interval between attempts by an isolated member to join the sender of a ping. */
 const JOIN_SENDER_EVERY_MS = 2000
@@ -159,8 +179,8 @@ export class Rejoins {
     this.attempt(sender)
   }
 
-  /** Joins through an address, and counts the attempt and its success. `onEnd` receives whether a member responded. */
-  attempt(to: string, onEnd?: (hasAnswered: boolean) => void): void {
+  /** Joins through an address, and counts the attempt and its success. */
+  attempt(to: string, onEnd?: (end: AttemptEnd) => void): void {
     this.counts.attempts++
     this.#join(to, onEnd)
   }
@@ -169,23 +189,19 @@ export class Rejoins {
    * Like {@link attempt}, but reveals nothing about this cluster unless `mayJoin` accepts the member list at the
    * address.
    */
-  attemptIf(
-    to: string,
-    mayJoin: (state: PushPull, now: number) => boolean,
-    onEnd?: (hasAnswered: boolean) => void,
-  ): void {
+  attemptIf(to: string, mayJoin: (state: PushPull, now: number) => boolean, onEnd?: (end: AttemptEnd) => void): void {
     const { table } = this.#context
     this.counts.attempts++
     this.#inquiries.ask(to, (state, now) => {
       if (state && mayJoin(state, now) && table.status(table.selfIndex) === 'alive') this.#join(to, onEnd)
-      else onEnd?.(state !== undefined)
+      else onEnd?.(state ? 'declined' : 'failed')
     })
   }
 
-  #join(to: string, onEnd: ((hasAnswered: boolean) => void) | undefined): void {
-    const count = ({ ok }: ExchangeEnd): void => {
-      if (ok) this.counts.successes++
-      onEnd?.(ok)
+  #join(to: string, onEnd: ((end: AttemptEnd) => void) | undefined): void {
+    const count = (end: ExchangeEnd): void => {
+      if (end.ok) this.counts.successes++
+      onEnd?.(end.ok ? 'joined' : end.reachedSelf ? 'self' : 'failed')
     }
     this.#pushPulls.begin({ to, join: true, onEnd: count })
   }

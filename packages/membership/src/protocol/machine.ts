@@ -133,6 +133,16 @@ export class Machine {
     return this.#localMember.hasLeft
   }
 
+  /** Whether the local member has received the state of another one, and no other address may be using its name. */
+  get hasJoined(): boolean {
+    return this.#pushPulls.hasMerged && !this.#previousAddress.mayBeInUse
+  }
+
+  /** Returns whether a retry has joined a cluster through this seed address. */
+  hasRejoined(address: string): boolean {
+    return this.#missingSeeds.hasJoined(address)
+  }
+
   /** Names of the other members that are alive or suspect. */
   peerNames(): string[] {
     const { table } = this.#context
@@ -195,7 +205,7 @@ export class Machine {
           !this.#detector.streamAnswered(input.exchange, undefined, input.isRefused) &&
           !this.#sweeps.streamEnded(input.exchange, undefined, input.isRefused) &&
           !this.#inquiries.ended(input.exchange, undefined, now) &&
-          !this.#pushPulls.failed(input.exchange, input.reason, now)
+          !this.#pushPulls.failed(input.exchange, input.reason, now, input.reachedSelf)
         )
           this.#commands.streamEnded(input.exchange, input)
         return this.#commands.settleIfAlone()

@@ -297,7 +297,7 @@ export class AddressColumn {
 export const hashEndpoint = (address: Uint8Array, port: number): number => hashBytes(address, 0, address.length, port)
 
 /** FNV-1a over the canonical address and the port. */
-function hashBytes(bytes: Uint8Array, start: number, end: number, port: number): number {
+export function hashBytes(bytes: Uint8Array, start: number, end: number, port: number): number {
   let hash = 0x811c9dc5
   for (let at = start + mappedPrefix(bytes, start, end - start); at < end; at++)
     hash = Math.imul(hash ^ bytes[at]!, 0x01000193)

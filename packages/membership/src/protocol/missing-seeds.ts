@@ -4,7 +4,7 @@ import { startedAtMs } from './clock-incarnation.ts'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
 import type { Inquiries } from './inquiries.ts'
-import type { Rejoins } from './join.ts'
+import type { AttemptEnd, Rejoins } from './join.ts'
 import { isLivePeer, NO_PEER, StateNumber } from './members.ts'
 
 /** Time between the first attempts to contact a seed that is missing, and between lookups of its name. */
@@ -38,6 +38,10 @@ interface Seed {
   isInFlight: boolean
   /** Whether the address responded to the last attempt although no member advertises it, as with a load balancer. */
   hasAnswered: boolean
+  /** Whether an attempt has ever joined a cluster through this address. */
+  hasJoined?: boolean
+  /** Whether an attempt has ever led back to the local member. */
+  hasReachedSelf?: boolean
   /** The name of the last member that had this address. */
   name?: string
 }
@@ -93,6 +97,11 @@ export class MissingSeeds {
     this.#tickNext(nextAt)
   }
 
+  /** Returns whether a retry has joined a cluster through this address. */
+  hasJoined(address: string): boolean {
+    return this.#seeds.get(address)?.hasJoined ?? false
+  }
+
   stop(): void {
     this.#seeds = new Map()
     this.#tickNext(NEVER)
@@ -116,10 +125,14 @@ export class MissingSeeds {
     seed.nextAt = now + pauseMs * (1 - JITTER * random())
     if (seed.isInFlight) return
     seed.isInFlight = true
-    const onEnd = (hasAnswered: boolean): void => {
+    const onEnd = (end: AttemptEnd): void => {
       seed.isInFlight = false
-      seed.hasAnswered = hasAnswered
+      seed.hasAnswered = end === 'joined' || end === 'declined'
+      seed.hasJoined ||= end === 'joined'
+      seed.hasReachedSelf ||= end === 'self'
     }
+    // An inquiry comes first, so that the only member behind a load balancer does not keep sending itself its state.
+    if (seed.hasReachedSelf && table.liveCount === 1) return this.#rejoins.attemptIf(address, () => true, onEnd)
     // An isolated member has no cluster that could be merged by mistake, so it trusts its seeds.
     if (seed.name === undefined || table.liveCount === 1) return this.#rejoins.attempt(address, onEnd)
     const mayJoin = (state: PushPull, answeredAt: number): boolean => {

@@ -272,6 +272,11 @@ export class PreviousAddress {
     return true
   }
 
+  /** Whether another address with the local member's name has responded, or is still being checked. */
+  get mayBeInUse(): boolean {
+    return this.#state === 'asked' || this.#state === 'in-use'
+  }
+
   /** Called when a join starts. Forgets a known conflict, since the other member may be gone by now. */
   joins(): void {
     if (this.#state === 'in-use') this.#reset()

@@ -36,7 +36,8 @@ export type ExchangeEnd =
    * member.
    */
   | { readonly ok: true; readonly sawUs: boolean; readonly isStateKnown: boolean; readonly remote: PushPull }
-  | { readonly ok: false; readonly reason: string }
+  /** `reachedSelf` is true if the local member itself answered. */
+  | { readonly ok: false; readonly reason: string; readonly reachedSelf?: boolean }
 
 /** A locally initiated push/pull. */
 interface Exchange {
@@ -185,10 +186,10 @@ export class PushPulls {
   }
 
   /** Handles a stream failure. Returns true if the stream belongs to a locally initiated push/pull. */
-  failed(exchange: number, reason: string, now: number): boolean {
+  failed(exchange: number, reason: string, now: number, reachedSelf = false): boolean {
     const ours = this.#take(exchange, now)
     this.#refetchState(exchange)
-    ours?.onEnd?.({ ok: false, reason })
+    ours?.onEnd?.({ ok: false, reason, reachedSelf })
     return ours !== undefined
   }
 

@@ -82,6 +82,7 @@ export const pushPullHeaderOf = (fields: Fields): PushPullHeader => ({
   // These fields are hearsay extensions, which Go does not send.
   clock: 0,
   withoutUserState: 0,
+  processId: 0,
   brokenLinks: '',
 })
 const compressedOf = (fields: Fields): Compressed => ({
