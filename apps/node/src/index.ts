@@ -146,6 +146,7 @@ export {
 } from '@hearsay/serf'
 export type { SerfListeners, SerfNode } from '@hearsay/serf/internal'
 export {
+  advertiseAddressProblem,
   ipProblem,
   type MemoryNetwork,
   type MemoryNetworkOptions,

@@ -48,6 +48,7 @@ import {
 } from '@hearsay/runtime/internal'
 import { encodeTags, SerfError } from '@hearsay/serf'
 import {
+  advertiseAddressProblem,
   type BindOptions,
   defaultPort,
   ipProblem,
@@ -310,7 +311,11 @@ const checks: Checks<NodeOptions> = {
   },
   bindPort: port,
   bindPortRange: checkedLater,
-  advertiseAddress: ipAddress,
+  advertiseAddress: (problems, value, path) => {
+    // The transport rejects a wildcard address, with its own error code.
+    const problem = value === '' ? undefined : ipProblem(String(value)) && advertiseAddressProblem(String(value))
+    problems.require(problem === undefined, path, problem ?? '')
+  },
   advertisePort: port,
   transport: must(
     'udp, tcp, a transport or a transport factory',

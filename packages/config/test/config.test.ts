@@ -345,6 +345,13 @@ describe('configuration errors', () => {
     expect(problems('-memberlist.bind-addr=[::]')).toMatchObject([{ message: expect.stringMatching(/; write ::$/) }])
   })
 
+  it('include an advertised network that matches nothing, but not one that selects an address', () => {
+    const flag = '-memberlist.advertise-addr'
+    expect(options(`${flag}=127.0.0.1/32`).advertiseAddress).toBe('127.0.0.1/32')
+    expect(problems(`${flag}=240.0.0.0/24`)).toMatchObject([{ flag, message: expect.stringContaining('no address') }])
+    expect(problems('-ring.instance-addr=127.0.0.1/32')).toHaveLength(1)
+  })
+
   it('do not occur without a bind address, which the node then selects', () => {
     expect(options()).not.toHaveProperty('bindAddress')
     expect(options('-memberlist.bind-addr=0.0.0.0').bindAddress).toEqual(['0.0.0.0'])

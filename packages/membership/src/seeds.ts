@@ -78,6 +78,8 @@ export interface ResolvedSeed {
   readonly reason: string | undefined
 }
 
+const SEVERAL_SEEDS = "a seed cannot contain a comma; list each seed separately, as in ['a:7946', 'b:7946']"
+
 const kinds = ['dns', 'dnssrv', 'dnssrvnoa'] as const
 
 /**
@@ -85,7 +87,7 @@ const kinds = ['dns', 'dnssrv', 'dnssrvnoa'] as const
  * `dnssrvnoa+name[:port]`.
  */
 export function parseSeed(text: string, defaultPort: number): Seed | BadSeed {
-  const bad = (reason: string): BadSeed => ({ text, reason: `${text}: ${reason}` })
+  const bad = (reason: string): BadSeed => ({ text, reason: `${text}: ${text.includes(',') ? SEVERAL_SEEDS : reason}` })
   const plus = text.indexOf('+')
   if (plus >= 0) {
     const kind = kinds.find((candidate) => candidate === text.slice(0, plus))
@@ -118,6 +120,8 @@ export function seedProblem(text: string): string | undefined {
 export async function resolveSeed(text: string, defaultPort: number, resolver: Resolver): Promise<ResolvedSeed> {
   const seed = parseSeed(text, defaultPort)
   if ('reason' in seed) return { text, addresses: [], reason: seed.reason }
+  // `parseSeed` accepts such a host, because a syntax error would stop a daemon that starts with its other seeds.
+  if (seed.host.includes(',')) return { text, addresses: [], reason: `${text}: ${SEVERAL_SEEDS}` }
   const notFound = (why: string): ResolvedSeed => ({
     text,
     addresses: [],

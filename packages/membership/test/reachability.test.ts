@@ -100,7 +100,7 @@ it('warns once that peers cannot reach its address, with a remedy and the addres
   const { world, seed, lost, warnings } = await cluster(() => ['127.0.0.1', '10.0.0.5', 'fe80::1'], '10.9.9.9:7946')
   await world.pass(60_000)
   const message = expect.stringMatching(
-    /cannot reach this one at 10\.9\.9\.9:7946.*has 10\.0\.0\.5\).*advertiseAddress/,
+    /cannot reach this one at 10\.9\.9\.9:7946.*has 10\.0\.0\.5\).*advertiseAddress.*interface name or network/,
   )
   expect(lost.problems()).toEqual([{ code: 'HEARSAY_MEMBER_UNREACHABLE', message }])
   expect(warnings.filter((text) => text.includes('cannot reach'))).toEqual([message])

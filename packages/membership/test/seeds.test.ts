@@ -21,6 +21,20 @@ function resolver(
   return { addresses: (host) => find(hosts, host), services: (name) => find(services, name) }
 }
 
+describe('several seeds in one string', () => {
+  it.each(['a:1,b:2', 'a,b', 'a:1, b:2', 'a,b:2', '[::1]:1,[::2]:2', 'dns+a:1,dns+b:2', 'dnssrv+a,b', 'x/a:1,y/b:2'])(
+    '%s is reported as such, without a lookup',
+    async (text) => {
+      const { reason } = await resolveSeed(text, P, noResolver)
+      expect(reason).toContain(`${text}: a seed cannot contain a comma; list each seed separately`)
+    },
+  )
+
+  it('does not affect a member name that contains a comma', async () => {
+    expect((await resolveSeed('a,b/10.0.0.1:1', P, noResolver)).addresses).toEqual(['10.0.0.1:1'])
+  })
+})
+
 describe('parsing a seed', () => {
   it.each([
     ['localhost', 'localhost', P],

@@ -271,7 +271,8 @@ export type WarningCode =
   | 'HEARSAY_MEMBER_NOT_ACCEPTED'
   /**
    * Peers cannot reach this member at its advertised address, and repeatedly declare it dead. Fix: set
-   * `advertiseAddress` (`-memberlist.advertise-addr`) to a reachable address, and open the port for UDP and TCP.
+   * `advertiseAddress` (`-memberlist.advertise-addr`) to a reachable address, or to its interface name or network, and
+   * open the port for UDP and TCP.
    */
   | 'HEARSAY_MEMBER_UNREACHABLE'
   /**

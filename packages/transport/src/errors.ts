@@ -21,7 +21,10 @@ export type TransportErrorCode =
   | 'PERMISSION_DENIED'
   /** No interface has an address that peers could use. Fix: set `advertiseAddress`, or bind a specific address. */
   | 'NO_ADVERTISABLE_ADDRESS'
-  /** An address is not an IP address, or has no port. Fix: correct the address. */
+  /**
+   * An address is not an IP address or has no port, or `advertiseAddress` does not select exactly one bound address.
+   * Fix: correct the address.
+   */
   | 'INVALID_ADDRESS'
   /** An option name is unknown. Fix: use the name that the message suggests. */
   | 'OPTION_UNKNOWN'

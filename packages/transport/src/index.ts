@@ -19,6 +19,7 @@ export {
   streamConnection,
 } from './node/dskit-packets.ts'
 export { type TcpOptions, tcpTransport } from './node/dskit-tcp.ts'
+export type { InterfaceAddress, InterfaceTable } from './node/interface-address.ts'
 export { MAX_PORT_RANGE_SIZE, portRangeProblems } from './node/port-range.ts'
 export { type BindOptions, defaultPort } from './node/socket-transport.ts'
 export {

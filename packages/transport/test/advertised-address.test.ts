@@ -4,10 +4,10 @@ import {
   chooseAdvertiseIp,
   defaultBindIp,
   hostIpTowards,
-  type InterfaceTable,
   ipProblem,
   toldIpProblem,
 } from '../src/node/advertised-address.ts'
+import type { InterfaceTable } from '../src/node/interface-address.ts'
 
 const up = (cidr: string) => ({
   address: cidr.split('/')[0]!,
@@ -19,6 +19,49 @@ const host = (table: Record<string, string[]>): InterfaceTable =>
 
 const lo = ['127.0.0.1/8', '::1/128']
 const everywhere = { bindAddress: '0.0.0.0' }
+
+describe('an interface name or a network as the advertised address', () => {
+  const interfaces = host({
+    lo,
+    eth0: ['10.0.1.5/24', 'fd00:1::5/64', 'fe80::1/64'],
+    eth1: ['172.18.0.3/16', '172.19.0.3/16'],
+    eth2: ['fd00:2::5/64', 'fe80::2/64'],
+    eth3: ['fe80::3/64'],
+  })
+  const choose = (advertiseAddress: string, bindAddress: string = defaultBindIp(advertiseAddress, interfaces)) =>
+    chooseAdvertiseIp({ advertiseAddress, bindAddress, interfaces })
+
+  it.each([
+    ['eth0', '10.0.1.5'],
+    ['eth2', 'fd00:2::5'],
+    ['lo', '127.0.0.1'],
+    ['10.0.0.0/8', '10.0.1.5'],
+    ['172.19.7.7/16', '172.19.0.3'],
+    ['FD00:1::/64', 'fd00:1::5'],
+  ])('%s selects %s, which the default bind address covers', (selector, ip) => {
+    expect(choose(selector)).toBe(ip)
+  })
+
+  it.each([
+    ['eth1', 'matches several addresses: 172.18.0.3 on eth1, 172.19.0.3 on eth1; use a network'],
+    ['fd00::/16', 'matches several addresses: fd00:1::5 on eth0, fd00:2::5 on eth2'],
+    ['eth3', 'matches no address'],
+    ['192.168.0.0/16', 'matches no address that other members could use; this host has 127.0.0.1 on lo'],
+    ['eth9', 'an interface that is up, not "eth9"; this host has 127.0.0.1 on lo'],
+    ['constructor', 'an interface that is up'],
+    ['10.0.1.0/33', 'a network such as'],
+    ['10.0.1.0/', 'a network such as'],
+  ])('%s is rejected: %s', (selector, message) => {
+    expect(() => choose(selector)).toThrow(
+      expect.objectContaining({ code: 'INVALID_ADDRESS', message: expect.stringContaining(message) }),
+    )
+  })
+
+  it('is rejected if the selected address is not bound', () => {
+    expect(() => choose('eth2', '0.0.0.0')).toThrow('selects fd00:2::5, but only 0.0.0.0 is bound')
+    expect(() => choose('eth0', '172.18.0.3')).toThrow('selects 10.0.1.5, but only 172.18.0.3 is bound')
+  })
+})
 
 describe('the advertised address', () => {
   it('is the configured one, in canonical form', () => {

@@ -52,6 +52,7 @@ describe('listening', () => {
   })
 
   it('advertises the configured address, with the bound port by default', async () => {
+    expect((await start({ advertiseAddress: '127.0.0.1/32' })).advertised).toMatch(/^127\.0\.0\.1:/)
     const { bound, advertised } = await start({ advertiseAddress: '203.0.113.9' })
     expect(advertised).toBe(`203.0.113.9:${parseAddress(bound)!.port}`)
     expect((await start({ advertiseAddress: '2001:DB8::9', advertisePort: 4000 })).advertised).toBe(

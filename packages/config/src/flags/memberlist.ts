@@ -2,7 +2,7 @@
  * The membership flags: dskit's `-memberlist.` flags with the same names and defaults, plus a few that are specific to
  * hearsay.
  */
-import { cidrProblem, ipProblem, seedProblem, toldIpProblem } from '@hearsay/node'
+import { advertiseAddressProblem, cidrProblem, ipProblem, seedProblem, toldIpProblem } from '@hearsay/node'
 import { keysProblem } from '../secrets.ts'
 import { flagGroup } from './flag.ts'
 import {
@@ -103,8 +103,8 @@ const identity = flagGroup('Identity and addresses', {
     kind: text,
     option: 'advertiseAddress',
     defaultText: 'the bound address, or the local address used to reach the seeds',
-    help: 'IP address advertised to other members',
-    check: addressProblem,
+    help: 'IP address advertised to other members, or an interface (eth1) or network (10.0.1.0/24) that selects it',
+    check: (address = '') => (address === '' ? undefined : advertiseAddressProblem(address)),
   },
   'memberlist.advertise-port': {
     kind: integer(1, 65_535),

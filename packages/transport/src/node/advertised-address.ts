@@ -4,20 +4,10 @@ import { BlockList, isIP, isIPv4, isIPv6 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { TransportError } from '../errors.ts'
 import { canonicalIp } from '../transport.ts'
-
-/** One address of an interface, as in `os.networkInterfaces()`. */
-export interface InterfaceAddress {
-  readonly address: string
-  readonly internal: boolean
-  /** `10.0.0.5/24`, or null if the netmask is not a prefix. */
-  readonly cidr: string | null
-}
-
-/** The result of `os.networkInterfaces()`. */
-export type InterfaceTable = Readonly<Record<string, readonly InterfaceAddress[] | undefined>>
+import { type InterfaceAddress, type InterfaceTable, selectAddress } from './interface-address.ts'
 
 export interface AdvertiseChoice {
-  /** The configured IP address. Default: chosen automatically. */
+  /** The configured IP address, interface name or network. Default: chosen automatically. */
   readonly advertiseAddress?: string | undefined
   /** The bound IP addresses in canonical form. `0.0.0.0` and `::` mean every interface. */
   readonly bindAddress: string | readonly string[]
@@ -31,7 +21,7 @@ export interface AdvertiseChoice {
 /**
  * Chooses the IP address to advertise. In order of preference:
  *
- * 1. The configured address.
+ * 1. The configured address, or the one that the configured interface or network selects.
  * 2. The first bound address, unless all interfaces are bound.
  * 3. The source address of the route to the first seed.
  * 4. A private address of a bound interface, preferring the default route, then IPv4, then the larger network.
@@ -44,16 +34,11 @@ export interface AdvertiseChoice {
  */
 export function chooseAdvertiseIp(choice: AdvertiseChoice): string {
   const { advertiseAddress, bindAddress, interfaces, defaultRouteIp, seedRouteIps = [] } = choice
-  if (advertiseAddress !== undefined && advertiseAddress !== '') return configuredIp(advertiseAddress)
   const bound = typeof bindAddress === 'string' ? [bindAddress] : bindAddress
+  if (advertiseAddress) return configuredIp(advertiseAddress, bound, interfaces)
   const first = bound[0] ?? '0.0.0.0'
   if (!isWildcard(first)) return first
-  // `::` covers both address families, unless an IPv4 address is also bound.
-  const ipv4 = bound.filter((ip) => isIPv4(ip))
-  const reachable = (ip: string) =>
-    isIPv4(ip)
-      ? ipv4.includes('0.0.0.0') || ipv4.includes(ip) || (ipv4.length === 0 && bound.includes('::'))
-      : bound.includes('::') || bound.includes(ip)
+  const reachable = (ip: string) => isCovered(ip, bound)
   const candidates = rank(interfaces, defaultRouteIp).filter((candidate) => reachable(candidate.ip))
   const route = defaultRouteIp === undefined ? undefined : canonicalIp(defaultRouteIp)
   const towardsSeeds = seedRouteIps.flatMap((ip) => canonicalIp(ip) ?? [])
@@ -73,6 +58,14 @@ export function chooseAdvertiseIp(choice: AdvertiseChoice): string {
     'NO_ADVERTISABLE_ADDRESS',
     `No interface has an address that peers could use while ${bound.join(', ')} is bound: set advertiseAddress, or bind a specific address.`,
   )
+}
+
+/** Returns whether sockets bound to these addresses receive what is sent to `ip`. */
+function isCovered(ip: string, bound: readonly string[]): boolean {
+  if (bound.includes(ip)) return true
+  if (!isIPv4(ip)) return bound.includes('::')
+  // `::` covers both address families, unless an IPv4 address is also bound.
+  return bound.includes('0.0.0.0') || (bound.includes('::') && !bound.some((each) => isIPv4(each)))
 }
 
 /** Returns whether a bind address means all interfaces. */
@@ -96,7 +89,10 @@ const hasNetwork = (interfaces: InterfaceTable): boolean =>
 export function defaultBindIp(advertiseAddress: string | undefined, interfaces: InterfaceTable): '0.0.0.0' | '::' {
   const all = Object.values(interfaces).flatMap((addresses) => addresses ?? [])
   if (!all.some(({ address }) => isIPv6(address))) return '0.0.0.0'
-  if (advertiseAddress) return isIPv6(canonicalIp(advertiseAddress) ?? '') ? '::' : '0.0.0.0'
+  if (advertiseAddress)
+    return isIPv6(canonicalIp(advertiseAddress) ?? selectAddress(advertiseAddress, interfaces).ip ?? '')
+      ? '::'
+      : '0.0.0.0'
   const candidates = rank(interfaces, undefined)
   return candidates.length > 0 && candidates.every(({ ip }) => isIPv6(ip)) && !all.some(isOutsideIpv4)
     ? '::'
@@ -114,9 +110,14 @@ export const isLoopbackIp = (ip: string): boolean => contains(loopback, ip)
  */
 export function ipProblem(text: string): string | undefined {
   if (isIP(text) > 0) return undefined
+  const bare = bareIp(text)
+  return `must be an IP address, not ${JSON.stringify(text)}${bare === undefined ? '' : `; write ${bare}`}`
+}
+
+/** Returns the IP address in a text that adds brackets or a port to one. */
+function bareIp(text: string): string | undefined {
   const bare = /^\[(.*)\](?::\d+)?$/.exec(text)?.[1] ?? /^([\d.]+):\d+$/.exec(text)?.[1]
-  const hint = bare !== undefined && isIP(bare) > 0 ? `; write ${bare}` : ''
-  return `must be an IP address, not ${JSON.stringify(text)}${hint}`
+  return bare !== undefined && isIP(bare) > 0 ? bare : undefined
 }
 
 /** Like {@link ipProblem}, but for an advertised address, which must not be a wildcard. */
@@ -125,6 +126,13 @@ export const toldIpProblem = (text: string): string | undefined =>
   (isWildcard(canonicalIp(text) ?? '')
     ? `must be an address that others can connect to, and ${text} is a wildcard that is only valid for listening; omit it, or use an address of this host`
     : undefined)
+
+/**
+ * Like {@link toldIpProblem}, but also accepts an interface name or a network that selects exactly one address of this
+ * host.
+ */
+export const advertiseAddressProblem = (text: string): string | undefined =>
+  isIP(text) > 0 || bareIp(text) !== undefined ? toldIpProblem(text) : selectAddress(text, hostInterfaces()).problem
 
 /**
  * Returns the source address of this host's default route, if any. It connects a UDP socket to an address reserved for
@@ -152,14 +160,19 @@ export function hostIpTowards(ip: string): Promise<string | undefined> {
   })
 }
 
-function configuredIp(text: string): string {
-  const ip = canonicalIp(text)
-  if (ip !== undefined && !isWildcard(ip)) return ip
-  throw new TransportError(
-    'INVALID_ADDRESS',
-    `advertiseAddress must be the IP address that peers use to reach this host, and ${JSON.stringify(text)} is not one.`,
-    text,
-  )
+function configuredIp(text: string, bound: readonly string[], interfaces: InterfaceTable): string {
+  const invalid = (problem: string) => new TransportError('INVALID_ADDRESS', `advertiseAddress ${problem}.`, text)
+  const quoted = JSON.stringify(text)
+  const literal = canonicalIp(text)
+  if (literal !== undefined) {
+    if (!isWildcard(literal)) return literal
+    throw invalid(`must be the IP address that peers use to reach this host, and ${quoted} is not one`)
+  }
+  const { ip, problem } = selectAddress(text, interfaces)
+  if (ip === undefined) throw invalid(problem)
+  // A literal address may belong to a router that forwards the port, but a selected one belongs to this host.
+  if (isCovered(ip, bound)) return ip
+  throw invalid(`${quoted} selects ${ip}, but only ${bound.join(', ')} is bound; omit bindAddress, or add ${ip} to it`)
 }
 
 interface Candidate {

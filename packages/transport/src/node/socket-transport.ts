@@ -60,8 +60,9 @@ export interface BindOptions {
    */
   readonly bindPortRange?: PortRange | undefined
   /**
-   * IP address that peers should use. Default: the first bound address, the source address of the route to the seeds,
-   * or an interface address.
+   * IP address that peers should use. An interface name (`eth1`) or a network (`10.0.1.0/24`, `fd00::/64`) selects the
+   * one address that this host has there; of an interface with both IP versions, the IPv4 address. Default: the first
+   * bound address, the source address of the route to the seeds, or an interface address.
    */
   readonly advertiseAddress?: string | undefined
   /** Port that peers should use. Default: the bound port, which 0 also selects. */
@@ -131,6 +132,8 @@ export abstract class SocketTransport implements Transport {
   protected readonly maxAcceptsPerTurn: number | undefined
   readonly #options: BindOptions
   readonly #ips: readonly string[]
+  /** The IP address that `advertiseAddress` specifies or selects. */
+  readonly #configuredIp: string | undefined
   readonly #inbound: InboundConnections
   readonly #kept = new InboundConnections(MAX_KEPT_CONNECTIONS)
   /** Inbound connections that have been passed to the handler as streams. */
@@ -156,7 +159,10 @@ export abstract class SocketTransport implements Transport {
         throw invalid(`${name} must be a whole number from 0 to 65535, not ${shown(port)}.`)
     for (const { path, message } of portRangeProblems(options)) throw invalid(`${path} ${message}.`)
     // Reject an invalid advertised address before any socket is opened.
-    if (advertiseAddress) chooseAdvertiseIp({ advertiseAddress, bindAddress: this.#ips, interfaces: {} })
+    if (advertiseAddress) {
+      const interfaces = canonicalIp(advertiseAddress) === undefined ? hostInterfaces() : {}
+      this.#configuredIp = chooseAdvertiseIp({ advertiseAddress, bindAddress: this.#ips, interfaces })
+    }
     this.#inbound = new InboundConnections(options.maxInboundConnections ?? 1024)
   }
 
@@ -284,7 +290,8 @@ export abstract class SocketTransport implements Transport {
   }
 
   async #open(): Promise<Listening> {
-    const { bindPort = defaultPort, bindPortRange, advertisePort = 0, advertiseAddress } = this.#options
+    const { bindPort = defaultPort, bindPortRange, advertisePort = 0 } = this.#options
+    const advertiseAddress = this.#configuredIp
     const ips = this.#ips
     const isIpv6Only = (ip: string) => ip === '::' && ips.some((other) => isIPv4(other))
     const binds = [
