@@ -169,8 +169,8 @@ export class AdvertisedAddress {
       code: 'HEARSAY_MEMBER_UNREACHABLE',
       message:
         `other members cannot reach this one at ${advertised} and declare it dead${this.#others}; set the advertised address ` +
-        `(${this.#remedies.advertise}) to one that they can reach, or to its interface name or network (eth1, ` +
-        '10.0.1.0/24), and open its port for UDP and TCP',
+        `(${this.#remedies.advertise}) to one that they can reach, or to its interface name or network, ` +
+        'such as eth0 or 10.0.1.0/24, and open its port for UDP and TCP',
     }
   }
 

@@ -34,6 +34,8 @@ const sizeProblem = (value: string, maxBytes: number): string | undefined => {
 }
 export const addressProblem = (address = ''): string | undefined =>
   address === '' ? undefined : toldIpProblem(address)
+const advertisedProblem = (address = ''): string | undefined =>
+  address === '' ? undefined : advertiseAddressProblem(address)
 const seedsProblem = (seeds: readonly string[]): string | undefined =>
   seeds.flatMap((seed) => seedProblem(seed) ?? []).join('; ') || undefined
 
@@ -104,7 +106,7 @@ const identity = flagGroup('Identity and addresses', {
     option: 'advertiseAddress',
     defaultText: 'the bound address, or the local address used to reach the seeds',
     help: 'IP address advertised to other members, or an interface (eth1) or network (10.0.1.0/24) that selects it',
-    check: (address = '') => (address === '' ? undefined : advertiseAddressProblem(address)),
+    check: advertisedProblem,
   },
   'memberlist.advertise-port': {
     kind: integer(1, 65_535),

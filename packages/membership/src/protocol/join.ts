@@ -129,7 +129,9 @@ export interface RejoinCounts {
   readonly successes: number
 }
 
-/** How an attempt to rejoin ended. `declined`: a member answered, but was not joined. `self`: the local one answered. */
+/**
+ * How an attempt to rejoin ended. `declined`: a member answered, but was not joined. `self`: the local one answered.
+ */
 export type AttemptEnd = 'joined' | 'declined' | 'self' | 'failed'
 
 /** Minimum interval between attempts by an isolated member to join the sender of a ping. */
