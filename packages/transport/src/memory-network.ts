@@ -35,6 +35,11 @@ export interface LinkOptions {
   readonly reorder?: number | undefined
   /** The extra delay of a reordered packet. Default 10. */
   readonly reorderByMs?: number | undefined
+  /**
+   * Simulates a path MTU black hole. Larger packets are lost, and a stream stalls at its first larger write until the
+   * limit is lifted. Default: no limit.
+   */
+  readonly maxPacketBytes?: number | undefined
 }
 
 /** @deprecated Use {@link LinkOptions}. */
@@ -61,7 +66,7 @@ export interface MemoryNetworkStats {
   readonly duplicated: number
   /** Packets delayed at random by `reorderByMs`, including duplicates. */
   readonly reordered: number
-  /** Packets lost on a cut link. */
+  /** Packets lost on a cut link, or because they exceed `maxPacketBytes`. */
   readonly cut: number
   /** Packets sent to an address on which no transport listens. */
   readonly unclaimed: number
@@ -96,6 +101,7 @@ const linkChecks: Checks<LinkOptions> = {
   duplicate: number(0, 1),
   reorder: number(0, 1),
   reorderByMs: number(0),
+  maxPacketBytes: count(1),
 }
 
 /**
@@ -108,6 +114,7 @@ export function memoryNetwork(options: MemoryNetworkOptions = {}): MemoryNetwork
   const link = (from: Address, to: Address, own: LinkOptions) => {
     checkOptions(own, linkChecks)
     network.own.set(linkKey(from, to), own)
+    network.retransmit(linkKey(from, to))
   }
   return {
     transport(wanted = {}) {
@@ -162,6 +169,11 @@ export class Network {
 
   heal(link: string): void {
     this.cut.delete(link)
+    this.retransmit(link)
+  }
+
+  /** Retries the streams that have stalled on a link. */
+  retransmit(link: string): void {
     const waiting = this.#whenHealed.get(link) ?? []
     this.#whenHealed.delete(link)
     for (const run of waiting) this.schedule(0, run)
@@ -171,7 +183,12 @@ export class Network {
     return this.cut.size > 0 && this.cut.has(linkKey(from, to))
   }
 
-  /** Calls `run` after the link has healed. */
+  /** Whether a link currently delivers a packet or stream chunk of this size. */
+  passes(from: Address, to: Address, sizeBytes: number): boolean {
+    return !this.isCut(from, to) && sizeBytes <= (this.#optionsOf(from, to).maxPacketBytes ?? sizeBytes)
+  }
+
+  /** Calls `run` after the link has healed, or its options have changed. */
   onceHealed(from: Address, to: Address, run: () => void): void {
     const link = linkKey(from, to)
     this.#whenHealed.set(link, [...(this.#whenHealed.get(link) ?? []), run])
@@ -205,7 +222,7 @@ export class Network {
       const arrive = () => {
         if (--copiesInFlight === 0) done()
         const transport = this.transports.get(to)
-        if (this.isCut(from, to)) stats.cut++
+        if (!this.passes(from, to, bytes.length)) stats.cut++
         else if (transport === undefined) stats.unclaimed++
         else {
           stats.delivered++

@@ -25,7 +25,7 @@ export class MemoryStream implements TransportStream {
   #peer: MemoryStream | undefined
   /** Items in flight to the peer. */
   readonly #sent = new Fifo<Item>()
-  /** Number of items that became due while the link was cut. */
+  /** Number of items that became due while the link did not deliver them. */
   #heldBack = 0
   /** Number of written bytes that have not been delivered to the peer's handler yet. */
   #unreadBytes = 0
@@ -105,10 +105,11 @@ export class MemoryStream implements TransportStream {
   }
 
   /**
-   * Delivers the oldest item. While the link is cut, items are held until it heals, which models TCP retransmission.
+   * Delivers the oldest item. If the link drops it, items are held until it heals, which models TCP retransmission.
    */
   #itemDue(): void {
-    if (!this.#network.isCut(...this.#link)) {
+    const next = this.#sent.first
+    if (this.#network.passes(...this.#link, next?.kind === 'data' ? next.bytes.length : 0)) {
       const item = this.#sent.shift()
       if (item !== undefined && this.#peer !== undefined) this.#peer.#arrived(item)
     } else if (this.#heldBack++ === 0)
