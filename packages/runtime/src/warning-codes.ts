@@ -515,8 +515,9 @@ export type WarningCode =
    */
   | 'HEARSAY_STREAMS_BLOCKED'
   /**
-   * Two live members cannot connect to each other, but a third one reaches both and relays their messages. Fix: allow
-   * TCP and UDP between the two addresses in the warning, in both directions.
+   * Two live members cannot connect to each other, or their link drops large packets. A third one relays their messages
+   * if it reaches both. Fix: allow TCP and UDP between the two addresses in the warning, in both directions, or correct
+   * the MTU if the warning says so.
    */
   | 'HEARSAY_LINK_BROKEN'
   /**

@@ -1,5 +1,5 @@
 // Goal: two members that cannot reach each other keep talking through a third one, report the link, and return to it
-// when it heals. Method: four nodes in network namespaces, whose bridge drops the traffic of one pair. The first
+// when it heals. Method: four nodes in network namespaces, whose bridge drops the traffic of one pair. One
 // candidate for a relay is a release without relaying.
 import { expect, it } from 'vitest'
 import { type Fault, links, onLinks } from '../src/chaos/faults.ts'

@@ -25,7 +25,8 @@ export function checkLinks({ views }: Pick<Survey, 'views'>): readonly Finding[]
       summary: `The link between ${first} is broken${others.length > 0 ? `, and ${others.length} more` : ''}. Other members relay their messages`,
       members: [...new Set(pairs.flat().map(({ name }) => name))].sort(),
       details: limited([...details.values()].sort()),
-      remedy: 'Open the gossip port between these addresses in both directions, and check the routes between them.',
+      remedy:
+        'Open the gossip port between these addresses in both directions, and check the routes and the MTU between them.',
     },
   ]
 }

@@ -107,6 +107,7 @@ export class Messaging {
     this.#retained = new RetainedCalls({
       system,
       overdueMs,
+      usesBlackHole: (member) => this.#streams.router.usesBlackHole(member),
       released: () => this.onReleased(),
       yieldIfBusy: () => this.yieldIfBusy(),
     })
@@ -170,6 +171,7 @@ export class Messaging {
       onBatch: (connection, bytes, remote) => this.#read(connection, bytes, remote),
       onUnsupported: (member) => this.#packets?.unsupported(member),
       isConnected: (member) => this.isConnected(member),
+      isDirect: (member) => this.#machine.isDirect(member),
       hasSessions: (member) => this.hasSessions(member),
       onLinkChange: (link, isBroken) => this.#guard(() => options.onLinkChange?.(link, isBroken)),
     })
@@ -751,6 +753,8 @@ export class Messaging {
         return this.#guard(() => this.#options.onConnected?.(effect.member, effect.isConnected))
       case 'flow-changed':
         return this.#receiver.resume()
+      case 'test-path':
+        return this.#streams.router.stalled(effect.member)
       case 'reconnected':
         return this.#guard(() => this.#options.onReconnected?.(effect.member, effect.silentMs))
       case 'process-replaced':

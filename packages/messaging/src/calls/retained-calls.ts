@@ -14,6 +14,8 @@ import type { MessagingSystem } from '../system.ts'
  * it.
  */
 const UNRESPONSIVE_MS = 3000
+/** Replaces {@link UNRESPONSIVE_MS} on a link that is known to drop large packets, where each stall is permanent. */
+const BLACK_HOLE_MS = 250
 /**
  * A dial that takes this long to fail also marks the member as unresponsive. Otherwise each call would wait for the
  * next dial.
@@ -29,6 +31,8 @@ export interface RetainedCallsHost {
   readonly system: MessagingSystem
   /** How long the member's connection has awaited an acknowledgement; `undefined` without a connection. */
   overdueMs(member: string): number | undefined
+  /** Whether the member's connection uses a link that drops large packets. */
+  usesBlackHole(member: string): boolean
   /** Resolves immediately, or after pending I/O if local calls have kept the event loop busy. */
   yieldIfBusy(): Promise<void>
   /** Called when a call stops waiting for its acknowledgement. */
@@ -120,10 +124,10 @@ export class RetainedCalls {
     }
     const watched = new WatchedCall(call, recipient, this.#host)
     recipient.calls.push(watched)
-    recipient.isUnresponsive &&= (this.#host.overdueMs(member) ?? UNRESPONSIVE_MS) >= UNRESPONSIVE_MS
+    recipient.isUnresponsive &&= (this.#host.overdueMs(member) ?? UNRESPONSIVE_MS) >= this.#timeoutMs(member)
     if (recipient.isUnresponsive) watched.retained()
     else if (recipient.disarm === undefined)
-      this.#checkAfter(member, recipient, UNRESPONSIVE_MS - (this.#host.overdueMs(member) ?? 0))
+      this.#checkAfter(member, recipient, this.#timeoutMs(member) - (this.#host.overdueMs(member) ?? 0))
     return watched
   }
 
@@ -137,6 +141,10 @@ export class RetainedCalls {
   close(): void {
     for (const { disarm } of this.#recipients.values()) disarm?.()
     this.#recipients.clear()
+  }
+
+  #timeoutMs(member: string): number {
+    return this.#host.usesBlackHole(member) ? BLACK_HOLE_MS : UNRESPONSIVE_MS
   }
 
   #checkAfter(member: string, recipient: Recipient, remainingMs: number): void {
@@ -156,7 +164,8 @@ export class RetainedCalls {
     if (calls.first === undefined) return void (recipient.isUnresponsive || this.#recipients.delete(member))
     // A member that applies backpressure still acknowledges keepalives, so its connection is never overdue.
     const silentMs = this.#host.overdueMs(member) ?? this.#host.system.now() - calls.first.startedAtMs
-    if (silentMs < UNRESPONSIVE_MS) return this.#checkAfter(member, recipient, UNRESPONSIVE_MS - silentMs)
+    const remainingMs = this.#timeoutMs(member) - silentMs
+    if (remainingMs > 0) return this.#checkAfter(member, recipient, remainingMs)
     recipient.isUnresponsive = true
     while (calls.length > 0) calls.first!.retained() // mutant: skip-unresponsive
   }

@@ -190,14 +190,16 @@ export class Reports {
     )
   }
 
-  #linkProblem({ member, relay }: BrokenLink): MemberProblem {
+  #linkProblem({ member, relay, dropsLargePackets }: BrokenLink): MemberProblem {
     const { name, address } = this.#memberlist
     const detour = relay === undefined ? 'messages need a relay' : `${relay} relays their messages`
+    const ends = `between ${address} and ${this.#memberlist.member(member)?.address}`
+    const [fault, remedy] = dropsLargePackets
+      ? ['drops large packets', `correct the MTU ${ends}, or allow ICMP so that it can be discovered`]
+      : ['is broken', `allow traffic ${ends} in both directions`]
     return {
       code: 'HEARSAY_LINK_BROKEN',
-      message:
-        `the link between ${name} and ${member} is broken, so ${detour}; ` +
-        `allow traffic between ${address} and ${this.#memberlist.member(member)?.address} in both directions`,
+      message: `the link between ${name} and ${member} ${fault}, so ${detour}; ${remedy}`,
     }
   }
 

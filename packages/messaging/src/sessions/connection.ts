@@ -99,6 +99,10 @@ export class Connection<Call> {
     return this.#unconfirmed.length > 0
   }
 
+  get unconfirmedBytes(): number {
+    return this.#unconfirmedBytes
+  }
+
   /** The size of the batch whose acknowledgement is due next. */
   get oldestUnconfirmedBytes(): number {
     return this.#unconfirmed.first?.sizeBytes ?? 0

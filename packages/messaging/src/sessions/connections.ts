@@ -20,7 +20,7 @@ import { admittedAnswer, MAX_UNREAD_BYTES, refusalOf, trafficOf } from './admiss
 import { Connection } from './connection.ts'
 import { failCallsWithHeaders } from './header-support.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, SendProblem } from './inputs-effects.ts'
-import { isOverdue, judge, overdueMs, REPLACE_AFTER_MS, STALL_MS } from './liveness.ts'
+import { isOverdue, judge, needsPathTest, overdueMs, REPLACE_AFTER_MS, STALL_MS } from './liveness.ts'
 import { MAX_GATHERED_BYTES, type Segment } from './outbox.ts'
 import {
   endRequests,
@@ -159,6 +159,10 @@ export class Connections<Call> {
     return this.connectionId(member) !== undefined
   }
 
+  isDirect(member: string): boolean {
+    return this.#peers.find(member)?.current?.isRelayed === false
+  }
+
   connectionId(member: string): number | undefined {
     return this.#peers.find(member)?.current?.id
   }
@@ -168,9 +172,9 @@ export class Connections<Call> {
    * sessions, which withholds acknowledgements as backpressure.
    */
   overdueMs(member: string, now: number): number | undefined {
-    const { current, hasStalled } = this.#peers.find(member) ?? {}
-    // The member still counts as stalled when another open connection takes over and is equally unresponsive.
-    return current && (!current.session.isResumable ? 0 : hasStalled ? STALL_MS : overdueMs(current, now))
+    const { current, overdueSinceMs } = this.#peers.find(member) ?? {}
+    if (!current?.session.isResumable) return current && 0
+    return overdueSinceMs === undefined ? overdueMs(current, now) : now - overdueSinceMs
   }
 
   /** Whether a connection has shown that the member is a hearsay process. */
@@ -479,7 +483,6 @@ export class Connections<Call> {
     if (attempt === peer.attempt) peer.attempt = undefined
     if (peer.run !== run) this.#onNewProcess(peer, run)
     peer.closedAtMs = undefined
-    peer.hasStalled = false
     const { current } = peer
     const session = hasSessions || current === undefined ? peer.session : new Session<Call>(member)
     session.isResumable = hasSessions
@@ -517,6 +520,7 @@ export class Connections<Call> {
     peer.run = run
     peer.epoch = 0
     peer.wasSilent = false
+    peer.overdueSinceMs = undefined
     if (!hadRun) return
     for (const connection of Array.from(peer.open)) this.#close(connection, 'restarted')
     this.#effects.push(...restartSession(peer.session))
@@ -616,7 +620,11 @@ export class Connections<Call> {
   #setCurrent(peer: Peer<Call>, connection: Connection<Call> | undefined, isReplacement = false): void {
     const { current: previous, session } = peer
     if (previous && session.isResumable) previous.isWriting = false
-    peer.wasSilent ||= previous !== undefined && overdueMs(previous, this.#now) >= REPLACE_AFTER_MS
+    const silentMs = previous ? overdueMs(previous, this.#now) : 0
+    peer.wasSilent ||= silentMs >= REPLACE_AFTER_MS
+    if (silentMs >= REPLACE_AFTER_MS) peer.overdueSinceMs ??= this.#now - silentMs // mutant: stay-overdue
+    // Without data to retransmit, no acknowledgement would arrive to clear it.
+    if (connection && !previous && !session.hasPendingData) peer.overdueSinceMs = undefined
     peer.current = connection
     peer.session = connection?.session ?? (session.isResumable ? session : new Session(peer.name))
     if (previous && previous.peerFlow !== Flow.open) this.#effects.push({ kind: 'flow-changed' })
@@ -642,7 +650,6 @@ export class Connections<Call> {
     const wasCurrent = peer.current === connection
     const problem = reason === 'gone' ? 'gone' : 'connection-lost'
     peer.open.delete(connection)
-    peer.hasStalled ||= wasCurrent && reason === 'stalled'
     if (wasCurrent) this.#changeCurrent(peer)
     for (const call of connection.lost()) this.#failCall(member, call, problem)
     if (!session.isResumable) this.#effects.push(...failSession(session, { problem, retains: false }))
@@ -747,6 +754,9 @@ export class Connections<Call> {
     const verdict = judge(connection, this.#now)
     if (verdict === 'stalled' || verdict === 'idle') return this.#close(connection, verdict)
     if (verdict === 'unused' && !isKept) this.#retire(connection)
+    // mutant: test-path
+    if (peer.current === connection && needsPathTest(connection, this.#now))
+      this.#effects.push({ kind: 'test-path', member: peer.name })
     const mayDial = peer.current === connection && peer.attempt === undefined && !peer.replacement?.connection
     // mutant: replace-silent
     if (mayDial && isOverdue(connection, peer.replacements, this.#now)) {

@@ -154,6 +154,8 @@ export type ConnectionsEffect<Call> =
     }
   /** A member has started or stopped applying backpressure to this one. */
   | { readonly kind: 'flow-changed' }
+  /** A direct connection has stalled on enough data to fill a packet. Repeated while that lasts. */
+  | { readonly kind: 'test-path'; readonly member: string }
   /** A connection that acknowledged nothing for `silentMs` was replaced by one that works. */
   | { readonly kind: 'reconnected'; readonly member: string; readonly silentMs: number }
   /** A new connection shows that a member's process has been replaced. */

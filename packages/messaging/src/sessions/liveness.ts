@@ -17,6 +17,10 @@ const KEEPALIVE_MS = 2000
  * time.
  */
 const SLOWEST_BYTES_PER_MS = 100
+/** Time without an acknowledgement after which the link is tested with large packets. */
+const TEST_PATH_AFTER_MS = 1000
+/** The TCP segment size that every path carries. */
+const SMALL_SEGMENT_BYTES = 536
 
 /**
  * - `stalled`: the peer has acknowledged nothing for too long.
@@ -45,6 +49,13 @@ export function isOverdue<Call>(connection: Connection<Call>, replacements: numb
   const timeoutMs = (REPLACE_AFTER_MS + 2 * (connection.roundTripMs ?? 0)) * 2 ** replacements
   return !connection.session.isQuiet && overdueMs(connection, now) >= timeoutMs
 }
+
+/** Whether a direct connection may have stalled because its link drops large packets. */
+export const needsPathTest = <Call>(connection: Connection<Call>, now: number): boolean =>
+  !connection.isRelayed &&
+  connection.session.isResumable &&
+  connection.unconfirmedBytes > SMALL_SEGMENT_BYTES &&
+  now - connection.waitsSinceMs >= TEST_PATH_AFTER_MS
 
 /** How long the next acknowledgement is overdue, after allowing for the transfer time of its batch. */
 export const overdueMs = <Call>(

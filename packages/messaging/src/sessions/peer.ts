@@ -67,8 +67,11 @@ export class Peer<Call> {
    */
   losses = 0
   replacements = 0
-  /** Whether a connection has stalled, and none has opened or received an acknowledgement since. */
-  hasStalled = false
+  /**
+   * When the acknowledgement that an earlier connection awaited was due, if none has arrived since. A new connection
+   * alone does not show that data gets through.
+   */
+  overdueSinceMs: number | undefined
   /**
    * Whether a connection ended or was replaced while an acknowledgement was overdue, and the process has acknowledged
    * nothing since.

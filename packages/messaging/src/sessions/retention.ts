@@ -71,7 +71,7 @@ export class Retention<Call> {
   acknowledged(peer: Peer<Call>): void {
     peer.losses = 0
     peer.replacements = 0
-    peer.hasStalled = false
+    peer.overdueSinceMs = undefined
     peer.wasSilent = false
     peer.retries = 0
     if (!peer.isAbsent) peer.retainUntilMs = undefined

@@ -55,6 +55,7 @@ export interface StreamsOptions {
   /** Called when a dialled member supports only the memberlist protocol. */
   onUnsupported(member: string): void
   isConnected(member: string): boolean
+  isDirect(member: string): boolean
   hasSessions(member: string): boolean
   onLinkChange(link: BrokenLink, isBroken: boolean): void
 }

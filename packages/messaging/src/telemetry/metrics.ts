@@ -2,11 +2,16 @@
 import type { MessagingErrorCode } from '../errors.ts'
 import { type RequestMetrics, RequestsByName } from './request-metrics.ts'
 
-/** A live member that this one cannot connect to directly, although a third member has reached both. */
+/**
+ * A live member that this one cannot connect to directly, although a third member has reached both, or whose link drops
+ * large packets.
+ */
 export interface BrokenLink {
   readonly member: string
   /** The member that relays the connection, or `undefined` while none is open. */
   readonly relay: string | undefined
+  /** Set if connections open, but stall at their first large packet (a path MTU black hole). */
+  readonly dropsLargePackets?: true
 }
 
 /** Gauges, and counters since startup. */

@@ -11,6 +11,8 @@ const VERSION = 1
  */
 const HOP_VERSION = 0x81
 const HOP_HELLO_BYTES = 1 + 16
+/** The flag in the byte that follows the other fields of a hop's handshake. */
+const HAS_PATH_TESTS = 1
 /** The first byte of the notice by which a stopping process reports undelivered messages without a connection. */
 const LOSS_NOTICE = 0x82
 const RUN_BYTES = 8
@@ -62,9 +64,13 @@ export const isHello = (hello: Uint8Array): boolean => hello[0] === VERSION && h
 
 export const isLossNotice = (notice: Uint8Array): boolean => notice[0] === LOSS_NOTICE && notice.length > RUN_BYTES
 
-export const newHopHello = (): Uint8Array => concatBytes([Uint8Array.of(HOP_VERSION), randomBytes(HOP_HELLO_BYTES - 1)])
+export const newHopHello = (): Uint8Array =>
+  concatBytes([Uint8Array.of(HOP_VERSION), randomBytes(HOP_HELLO_BYTES - 1), Uint8Array.of(HAS_PATH_TESTS)])
 
 export const isHopHello = (hello: Uint8Array): boolean => hello[0] === HOP_VERSION && hello.length >= HOP_HELLO_BYTES
+
+/** Whether the sender of a hop's hello accepts the frames `echo` and `black-hole`. */
+export const hasPathTests = (hello: Uint8Array): boolean => ((hello[HOP_HELLO_BYTES] ?? 0) & HAS_PATH_TESTS) !== 0
 
 /** Whether the sender of a hello accepts packet frames. */
 export const carriesPackets = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & CARRIES_PACKETS) !== 0

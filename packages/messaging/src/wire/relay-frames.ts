@@ -14,8 +14,10 @@ export const MAX_RELAY_WINDOW_BYTES = 256 * 1024
  * exhaust a relay's memory.
  */
 const DATA_OVERHEAD_BYTES = 256
+/** Padding of an echo frame. It fills at least one packet, even on a network with jumbo frames. */
+const ECHO_BYTES = 10_000
 
-const Kind = { connect: 1, incoming: 2, accept: 3, confirm: 4, data: 5, credit: 6 } as const
+const Kind = { connect: 1, incoming: 2, accept: 3, confirm: 4, data: 5, credit: 6, echo: 7, 'black-hole': 8 } as const
 
 export type RelayFrame =
   /**
@@ -30,6 +32,10 @@ export type RelayFrame =
   | { readonly kind: 'data'; readonly bytes: Uint8Array }
   /** Returns flow-control credit for this many bytes of the window. */
   | { readonly kind: 'credit'; readonly sizeBytes: number }
+  /** A padded frame that the acceptor of a hop returns, to show that large packets pass in both directions. */
+  | { readonly kind: 'echo' }
+  /** Notifies the acceptor of a hop that the link between the two members appears to drop large packets. */
+  | { readonly kind: 'black-hole' }
 
 /** Returns the bytes that a data frame consumes from the flow-control window. */
 export const windowBytesOf = (data: Uint8Array): number => data.length + DATA_OVERHEAD_BYTES
@@ -41,7 +47,8 @@ export function encodeRelayFrame(frame: RelayFrame): Uint8Array {
 }
 
 function contentOf(frame: RelayFrame): readonly Uint8Array[] {
-  if (frame.kind === 'confirm') return []
+  if (frame.kind === 'confirm' || frame.kind === 'black-hole') return []
+  if (frame.kind === 'echo') return [new Uint8Array(ECHO_BYTES)]
   if (frame.kind === 'data') return [frame.bytes]
   if (frame.kind === 'accept') return [frame.hello]
   if (frame.kind !== 'credit') return [Uint8Array.of(frame.hello.length), frame.hello, encodeText(frame.member)]
@@ -70,6 +77,10 @@ export function readRelayFrame(bytes: Uint8Array): RelayFrame | undefined {
       return content.length > MAX_RELAY_DATA_BYTES ? undefined : { kind: 'data', bytes: content }
     case Kind.credit:
       return content.length === 4 ? { kind: 'credit', sizeBytes: uint32(content, 0) } : undefined
+    case Kind.echo:
+      return content.length === ECHO_BYTES ? { kind: 'echo' } : undefined
+    case Kind['black-hole']:
+      return { kind: 'black-hole' }
     default:
       return undefined
   }

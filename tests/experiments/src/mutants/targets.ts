@@ -58,7 +58,7 @@ export const targets: Readonly<Record<string, Target>> = {
     mutants: relayMutants,
     sources: ['packages/messaging/src'],
     search: 'relays/mutant-search.ts',
-    seeds: 20,
+    seeds: 34,
     maxNodes: 8,
   },
   leases: {

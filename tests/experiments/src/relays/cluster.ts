@@ -29,11 +29,15 @@ export class Cluster {
   readonly members: Member[] = []
   /** Membership events other than joins. */
   readonly doubts: string[] = []
+  readonly #limitedLinks: (readonly [from: string, to: string])[] = []
+  #throttle: { readonly bytesPerMs: number; readonly latencyMs: number } | undefined
+  /** The time at which each throttled link has sent its queue. */
+  readonly #freeAtMs = new Map<string, number>()
 
   constructor(seed: number) {
     this.world = new World({ seed })
     const random = this.world.random('delays')
-    this.network = this.world.network({ delayMs: () => 0.2 + random() })
+    this.network = this.world.network({ delayMs: () => (this.#throttle?.latencyMs ?? 0.2) + random() })
   }
 
   static readonly address = (name: string): string => `10.0.0.${name.charCodeAt(0) - 96}:7946`
@@ -58,9 +62,20 @@ export class Cluster {
         if (member.refused.has(to)) throw new Error(`${to} refused the connection`)
         const stream = await dial(to, dialOptions)
         if (member.muted.has(to)) stream.write = () => {}
+        this.#limitBandwidth(name, stream)
         member.streams.push({ to, stream })
         return stream
       }
+      const listen: Transport['listen'] = transport.listen.bind(transport)
+      transport.listen = (handler) =>
+        listen({
+          onPacket: (from, bytes) => handler.onPacket(from, bytes),
+          onDrop: (reason, peer, detail) => handler.onDrop(reason, peer, detail),
+          onStream: (stream) => {
+            this.#limitBandwidth(name, stream)
+            handler.onStream(stream)
+          },
+        })
       const warn = (_: string, fields?: Record<string, unknown>) => void member.warnings.push(String(fields?.code))
       const logger = { debug() {}, info() {}, warn, error: warn }
       const join = this.members.slice(-1).map(({ node }) => node.address)
@@ -107,12 +122,41 @@ export class Cluster {
     }
   }
 
+  /** Drops packets above 1,300 bytes, so that a stream stalls at its first larger write. */
+  dropLargePackets(one: Member, other: Member, directions: 'one' | 'both' = 'both'): void {
+    this.network.link(one.node.address, other.node.address, { maxPacketBytes: 1300 })
+    this.#limitedLinks.push([one.node.address, other.node.address])
+    if (directions === 'both') this.dropLargePackets(other, one, 'one')
+  }
+
+  /** Slows every link down. The streams from one member to another share the bandwidth and its queue. */
+  throttle(bytesPerMs: number, latencyMs: number): void {
+    this.#throttle = { bytesPerMs, latencyMs }
+  }
+
   heal(): void {
     this.network.heal()
+    for (const [from, to] of this.#limitedLinks.splice(0)) this.network.link(from, to, {})
     for (const { refused } of this.members) refused.clear()
   }
 
   async echo(from: Member, to: Member, body: unknown = 'ping'): Promise<void> {
     assert.deepEqual(await this.finish(from.node.request(to.node.name, 'echo', body), RECOVERY_MS), body)
+  }
+
+  #limitBandwidth(name: string, stream: TransportStream): void {
+    if (this.#throttle === undefined) return
+    const { bytesPerMs } = this.#throttle
+    const link = `${name} ${stream.remote}`
+    const write = stream.write.bind(stream)
+    stream.write = (bytes) => {
+      const copy = new Uint8Array(bytes)
+      const { now } = this.world
+      const freeAtMs = Math.max(now, this.#freeAtMs.get(link) ?? now) + copy.length / bytesPerMs
+      this.#freeAtMs.set(link, freeAtMs)
+      this.world.post(freeAtMs - now, () => write(copy))
+    }
+    const end = stream.end.bind(stream)
+    stream.end = () => this.world.post(Math.max(0, (this.#freeAtMs.get(link) ?? 0) - this.world.now), end)
   }
 }

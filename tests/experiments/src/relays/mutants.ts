@@ -51,4 +51,46 @@ export const relayMutants: readonly Mutant[] = [
     at: 'relay-close-both',
     change: condition(false),
   },
+  {
+    name: 'stalled link not tested',
+    wrong: 'a link that drops large packets is neither relayed nor reported',
+    at: 'test-path',
+    change: condition(false),
+  },
+  {
+    name: 'black hole redialled',
+    wrong: 'a session returns to a link that still drops large packets',
+    at: 'retest-path',
+    change: condition(false),
+  },
+  {
+    name: 'black hole not shared',
+    wrong: 'the other member moves the session back to a link that drops large packets',
+    at: 'share-black-hole',
+    change: condition(false),
+  },
+  {
+    name: 'relay not tested',
+    wrong: 'a relay is chosen whose own link drops large packets',
+    at: 'test-relay-path',
+    change: condition(false),
+  },
+  {
+    name: 'overdue time reset',
+    wrong: 'publish() stalls again on each new connection',
+    at: 'stay-overdue',
+    change: condition(false),
+  },
+  {
+    name: 'narrow first search',
+    wrong: 'a search gives up before it has tried the only relay between two zones',
+    at: 'wide-search',
+    change: condition(true),
+  },
+  {
+    name: 'relays in list order',
+    wrong: 'one relay carries all links between two zones',
+    at: 'shuffle-candidates',
+    change: code('() => 0'),
+  },
 ]

@@ -1,6 +1,6 @@
 /**
  * Tracks the members that are reached through a relay. Each is redialled directly until that succeeds, and is reported
- * in the meantime.
+ * in the meantime. A dial succeeds even on a link that drops large packets, so such a link is tested instead.
  */
 import type { MessagingSystem } from '../../system.ts'
 import type { BrokenLink } from '../../telemetry/metrics.ts'
@@ -23,7 +23,9 @@ const SLOW_DIALS_BEFORE_REPORT = 10
 interface Link {
   /** The hops of the open relayed connections to the member, oldest first. */
   readonly hops: Set<Hop>
-  lastRelay: string
+  lastRelay: string | undefined
+  /** Whether the link appears to drop large packets, and no test has passed since. */
+  isBlackHole: boolean
   dials: number
   blockedDials: number
   isReported: boolean
@@ -33,6 +35,7 @@ interface Link {
 interface BrokenLinksOptions {
   readonly system: MessagingSystem
   dialDirectly(member: string, judged: (verdict: Verdict) => void): void
+  testPath(member: string): void
   onChange(link: BrokenLink, isBroken: boolean): void
 }
 
@@ -50,6 +53,10 @@ export class BrokenLinks {
     return this.#links.get(member)?.lastRelay
   }
 
+  isBlackHole(member: string): boolean {
+    return this.#links.get(member)?.isBlackHole ?? false
+  }
+
   reported(): BrokenLink[] {
     return Array.from(this.#links).flatMap(([member, link]) => (link.isReported ? [describe(member, link)] : []))
   }
@@ -57,15 +64,38 @@ export class BrokenLinks {
   /** Records a new relayed connection. Returns the function to call when it closes. */
   relayed(member: string, hop: Hop): () => void {
     const known = this.#links.get(member)
-    const link = known ?? { hops: new Set(), lastRelay: hop.member, dials: 0, blockedDials: 0, isReported: false }
+    const link = known ?? newLink()
     link.hops.add(hop)
     link.lastRelay = hop.member
     this.#links.set(member, link)
     if (!known) this.#redial(member, link)
     return () => {
       link.hops.delete(hop)
-      if (link.hops.size === 0 && !link.isReported && this.#links.get(member) === link) this.forget(member)
+      const isNeeded = link.hops.size > 0 || link.isReported || link.isBlackHole
+      if (!isNeeded && this.#links.get(member) === link) this.forget(member)
     }
+  }
+
+  /** Records that a link appears to drop large packets. It is reported once that is confirmed. */
+  markBlackHole(member: string, isConfirmed: boolean): void {
+    const known = this.#links.get(member)
+    const link = known ?? newLink()
+    link.isBlackHole = true
+    this.#links.set(member, link)
+    if (!known) this.#redial(member, link)
+    if (isConfirmed) this.#report(member, link)
+  }
+
+  /** Records that a link carries large packets, and moves a relayed connection back to it. */
+  clearBlackHole(member: string): void {
+    const link = this.#links.get(member)
+    if (!link?.isBlackHole) return
+    this.healed(member)
+    if (link.hops.size === 0) return
+    // The link stays listed, so that the dial is repeated if it fails.
+    Object.assign(link, { isBlackHole: false, isReported: false, dials: 0, blockedDials: 0 })
+    this.#links.set(member, link)
+    this.#redial(member, link)
   }
 
   /** Clears the broken link to a member that was reached directly. */
@@ -85,7 +115,7 @@ export class BrokenLinks {
   }
 
   #redial(member: string, link: Link): void {
-    const { system, dialDirectly, onChange } = this.#options
+    const { system, dialDirectly, testPath } = this.#options
     const delayMs = REDIAL_DELAYS_MS[Math.min(link.dials, REDIAL_DELAYS_MS.length - 1)]!
     link.disarm = system.arm(delayMs, () => this.#redial(member, link))
     const isBroken = link.blockedDials >= DIALS_BEFORE_REPORT || link.dials >= SLOW_DIALS_BEFORE_REPORT
@@ -93,11 +123,29 @@ export class BrokenLinks {
       if (verdict === 'blocked') link.blockedDials++
     }
     link.dials++
+    if (link.isBlackHole) return testPath(member) // mutant: retest-path
     dialDirectly(member, judged) // mutant: redial-directly
-    if (!isBroken || link.isReported) return
+    if (isBroken) this.#report(member, link)
+  }
+
+  #report(member: string, link: Link): void {
+    if (link.isReported) return
     link.isReported = true
-    onChange(describe(member, link), true)
+    this.#options.onChange(describe(member, link), true)
   }
 }
 
-const describe = (member: string, { hops }: Link): BrokenLink => ({ member, relay: Array.from(hops).at(-1)?.member })
+const newLink = (): Link => ({
+  hops: new Set(),
+  lastRelay: undefined,
+  isBlackHole: false,
+  dials: 0,
+  blockedDials: 0,
+  isReported: false,
+})
+
+const describe = (member: string, { hops, isBlackHole }: Link): BrokenLink => ({
+  member,
+  relay: Array.from(hops).at(-1)?.member,
+  ...(isBlackHole && { dropsLargePackets: true }),
+})

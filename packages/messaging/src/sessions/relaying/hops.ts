@@ -6,7 +6,7 @@ import type { TransportStream } from '@hearsay/transport'
 import type { MessagingSystem } from '../../system.ts'
 import type { Counters } from '../../telemetry/metrics.ts'
 import { BatchReader, BatchSealer } from '../../wire/batches.ts'
-import { isHopHello, newHopHello } from '../../wire/handshake.ts'
+import { hasPathTests, isHopHello, newHopHello } from '../../wire/handshake.ts'
 import { encodeRelayFrame, MAX_RELAY_DATA_BYTES, type RelayFrame, readRelayFrame } from '../../wire/relay-frames.ts'
 import { liveMember, type MemberConnection, type MessagingHost, sealingOf } from '../host.ts'
 
@@ -16,6 +16,8 @@ export const MAX_UNFINISHED_HOP_BYTES = 2 * MAX_RELAY_DATA_BYTES + 1024
 const SHARED_DIAL_MS = 2000
 /** Retry delay for a member that declined a hop, such as a Go program or an older release. */
 const DECLINED_MS = 60_000
+/** Time for an echo to return. It allows TCP several retransmissions. */
+const ECHO_TIMEOUT_MS = 3000
 
 /** The dependencies shared by the relaying components. */
 export interface RelayContext {
@@ -40,15 +42,20 @@ export class Hop {
   readonly #stream: TransportStream
   readonly #sealer: BatchSealer
   readonly #counters: Counters
+  readonly #system: MessagingSystem
+  readonly #hasPathTests: boolean
   #isDestroyed = false
 
-  constructor({ host, counters }: RelayContext, connection: MemberConnection, isDialler: boolean, closed: () => void) {
+  constructor(context: RelayContext, connection: MemberConnection, isDialler: boolean, closed: () => void) {
+    const { host, system, counters } = context
     const sealing = sealingOf(host, connection, isDialler)
     const reader = new BatchReader(sealing)
     this.member = connection.member
     this.#stream = connection.stream
     this.#sealer = new BatchSealer(sealing)
     this.#counters = counters
+    this.#system = system
+    this.#hasPathTests = hasPathTests(connection.hello)
     this.#stream.receive({
       onData: (chunk) => {
         if (this.#isDestroyed) return
@@ -67,6 +74,26 @@ export class Hop {
 
   send(frame: RelayFrame): void {
     if (!this.#isDestroyed) this.#stream.write(this.#sealer.seal(encodeRelayFrame(frame)))
+  }
+
+  /**
+   * Tests whether a newly dialled hop carries large packets, and destroys it if not. Calls `done` once, which must then
+   * replace the handler. A release that does not support the test passes immediately.
+   */
+  test(done: (outcome: 'passed' | 'timed-out' | 'closed') => void): void {
+    if (!this.#hasPathTests) return done('passed')
+    const settle: typeof done = (outcome) => {
+      disarm()
+      this.handler = undefined
+      if (outcome !== 'passed') this.destroy()
+      done(outcome)
+    }
+    const disarm = this.#system.arm(ECHO_TIMEOUT_MS, () => settle('timed-out'))
+    this.handler = {
+      onFrame: ({ kind }) => (kind === 'echo' ? settle('passed') : this.reject('relay-malformed')),
+      onClose: () => settle('closed'),
+    }
+    this.send({ kind: 'echo' })
   }
 
   end(): void {

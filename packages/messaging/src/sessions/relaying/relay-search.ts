@@ -5,7 +5,7 @@ import type { Hop, Hops, RelayContext } from './hops.ts'
 /**
  * Maximum number of relay candidates that one search tries. Candidates that do not support relaying are not counted.
  */
-export const MAX_RELAY_CANDIDATES = 8
+export const MAX_RELAY_CANDIDATES = 32
 /** Interval at which the number of candidates in flight doubles while there is no result. */
 const WIDEN_MS = 200
 /** A search without a result ends after this time. */
@@ -25,6 +25,8 @@ interface SearchOptions extends RelayContext {
   readonly candidates: string[]
   /** The maximum number of candidates to try. */
   readonly limit: number
+  /** Whether both hops must be shown to carry large packets. */
+  readonly testsPath: boolean
   newHello(): Uint8Array
   /** Called once, asynchronously, unless the search is cancelled. */
   done(found: Found | undefined): void
@@ -58,32 +60,41 @@ export class RelaySearch {
   }
 
   #tryNext(): boolean {
-    const { hops, candidates, target, newHello } = this.#options
+    const { hops, candidates, testsPath } = this.#options
     const relay = this.#remaining > 0 ? candidates.shift() : undefined
     if (relay === undefined) return false
     this.#remaining--
     const cancelDial = hops.dial(relay, (hop) => {
       if (hop === undefined) return this.#failed(relay)
-      const ownHello = newHello()
       this.#inFlight.set(relay, () => hop.destroy())
-      hop.handler = {
-        onFrame: (frame) => {
-          if (frame.kind !== 'accept' || !isHello(frame.hello) || !hasSessions(frame.hello))
-            return hop.reject('relay-malformed')
-          this.#inFlight.delete(relay)
-          this.#finish({ hop, hello: frame.hello, ownHello })
-        },
-        onClose: () => this.#failed(relay),
-      }
-      hop.send({ kind: 'connect', member: target, hello: ownHello })
+      // mutant: test-relay-path
+      if (testsPath) hop.test((outcome) => (outcome === 'passed' ? this.#request(relay, hop) : this.#failed(relay)))
+      else this.#request(relay, hop)
     })
     this.#inFlight.set(relay, cancelDial)
     return true
   }
 
+  #request(relay: string, hop: Hop): void {
+    const { target, newHello } = this.#options
+    const ownHello = newHello()
+    hop.handler = {
+      onFrame: (frame) => {
+        if (frame.kind !== 'accept' || !isHello(frame.hello) || !hasSessions(frame.hello))
+          return hop.reject('relay-malformed')
+        this.#inFlight.delete(relay)
+        this.#finish({ hop, hello: frame.hello, ownHello })
+      },
+      onClose: () => this.#failed(relay),
+    }
+    hop.send({ kind: 'connect', member: target, hello: ownHello })
+  }
+
   #failed(relay: string): void {
     if (!this.#inFlight.delete(relay)) return
     if (this.#options.hops.hasDeclined(relay)) this.#remaining++
+    // Two candidates replace one that failed, so that a search for a crashed member ends after few round trips.
+    else this.#tryNext()
     if (!this.#tryNext() && this.#inFlight.size === 0) this.#finish(undefined)
   }
 

@@ -29,14 +29,22 @@ export class Relay {
     return this.#connections.size
   }
 
-  /** Connects the member at the other end of `origin` with `target`. A refusal closes the hop. */
-  connect(origin: Hop, target: string, hello: Uint8Array): void {
+  /**
+   * Connects the member at the other end of `origin` with `target`. A refusal closes the hop. With `testsPath`, the hop
+   * to the target must carry large packets.
+   */
+  connect(origin: Hop, target: string, hello: Uint8Array, testsPath: boolean): void {
     const refusal = this.#refusal(origin.member, target)
     if (refusal) return origin.reject(refusal)
-    let stop = this.#hops.dial(target, (hop) => {
+    const offer = (hop: Hop | undefined): void => {
       if (hop === undefined) return origin.reject('relay-target-unreachable')
       hop.send({ kind: 'incoming', member: origin.member, hello })
       stop = this.#forward(origin, hop)
+    }
+    let stop = this.#hops.dial(target, (hop) => {
+      if (hop === undefined || !testsPath) return offer(hop)
+      stop = () => hop.destroy()
+      hop.test((outcome) => offer(outcome === 'passed' ? hop : undefined))
     })
     this.#connections.set(origin, () => stop())
     origin.handler = { onFrame: () => origin.reject('relay-malformed'), onClose: () => this.#release(origin) }

@@ -5,6 +5,7 @@ import { liveMember, type MemberConnection } from '../host.ts'
 import { BrokenLinks } from './broken-links.ts'
 import { DialWatch, JUDGE_DIAL_MS, type Verdict } from './dial-watch.ts'
 import { type Hop, Hops, type RelayContext } from './hops.ts'
+import { type PathResult, PathTests } from './path-tests.ts'
 import { Relay } from './relay.ts'
 import { type Found, MAX_RELAY_CANDIDATES, RelaySearch } from './relay-search.ts'
 import { RelayedStream } from './relayed-stream.ts'
@@ -29,6 +30,10 @@ const SEARCH_WAIT_MS = 1500
  * Delays after consecutive searches that found no relay, as when the target is dead or paused. The last one repeats.
  */
 const SEARCH_BACKOFF_MS = [500, 1000, 2000, 3000]
+/** Relay candidates that a search tries after an earlier search has failed, as when the target is dead. */
+const FEW_CANDIDATES = 8
+/** Relay candidates that concurrent first searches share, so that a mass crash does not cause a flood of dials. */
+const SHARED_CANDIDATES = 320
 
 /** Describes how a connection was established. */
 export interface Route {
@@ -44,6 +49,8 @@ interface RouterOptions extends RelayContext {
   opened(connection: MemberConnection, route: Route): void
   /** Whether a connection to a member is open. */
   isConnected(member: string): boolean
+  /** Whether the session of a member writes to a direct connection. */
+  isDirect(member: string): boolean
   /** Whether a member is known to be a hearsay process with sessions. */
   hasSessions(member: string): boolean
   onLinkChange(link: BrokenLink, isBroken: boolean): void
@@ -78,6 +85,7 @@ export class Router {
   readonly #relay: Relay
   readonly #links: BrokenLinks
   readonly #dials: DialWatch
+  readonly #paths: PathTests
   /** The dial state by member name. Only live members and dials in flight have entries. */
   readonly #targets = new Map<string, Target>()
   /** The function that cancels the handshake timeout, for each inbound relay stream with an incomplete handshake. */
@@ -94,7 +102,10 @@ export class Router {
     this.#dials = new DialWatch(system)
     const dialDirectly = (member: string, judged: (verdict: Verdict) => void): void =>
       void this.#dialDirectly(member, undefined, judged).catch(() => {})
-    this.#links = new BrokenLinks({ system, dialDirectly, onChange: onLinkChange })
+    const onResult = (member: string, result: PathResult): void => this.#pathTested(member, result)
+    this.#paths = new PathTests({ ...options, hops: this.#hops, onResult })
+    const testPath = (member: string): void => this.#paths.start(member)
+    this.#links = new BrokenLinks({ system, dialDirectly, testPath, onChange: onLinkChange })
     host.monitorLinks?.({
       answeredIndirectly: (member) => this.#testLink(member),
       established: (member) => {
@@ -125,8 +136,7 @@ export class Router {
   connect(member: string, id: number | undefined): Promise<boolean> {
     return new Promise((resolve, reject) => {
       const attempt: Attempt = { id, resolve }
-      const target = this.#targets.get(member) ?? { searchAtMs: -Infinity, failedSearches: 0, triedCount: 0 }
-      this.#targets.set(member, target)
+      const target = this.#target(member)
       this.#release(target)
       target.attempt = attempt
       if (this.#links.lastRelay(member) !== undefined) this.#advanceAfter(member, target, 0)
@@ -144,6 +154,16 @@ export class Router {
     })
   }
 
+  /** Tests the link to a member whose direct connection has stalled on a large write. */
+  stalled(member: string): void {
+    if (!this.#isClosed && liveMember(this.#options.host, member)) this.#paths.startIfDue(member)
+  }
+
+  /** Whether the session of a member uses a link that drops large packets, because no relay has been found. */
+  usesBlackHole(member: string): boolean {
+    return this.#links.isBlackHole(member) && this.#options.isDirect(member)
+  }
+
   joined(member: string): void {
     this.#hops.joined(member)
   }
@@ -151,6 +171,7 @@ export class Router {
   gone(member: string): void {
     this.#forget(member)
     this.#links.forget(member)
+    this.#paths.forget(member)
     this.#hops.gone(member)
   }
 
@@ -161,6 +182,7 @@ export class Router {
     for (const stop of this.#tests.values()) stop()
     this.#dials.close()
     this.#links.close()
+    this.#paths.close()
     this.#relay.close()
     this.#hops.close()
   }
@@ -191,7 +213,25 @@ export class Router {
     overtaken?.resolve(true)
     this.#forget(member)
     this.#options.opened(connection, { isDialler, isRelayed: false, attempt: overtaken?.id ?? attempt })
-    this.#links.healed(member)
+    if (!this.#links.isBlackHole(member)) return this.#links.healed(member)
+    if (isDialler) return this.#avoidBlackHole(member)
+    // The member may have dialled because its own test has passed. If not, it searches for a relay itself.
+    this.#paths.forget(member)
+    this.#paths.start(member)
+  }
+
+  #pathTested(member: string, result: PathResult): void {
+    if (result === 'passed') {
+      if (this.#links.isBlackHole(member) && !this.#targets.get(member)?.attempt) this.#forget(member)
+      return this.#links.clearBlackHole(member)
+    }
+    this.#links.markBlackHole(member, result === 'confirmed')
+    this.#avoidBlackHole(member)
+  }
+
+  /** Searches for a relay. The direct connection stays in use until one is found, since small frames still pass. */
+  #avoidBlackHole(member: string): void {
+    if (this.#options.isDirect(member)) this.#advance(member, this.#target(member))
   }
 
   /**
@@ -223,6 +263,12 @@ export class Router {
 
   // Searching for a relay
 
+  #target(member: string): Target {
+    const target = this.#targets.get(member) ?? { searchAtMs: -Infinity, failedSearches: 0, triedCount: 0 }
+    this.#targets.set(member, target)
+    return target
+  }
+
   /**
    * Starts a relay search if one is due, and fails the attempt once both the direct dial and the search have failed or
    * timed out.
@@ -237,7 +283,7 @@ export class Router {
     if (isDue && !target.search) this.#search(member, target)
     const waitMs = (target.search ? target.searchAtMs + SEARCH_WAIT_MS : Math.max(dueAtMs, target.searchAtMs)) - now
     if (hasFailed && (!target.search || waitMs <= 0)) this.#release(target)
-    else if (hasFailed || !target.search) this.#advanceAfter(member, target, waitMs)
+    else if (hasFailed || (target.attempt && !target.search)) this.#advanceAfter(member, target, waitMs)
   }
 
   #advanceAfter(member: string, target: Target, delayMs: number): void {
@@ -246,7 +292,7 @@ export class Router {
   }
 
   #search(member: string, target: Target): void {
-    const { system } = this.#options
+    const { system, isConnected, isDirect } = this.#options
     const candidates = this.#candidates(member, target.triedCount)
     const count = candidates.length
     const backOff = (): void => {
@@ -262,9 +308,20 @@ export class Router {
       if (target.attempt) this.#advance(member, target)
     }
     target.searchAtMs = system.now()
+    // A relayed connection that is being replaced may have stalled because the relay's links drop large packets.
+    const replacesRelay = target.failedSearches === 0 && isConnected(member) && !isDirect(member)
+    const testsPath = replacesRelay || this.#links.isBlackHole(member)
+    const search = { target: member, candidates, limit: this.#candidateLimit(target), testsPath, done }
+    target.search = new RelaySearch({ ...this.#options, hops: this.#hops, ...search })
+  }
+
+  #candidateLimit({ slowSinceMs, failedSearches }: Target): number {
     // A slow member is slow for every relay, and each additional candidate adds to its load.
-    const limit = target.slowSinceMs === undefined ? MAX_RELAY_CANDIDATES : 1
-    target.search = new RelaySearch({ ...this.#options, hops: this.#hops, target: member, candidates, limit, done })
+    if (slowSinceMs !== undefined) return 1
+    // The first search is wide, because few members may reach both sides of a link between two zones.
+    if (failedSearches > 0) return FEW_CANDIDATES // mutant: wide-search
+    const share = Math.floor(SHARED_CANDIDATES / this.#targets.size)
+    return Math.max(FEW_CANDIDATES, Math.min(share, MAX_RELAY_CANDIDATES))
   }
 
   /** Returns the candidate relays for `target`, best first. The first `skipCount` of them are moved to the end. */
@@ -275,13 +332,15 @@ export class Router {
       if (this.#targets.has(name) || this.#links.lastRelay(name) !== undefined) return 3
       return name === lastRelay ? 0 : isConnected(name) ? 1 : 2
     }
-    const names = (host.members?.() ?? [])
+    // Each pair of members has its own pseudorandom order, which spreads the load. Name order would also keep the
+    // members of one host or zone together, and they usually fail together.
+    const pair = [host.name, target].sort().join('\n')
+    const orderOf = (name: string): number => hash(`${pair}\n${name}`) // mutant: shuffle-candidates
+    const ranked = (host.members?.() ?? [])
+      .filter(({ name }) => name !== target && liveMember(host, name) && !this.#hops.hasDeclined(name))
+      .map(({ name }) => ({ name, rank: rank(name), order: orderOf(name) }))
+      .sort((a, b) => a.rank - b.rank || a.order - b.order)
       .map(({ name }) => name)
-      .filter((name) => name !== target && liveMember(host, name) && !this.#hops.hasDeclined(name))
-      .sort()
-    // Starts at the name after this member's own, so that members that cannot reach the same target choose different
-    // relays.
-    const ranked = rotated(names, names.filter((name) => name < host.name).length).sort((a, b) => rank(a) - rank(b))
     return rotated(ranked, skipCount)
   }
 
@@ -313,9 +372,19 @@ export class Router {
     }
     this.#opening.set(hop, disarm)
     let offer: (Found & { readonly origin: string }) | undefined
+    let wasTested = false
     hop.handler = {
       onClose: settle,
       onFrame: (frame) => {
+        if (frame.kind === 'echo' && !wasTested) {
+          wasTested = true
+          return hop.send(frame)
+        }
+        if (frame.kind === 'black-hole') {
+          // Without this notice, the member would answer the relayed connection with a direct one.
+          if (liveMember(host, hop.member)) this.#links.markBlackHole(hop.member, false) // mutant: share-black-hole
+          return hop.destroy()
+        }
         if (offer && frame.kind === 'confirm') {
           settle()
           return this.#openedThroughRelay(offer.origin, offer, false)
@@ -324,7 +393,7 @@ export class Router {
           return hop.reject('relay-malformed')
         if (frame.kind === 'connect') {
           settle()
-          return this.#relay.connect(hop, frame.member, frame.hello)
+          return this.#relay.connect(hop, frame.member, frame.hello, wasTested)
         }
         if (frame.member === hop.member || !liveMember(host, frame.member) || !liveMember(host, hop.member))
           return hop.reject('relay-unknown-member')
@@ -346,6 +415,16 @@ export class Router {
     // Each hop has authenticated the label of its own dialler, and the labels differ while a cluster changes its label.
     opened({ member, hello, ownHello, label: '', stream }, { isDialler, isRelayed: true, attempt: attempt?.id })
   }
+}
+
+/** A 32-bit hash in which similar texts have unrelated values. */
+function hash(text: string): number {
+  let state = 0
+  for (let at = 0; at < text.length; at++) {
+    state = Math.imul(state ^ text.charCodeAt(at), 0x9e3779b1)
+    state ^= state >>> 15
+  }
+  return Math.imul(state, 0x9e3779b1) >>> 0
 }
 
 const rotated = <T>(items: readonly T[], by: number): T[] => {

@@ -1,0 +1,191 @@
+/** Scenarios for a link that drops only large packets (a path MTU black hole), and for slow links that resemble one. */
+import assert from 'node:assert/strict'
+import { defineKey, type NodeOptions } from '@hearsay/node'
+import { type Cluster, type Member, RECOVERY_MS } from './cluster.ts'
+import type { Scenario } from './scenarios.ts'
+
+type Trio = [Member, Member, Member]
+
+const links = ({ node }: Member) => node.metrics().messaging.brokenLinks ?? []
+const problems = ({ node }: Member): string[] => node.problems().map(({ code, message }) => `${code}: ${message}`)
+const relayedBy = (relay: string, member: string) => [{ member, relay, dropsLargePackets: true }]
+const text = (sizeBytes: number): string => 'x'.repeat(sizeBytes)
+
+/** A publisher that awaits each call, with subscribers that record sequence numbers and gaps. */
+async function feed(cluster: Cluster, publisher: Member, subscribers: readonly Member[]) {
+  const received = subscribers.map((): unknown[] => [])
+  for (const [index, { node }] of subscribers.entries()) {
+    const list = received[index]!
+    const onGap = (): number => list.push('gap')
+    await cluster.finish(node.topic('news').subscribe((body) => list.push((body as unknown[])[0]), { onGap }))
+  }
+  const stallsMs: number[] = []
+  const sent: number[] = []
+  return {
+    async publishFor(ms: number, sizeBytes = 2000, pauseMs = 500): Promise<void> {
+      for (const endMs = cluster.world.now + ms; cluster.world.now < endMs; await cluster.wait(pauseMs)) {
+        const startMs = cluster.world.now
+        await cluster.finish(publisher.node.topic('news').publish([sent.length, text(sizeBytes)]))
+        sent.push(sent.length)
+        if (cluster.world.now - startMs > 400) stallsMs.push(cluster.world.now - startMs)
+      }
+    },
+    assertDelivered(): void {
+      for (const list of received) assert.deepEqual(list, sent)
+    },
+    assertOneStall(limitMs = 3005): void {
+      assert.ok(stallsMs.length === 1 && stallsMs[0]! <= limitMs, `stalls of ${stallsMs.join(', ')} ms`)
+    },
+  }
+}
+
+const stallsOnce = (what: string, directions: 'one' | 'both', sizeBytes: number, options: NodeOptions): Scenario => ({
+  name: `a link that drops large packets ${what} stalls publish() once, and is relayed and reported until it heals`,
+  async run(cluster) {
+    const [a, b, c] = (await cluster.start('abc', options)) as Trio
+    const news = await feed(cluster, a, [b, c])
+    await news.publishFor(1000)
+    cluster.dropLargePackets(a, b, directions)
+    await news.publishFor(3000, sizeBytes)
+    news.assertDelivered()
+    await news.publishFor(4000)
+    for (let round = 0; round < 8; round++) {
+      assert.deepEqual([links(a), links(b)], [relayedBy('c', 'b'), relayedBy('c', 'a')])
+      await news.publishFor(4000)
+    }
+    assert.match(problems(a).join(), /^HEARSAY_LINK_BROKEN: .* drops large packets, so c relays.*MTU/)
+    assert.equal(a.warnings.filter((code) => code === 'HEARSAY_LINK_BROKEN').length, 1)
+    // The idle connection closes, and the next one must not stall either.
+    await cluster.wait(70_000)
+    await news.publishFor(2000)
+    news.assertDelivered()
+
+    cluster.heal()
+    await news.publishFor(4500)
+    assert.deepEqual([...problems(a), ...problems(b), ...cluster.doubts], [])
+    assert.equal(c.node.metrics().messaging.relayedConnections, 0)
+    news.assertOneStall()
+    news.assertDelivered()
+  },
+})
+
+const isSlow = (what: string, bytesPerMs: number): Scenario => ({
+  name: `a saturated link of ${what} and 80 ms, whose receiver pauses, is neither relayed nor reported`,
+  async run(cluster) {
+    cluster.throttle(bytesPerMs, 80)
+    const [a, b, c] = (await cluster.start('abc')) as Trio
+    const send = async (): Promise<void> => {
+      for (let count = 0; count < 6; count++) await a.node.send('b', text(2400 * bytesPerMs))
+    }
+    const sent = send()
+    for (const pauseMs of [2200, 1700]) {
+      await cluster.wait(5000)
+      b.process.pause(pauseMs)
+    }
+    assert.ok(b.received.length < 6, 'the link is not saturated')
+    await cluster.finish(sent, 60_000)
+    assert.equal(b.received.length, 6)
+    assert.ok(![...a.warnings, ...b.warnings].includes('HEARSAY_LINK_BROKEN'))
+    assert.equal(c.node.metrics().messaging.bytesRelayed ?? 0, 0)
+  },
+})
+
+export const largePacketScenarios: readonly Scenario[] = [
+  {
+    name: 'a small request is answered although its large response is dropped',
+    async run(cluster) {
+      const [a, b] = (await cluster.start('abc')) as Trio
+      b.node.handle('read', () => text(5000))
+      cluster.dropLargePackets(b, a, 'one')
+      for (const limitMs of [RECOVERY_MS, 100]) {
+        assert.equal(await cluster.finish(a.node.request('b', 'read', 1), limitMs), text(5000))
+        await cluster.wait(4000)
+        assert.deepEqual([links(a), links(b)], [relayedBy('c', 'b'), relayedBy('c', 'a')])
+      }
+    },
+  },
+  {
+    name: 'the connection of the store is relayed when its link drops large packets',
+    async run(cluster) {
+      const [a, b] = (await cluster.start('abc')) as Trio
+      const key = defineKey<number[]>('large')
+      const random = cluster.world.random('values')
+      cluster.dropLargePackets(a, b)
+      for (const limitMs of [7000, 100]) {
+        const value = Array.from({ length: 1000 }, random)
+        await cluster.finish(a.node.kv.key(key).set(value))
+        await cluster.wait(limitMs)
+        assert.deepEqual([b.node.kv.key(key).get(), links(a)], [value, relayedBy('c', 'b')])
+      }
+    },
+  },
+  {
+    name: 'relays whose own links drop large packets are skipped',
+    async run(cluster) {
+      const members = await cluster.start('abcdefg')
+      const pairs = members.slice(0, 3).flatMap((one) => members.slice(3, 6).map((other) => [one, other] as const))
+      for (const [one, other] of pairs) cluster.dropLargePackets(one, other)
+      const answers = pairs.map(([from, to]) => from.node.request(to.node.name, 'echo', text(5000)))
+      await cluster.finish(Promise.all(answers), RECOVERY_MS)
+    },
+  },
+  {
+    name: 'a session moves to another relay when its relay starts to drop large packets',
+    async run(cluster) {
+      const [a, b, c] = (await cluster.start('abc')) as Trio
+      cluster.drop(a, b)
+      await cluster.echo(a, b)
+      await cluster.start('d')
+      cluster.dropLargePackets(c, b)
+      await cluster.echo(a, b, text(5000))
+    },
+  },
+  {
+    name: 'publish() stalls once on a link that passes every test, although each new connection opens and stalls',
+    async run(cluster) {
+      const [a, b] = (await cluster.start('ab')) as Trio
+      const news = await feed(cluster, a, [b])
+      cluster.network.link(a.node.address, b.node.address, { maxPacketBytes: 20_000 })
+      await news.publishFor(40_000, 22_000, 1000)
+      // A batch gets additional time for its transfer.
+      news.assertOneStall(3300)
+      assert.deepEqual(problems(a), [])
+    },
+  },
+  {
+    name: 'in a cluster of two, publish() does not stall again behind each large request that is dropped',
+    async run(cluster) {
+      const [a, b] = (await cluster.start('ab')) as Trio
+      const news = await feed(cluster, a, [b])
+      cluster.dropLargePackets(a, b)
+      for (let round = 0; round < 2; round++) {
+        a.node.request('b', 'echo', text(5000)).catch(() => {})
+        await news.publishFor(40_000, 10, 4000)
+      }
+      cluster.heal()
+      await cluster.wait(1000)
+      news.assertOneStall()
+      news.assertDelivered()
+    },
+  },
+  {
+    name: 'in a cluster of two, a link that drops large packets stalls publish() once, is reported, and loses nothing',
+    async run(cluster) {
+      const [a, b] = (await cluster.start('ab')) as Trio
+      const news = await feed(cluster, a, [b])
+      cluster.dropLargePackets(a, b)
+      await news.publishFor(3000, 60_000)
+      await news.publishFor(130_000, 2000, 1000)
+      for (const member of [a, b]) assert.match(problems(member).join(), /^HEARSAY_LINK_BROKEN: .* drops large packets/)
+      cluster.heal()
+      await news.publishFor(4500)
+      assert.deepEqual([...problems(a), ...problems(b), ...cluster.doubts], [])
+      news.assertOneStall()
+      news.assertDelivered()
+    },
+  },
+  stallsOnce('in one direction', 'one', 60_000, {}),
+  stallsOnce('with encryption', 'both', 2000, { encryptionKeys: [new Uint8Array(16).fill(7)], label: 'blue' }),
+  isSlow('200 kbit/s', 25),
+  isSlow('5 Mbit/s', 625),
+]

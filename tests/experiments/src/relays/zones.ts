@@ -1,0 +1,34 @@
+/** Scenarios in which the link between two hosts or zones breaks, and with it every link between their members. */
+import assert from 'node:assert/strict'
+import { type Member, RECOVERY_MS } from './cluster.ts'
+import type { Scenario } from './scenarios.ts'
+
+/**
+ * Each digit of `layout` is the zone of a member, in the order of their names. Zone 2 reaches both others. Each member
+ * of zone 0 calls up to `callCount` members of zone 1.
+ */
+export const splitsZones = (fault: 'drop' | 'reject', layout: string, callCount: number): Scenario => ({
+  name: `requests between two zones recover in time, and the relays share the load (${fault}, zones ${layout})`,
+  async run(cluster) {
+    const members = await cluster.start(String.fromCharCode(...Array.from(layout, (_, index) => 97 + index)))
+    const zone = (digit: string): Member[] => members.filter((_, index) => layout[index] === digit)
+    const [left, right] = [zone('0'), zone('1')]
+    const pairs = left.flatMap((from, index) =>
+      right.filter((_, at) => (at + index) % right.length < callCount).map((to) => [from, to] as const),
+    )
+    const callAll = () => Promise.all(pairs.map(([from, to]) => from.node.request(to.node.name, 'echo', 1)))
+    await cluster.finish(callAll())
+    for (const one of left) for (const other of right) cluster[fault](one, other)
+    await cluster.finish(callAll(), RECOVERY_MS)
+
+    const loads = zone('2').map(({ node }) => node.metrics().messaging.relayedConnections ?? 0)
+    const total = loads.reduce((sum, load) => sum + load)
+    assert.ok(total >= pairs.length && Math.max(...loads) <= (2.5 * total) / loads.length, `loads of ${loads.join()}`)
+  },
+})
+
+export const zoneScenarios: readonly Scenario[] = [
+  splitsZones('reject', '000011112222', 4),
+  splitsZones('drop', '00000001111112', 2),
+  splitsZones('drop', '000000000011111111112222222222', 4),
+]

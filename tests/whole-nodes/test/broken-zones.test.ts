@@ -1,0 +1,9 @@
+// Goal: when the link between two hosts or zones breaks, requests work again within 5 s, and the relays share the load.
+// Method: whole nodes with default timing on virtual time.
+import { expect, it } from 'vitest'
+import { relayTrial } from '../../experiments/src/relays/scenarios.ts'
+import { zoneScenarios } from '../../experiments/src/relays/zones.ts'
+
+it.each(zoneScenarios.map((scenario) => [scenario.name, scenario] as const))('%s', async (_, scenario) => {
+  expect(await relayTrial(scenario, 1)).toEqual([])
+})
