@@ -118,6 +118,7 @@ const nightly = [
     simulate('simulated leases', 'leases --seeds 1000000'),
     simulate('simulated nodes', 'nodes --seeds 50'),
     simulate('simulated delivery', 'delivery --seeds 1000'),
+    simulate('simulated outages', 'outages --seeds 1000'),
     simulate('simulated sharded state', 'sharding --seeds 1000'),
     simulate('simulated wrong clocks', 'clocks --seeds 1000'),
     simulate('simulated ticks of a scheduled job', 'ticks --seeds 120'),

@@ -3,9 +3,6 @@ import type { Violation } from '@hearsay/simulator'
 import { isBrief, type OutageCase } from './case.ts'
 import type { Replica, Sent } from './replica.ts'
 
-/** Warnings that tell an application that its messages may not arrive. */
-const MESSAGE_LOSS_CODES = ['HEARSAY_MESSAGES_UNACKNOWLEDGED', 'HEARSAY_MESSAGES_UNDELIVERED']
-
 /** Time for a member to notice that its network has recovered. */
 const RECOVERY_MS = 600
 
@@ -47,11 +44,13 @@ const invariants = {
       if (atMs > healMs + RECOVERY_MS) yield [atMs, `${observer} declared ${name} dead after its network had recovered`]
   },
 
-  *'delivered-or-reported'({ replicas }) {
+  *'delivered-or-reported'({ case: { outage }, replicas }) {
+    // A process that loses packets and connections at once looks like a crashed one, so only it can know of the loss.
+    const isLikeCrash = outage?.protocol === 'both' && outage.mode === 'refuse'
     for (const [receiver, sender] of pairs(replicas)) {
-      if (receiver.state !== 'running') continue
+      if (receiver.state !== 'running' || (isLikeCrash && wasWarned(sender))) continue
       for (const message of sender.sent)
-        if (!receiver.received.has(message.id) && !isReported(message, sender, receiver))
+        if (!receiver.received.has(message.id) && !hasGap(message, sender, receiver))
           yield [message.atMs, `${receiver.name} got neither the ${message.channel} message ${message.id} nor a gap`]
     }
   },
@@ -104,12 +103,9 @@ function connectedPairs({ case: { outage }, replicas }: Outcome): (readonly [Rep
   return pairs(isIsolated ? replicas.slice(0, -1) : replicas)
 }
 
-/** Whether the receiver got a gap, or the sender has stopped and was told that the message might not arrive. */
-function isReported({ channel, atMs, unreached }: Sent, sender: Replica, receiver: Replica): boolean {
-  if (receiver.gaps.some((gap) => gap.channel === channel && gap.from === sender.name && gap.atMs >= atMs)) return true
-  if (sender.state === 'running') return false
-  return warns(sender, MESSAGE_LOSS_CODES, atMs) || (sender.state === 'crashed' && unreached.includes(receiver.name))
-}
+const hasGap = ({ channel, atMs }: Sent, sender: Replica, { gaps }: Replica): boolean =>
+  gaps.some((gap) => gap.channel === channel && gap.from === sender.name && gap.atMs >= atMs)
 
-const warns = ({ warnings }: Replica, codes: readonly string[], sinceMs: number): boolean =>
-  warnings.some(({ code, atMs }) => atMs >= sinceMs && codes.includes(code))
+/** Whether a process that has stopped was told that its messages might not arrive. */
+const wasWarned = ({ state, warnings }: Replica): boolean =>
+  state !== 'running' && warnings.has(`HEARSAY_MESSAGES_${state === 'left' ? 'UNDELIVERED' : 'UNACKNOWLEDGED'}`)

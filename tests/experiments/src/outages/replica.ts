@@ -16,8 +16,6 @@ export interface Sent {
   readonly id: string
   readonly channel: Channel
   readonly atMs: number
-  /** The members that the call's result lists as not reached. */
-  readonly unreached: readonly string[]
 }
 
 export class Replica {
@@ -29,7 +27,8 @@ export class Replica {
   readonly deaths: { readonly name: string; readonly atMs: number }[] = []
   /** The deaths that other members told this one, whether or not it believed them. */
   readonly toldDeaths: { readonly name: string; readonly atMs: number }[] = []
-  readonly warnings: { readonly code: string; readonly atMs: number }[] = []
+  /** The codes of the logged warnings. */
+  readonly warnings = new Set<string>()
   /** The number of members that the node knew when `createNode` resolved. */
   firstMemberCount = 0
   state: 'starting' | 'running' | 'leaving' | 'left' | 'crashed' = 'starting'
@@ -51,7 +50,7 @@ export class Replica {
   async start(proxies: Proxies, options: Pick<NodeOptions, 'join' | 'requireJoin'>): Promise<void> {
     const log = (message: string, fields?: object): void => {
       const { code = message } = (fields ?? {}) as { readonly code?: string }
-      this.warnings.push({ code, atMs: this.#world.now })
+      this.warnings.add(code)
       this.#trace(`logs ${code}: ${message}`)
     }
     const node = await createNode({
@@ -126,13 +125,8 @@ export class Replica {
     const id = `${this.name}/${++this.#lastId}`
     const atMs = this.#world.now
     try {
-      if (channel === 'topic') {
-        await this.node.topic<string>('news').publish(id)
-        this.sent.push({ id, channel, atMs, unreached: [] })
-      } else {
-        const { missed, retained = [] } = await this.node.broadcast(id, { to: 'all' })
-        this.sent.push({ id, channel, atMs, unreached: [...missed, ...retained] })
-      }
+      await (channel === 'topic' ? this.node.topic<string>('news').publish(id) : this.node.broadcast(id, { to: 'all' }))
+      this.sent.push({ id, channel, atMs })
     } catch (error) {
       this.#trace(`fails to send ${id}: ${error}`)
     }
