@@ -4,7 +4,7 @@
  */
 import { whileOthersListen } from '@hearsay/discovery/internal'
 import type { KvStore } from '@hearsay/kv'
-import { flushBeforeLeaving, type PublishedState } from '@hearsay/kv/internal'
+import { flushBeforeLeaving, type PublishedState, StoreHandover } from '@hearsay/kv/internal'
 import type { Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
 import { HANDOVER_TIMEOUT_MS, type Presences, type Topics, type Witness } from '@hearsay/messaging/internal'
@@ -53,17 +53,22 @@ export interface LeavingParts {
  */
 export async function leaveCluster(
   parts: LeavingParts,
-  { flushTimeoutMs, goodbyeTimeoutMs }: Settings,
+  { flushTimeoutMs, transferTimeoutMs, goodbyeTimeoutMs, logger }: Settings,
   limit: TimeLimit,
 ): Promise<RingError | undefined> {
-  const { rings, published, presences, witness, memberlist, messaging, isNameInUse, serf } = parts
+  const { rings, published, presences, witness, store, memberlist, messaging, isNameInUse, serf } = parts
   // Leave the rings first: that changes the store, and the change must be sent before leaving the cluster.
   const failures = await Promise.all(rings.map((ring) => leaveRing(ring, limit)))
   await published.unpublishAll()
   presences.stop()
   witness.stop()
-  const flushLimit = new TimeLimit(limit.timers, limit.atMost(flushTimeoutMs || Number.POSITIVE_INFINITY), limit.signal)
+  const limitOf = (timeoutMs: number): TimeLimit =>
+    new TimeLimit(limit.timers, limit.atMost(timeoutMs || Number.POSITIVE_INFINITY), limit.signal)
+  const flushLimit = limitOf(flushTimeoutMs)
+  const storeHandover = new StoreHandover(store, memberlist, limitOf(transferTimeoutMs))
   await flush(parts, flushLimit)
+  // Peers reject a member whose name is in use, so there is nobody to hand the store to.
+  if (!isNameInUse) await storeHandover.finish()
   const handOver = (): Promise<void> =>
     whileOthersListen(memberlist, limit, HANDOVER_TIMEOUT_MS, (signal) => witness.handOver(signal))
   await handOver()
@@ -79,6 +84,8 @@ export async function leaveCluster(
   // broadcast was lost.
   if (witness.isHandoverUnconfirmed) await handOver()
   await within(flushLimit, (signal) => messaging.drain.finishLateArrivals(signal))
+  await storeHandover.finishTransfers()
+  storeHandover.report(logger)
   return failure
 }
 

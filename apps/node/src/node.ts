@@ -158,8 +158,8 @@ export interface HearsayNode extends MessagingMethods {
   metrics(): NodeMetrics
   /**
    * Shuts down gracefully: leaves the rings, finishes running handlers and flushes pending store changes and messages
-   * (for up to `flushTimeoutMs`), announces the leave to the cluster (for up to `goodbyeTimeoutMs`), and closes the
-   * node.
+   * (for up to `flushTimeoutMs`), finishes transfers of the store that are making progress, announces the leave to the
+   * cluster (for up to `goodbyeTimeoutMs`), and closes the node.
    *
    * Once `timeoutMs` elapses or `signal` aborts, the remaining steps run without waiting. There is no overall timeout
    * by default. If leaving a ring fails, the other steps still run and the call then rejects with the `RingError`.

@@ -208,7 +208,7 @@ export interface NodeOptions
   readonly obsoleteEntriesTimeoutMs?: number | undefined
   /**
    * How long `leave` waits for pending store changes, messages, requests and handlers to finish, in milliseconds; 0
-   * means no limit. Default 10 000.
+   * means no limit. Default 10 000, except that a transfer of the store is awaited for as long as it makes progress.
    */
   readonly flushTimeoutMs?: number | undefined
   /** How long `leave` waits for the leave announcement to propagate, in milliseconds. Default 20 000. */
@@ -288,7 +288,10 @@ export type Settings = Omit<NodeOptions, 'logger'> & { readonly logger: ProblemL
       Pick<NodeOptions, keyof typeof defaults | 'name' | 'profile' | 'transport' | 'kvTraffic' | 'allowForeignCodecs'>
     >
   > &
-  Pick<ProfileSettings, 'tuning' | 'streamCompression' | 'maxDecompressedBytes' | 'delegateProtocol'>
+  Pick<ProfileSettings, 'tuning' | 'streamCompression' | 'maxDecompressedBytes' | 'delegateProtocol'> & {
+    /** The limit for store transfers during `leave`: `flushTimeoutMs` if the user has set it, and otherwise 0 for none. */
+    readonly transferTimeoutMs: number
+  }
 
 const ipAddress: Check = (problems, value, path) => {
   const problem = value === '' ? undefined : ipProblem(String(value))
@@ -387,6 +390,7 @@ export function resolveOptions(options: NodeOptions): Settings {
     name: `${namePrefix}${hostname()}-${hexDigits(isSystem(given.system) ? given.system : nodeSystem(), 8)}`,
     ...given,
     profile,
+    transferTimeoutMs: given.flushTimeoutMs ?? 0,
     logger: loggerOf(given.logger),
     tuning: tune(usual.tuning, given.tuning),
     tcp: {

@@ -1,5 +1,5 @@
 /** Flushes a member's last changes before it leaves the cluster. */
-import { type Timers, withTimeout } from '@hearsay/runtime/internal'
+import { pause, type Timers } from '@hearsay/runtime/internal'
 import type { KvStore } from './kv-store.ts'
 
 /**
@@ -19,12 +19,28 @@ export async function flushBeforeLeaving(
   timers: Timers,
   signal: AbortSignal,
 ): Promise<void> {
-  const [isFlushed, isRepairPending] = await withTimeout(timers, GOSSIP_ONLY_MS, signal, (gossipOnly) =>
-    Promise.all([store.flushed(gossipOnly), store.hasUnspreadRepair(gossipOnly)]),
-  )
+  const gossipOnly = new AbortController()
+  void whileSendingBulk(store, timers, AbortSignal.any([signal, gossipOnly.signal])).then(() => gossipOnly.abort())
+  const [isFlushed, isRepairPending] = await Promise.all([
+    store.flushed(gossipOnly.signal),
+    store.hasUnspreadRepair(gossipOnly.signal),
+  ])
+  gossipOnly.abort()
   if (isRepairPending) return store.sendTo(otherMembers(), signal)
   if (isFlushed) return
   const sent = store.sendTo(otherMembers(), signal)
   // Stop waiting for an unresponsive member once gossip has sent everything.
   await Promise.race([sent, store.flushed(signal).then((isComplete) => (isComplete ? undefined : sent))])
+}
+
+/**
+ * Waits for {@link GOSSIP_ONLY_MS}, and then for as long as connections drain a backlog. A full state would compete
+ * with them for the same link.
+ */
+async function whileSendingBulk({ replicator }: KvStore, timers: Timers, signal: AbortSignal): Promise<void> {
+  let bulkBytes: number | undefined
+  do {
+    bulkBytes = replicator?.bulkBytes
+    await pause(timers, GOSSIP_ONLY_MS, signal)
+  } while (!signal.aborted && bulkBytes !== replicator?.bulkBytes)
 }

@@ -396,7 +396,10 @@ export class KvStore {
       isIncompressible: (state) => prependedLogBytes(state, LOG_PAIR) > LARGE_LOG_BYTES,
       mergeRemoteState: (state, _join, { member }) => {
         if (this.closing.aborted) return
-        if (member) this.#sent.answered(member)
+        if (member) {
+          this.#sent.answered(member)
+          this.#peers?.holdsStore(member)
+        }
         this.#peers?.stateArrived(member)
         const process = member && propagations.processOf(member)
         this.#receiver.fullState(state, process, process ? propagations.answered(process) : undefined)
@@ -524,6 +527,16 @@ export class KvStore {
   /** @internal See `DirectReplicator.hasUnspreadRepair`. */
   hasUnspreadRepair(signal: AbortSignal): Promise<boolean> | undefined {
     return this.#peers?.hasUnspreadRepair(signal)
+  }
+
+  /** @internal The replication over connections, for the flush and the handover of a leaving member. */
+  get replicator(): DirectReplicator | undefined {
+    return this.#peers
+  }
+
+  /** @internal An upper bound of the size of the full state. */
+  get stateBytes(): number {
+    return this.#machine.stateBytes
   }
 
   /** Sends the full state to up to eight of these members. Resolves when they have received it or the signal aborts. */

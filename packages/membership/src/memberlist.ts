@@ -14,7 +14,7 @@ import { type ConnectionHandler, Connections, type MemberConnection } from './io
 import { MembershipDriver } from './io/driver.ts'
 import { LinkHints, type LinkMonitor } from './io/link-hints.ts'
 import { Network } from './io/network.ts'
-import { noticePart } from './io/packet-notices.ts'
+import type { StateTransferStatus } from './io/state-transfers.ts'
 import { Counters, type MemberlistMetrics } from './metrics.ts'
 import { checkOptions, type MemberlistInit, type MemberlistSettings } from './options.ts'
 import { PortRangeJoiner } from './port-range.ts'
@@ -141,9 +141,15 @@ export class Memberlist {
   /** @internal Sends 1 to 64 bytes to a known member in one packet, without an acknowledgement. */
   sendNotice(name: string, notice: Uint8Array): void {
     const to = this.member(name)?.address
-    if (to === undefined || this.#closing) return
-    const parts = [noticePart(this.name, name, notice)]
-    this.#network.send({ kind: 'send-packet', to, parts, checksum: false, lane: 'probe' })
+    if (to !== undefined && !this.#closing) this.#network.sendNotice(to, notice, this.name, name)
+  }
+
+  /** @internal Returns the open push/pulls that carry a large state. */
+  stateTransfers(): readonly StateTransferStatus[] {
+    const { system, tuning } = this.#settings
+    return this.#network.streams.transfers.statuses(system.now(), tuning.streamTimeoutMs, ({ peer, isInbound }) =>
+      isInbound ? (this.#machine?.memberCount() ?? 1) > 1 : this.#isLive(peer),
+    )
   }
 
   /** @internal Sets the callback for {@link sendNotice}. The bytes are borrowed, and the callback must not throw. */

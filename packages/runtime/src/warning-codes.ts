@@ -526,6 +526,11 @@ export type WarningCode =
    */
   | 'HEARSAY_SOCKET_IO_CALLBACK_FAILED'
   /**
+   * `leave()` ended before `peers` had received the store, because the transfer stalled or a timeout expired. Keys that
+   * no other member has are lost. Fix: allow `leave()` more time, check the link, or keep the store in a `dataDir`.
+   */
+  | 'HEARSAY_STORE_NOT_TRANSFERRED'
+  /**
    * An instance's tokens file was corrupt and has been renamed. The instance generates new tokens, and therefore owns
    * different keys. Fix: check the disk.
    */

@@ -2,8 +2,9 @@
  * A node that runs the commands of its parent process. It also starts with the packages of each release, which may lack
  * some of them.
  */
+import { randomBytes } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
-import { createNode } from '@hearsay/node'
+import { createNode, register } from '@hearsay/node'
 
 const warnings: string[] = []
 const warn = (_: string, fields?: Readonly<Record<string, unknown>>): void => void warnings.push(String(fields?.code))
@@ -44,6 +45,11 @@ export const commands = {
   }),
   announce: () => node.announce(),
   leave: () => node.leave(),
+  fillStore: async (count: number, size: number) => {
+    for (let key = 0; key < count; key++)
+      await node.kv.update(`key-${key}`, register, (held) => held.set(new Uint8Array(randomBytes(size))))
+  },
+  keyCount: () => node.kv.keys().length,
   subscribe: async (topic: string) => void (await node.topic(topic).subscribe((body) => heard.push(body))),
   publish: (topic: string, body: number) => node.topic(topic).publish(body),
   broadcast: (body: number) => node.broadcast(body, { to: 'all' }),

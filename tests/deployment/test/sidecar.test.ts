@@ -32,3 +32,18 @@ it.concurrent.each(['udp', 'tcp'] as const)(
       await vi.waitFor(async () => expect((await receiver.state()).events).toContain('gap'), { timeout: 10_000 })
   },
 )
+
+it.concurrent('a single replica that leaves during the join of its successor finishes the transfer', async () => {
+  using link = new Link()
+  using old = await startBehind(link, 'old')
+  await old.fillStore(200, 10_000)
+  link.bytesPerMs = 625
+  // The successor stops waiting for its join, which then continues in the background.
+  using successor = await startMessenger('successor', { join: old, node: { joinTimeoutMs: 100 } })
+  await vi.waitFor(async () => expect((await old.state()).alive).toBe(2), { timeout: 10_000 })
+  await old.leave()
+  // The proxy ends with the process, and discards what it has buffered.
+  link.stop()
+  expect((await old.state()).warnings).not.toContain('HEARSAY_STORE_NOT_TRANSFERRED')
+  await vi.waitFor(async () => expect(await successor.keyCount()).toBe(200), { timeout: 5000 })
+})

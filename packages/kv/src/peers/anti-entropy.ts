@@ -46,6 +46,10 @@ const MAX_NEW_MEMBERS = 2
 const MAX_QUESTIONS = 4096
 /** Maximum number of keys compared in one round. The next round continues with the rest. */
 export const MAX_COMPARED_KEYS = 16_384
+/** A round that reached the key limit still counts as complete with fewer differences, which are ordinary writes. */
+const FEW_DIFFERENCES = MAX_COMPARED_KEYS / 100
+/** Time after which a leaving member gives up an unanswered comparison for one with another member. */
+const URGENT_ROUND_MS = 500
 /** Maximum bytes of values in one anti-entropy message, unless a single value is larger. */
 const MAX_MESSAGE_BYTES = 64 * 1024
 /** A value that changed within this time may differ only because the change is still in flight. */
@@ -88,6 +92,8 @@ export type ComparisonInput =
   | { readonly kind: 'learned' }
   /** The clock has stepped, so values that were rejected earlier may be accepted now. */
   | { readonly kind: 'clock-stepped' }
+  /** This member is leaving, and needs a comparison now. */
+  | { readonly kind: 'urgent' }
   | { readonly kind: 'message'; readonly member: string; readonly message: ComparisonMessage }
   | { readonly kind: 'confirmed'; readonly member: string; readonly payload: Uint8Array }
   | { readonly kind: 'failed'; readonly member: string; readonly payload: Uint8Array }
@@ -101,6 +107,8 @@ export type ComparisonEffect =
    * A locally started comparison has finished. `differences` counts the keys that differed, excluding disagreements.
    */
   | { readonly kind: 'compared'; readonly member: string; readonly differences: number }
+  /** A locally started comparison has covered the whole store, and the member has acknowledged its repairs. */
+  | { readonly kind: 'in-sync'; readonly member: string }
   /** Whole values were sent to repair a member. */
   | { readonly kind: 'repaired'; readonly member: string; readonly count: number }
   /** A value is too large to be sent over a connection. */
@@ -119,6 +127,8 @@ interface Repair {
   entries: Entry[]
   /** The message in flight, until it is acknowledged. */
   payload: Uint8Array | undefined
+  /** Whether the member has the whole store once it has acknowledged these values. */
+  isLast?: boolean
 }
 
 interface Options {
@@ -182,6 +192,9 @@ export class AntiEntropy {
         break
       case 'clock-stepped':
         this.#startOver()
+        break
+      case 'urgent':
+        this.#compareNow()
         break
       case 'message':
         this.#enqueue(input.member, input.message)
@@ -255,6 +268,16 @@ export class AntiEntropy {
     this.#nextAt = Math.min(this.#nextAt ?? at, at)
   }
 
+  #compareNow(): void {
+    const isOverdue = this.#round !== undefined && this.#now >= this.#round.endsAt - ROUND_TIMEOUT_MS + URGENT_ROUND_MS
+    if (this.#round && !isOverdue) return
+    // A comparison during a repair would find the same differences again.
+    const names = this.#names.filter((name) => name !== this.#round?.member && !this.#repairs.has(name))
+    if (names.length === 0) return
+    this.#nextAt = undefined
+    this.#startRound(names[randomBelow(names.length, this.#random)]!)
+  }
+
   #reachDeadline(): void {
     if (this.#round) {
       if (this.#round.endsAt <= this.#now) this.#failRound()
@@ -263,7 +286,10 @@ export class AntiEntropy {
     if (this.#nextAt === undefined || this.#nextAt > this.#now) return
     this.#nextAt = undefined
     const member = this.#nextMember()
-    if (member === undefined) return
+    if (member !== undefined) this.#startRound(member)
+  }
+
+  #startRound(member: string): void {
     this.#due.delete(member)
     this.#round = { member, endsAt: this.#now + ROUND_TIMEOUT_MS, isCut: false }
     this.#enqueue(member, undefined)
@@ -303,6 +329,11 @@ export class AntiEntropy {
     if (this.#round?.member !== member) return
     const { isCut } = this.#round
     this.#effects.push({ kind: 'compared', member, differences })
+    if (!isCut || differences < FEW_DIFFERENCES) {
+      const repair = this.#repairs.get(member)
+      if (repair) repair.isLast = true
+      else this.#effects.push({ kind: 'in-sync', member })
+    }
     if (differences === 0 && !isCut) this.#gapMs = FIRST_GAP_MS
     else {
       if (isCut) this.#due.add(member)
@@ -516,8 +547,11 @@ export class AntiEntropy {
       }
     }
     repair.entries.splice(0, count)
-    if (pairs.length === 0)
-      return repair.entries.length > 0 ? this.#continueRepair(member, repair) : void this.#repairs.delete(member)
+    if (pairs.length === 0) {
+      if (repair.entries.length > 0) return this.#continueRepair(member, repair)
+      if (repair.isLast) this.#effects.push({ kind: 'in-sync', member })
+      return void this.#repairs.delete(member)
+    }
     repair.payload = encodeBatch(encodeFullState(pairs), { isWhole: true, isRouted: false, receipt: 0 })
     this.#effects.push({ kind: 'repaired', member, count: pairs.length })
     this.#effects.push({ kind: 'send', member, payload: repair.payload })

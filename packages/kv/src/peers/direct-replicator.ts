@@ -37,6 +37,9 @@ const STATE_POLL_MS = 250
  */
 const LARGE_REPAIR_KEYS = 32
 
+/** Minimum size of a message that counts as part of a bulk transfer. Backlogs and repairs are sent in batches. */
+const BULK_MESSAGE_BYTES = 16 * 1024
+
 /** An encoded key-value pair that members are asked to merge and acknowledge. */
 export interface PairToConfirm {
   readonly key: string
@@ -69,12 +72,16 @@ export interface DirectReplicatorOptions {
 
 export class DirectReplicator {
   readonly dissemination: Dissemination
+  /** The total size of the large messages that members have acknowledged. It grows while a backlog or repair drains. */
+  bulkBytes = 0
   readonly #options: DirectReplicatorOptions
   readonly #links: PeerLinks
   readonly #comparisons: AntiEntropy
   readonly #comparisonDriver: Driver<ComparisonInput, ComparisonEffect>
   /** Members for which changes were dropped, until a comparison finds no difference. */
   readonly #behind = new Set<string>()
+  /** The members that are known to have received the whole store, with their incarnation at that time. */
+  readonly #holders = new Map<string, number | undefined>()
   readonly #whenSent = new Set<() => void>()
   /**
    * Whether a member's state has arrived while other members were already connected. Those members may lack that data,
@@ -123,6 +130,39 @@ export class DirectReplicator {
   /** Called when the result of `KvPeers.names` has changed. */
   membersChanged(): void {
     this.#links.membersChanged()
+    if (this.#holders.size === 0) return
+    const names = new Set(this.#options.peers.names())
+    for (const member of this.#holders.keys()) if (!names.has(member)) this.#holders.delete(member)
+  }
+
+  /** Records that a member has received the whole store. */
+  holdsStore(member: string): void {
+    this.#holders.set(member, this.#options.host.incarnationOf?.(member))
+  }
+
+  /** Forgets which members have the store, because they may lack later changes. */
+  forgetHolders(): void {
+    this.#holders.clear()
+  }
+
+  /** Returns the members that could be given the store, or `undefined` if one is known to have it. */
+  membersLackingStore(): string[] | undefined {
+    const { peers, host } = this.#options
+    const names = peers.names()
+    // A new incarnation may be a new process.
+    if (names.some((name) => this.#holders.has(name) && this.#holders.get(name) === host.incarnationOf?.(name)))
+      return undefined
+    // Among Go members, one that cannot be reached is probably a Go member too, which never compares stores.
+    const { overlay, hasGossipOnlyMember } = this.#links
+    return Array.from(overlay.peerNames()).filter((name) => {
+      const status = this.#links.find(name)?.status
+      return status !== 'unsupported' && !(status === 'down' && hasGossipOnlyMember)
+    })
+  }
+
+  /** Starts a comparison, which repairs the other store and shows that it is complete. */
+  compareNow(): void {
+    this.#comparisonDriver.input({ kind: 'urgent' })
   }
 
   /** Must be called when a member's state, or a part of it, arrives. */
@@ -304,7 +344,14 @@ export class DirectReplicator {
     const { counters, peers } = this.#options
     counters.peerMessagesSent++
     counters.peerMessagesSentBytes += payload.length
-    return peers.send(member, payload)
+    const { length } = payload
+    const sent = peers.send(member, payload)
+    if (length >= BULK_MESSAGE_BYTES)
+      sent.then(
+        () => (this.bulkBytes += length),
+        () => {},
+      )
+    return sent
   }
 
   /** Sends a message outside the send window, and reports the outcome to `onEnd`. */
@@ -329,6 +376,8 @@ export class DirectReplicator {
         if (effect.differences === 0) this.#behind.delete(effect.member)
         else if (this.#behind.has(effect.member)) this.#comparisonDriver.input({ kind: 'lost', member: effect.member })
         return
+      case 'in-sync':
+        return this.holdsStore(effect.member)
       case 'repaired':
         counters.repairedPairs += effect.count
         return

@@ -27,8 +27,9 @@ import { hostOf } from '../protocol/members.ts'
 import type { CarriedPackets } from './carried-packets.ts'
 import { LargePackets, PROMPT_LIMITS, type ReadPacket, type Refusal } from './large-packets.ts'
 import type { LinkHints } from './link-hints.ts'
-import { isNotice } from './packet-notices.ts'
+import { isNotice, noticePart } from './packet-notices.ts'
 import { ReadingTurns } from './reading-turns.ts'
+import { PROGRESS_NOTICE } from './state-transfers.ts'
 import { type EffectOf, Streams } from './streams.ts'
 
 /** The member settings that the network layer uses. */
@@ -128,6 +129,17 @@ export class Network implements TransportHandler {
     if (!this.carried?.trySend(to, packet, lane, asksForAck)) transport.send(to, packet, lane)
   }
 
+  /** Sends a notice in one packet. The names may be empty. */
+  sendNotice(to: Address, notice: Uint8Array, fromName = '', toName = ''): void {
+    const parts = [noticePart(fromName, toName, notice)]
+    this.send({ kind: 'send-packet', to, parts, checksum: false, lane: 'probe' })
+  }
+
+  #receiveNotice(from: Address, { sourceNode, node }: Ping, notice: Uint8Array): void {
+    if (notice[0] === PROGRESS_NOTICE[0]) this.streams.transfers.progressed(from, this.settings.system.now())
+    else this.onNotice?.(sourceNode, node, notice)
+  }
+
   onPacket(from: Address, bytes: Uint8Array): void {
     const { label, labelMode, encryption } = this.settings
     this.counters.packetsIn++
@@ -145,7 +157,7 @@ export class Network implements TransportHandler {
     const taken = this.#limitPings(from, messages)
     for (const message of taken) {
       this.counters.messagesIn.add(message.type)
-      if (isNotice(message)) this.onNotice?.(message.sourceNode, message.node, message.connection)
+      if (isNotice(message)) this.#receiveNotice(from, message, message.connection)
       if (message.type !== 'ack') continue
       this.carried?.answered(from)
       this.links?.acked(message.seqNo, from)

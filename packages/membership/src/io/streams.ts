@@ -23,6 +23,7 @@ import {
 } from '../protocol/tuning.ts'
 import type { Network, NetworkSettings } from './network.ts'
 import type { Arrival } from './reading-turns.ts'
+import { PROGRESS_NOTICE, StateTransfer, StateTransfers } from './state-transfers.ts'
 import { LARGE_TRANSFER_BYTES, TransferTimeout } from './transfer-timeout.ts'
 
 export type EffectOf<Kind extends Effect['kind']> = Extract<Effect, { readonly kind: Kind }>
@@ -42,25 +43,21 @@ interface Incoming {
   /** Bytes buffered for the incomplete request. */
   heldBytes: number
   timeout: TransferTimeout
+  readonly transfer: StateTransfer
   /** The handler for the data after the request, if the stream is persistent. */
   next?: StreamHandler
 }
 
-/** The progress of an outgoing push/pull that belongs to a join. */
-interface JoinTransfer {
-  readonly to: string
-  sentBytes: number
-  receivedBytes: number
-}
-
 /** Manages a member's open inbound and outbound streams. */
 export class Streams {
+  readonly transfers = new StateTransfers()
   readonly #network: Network
   readonly #settings: NetworkSettings
   readonly #counters: Counters
   readonly #incoming = new Map<ExchangeId, Incoming>()
   readonly #outgoing = new Map<ExchangeId, AbortController>()
-  readonly #joins = new Set<JoinTransfer>()
+  /** The outgoing push/pulls that belong to a join. */
+  readonly #joins = new Set<StateTransfer>()
   #nextIncoming = -1
   #pushPulls = 0
   #heldBytes = 0
@@ -79,9 +76,7 @@ export class Streams {
 
   /** Whether a join is transferring a large state to or from an address. */
   isTransferringState(address: string): boolean {
-    return [...this.#joins].some(
-      ({ to, sentBytes, receivedBytes }) => to === address && sentBytes + receivedBytes >= LARGE_TRANSFER_BYTES,
-    )
+    return [...this.#joins].some(({ peer, isLarge }) => peer === address && isLarge)
   }
 
   /** Dials, sends the request, and reads the reply if one is expected. */
@@ -111,6 +106,8 @@ export class Streams {
       const message = brokenLinks && reply.type === 'push-pull' ? { ...reply, brokenLinks } : reply
       const bytes = this.#network.encodeStreamMessage(message, incoming.stream.remote, incoming.label)
       incoming.timeout.sent(bytes.length)
+      incoming.transfer.sent(bytes.length, incoming.waitsSinceMs)
+      incoming.transfer.onProgress = () => incoming.timeout.progressed()
       incoming.stream.write(bytes)
     }
     incoming.stream.end()
@@ -125,7 +122,10 @@ export class Streams {
       isPushPull: false,
       heldBytes: 0,
       timeout: this.#limit(stream),
+      transfer: new StateTransfer(stream.remote, true, this.#settings.system.now()),
     }
+    // The kind of a compressed or encrypted request is unknown until it is complete.
+    this.transfers.open.add(incoming.transfer)
     this.#incoming.set(exchange, incoming)
     const reader = streamReader(this.#settings, 'acceptor')
     let answered = false
@@ -176,6 +176,7 @@ export class Streams {
         // Data after the request is ignored unless the stream is persistent.
         if (answered) return
         incoming.timeout.received(chunk.length)
+        incoming.transfer.received(chunk.length, this.#settings.system.now())
         reader.push(chunk)
         readInTurn()
       },
@@ -221,6 +222,7 @@ export class Streams {
     if (message.type === 'push-pull' && !this.#admitPushPull(incoming)) return
     incoming.waitsSinceMs = undefined
     incoming.isObserver = message.type === 'push-pull' && message.nodes.length === 0
+    if (message.type !== 'push-pull' || incoming.isObserver) this.transfers.open.delete(incoming.transfer)
     this.#network.compareClocks(message, incoming.stream.remote)
     this.#network.input({ kind: 'stream-request', exchange, from: incoming.stream.remote, message })
   }
@@ -286,6 +288,7 @@ export class Streams {
     incoming.timeout.cancel()
     this.#release(incoming)
     this.#incoming.delete(exchange)
+    this.transfers.open.delete(incoming.transfer)
   }
 
   /** Releases the stream's memory allowance and its push/pull slot. */
@@ -299,7 +302,8 @@ export class Streams {
     const { system, label } = this.#settings
     if (signal.aborted || this.#stopped) return stream.destroy()
     let settled = false
-    const transfer: JoinTransfer = { to: effect.to, sentBytes: 0, receivedBytes: 0 }
+    const transfer = new StateTransfer(effect.to, false, system.now())
+    if (effect.message.type === 'push-pull') this.transfers.open.add(transfer)
     if (effect.message.type === 'push-pull' && effect.message.join) this.#joins.add(transfer)
     const reader = streamReader(this.#settings, 'initiator')
     const timeout = new TransferTimeout(system, effect.timeoutMs, () => {
@@ -315,6 +319,7 @@ export class Streams {
       settled = true
       timeout.cancel()
       this.#joins.delete(transfer)
+      this.transfers.open.delete(transfer)
       if (effect.expectReply) stream.destroy()
       report()
     }
@@ -336,7 +341,10 @@ export class Streams {
       onData: (chunk) => {
         this.#network.received(chunk.length)
         if (settled || !effect.expectReply) return
-        transfer.receivedBytes += chunk.length
+        if (transfer.received(chunk.length, system.now())) {
+          timeout.progressed()
+          this.#network.sendNotice(effect.to, PROGRESS_NOTICE)
+        }
         timeout.received(chunk.length)
         reader.push(chunk)
         read()
@@ -364,7 +372,7 @@ export class Streams {
         const reason = `the message is too large: ${request.length} bytes after encryption, which no member accepts`
         this.#fail(effect, true, reason, { isTooLarge: true })
       })
-    transfer.sentBytes = request.length
+    transfer.sent(request.length, system.now())
     if (effect.message.type === 'push-pull') timeout.sent(request.length)
     if (header.length > 0) stream.write(header)
     stream.write(request)

@@ -4,7 +4,7 @@ import type { NodeSystem } from './system.ts'
 /** Minimum size of a transfer for which the timeout is extended. */
 export const LARGE_TRANSFER_BYTES = 64 * 1024
 /** Lowest throughput that still counts as progress: 0.8 Mbit/s. */
-const SLOWEST_BYTES_PER_MS = 100
+export const SLOWEST_BYTES_PER_MS = 100
 
 /** Expires after `timeoutMs`, unless a large message is still being transferred. */
 export class TransferTimeout {
@@ -14,6 +14,7 @@ export class TransferTimeout {
   /** Bytes sent and received since the timer was last armed. */
   #sentBytes = 0
   #receivedBytes = 0
+  #hasProgressed = false
   #disarm: () => void
 
   constructor(system: Pick<NodeSystem, 'arm'>, timeoutMs: number, onExpired: () => void) {
@@ -41,14 +42,20 @@ export class TransferTimeout {
     this.#receivedBytes += sizeBytes
   }
 
+  /** Records progress that is known for certain, which extends the timeout by one period at any throughput. */
+  progressed(): void {
+    this.#hasProgressed = true
+  }
+
   cancel(): void {
     this.#disarm()
   }
 
   #check(): void {
-    if (this.#sentBytes + this.#receivedBytes < LARGE_TRANSFER_BYTES) return this.#onExpired()
-    const extraMs =
-      this.#sentBytes / SLOWEST_BYTES_PER_MS + Math.min(this.#receivedBytes / SLOWEST_BYTES_PER_MS, this.#timeoutMs)
+    if (!this.#hasProgressed && this.#sentBytes + this.#receivedBytes < LARGE_TRANSFER_BYTES) return this.#onExpired()
+    const receivingMs = this.#hasProgressed ? this.#timeoutMs : this.#receivedBytes / SLOWEST_BYTES_PER_MS
+    const extraMs = this.#sentBytes / SLOWEST_BYTES_PER_MS + Math.min(receivingMs, this.#timeoutMs)
+    this.#hasProgressed = false
     this.#sentBytes = this.#receivedBytes = 0
     this.#disarm = this.#system.arm(extraMs, () => this.#check())
   }

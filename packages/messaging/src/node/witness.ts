@@ -158,7 +158,7 @@ export class Witness {
    */
   async handOver(signal: AbortSignal): Promise<void> {
     const { system, isConnected } = this.#host
-    let lacking = this.#host.owed()
+    let lacking = this.#host.owed() // mutant: hand-over-debts
     const untilMs = system.now() + LAST_ACKNOWLEDGEMENTS_MS
     while (lacking.some(isConnected) && system.now() < untilMs && !signal.aborted) {
       await new Promise<void>((resolve) => system.arm(POLL_MS, resolve))
@@ -241,7 +241,7 @@ export class Witness {
       .sort((a, b) => rank(a) - rank(b))
       .slice(0, HANDOVER_WITNESSES)
     const notice = { owed: Array.from(owed).slice(0, MAX_REMEMBERED_DEPARTURES) }
-    const answers = witnesses.map((member) => tell(member, notice, signal)) // mutant: hand-over-debts
+    const answers = witnesses.map((member) => tell(member, notice, signal))
     const confirm = (isNotified: boolean): void => {
       if (isNotified) this.#handover = 'done'
     }

@@ -1,0 +1,142 @@
+// Goal: leave() finishes a store transfer that is making progress, or reports the loss. Method: whole nodes on virtual
+// time. The old replica's store takes 13 s to cross its link, which is longer than every default timeout.
+import { randomBytes } from 'node:crypto'
+import { type NodeOptions, register } from '@hearsay/node'
+import { expect, it } from 'vitest'
+import { Sidecar } from './sidecar.ts'
+import { Cluster, type Member, upTo } from './topic-cluster.ts'
+
+const KEYS = 160
+const VALUE_BYTES = 10_000
+const TRANSFER_MS = 13_000
+const LOSS = 'HEARSAY_STORE_NOT_TRANSFERRED'
+
+async function setUp(options: NodeOptions = {}) {
+  const cluster = new Cluster()
+  const sidecar = new Sidecar()
+  sidecar.bytesPerMs = (KEYS * VALUE_BYTES) / TRANSFER_MS
+  const old = await cluster.start('old', undefined, { sidecar, ...options })
+  const fill = async (): Promise<void> => {
+    const value = (): Uint8Array => new Uint8Array(randomBytes(VALUE_BYTES))
+    const write = (key: number) => old.node.kv.update(`key-${key}`, register, (held) => held.set(value()))
+    await cluster.finish(Promise.all(upTo(KEYS).map(write)))
+  }
+  /** Returns how long the leave took. */
+  const leave = async (timeoutMs?: number): Promise<number> => {
+    const startedAtMs = cluster.world.now
+    await cluster.finish(old.node.leave({ timeoutMs }), 200_000)
+    old.process.crash()
+    return cluster.world.now - startedAtMs
+  }
+  const keyCount = async (joining: Member | Promise<Member>): Promise<number> => {
+    await cluster.wait(100)
+    return (await cluster.finish(Promise.resolve(joining))).node.kv.keys().length
+  }
+  return { cluster, sidecar, old, fill, leave, keyCount }
+}
+
+async function filled(options?: NodeOptions) {
+  const stage = await setUp(options)
+  await stage.fill()
+  // Recent changes are sent to a new member separately.
+  await stage.cluster.wait(10_000)
+  return stage
+}
+
+it.each([0, 2000, 11_000])(
+  'a replica that leaves %i ms after a joiner has appeared transfers its store',
+  async (ms) => {
+    const { cluster, old, leave, keyCount } = await filled()
+    const joining = cluster.spawn('new', old)
+    while (old.node.members().length === 1) await cluster.wait(0.2)
+    await cluster.wait(ms)
+    expect(await leave()).toBeLessThan(TRANSFER_MS + 3000 - ms)
+    expect([await keyCount(joining), old.warnings]).toEqual([KEYS, []])
+  },
+)
+
+it('a replica transfers its store to a joiner that appears while it waits for a handler', async () => {
+  const { cluster, old, leave, keyCount } = await filled()
+  old.node.handle('slow', () => new Promise<void>((resolve) => old.process.options.system.arm(1000, resolve)))
+  void old.node.request('old', 'slow')
+  await cluster.wait(10)
+  const joining = cluster.spawn('new', old)
+  await leave()
+  expect([await keyCount(joining), old.warnings]).toEqual([KEYS, []])
+})
+
+it('two joiners that share the link both receive the store, although each gets less than 0.8 Mbit/s', async () => {
+  const { cluster, old, leave, keyCount } = await filled()
+  const [first, second] = [cluster.spawn('first', old), cluster.spawn('second', old)]
+  await cluster.wait(1000)
+  expect(await leave()).toBeLessThan(2 * TRANSFER_MS + 3000)
+  expect([await keyCount(first), await keyCount(second), old.warnings]).toEqual([KEYS, KEYS, []])
+})
+
+it('a replica finishes the upload of its store to a member that it joins', async () => {
+  const { cluster, old, leave, keyCount } = await filled()
+  const other = await cluster.start('new')
+  void old.node.join([other.node.address])
+  await cluster.wait(1000)
+  await leave()
+  expect([await keyCount(other), old.warnings]).toEqual([KEYS, []])
+})
+
+it('a replica finishes sending a burst of writes that outlasts the default flushTimeoutMs', async () => {
+  const { cluster, old, fill, leave, keyCount } = await setUp()
+  const other = await cluster.start('new', old)
+  await cluster.wait(5000)
+  await fill()
+  await leave()
+  expect([await keyCount(other), old.warnings.includes(LOSS)]).toEqual([KEYS, false])
+})
+
+it('a replica repairs a joiner whose transfer was reset', async () => {
+  const { cluster, sidecar, old, leave, keyCount } = await filled()
+  const joining = cluster.spawn('new', old)
+  await cluster.wait(2000)
+  sidecar.stop('refused', true)
+  sidecar.start()
+  await leave()
+  expect([await keyCount(joining), old.warnings.includes(LOSS)]).toEqual([KEYS, false])
+})
+
+it.each([
+  { limit: 'timeoutMs', options: {}, timeoutMs: 3000 },
+  { limit: 'flushTimeoutMs', options: { flushTimeoutMs: 2000 }, timeoutMs: undefined },
+])('leave() keeps to a $limit that the user has set, and reports the loss', async ({ options, timeoutMs }) => {
+  const { cluster, old, leave, keyCount } = await filled(options)
+  const joining = cluster.spawn('new', old)
+  await cluster.wait(1000)
+  expect(await leave(timeoutMs)).toBeLessThan(3500)
+  expect(old.warnings).toContain(LOSS)
+  expect(await keyCount(joining)).toBeLessThan(KEYS)
+})
+
+it.each([
+  { streams: 'dropped', passesPackets: true },
+  { streams: 'dropped', passesPackets: false },
+  { streams: 'refused', passesPackets: true },
+] as const)('leave() reports the loss if streams are $streams (packets: $passesPackets)', async (fault) => {
+  const { cluster, sidecar, old, leave } = await filled()
+  void cluster.spawn('new', old)
+  await cluster.wait(2000)
+  sidecar.stop(fault.streams, fault.passesPackets)
+  expect(await leave()).toBeLessThan(25_000)
+  expect(old.warnings).toContain(LOSS)
+})
+
+it('a member that is alone leaves at once, without a warning', async () => {
+  const { old, leave } = await filled()
+  expect([await leave(), old.warnings]).toEqual([expect.closeTo(0, -2), []])
+})
+
+it('the members of a cluster that shuts down right after a join log no warning', async () => {
+  const { cluster, sidecar, old, leave } = await filled()
+  sidecar.bytesPerMs = Number.POSITIVE_INFINITY
+  const other = await cluster.start('new', old)
+  const left = other.node.leave()
+  expect(await leave()).toBeLessThan(2000)
+  await cluster.finish(left)
+  expect([old.warnings, other.warnings]).toEqual([[], []])
+})
