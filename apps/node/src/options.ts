@@ -289,7 +289,9 @@ export type Settings = Omit<NodeOptions, 'logger'> & { readonly logger: ProblemL
     >
   > &
   Pick<ProfileSettings, 'tuning' | 'streamCompression' | 'maxDecompressedBytes' | 'delegateProtocol'> & {
-    /** The limit for store transfers during `leave`: `flushTimeoutMs` if the user has set it, and otherwise 0 for none. */
+    /**
+     * The limit for store transfers during `leave`: `flushTimeoutMs` if the user has set it, and otherwise 0 for none.
+     */
     readonly transferTimeoutMs: number
   }
 

@@ -37,8 +37,8 @@ export class StoreHandover {
   readonly #members: HandoverMembers
   readonly #limit: TimeLimit
   readonly #startedAtMs: number
-  /** The members that may lack the store, as long as no member is known to have it. */
-  #lacking: readonly string[]
+  /** The members that may lack the store, or `undefined` if nothing can be lost because a member has it. */
+  #lacking: readonly string[] | undefined
   /** The peers of the transfers that were abandoned. */
   readonly #abandoned = new Set<string>()
   #bulkBytes: number
@@ -49,7 +49,7 @@ export class StoreHandover {
     this.#members = members
     this.#limit = limit
     this.#startedAtMs = limit.timers.now()
-    this.#lacking = store.replicator?.membersLackingStore() ?? []
+    this.#lacking = store.replicator?.membersLackingStore()
     this.#bulkBytes = store.replicator?.bulkBytes ?? 0
   }
 
@@ -57,8 +57,9 @@ export class StoreHandover {
   async finish(): Promise<void> {
     const { timers } = this.#limit
     const { replicator, stateBytes } = this.#store
-    if (replicator === undefined || this.#store.keys().length === 0) return this.finishTransfers()
+    if (replicator === undefined) return
     if (!(await this.#store.flushed(AbortSignal.abort()))) replicator.forgetHolders()
+    const isEmpty = this.#store.keys().length === 0
     const startedAtMs = timers.now()
     let dueAtMs = Math.max(this.#startedAtMs + STALL_MS, startedAtMs + MIN_COMPARISON_MS)
     // The first comparison waits too, because a joiner may be about to request the state, which would travel twice.
@@ -71,12 +72,12 @@ export class StoreHandover {
       const bulkBytes = Math.min(replicator.bulkBytes, maxBulkBytes)
       const isSending = bulkBytes > this.#bulkBytes
       this.#bulkBytes = bulkBytes
-      this.#updateLacking(replicator.membersLackingStore())
+      this.#updateLacking(isEmpty ? undefined : replicator.membersLackingStore())
       if (isTransferring || isSending) dueAtMs = now + STALL_MS
       // A comparison during a transfer would send the same data again.
       if (isTransferring || isSending) comparedAtMs = now
       if (isTransferring) return true
-      if (!this.#lacking.some((name) => !this.#isDead(name)) || now >= dueAtMs) return false
+      if (!this.#lacking?.some((name) => !this.#isDead(name)) || now >= dueAtMs) return false
       if (now - comparedAtMs < COMPARE_EVERY_MS) return true
       comparedAtMs = now
       replicator.compareNow()
@@ -84,17 +85,18 @@ export class StoreHandover {
     })
   }
 
-  /** Waits for the transfers that are open now, such as that of a member that began to join during the leave. */
+  /** Waits for the transfer to a member that began to join during the leave, unless another member has the store. */
   finishTransfers(): Promise<void> {
     const startedAtMs = this.#limit.timers.now()
-    return this.#while(() => this.#isTransferring(startedAtMs))
+    return this.#while(() => this.#lacking !== undefined && this.#isTransferring(startedAtMs))
   }
 
   /** Warns if closing now may lose data. */
   report(logger: Pick<ProblemLogger, 'warn'>): void {
+    if (this.#lacking === undefined || this.#store.closing.aborted) return
     const sending = this.#members.stateTransfers().flatMap(({ peer, isSending }) => (isSending ? [peer] : []))
     const peers = this.#lacking.length > 0 ? this.#lacking : [...new Set([...this.#abandoned, ...sending])]
-    if (peers.length === 0 || this.#store.closing.aborted || this.#store.keys().length === 0) return
+    if (peers.length === 0) return
     logger.warn(
       'this member is leaving before its store has been transferred, so keys that only it has are lost; allow leave() more time, check the link, or use dataDir',
       {
@@ -112,9 +114,12 @@ export class StoreHandover {
     return transfers.some(({ isStalled }) => !isStalled)
   }
 
-  /** `lacking` is `undefined` if a member has the store. One that dies before it has received the store stays listed. */
+  /**
+   * `lacking` is `undefined` if a member has the store. One that dies before it has received the store stays listed.
+   */
   #updateLacking(lacking: readonly string[] | undefined): void {
-    this.#lacking = lacking ? [...new Set([...lacking, ...this.#lacking.filter((name) => this.#isDead(name))])] : []
+    const dead = this.#lacking?.filter((name) => this.#isDead(name)) ?? []
+    this.#lacking = lacking && [...new Set([...lacking, ...dead])]
   }
 
   #isDead(name: string): boolean {
