@@ -158,7 +158,7 @@ export class Witness {
    */
   async handOver(signal: AbortSignal): Promise<void> {
     const { system, isConnected } = this.#host
-    let lacking = this.#host.owed() // mutant: hand-over-debts
+    let lacking = this.#host.owed()
     const untilMs = system.now() + LAST_ACKNOWLEDGEMENTS_MS
     while (lacking.some(isConnected) && system.now() < untilMs && !signal.aborted) {
       await new Promise<void>((resolve) => system.arm(POLL_MS, resolve))
@@ -231,7 +231,7 @@ export class Witness {
     const { liveMembers, isLive, isConnected, tell } = this.#host
     const isLoss = ({ cause }: Departure): boolean => cause !== 'left' && cause !== 'vanished'
     const unnotified = Array.from(this.#pending).flatMap(([member, notices]) => (notices.some(isLoss) ? [member] : []))
-    const owed = new Set([...lacking, ...unnotified.filter(isLive)])
+    const owed = new Set([...lacking, ...unnotified.filter(isLive)]) // mutant: hand-over-debts
     this.#handover = owed.size === 0 ? 'done' : 'sent'
     if (owed.size === 0) return
     for (const member of lacking) this.#host.sendLossNotice(member)

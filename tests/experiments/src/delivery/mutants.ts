@@ -27,7 +27,7 @@ export const deliveryMutants: readonly (Mutant & { readonly invariant: DeliveryV
     name: 'leave without a handover',
     wrong: 'a member that leaves does not say who lacks its messages',
     at: 'hand-over-debts',
-    change: code('[]'),
+    change: code('new Set()'),
     invariant: 'delivered-or-gap',
   },
   {
