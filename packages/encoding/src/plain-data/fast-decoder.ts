@@ -8,9 +8,7 @@ const MAX_NUMBER = 2n ** 53n
 /** The latest time that a `Date` can represent, in seconds. */
 const LAST_DATE_SECOND = 8_640_000_000_000
 
-/**
- * Scratch space for assembling floats and 64-bit integers, which is cheaper than creating a `DataView` for each input.
- */
+/** Scratch space for assembling floats, which is cheaper than creating a `DataView` for each input. */
 const words = new DataView(new ArrayBuffer(8))
 
 /**
@@ -66,7 +64,7 @@ class Decoder {
       case 0xca:
         return this.#float32()
       case 0xcb:
-        return this.#loadWords() ? words.getFloat64(0) : undefined
+        return this.#float64()
       case 0xcc:
       case 0xcd:
       case 0xce:
@@ -159,20 +157,22 @@ class Decoder {
     return words.getFloat32(0)
   }
 
-  #int64(isSigned: boolean): number | bigint | undefined {
-    if (!this.#loadWords()) return undefined
-    const number = (isSigned ? words.getInt32(0) : words.getUint32(0)) * TWO_TO_32 + words.getUint32(4)
-    if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return number
-    const exact = isSigned ? words.getBigInt64(0) : words.getBigUint64(0)
-    return exact === MAX_NUMBER || exact === -MAX_NUMBER ? number : exact
-  }
-
-  /** Reads eight bytes into `words`. Returns false if the input is too short. */
-  #loadWords(): boolean {
-    if (!this.#skip(8)) return false
+  #float64(): number | undefined {
+    if (!this.#skip(8)) return undefined
     words.setInt32(0, int32(this.#bytes, this.at - 8))
     words.setInt32(4, int32(this.#bytes, this.at - 4))
-    return true
+    return words.getFloat64(0)
+  }
+
+  #int64(isSigned: boolean): number | bigint | undefined {
+    if (!this.#skip(8)) return undefined
+    const word = int32(this.#bytes, this.at - 8)
+    const high = isSigned ? word : word >>> 0
+    const low = int32(this.#bytes, this.at - 4) >>> 0
+    const number = high * TWO_TO_32 + low
+    if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return number
+    const exact = (BigInt(high) << 32n) + BigInt(low)
+    return exact === MAX_NUMBER || exact === -MAX_NUMBER ? number : exact
   }
 
   /** Reads a signed integer of `width` bytes (1, 2 or 4). */
