@@ -92,7 +92,9 @@ export class Connection<Call> {
 
   /** Whether the connection may have frames to write at the next flush. */
   get hasWork(): boolean {
-    return this.#owesAck || !this.#isFlowSent || this.isPeerClosing || (this.isWriting && !this.session.outbox.isEmpty)
+    return (
+      this.#owesAck() || !this.#isFlowSent || this.isPeerClosing || (this.isWriting && !this.session.outbox.isEmpty)
+    )
   }
 
   get isUnconfirmed(): boolean {
@@ -115,9 +117,9 @@ export class Connection<Call> {
 
   /**
    * Whether an acknowledgement is due. A release without sessions has no flow frames, so it is paused by withholding
-   * acknowledgements.
+   * acknowledgements. Not a getter, because V8 calls into its runtime for each read of a private one.
    */
-  get #owesAck(): boolean {
+  #owesAck(): boolean {
     return !this.#isAckSent && (this.#flow === Flow.open || this.session.isResumable)
   }
 
@@ -139,7 +141,7 @@ export class Connection<Call> {
       sequences.last++
       written.push(this.#encode(batch, now))
     }
-    if (!this.#owesAck && this.#isCloseSent && this.#isFlowSent) return written
+    if (!this.#owesAck() && this.#isCloseSent && this.#isFlowSent) return written
     const writer = new BatchWriter(BATCH_OVERHEAD_BYTES)
     this.#writeStatus(writer)
     if (!this.#isCloseSent) writer.write({ kind: 'close' })
@@ -275,7 +277,7 @@ export class Connection<Call> {
     if (!this.#isFlowSent) writer.write({ kind: 'flow', flow: this.#flow, isReplacement: this.#isReplacement })
     this.#isFlowSent = true
     this.#isReplacement = false
-    if (!this.#owesAck) return
+    if (!this.#owesAck()) return
     writer.write({ kind: 'taken', count: this.#receivedCount >>> 0 })
     this.#isAckSent = true
   }

@@ -136,7 +136,8 @@ export class Outbox<Call> {
 
   add(frame: Frame, call: Call | undefined, placement: Placement): Segment<Call> {
     const room = frameRoom(frame)
-    const isShared = placement.isShared && frame.kind === 'messages' && room > SEGMENT_BYTES
+    // A small frame is copied only behind others, where a segment for each would cost more memory than the copy.
+    const isShared = placement.isShared && frame.kind === 'messages' && (room > SEGMENT_BYTES || this.isEmpty)
     const needsHeaders = headersOf(frame)?.isRequired === true
     if (this.#open?.needsHeaders !== needsHeaders) this.#open = undefined
     const segment = isShared ? this.#push(frame.body, placement) : this.#segmentFor(room, placement)

@@ -127,7 +127,7 @@ export class Session<Call> {
         const { segment } = part
         for (const call of segment.calls) calls.push(call)
         // Frees the segment's contents now, because an unanswered request keeps a reference to the segment.
-        segment.calls.length = 0
+        segment.calls = []
         segment.discard()
       }
     return calls

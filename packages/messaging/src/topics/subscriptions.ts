@@ -33,6 +33,8 @@ export class Subscriptions {
   readonly #topics = new Map<string, LocalTopic>()
   readonly #onChange: (topic: string) => void
   #count = 0
+  /** Reused while the sender and the topic repeat, because freezing a context costs as much as decoding a body. */
+  #lastContext: TopicContext | undefined
 
   /**
    * @param onChange Called when this member's subscription state for a topic changes, or local publishers are paused or
@@ -143,17 +145,20 @@ export class Subscriptions {
     this.feeds.delivered(from)
     const reader = new TopicReader(content)
     const message = new BorrowedMessage(reader)
-    let context: TopicContext | undefined
+    let previousTopic: string | undefined
     let subscribers: readonly Subscriber[] = []
     while (reader.next()) {
       const { topic, headers } = reader
-      if (context?.topic !== topic) {
+      if (topic !== previousTopic) {
+        previousTopic = topic
         // Iterates over a copy, so that a listener that resubscribes does not receive the same message forever.
         subscribers = Array.from(this.#topics.get(topic)?.subscribers ?? [])
         if (subscribers.length === 0 && from !== this.#host.name) this.feeds.unwanted(from)
       }
-      if (context?.topic !== topic || context.headers !== headers) context = Object.freeze({ from, topic, headers })
-      message.moved(context, subscribers.length)
+      const last = this.#lastContext
+      const isSame = last?.topic === topic && last.from === from && last.headers === headers
+      this.#lastContext = isSame ? last : Object.freeze({ from, topic, headers })
+      message.moved(this.#lastContext, subscribers.length)
       for (const subscriber of subscribers) subscriber.receive(message)
     }
     if (!reader.isMalformed) return

@@ -130,9 +130,7 @@ export class BatchReader {
    * Passes the frames of each complete batch to the callback. Returns a problem for invalid input, after which the
    * reader must not be used.
    */
-  read(chunk: Uint8Array, take: (frames: Uint8Array) => void): BatchProblem | undefined {
-    // A plain Uint8Array, because Buffer's slice() does not copy.
-    const bytes = new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length)
+  read(bytes: Uint8Array, take: (frames: Uint8Array) => void): BatchProblem | undefined {
     let at = 0
     // Completes the buffered batch first: its header, and then its body.
     while (this.#length > 0 && at < bytes.length) {
@@ -146,17 +144,18 @@ export class BatchReader {
         return 'batch-too-large'
       }
       if (this.#length < this.#wantedBytes()) continue
-      const batch = this.#held.subarray(0, this.#length)
+      const batch = this.#held
+      const sizeBytes = this.#length
       this.#held = noBytes
       this.#length = 0
-      const problem = this.#deliver(batch, take)
+      const problem = this.#deliver(batch, 0, sizeBytes, take)
       if (problem) return problem
     }
     while (bytes.length - at >= BATCH_HEADER_BYTES) {
       const sizeBytes = BATCH_HEADER_BYTES + uint32(bytes, at + 1)
       if (sizeBytes > BATCH_HEADER_BYTES + MAX_BATCH_BYTES) return 'batch-too-large'
       if (at + sizeBytes > bytes.length) break
-      const problem = this.#deliver(bytes.subarray(at, at + sizeBytes), take)
+      const problem = this.#deliver(bytes, at, sizeBytes, take)
       if (problem) return problem
       at += sizeBytes
     }
@@ -164,8 +163,19 @@ export class BatchReader {
     return undefined
   }
 
-  #deliver(batch: Uint8Array, take: (frames: Uint8Array) => void): BatchProblem | undefined {
-    const frames = this.#open(batch[0]!, batch.subarray(BATCH_HEADER_BYTES))
+  #deliver(
+    bytes: Uint8Array,
+    at: number,
+    sizeBytes: number,
+    take: (frames: Uint8Array) => void,
+  ): BatchProblem | undefined {
+    // A plain Uint8Array, because Buffer's slice() does not copy.
+    const body = new Uint8Array(
+      bytes.buffer,
+      bytes.byteOffset + at + BATCH_HEADER_BYTES,
+      sizeBytes - BATCH_HEADER_BYTES,
+    )
+    const frames = this.#open(bytes[at]!, body)
     if (typeof frames === 'string') return frames
     take(frames)
     return undefined

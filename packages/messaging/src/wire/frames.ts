@@ -547,10 +547,13 @@ export interface FramesRead {
  */
 export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = false): FramesRead | undefined {
   const frames: FramesRead['frames'] = []
-  const { buffer, byteOffset } = bytes
+  let buffer: ArrayBufferLike | undefined
   // Creates views directly, at less than half the cost of `subarray`, which looks up the constructor and the buffer
-  // each time.
-  const view: View = (start, end) => new Uint8Array(buffer, byteOffset + start, end - start)
+  // each time. An acknowledgement needs no view, and so no lookup.
+  const view: View = (start, end) => {
+    buffer ??= bytes.buffer
+    return new Uint8Array(buffer, bytes.byteOffset + start, end - start)
+  }
   const read: FramesRead = {
     frames,
     packets: undefined,
@@ -592,7 +595,7 @@ export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = fa
     } else {
       if (messages > 0) frames.push({ kind: 'messages', count: messages, body: bytes.subarray(messagesAt, at) })
       messages = 0
-      if (kind === FrameKind.topic && hasSessions) frames.push({ kind: 'topic', body: bytes.subarray(start, end) })
+      if (kind === FrameKind.topic && hasSessions) frames.push({ kind: 'topic', body: view(start, end) })
       else if (kind === FrameKind.clock && hasClocks) {
         read.clock = readClock(bytes.subarray(start, end))
         if (read.clock === undefined) return undefined
@@ -600,7 +603,7 @@ export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = fa
         if (end - start !== RING_KEY_BYTES || end === bytes.length) return undefined
         ringKey ??= { ring: uint32(bytes, start), token: uint32(bytes, start + 4) }
       } else if (kind === FrameKind.ringRules && hasSessions) {
-        ringKey = readRingRules(new DataView(buffer, byteOffset + start, end - start))
+        ringKey = readRingRules(new DataView(bytes.buffer, bytes.byteOffset + start, end - start))
         if (ringKey === undefined || end === bytes.length) return undefined
       } else if (kind === 0 || kind > lastKind) read.unknown++
       else if (kind === FrameKind.headers) {
