@@ -10,6 +10,11 @@ const WARM_UP_ROUNDS = 3
 const PROBED_MS = 750
 const FLOOD_MS = 100
 const IN_FLIGHT = 64
+/**
+ * Sequential requests that each system answers before round trips are measured. V8 optimizes a function after a number
+ * of calls, so a warm-up of fixed duration leaves a slow or busy machine still compiling.
+ */
+const WARM_UP_ROUND_TRIPS = 30_000
 
 const peerNames = { nats: 'NATS', moleculer: 'Moleculer, TCP', undici: 'undici, keep-alive' }
 
@@ -82,6 +87,8 @@ async function requestRows(run) {
 async function roundTripRows(run) {
   const what = 'round trip of an object'
   const encrypted = `${what} with encryptionKeys`
+  for (const pair of run.quick ? [] : Object.values(run.pairs))
+    for (let count = 0; count < WARM_UP_ROUND_TRIPS; ) count += (await workloads.roundTrips(pair, ROUND_MS)).count
   const found = await measure(run, workloads.roundTrips, ['hearsay', 'encrypted', ...Object.keys(peerNames)])
   return [
     ...besidePeers({ what: `${what}, median`, unit: 'ns' }, found, 'middle', { most: 0.65 }),
