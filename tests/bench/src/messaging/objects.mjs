@@ -15,6 +15,7 @@ const IN_FLIGHT = 64
  * of calls, so a warm-up of fixed duration leaves a slow or busy machine still compiling.
  */
 const WARM_UP_ROUND_TRIPS = 30_000
+const WARM_UP_TURN = 1000
 
 const peerNames = { nats: 'NATS', moleculer: 'Moleculer, TCP', undici: 'undici, keep-alive' }
 
@@ -87,8 +88,11 @@ async function requestRows(run) {
 async function roundTripRows(run) {
   const what = 'round trip of an object'
   const encrypted = `${what} with encryptionKeys`
-  for (const pair of run.quick ? [] : Object.values(run.pairs))
-    for (let count = 0; count < WARM_UP_ROUND_TRIPS; ) count += (await workloads.roundTrips(pair, ROUND_MS)).count
+  // The systems take turns, because V8 discards optimized code in a process that is idle for some seconds.
+  for (let count = 0; !run.quick && count < WARM_UP_ROUND_TRIPS; count += WARM_UP_TURN)
+    await takeTurns(run.pairs, 1, async (pair) => {
+      for (let done = 0; done < WARM_UP_TURN; ) done += (await workloads.roundTrips(pair, ROUND_MS / 10)).count
+    })
   const found = await measure(run, workloads.roundTrips, ['hearsay', 'encrypted', ...Object.keys(peerNames)])
   return [
     ...besidePeers({ what: `${what}, median`, unit: 'ns' }, found, 'middle', { most: 0.65 }),

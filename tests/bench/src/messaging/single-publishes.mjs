@@ -9,7 +9,8 @@ import { startGroup } from './topics.mjs'
 const SUBSCRIBERS = 3
 const MESSAGES_PER_ROUND = 400
 /** Enough for V8 to optimize the code, as it has in a service that has run for a minute. */
-const WARM_UP_MESSAGES = 20_000
+const WARM_UP_TURNS = 20
+const MESSAGES_PER_WARM_UP_TURN = 1000
 
 const what = `CPU to publish one object at a time to ${SUBSCRIBERS} subscribers`
 
@@ -27,9 +28,11 @@ export async function singlePublishes({ rounds, quick, ours, profile }) {
       groups.nats = await start('nats-topics', {})
       groups.tls = await start('nats-topics', { tls: true })
     }
-    await takeTurns(groups, 1, (group) => publish(group, `publish-in-turn ${quick ? 100 : WARM_UP_MESSAGES}`))
+    // The systems take turns, because V8 discards optimized code in a process that is idle for some seconds.
+    const warmUp = (group) => publish(group, `publish-in-turn ${MESSAGES_PER_WARM_UP_TURN}`)
+    await takeTurns(groups, quick ? 0 : WARM_UP_TURNS, warmUp)
     const round = (group) => publish(group, `publish-each-ms ${quick ? 20 : MESSAGES_PER_ROUND}`)
-    await takeTurns(groups, 1, round)
+    await takeTurns(groups, quick ? 1 : 3, round)
     const found = await takeTurns(groups, rounds, round)
     return ours ? ownRows(found) : comparedRows(found)
   } finally {
