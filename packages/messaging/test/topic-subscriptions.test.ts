@@ -4,6 +4,7 @@ import { Counters } from '../src/telemetry/metrics.ts'
 import { Subscriptions } from '../src/topics/subscriptions.ts'
 import { TopicWriter } from '../src/topics/wire.ts'
 import { FRAME_HEADER_BYTES } from '../src/wire/frames.ts'
+import { encodeHeaders } from '../src/wire/headers.ts'
 
 /** Creates one subscription whose listener advances a fake clock by 10 ms on each call. */
 function subscribed() {
@@ -64,4 +65,23 @@ it('a malformed topic frame signals a gap in place of its unreadable messages', 
   const { subscriptions, heard } = subscribed()
   subscriptions.receive('b', frameOf(3).subarray(0, -1))
   expect(heard).toEqual([0, 1, 'gap'])
+})
+
+it('consecutive messages each have their own sender, topic and headers', () => {
+  const { subscriptions } = subscribed()
+  const contexts: unknown[] = []
+  for (const topic of ['x', 'y']) subscriptions.add(topic, (_, context) => contexts.push(context), undefined, undefined)
+  const sent: { from: string; topic: string; headers: Record<string, string> }[] = [
+    { from: 'b', topic: 'x', headers: {} },
+    { from: 'c', topic: 'x', headers: {} },
+    { from: 'c', topic: 'y', headers: {} },
+    { from: 'c', topic: 'y', headers: { tenant: '1' } },
+    { from: 'c', topic: 'y', headers: {} },
+  ]
+  const writer = new TopicWriter(4096)
+  for (const { from, topic, headers } of sent) {
+    writer.write(topic, 0, 'tenant' in headers ? encodeHeaders(headers) : undefined, Uint8Array.of(1))
+    subscriptions.receive(from, writer.take().subarray(FRAME_HEADER_BYTES))
+  }
+  expect(contexts).toEqual(sent)
 })
