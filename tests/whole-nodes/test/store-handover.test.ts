@@ -140,3 +140,27 @@ it('the members of a cluster that shuts down right after a join log no warning',
   await cluster.finish(left)
   expect([old.warnings, other.warnings]).toEqual([[], []])
 })
+
+it('a replica transfers its store to a joiner that appears while the leave is being announced', async () => {
+  const { cluster, old, leave, keyCount } = await filled()
+  await cluster.start('without-store', old, { kvTraffic: false })
+  await cluster.wait(30_000)
+  void old.node.leave()
+  while (old.node.member('old')?.status !== 'left') await cluster.wait(10)
+  const joining = cluster.spawn('new', old)
+  await leave()
+  expect(await keyCount(joining)).toBe(KEYS)
+})
+
+it('a replica raises no false alarm if one of its peers cannot be flushed to, but another has the store', async () => {
+  const { cluster, sidecar, old, fill, leave, keyCount } = await setUp()
+  sidecar.bytesPerMs = Number.POSITIVE_INFINITY
+  const broken = new Sidecar()
+  const healthy = await cluster.start('healthy', old)
+  await cluster.start('broken', old, { sidecar: broken })
+  await cluster.wait(5000)
+  broken.stop('dropped', true)
+  await fill()
+  expect(await leave()).toBeLessThan(15_000)
+  expect([await keyCount(healthy), old.warnings.includes(LOSS)]).toEqual([KEYS, false])
+})
