@@ -5,7 +5,8 @@ import { deliveryTrial } from './trial.ts'
 
 /**
  * A sender gives up on a member that is never declared dead, so only the sender can report the loss. In generated
- * cases `leave()` waits until the member has returned, or has been declared dead and gets a gap for that reason.
+ * cases `leave()` waits until the member has returned, or has been declared dead and gets a gap for that reason. The
+ * link drops silently, because a receiver whose connection was reset raises the gap on its own.
  */
 const timedOutLeave: DeliveryCase = {
   seed: 1,
@@ -14,10 +15,10 @@ const timedOutLeave: DeliveryCase = {
   publishes: false,
   episodes: [
     {
-      fault: { kind: 'partition', minority: [0], isRejected: true },
-      durationMs: 2500,
+      fault: { kind: 'link', from: 1, to: 0, isOneWay: true, isRejected: false },
+      durationMs: 4000,
       change: { kind: 'leave', replica: 1, successor: 'later', timeoutMs: 500 },
-      changeAfterMs: 1800,
+      changeAfterMs: 1500,
     },
   ],
 }
