@@ -81,6 +81,8 @@ export class SeedJoiner {
   #isSeed = false
   /** Whether one of the seeds has led back to this node from another address, as a load balancer does. */
   #isBehindSeed = false
+  /** Since when every seed has led only back to this node. */
+  #aloneSinceMs = Number.POSITIVE_INFINITY
   #roundsInFlight = 0
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID` that lists every invalid option. */
@@ -98,7 +100,8 @@ export class SeedJoiner {
   /**
    * True once a seed has been joined, or from the start if there are no seeds. A node that is itself a seed also counts
    * as joined when another member has joined it, or when there is no other seed. A node that reaches only itself
-   * through a load balancer counts as joined when another member has joined it.
+   * through a load balancer counts as joined when another member has joined it, or, as the only replica of its service,
+   * after `joinTimeoutMs`.
    */
   get joined(): boolean {
     if (this.#joined) return true
@@ -108,6 +111,8 @@ export class SeedJoiner {
     this.#joined = seeds.some(({ seed }) => this.#memberlist.hasJoinedSeed(seed))
     if (this.#isSeed || this.#isBehindSeed)
       this.#joined ||= !isAlone(this.#memberlist) || seeds.every(({ outcome }) => outcome === 'joined')
+    const { requireJoin, joinTimeoutMs } = this.#settings
+    this.#joined ||= !requireJoin && this.#system.now() - this.#aloneSinceMs >= joinTimeoutMs
     return this.#joined
   }
 
@@ -285,6 +290,8 @@ export class SeedJoiner {
     if (list === this.#seeds && result) {
       this.#isSeed ||= result.includesSelf === true
       this.#isBehindSeed ||= result.seeds.some((seed) => !seed.ok && seed.reachedSelf)
+      const isOnlySelf = this.#isBehindSeed && result.seeds.every((seed) => !seed.ok && (seed.reachedSelf || seed.isSelf))
+      this.#aloneSinceMs = isOnlySelf ? Math.min(this.#aloneSinceMs, this.#system.now()) : Number.POSITIVE_INFINITY
     }
     for (const seed of seeds) this.#note(list, seed, result)
     return (result?.reachedCount ?? 0) + Number(result?.includesSelf ?? false)

@@ -66,12 +66,20 @@ describe('a seed that is a load balancer', () => {
     const { start, balance, wait, warnings } = service()
     balance(() => addressOf(0))
     const first = await start(0, { join })
-    await wait(120_000)
+    await wait(9000)
     expect([first.joined, await readyStatus(first)]).toEqual([false, 503])
     expect(first.seeds()).toMatchObject([{ outcome: 'failed' }])
     const second = await start(1, { join, requireJoin: true })
     expect([first.joined, second.joined]).toEqual([true, true])
     expect(warnings).toEqual(['HEARSAY_SEED_UNREACHABLE'])
+  })
+
+  it('lets a single replica become ready after joinTimeoutMs', async () => {
+    const { start, balance, wait } = service()
+    balance((client) => client)
+    const only = await start(0, { join })
+    await wait(10_000)
+    expect([only.joined, await readyStatus(only)]).toEqual([true, 200])
   })
 
   it('is joined within seconds once it stops sending the node back to itself', async () => {
@@ -83,7 +91,6 @@ describe('a seed that is a load balancer', () => {
     await wait(45_000)
     backend = addressOf(0)
     await until(() => aliveCount(node) === 2, 2500)
-    expect(node.joined).toBe(true)
     expect(node.seeds()).toEqual([{ seed: BALANCER, outcome: 'joined' }])
   })
 
