@@ -108,7 +108,7 @@ export class SeedJoiner {
     const seeds = this.#seeds.status()
     if (seeds.some(({ code }) => code === 'NAME_IN_USE')) return false
     // Membership retries the seeds too, and often succeeds before the next round.
-    this.#joined = seeds.some(({ seed }) => this.#memberlist.hasJoinedSeed(seed))
+    this.#joined = seeds.some(({ seed }) => this.#memberlist.hasJoinedSeed(seed)) // mutant: joined-by-membership
     if (this.#isSeed || this.#isBehindSeed)
       this.#joined ||= !isAlone(this.#memberlist) || seeds.every(({ outcome }) => outcome === 'joined')
     const { requireJoin, joinTimeoutMs } = this.#settings
@@ -290,7 +290,8 @@ export class SeedJoiner {
     if (list === this.#seeds && result) {
       this.#isSeed ||= result.includesSelf === true
       this.#isBehindSeed ||= result.seeds.some((seed) => !seed.ok && seed.reachedSelf)
-      const isOnlySelf = this.#isBehindSeed && result.seeds.every((seed) => !seed.ok && (seed.reachedSelf || seed.isSelf))
+      const isOnlySelf =
+        this.#isBehindSeed && result.seeds.every((seed) => !seed.ok && (seed.reachedSelf || seed.isSelf))
       this.#aloneSinceMs = isOnlySelf ? Math.min(this.#aloneSinceMs, this.#system.now()) : Number.POSITIVE_INFINITY
     }
     for (const seed of seeds) this.#note(list, seed, result)

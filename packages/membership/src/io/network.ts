@@ -248,7 +248,7 @@ export class Network implements TransportHandler {
 
   /** Returns whether this process sent the message, and a load balancer or an address translation returned it. */
   isOwn(message: StreamMessage): boolean {
-    return message.type === 'push-pull' && message.processId === this.#processId
+    return message.type === 'push-pull' && message.processId === this.#processId // mutant: recognize-self
   }
 
   /** Only joins and inquiries carry the process ID. Other push/pulls go to the address of a known member. */

@@ -19,6 +19,8 @@ export interface OutageCase {
   readonly maxDelayMs: number
   /** Whether the only seed is a load balancer, which may send a connection back to its origin. */
   readonly isBalanced: boolean
+  /** How long the name of the last member's seed does not resolve. */
+  readonly dnsLagMs: number
   readonly outage: Outage | undefined
   /** What the last member does. `replace` starts a successor on another host first, and then leaves. */
   readonly ending: 'stay' | 'leave' | 'crash' | 'replace'
@@ -44,7 +46,7 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   const random = randomFrom(seedOf('outages', seed))
   const between = (min: number, max: number): number => min + Math.floor(random() * (max - min + 1))
   const oneOf = <const Item>(...items: Item[]): Item => items[between(0, items.length - 1)]!
-  const common = { seed, maxDelayMs: between(1, 10), isBalanced: random() < 0.25, slowValueCount: 0 }
+  const common = { seed, maxDelayMs: between(1, 10), isBalanced: random() < 0.25, slowValueCount: 0, dnsLagMs: 0 }
   const size = Math.min(maxNodes, random() < 0.03 ? MAX_NODES : oneOf(2, 2, 2, 3, 3, 4, 5, 5, 6))
   const kind = oneOf('slow', 'calm', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage')
   if (kind === 'slow') {
@@ -55,6 +57,7 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
     return {
       ...common,
       size,
+      dnsLagMs: common.isBalanced ? 0 : oneOf(0, between(1, 40_000)),
       outage: undefined,
       ending: oneOf('leave', 'crash', 'replace'),
       endingAfterMs: between(0, 2000),

@@ -13,6 +13,8 @@ export interface Outcome {
   readonly successor: Replica | undefined
   /** The end of the outage. */
   readonly healMs: number
+  /** Whether the last member counted as joined just after it had met its first peer. */
+  readonly wasReady: boolean
 }
 
 export interface OutageViolation extends Violation {
@@ -64,9 +66,13 @@ const invariants = {
     }
   },
 
-  *'required-join'({ replicas }) {
-    for (const { name, firstMemberCount } of replicas.slice(1))
+  *'required-join'({ case: { dnsLagMs }, replicas }) {
+    for (const { name, firstMemberCount } of replicas.slice(1, dnsLagMs > 0 ? -1 : undefined))
       if (firstMemberCount < 2) yield [0, `${name} passed requireJoin without knowing another member`]
+  },
+
+  *'ready-once-joined'({ wasReady }) {
+    if (!wasReady) yield [0, 'a member of the cluster was not ready']
   },
 
   *'store-survives'({ case: { slowValueCount }, successor }) {

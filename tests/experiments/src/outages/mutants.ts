@@ -24,4 +24,18 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     change: condition(false),
     invariant: 'no-death-after-recovery',
   },
+  {
+    name: 'own connection counted as a join',
+    wrong: 'a node that a load balancer connects to itself passes requireJoin',
+    at: 'recognize-self',
+    change: code('false'),
+    invariant: 'required-join',
+  },
+  {
+    name: 'background join not noticed',
+    wrong: 'a node that membership has joined to its seed is not ready',
+    at: 'joined-by-membership',
+    change: code('false'),
+    invariant: 'ready-once-joined',
+  },
 ]

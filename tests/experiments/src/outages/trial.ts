@@ -2,16 +2,19 @@
 import { createHash } from 'node:crypto'
 import { inspect } from 'node:util'
 import { Host, LoadBalancer, World } from '@hearsay/simulator'
-import { advance, finish } from '../nodes/time.ts'
+import { advance, finish, runUntil } from '../nodes/time.ts'
 import { type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
 import { judge, type OutageViolation } from './invariants.ts'
 import { Proxies } from './proxy.ts'
 import { Replica } from './replica.ts'
 
 const BALANCER = '10.0.1.1:7946'
+const SEED_NAME = 'seed.internal'
+/** Time from meeting the first peer to the end of the join. */
+const JOIN_MS = 200
 /** Time for a new cluster to connect, and the duration of the traffic before and after the outage. */
 const CALM_MS = 3000
-/** Broadcasts count only after a sender's first 10 s, or its `announce()`. Members take this long to reconnect. */
+/** Time for members that have declared each other dead to reconnect. */
 const RECOVERY_MS = 45_000
 /** A member that fell silent is presumed to have stopped after 120 s, and only then causes a gap. */
 const SILENCE_MS = 150_000
@@ -42,10 +45,10 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
   async function start(name: string): Promise<Replica> {
     const host = new Host(world, network, `10.0.0.${++hostCount}:7946`)
     const seeds = replicas.slice(0, 1).map(({ address }) => address)
-    const options = {
-      join: each.isBalanced ? [BALANCER] : seeds,
-      requireJoin: seeds.length > 0 && slowValueCount === 0,
-    }
+    const options =
+      each.dnsLagMs > 0 && hostCount === each.size
+        ? { join: [`${SEED_NAME}:7946`] }
+        : { join: each.isBalanced ? [BALANCER] : seeds, requireJoin: seeds.length > 0 && slowValueCount === 0 }
     for (;;) {
       const replica = new Replica(world, host, name, trace)
       try {
@@ -78,6 +81,11 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
       })
     while (replicas.length < each.size) replicas.push(await finish(world, 'a start', start(`m${replicas.length}`)))
     const affected = replicas.at(-1)!
+    await advance(world, each.dnsLagMs)
+    world.names.set(SEED_NAME, [replicas[0]!.address.split(':')[0]!])
+    await runUntil(world, () => each.size === 1 || affected.node.members().length > 1, RECOVERY_MS)
+    await advance(world, JOIN_MS)
+    const wasReady = affected.node.joined
     await finish(world, 'the writes', affected.fill(slowValueCount))
     if (slowValueCount > 0) proxies.bytesPerMs = SLOW_BYTES_PER_MS
     await advance(world, CALM_MS)
@@ -96,7 +104,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     await advance(world, CALM_MS)
     for (const replica of replicas) replica.rest()
     await advance(world, ending === 'stay' ? RECOVERY_MS : SILENCE_MS)
-    return judge({ case: each, replicas, successor, healMs })
+    return judge({ case: each, replicas, successor, healMs, wasReady })
   }
 
   const violations = await run().catch((error: unknown): OutageViolation[] => [
