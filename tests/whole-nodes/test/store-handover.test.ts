@@ -161,6 +161,15 @@ it('a replica raises no false alarm if one of its peers cannot be flushed to, bu
   await cluster.wait(5000)
   broken.stop('dropped', true)
   await fill()
-  expect(await leave()).toBeLessThan(15_000)
+  await leave(500)
   expect([await keyCount(healthy), old.warnings.includes(LOSS)]).toEqual([KEYS, false])
+})
+
+it('a replica that leaves right after a join does not wait for the periodic comparison of stores', async () => {
+  const { cluster, sidecar, old } = await filled()
+  sidecar.bytesPerMs = Number.POSITIVE_INFINITY
+  await cluster.start('new', old)
+  void old.node.leave()
+  await cluster.wait(500)
+  expect(old.node.member('old')?.status).toBe('left')
 })

@@ -140,9 +140,14 @@ export class DirectReplicator {
     this.#holders.set(member, this.#options.host.incarnationOf?.(member))
   }
 
-  /** Forgets which members have the store, because they may lack later changes. */
+  /** Called after an incomplete flush. Forgets the holders that may lack later changes. */
   forgetHolders(): void {
-    this.#holders.clear()
+    const peers = new Set(this.dissemination.isBatched ? this.#links.overlay.peerNames() : [])
+    for (const member of this.#holders.keys()) {
+      const link = this.#links.find(member)
+      const isCurrent = peers.has(member) && link?.status === 'up' && !link.isBusy && !this.#behind.has(member)
+      if (!isCurrent) this.#holders.delete(member)
+    }
   }
 
   /** Returns the members that could be given the store, or `undefined` if one is known to have it. */
