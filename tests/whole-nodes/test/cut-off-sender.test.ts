@@ -89,7 +89,7 @@ describe.each([2, 3])('in a cluster of %i', (size) => {
   it('the receivers get a gap if a leave follows the end of the connection without a confirmation', async () => {
     const { cluster, sidecar, heard, gaps, stop } = await setUp(size)
     sidecar.stop('refused', true)
-    await cluster.wait(200)
+    await cluster.wait(5)
     await stop('leaves')
     await cluster.wait(1000)
     expect(heard).toEqual(gaps)

@@ -244,7 +244,7 @@ export class Continuity {
     const { run, closedAtMs, hasSent } = process
     const atMs = this.#host.system.now()
     // The leave message is a sign of life, so the process could send while this member could not receive.
-    const wasCutOff = atMs - (closedAtMs ?? atMs) > LAST_PACKETS_MS || this.#wasPausedAt(atMs)
+    const wasCutOff = closedAtMs !== undefined || this.#wasPausedAt(atMs)
     if (wasCutOff && !this.#hasLeft) this.senderGone(member, run)
     this.witness.departed({ member, run, cause: 'left', atMs }, hasSent)
   }
