@@ -57,7 +57,7 @@ export class StoreHandover {
   async finish(): Promise<void> {
     const { timers } = this.#limit
     const { replicator, stateBytes } = this.#store
-    if (replicator === undefined) return
+    if (replicator === undefined) return // mutant: hand-over-store
     if (!(await this.#store.flushed(AbortSignal.abort()))) replicator.forgetHolders()
     const isEmpty = this.#store.keys().length === 0
     const startedAtMs = timers.now()

@@ -85,6 +85,7 @@ export class Continuity {
       sendLossNotice: (member) => memberlist.sendNotice(member, messaging.lossNotice()),
     })
     memberlist.onNotice((from, notice) => {
+      // mutant: accept-loss-notice
       if (isLossNotice(notice) && memberlist.member(from)) this.#raise(from, runOf(notice))
     })
     memberlist.on('member', (event) => this.#memberChanged(event))
@@ -126,7 +127,7 @@ export class Continuity {
       messaging.open(member)
       if (!(await isStillClosedAfter(CLOSE_TOLERANCE_MS))) return
     }
-    remember(this.#doubtedCloses, member, closedAtMs)
+    remember(this.#doubtedCloses, member, closedAtMs) // mutant: doubt-close
   }
 
   /** Called when a new connection shows that a member's process has been replaced. */

@@ -168,6 +168,7 @@ export class Reports {
   }
 
   undelivered(counts: ReadonlyMap<string, number>): void {
+    // mutant: warn-undelivered
     this.#logger?.warn(
       'this member is stopping with messages that their receivers have not acknowledged; keep its network or proxy running until leave() has resolved, and make receivers that are still running reload',
       { ...lacking(counts), code: 'HEARSAY_MESSAGES_UNDELIVERED' },

@@ -66,7 +66,7 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
     protocol: oneOf('both', 'both', 'tcp', 'tcp', 'udp'),
     mode: oneOf('refuse', 'refuse', 'drop'),
     direction: oneOf('both', 'both', 'outbound', 'inbound'),
-    isOneLink: random() < 0.15,
+    isOneLink: random() < 0.15 && size > 2,
     durationMs: between(MIN_OUTAGE_MS, oneOf(SHORT_OUTAGE_MS, MAX_OUTAGE_MS)),
   }
   const ending = oneOf('stay', 'stay', 'stay', 'leave', 'leave', 'crash')

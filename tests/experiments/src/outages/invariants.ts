@@ -105,7 +105,7 @@ const pairs = (replicas: readonly Replica[]): (readonly [Replica, Replica])[] =>
 
 /** Returns the pairs that a probe could connect throughout: by UDP, by TCP, or through a third member. */
 function connectedPairs({ case: { outage }, replicas }: Outcome): (readonly [Replica, Replica])[] {
-  const isIsolated = outage?.protocol === 'both' && (!outage.isOneLink || replicas.length === 2)
+  const isIsolated = outage?.protocol === 'both' && !outage.isOneLink
   return pairs(isIsolated ? replicas.slice(0, -1) : replicas)
 }
 

@@ -1,5 +1,5 @@
 /** Mutants of the handling of outages. Each names the invariant that must catch it. */
-import { code, condition, type Mutant } from '../mutants/mutant.ts'
+import { code, condition, drop, type Mutant } from '../mutants/mutant.ts'
 import type { OutageViolation } from './invariants.ts'
 
 export const outageMutants: readonly (Mutant & { readonly invariant: OutageViolation['checker'] })[] = [
@@ -37,5 +37,40 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     at: 'joined-by-membership',
     change: code('false'),
     invariant: 'ready-once-joined',
+  },
+  {
+    name: 'closed connection taken for a crash',
+    wrong: 'a sender that outlives its proxy and then crashes causes no gap',
+    at: 'doubt-close',
+    change: drop,
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'loss notice ignored',
+    wrong: 'a sender that leaves while only packets pass causes no gap',
+    at: 'accept-loss-notice',
+    change: condition(false),
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'sender not warned',
+    wrong: 'a sender that has lost all traffic leaves without a warning',
+    at: 'warn-undelivered',
+    change: drop,
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'store not handed over',
+    wrong: 'a single replica leaves while its successor is still fetching the store',
+    at: 'hand-over-store',
+    change: condition(true),
+    invariant: 'store-survives',
+  },
+  {
+    name: 'slow transfer timed out',
+    wrong: 'a transfer of the store times out although it makes progress',
+    at: 'extend-on-progress',
+    change: drop,
+    invariant: 'store-survives',
   },
 ]
