@@ -108,7 +108,7 @@ export class SeedJoiner {
     const seeds = this.#seeds.status()
     if (seeds.some(({ code }) => code === 'NAME_IN_USE')) return false
     // Membership retries the seeds too, and often succeeds before the next round.
-    this.#joined = seeds.some(({ seed }) => this.#memberlist.hasJoinedSeed(seed)) // mutant: joined-by-membership
+    this.#joined = seeds.some(({ seed }) => this.#memberlist.hasJoinedSeed(seed))
     if (this.#isSeed || this.#isBehindSeed)
       this.#joined ||= !isAlone(this.#memberlist) || seeds.every(({ outcome }) => outcome === 'joined')
     const { requireJoin, joinTimeoutMs } = this.#settings

@@ -57,7 +57,7 @@ export class StoreHandover {
   async finish(): Promise<void> {
     const { timers } = this.#limit
     const { replicator, stateBytes } = this.#store
-    if (replicator === undefined) return // mutant: hand-over-store
+    if (replicator === undefined) return
     if (!(await this.#store.flushed(AbortSignal.abort()))) replicator.forgetHolders()
     const isEmpty = this.#store.keys().length === 0
     const startedAtMs = timers.now()
@@ -128,6 +128,7 @@ export class StoreHandover {
 
   async #while(isPending: () => boolean): Promise<void> {
     const { timers, signal } = this.#limit
+    // mutant: hand-over-store
     while (!this.#store.closing.aborted && isPending() && this.#limit.atMost(POLL_MS) > 0)
       await pause(timers, this.#limit.atMost(POLL_MS), signal)
   }

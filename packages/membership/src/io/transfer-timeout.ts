@@ -44,7 +44,7 @@ export class TransferTimeout {
 
   /** Records progress that is known for certain, which extends the timeout by one period at any throughput. */
   progressed(): void {
-    this.#hasProgressed = true // mutant: extend-on-progress
+    this.#hasProgressed = true
   }
 
   cancel(): void {

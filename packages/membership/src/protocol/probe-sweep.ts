@@ -85,7 +85,6 @@ export class ProbeSweeps {
     if (target) target.isHeard = true
     if (!this.#accused?.has(endpoint)) return
     this.#accused = undefined
-    // mutant: cancel-sweep
     if (this.#context.suspicions.restoreShortened(now)) this.findCrashed(now)
   }
 

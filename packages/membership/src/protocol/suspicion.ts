@@ -223,6 +223,7 @@ export class Suspicions {
     if (this.#probes.nextAt > now) return undefined
     const { suspicion } = this.#probes.shift()!
     suspicion.probe = undefined
+    // mutant: probe-often
     const share = this.#shortened.has(suspicion) ? SHORTENED_PROBE_SHARE : PROBE_SHARE
     this.#planProbe(suspicion, now + suspicion.times.minMs * share)
     return suspicion.peer

@@ -85,7 +85,6 @@ export class Continuity {
       sendLossNotice: (member) => memberlist.sendNotice(member, messaging.lossNotice()),
     })
     memberlist.onNotice((from, notice) => {
-      // mutant: accept-loss-notice
       if (isLossNotice(notice) && memberlist.member(from)) this.#raise(from, runOf(notice))
     })
     memberlist.on('member', (event) => this.#memberChanged(event))

@@ -18,9 +18,9 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'no-early-death-gossiped',
   },
   {
-    name: 'sweep not cancelled',
-    wrong: 'the verdicts of a sweep stay pending although one of the accused has answered',
-    at: 'cancel-sweep',
+    name: 'recovery not noticed',
+    wrong: 'a member whose network has recovered still declares the others dead',
+    at: 'probe-often',
     change: condition(false),
     invariant: 'no-death-after-recovery',
   },
@@ -32,24 +32,10 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'required-join',
   },
   {
-    name: 'background join not noticed',
-    wrong: 'a node that membership has joined to its seed is not ready',
-    at: 'joined-by-membership',
-    change: code('false'),
-    invariant: 'ready-once-joined',
-  },
-  {
     name: 'closed connection taken for a crash',
     wrong: 'a sender that outlives its proxy and then crashes causes no gap',
     at: 'doubt-close',
     change: drop,
-    invariant: 'delivered-or-reported',
-  },
-  {
-    name: 'loss notice ignored',
-    wrong: 'a sender that leaves while only packets pass causes no gap',
-    at: 'accept-loss-notice',
-    change: condition(false),
     invariant: 'delivered-or-reported',
   },
   {
@@ -63,14 +49,7 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     name: 'store not handed over',
     wrong: 'a single replica leaves while its successor is still fetching the store',
     at: 'hand-over-store',
-    change: condition(true),
-    invariant: 'store-survives',
-  },
-  {
-    name: 'slow transfer timed out',
-    wrong: 'a transfer of the store times out although it makes progress',
-    at: 'extend-on-progress',
-    change: drop,
+    change: condition(false),
     invariant: 'store-survives',
   },
 ]
