@@ -79,10 +79,8 @@ export class SeedJoiner {
   #joined: boolean
   /** Whether one of the seeds resolves to this node. */
   #isSeed = false
-  /** Whether one of the seeds has led back to this node from another address, as a load balancer does. */
-  #isBehindSeed = false
-  /** Since when every seed has led only back to this node. */
-  #aloneSinceMs = Number.POSITIVE_INFINITY
+  /** When a seed first led back to this node from another address, as a load balancer does. */
+  #behindSeedSinceMs: number | undefined
   #roundsInFlight = 0
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID` that lists every invalid option. */
@@ -112,7 +110,7 @@ export class SeedJoiner {
     if (this.#isSeed || this.#isBehindSeed)
       this.#joined ||= !isAlone(this.#memberlist) || seeds.every(({ outcome }) => outcome === 'joined')
     const { requireJoin, joinTimeoutMs } = this.#settings
-    this.#joined ||= !requireJoin && this.#system.now() - this.#aloneSinceMs >= joinTimeoutMs
+    this.#joined ||= !requireJoin && this.#system.now() >= (this.#behindSeedSinceMs ?? Infinity) + joinTimeoutMs
     return this.#joined
   }
 
@@ -199,6 +197,10 @@ export class SeedJoiner {
     if (isAlone(this.#memberlist)) return
     this.#memberlist.off('member', this.#onFirstPeer)
     if (!this.joined && this.#roundsInFlight === 0) void detached(() => this.#round())
+  }
+
+  get #isBehindSeed(): boolean {
+    return this.#behindSeedSinceMs !== undefined
   }
 
   /** Whether there is anything to join: seeds, or a port range on the local host. */
@@ -289,10 +291,7 @@ export class SeedJoiner {
     this.#roundsInFlight--
     if (list === this.#seeds && result) {
       this.#isSeed ||= result.includesSelf === true
-      this.#isBehindSeed ||= result.seeds.some((seed) => !seed.ok && seed.reachedSelf)
-      const isOnlySelf =
-        this.#isBehindSeed && result.seeds.every((seed) => !seed.ok && (seed.reachedSelf || seed.isSelf))
-      this.#aloneSinceMs = isOnlySelf ? Math.min(this.#aloneSinceMs, this.#system.now()) : Number.POSITIVE_INFINITY
+      if (result.seeds.some((seed) => !seed.ok && seed.reachedSelf)) this.#behindSeedSinceMs ??= this.#system.now()
     }
     for (const seed of seeds) this.#note(list, seed, result)
     return (result?.reachedCount ?? 0) + Number(result?.includesSelf ?? false)

@@ -82,6 +82,25 @@ describe('a seed that is a load balancer', () => {
     expect([only.joined, await readyStatus(only)]).toEqual([true, 200])
   })
 
+  it('lets the first replica become ready although another seed is down', async () => {
+    const { start, balance, wait } = service()
+    balance((client) => client)
+    const first = await start(0, { join: [BALANCER, addressOf(1)] })
+    await wait(10_000)
+    expect(first.joined).toBe(true)
+  })
+
+  it('keeps new replicas from joining only each other', async () => {
+    const { world, start, spawn, balance, wait } = service()
+    const old = await start(0)
+    await wait(40_000)
+    let connections = 0
+    // The first few connections lead from one new replica to the other.
+    balance((client) => addressOf(++connections > 6 ? 0 : client === addressOf(1) ? 2 : 1))
+    await finish(world, 'the start', Promise.all([1, 2].map((index) => spawn(index, { join }))))
+    expect(aliveCount(old)).toBe(3)
+  })
+
   it('is joined within seconds once it stops sending the node back to itself', async () => {
     const { start, balance, wait, until } = service()
     await start(0)

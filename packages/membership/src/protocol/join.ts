@@ -4,11 +4,12 @@
  */
 import { OrderedMap } from '@hearsay/runtime'
 import type { Ping, PushPull } from '@hearsay/wire'
+import { startedAtMs } from './clock-incarnation.ts'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
 import type { RequestId, SeedOutcome } from './inputs-effects.ts'
 import type { Inquiries } from './inquiries.ts'
-import { NO_PEER, type PeerIndex, type PeerTable, StateNumber } from './members.ts'
+import { indices, NO_PEER, type PeerIndex, type PeerTable, StateNumber } from './members.ts'
 import { attemptPauseMs, SOON_FOR_MS } from './missing-seeds.ts'
 import type { PreviousAddress } from './name-conflict.ts'
 import { replyAddress } from './probe.ts'
@@ -78,11 +79,11 @@ function contact(
   done: (outcome: SeedOutcome) => void,
 ): void {
   const { name } = context.self
+  let selfConnections = 0
   const settle = (end: ExchangeEnd): void => {
     if (end.ok) done({ address: to, ok: true, confirmed: end.sawUs })
-    else done({ address: to, ok: false, reason: end.reason, ...(end.reachedSelf && { reachedSelf: true }) })
+    else done({ address: to, ok: false, reason: end.reason, ...(selfConnections > 0 && { reachedSelf: true }) })
   }
-  let selfConnections = 0
   const exchange = (membersOnly: boolean, onEnd: (end: ExchangeEnd) => void): void => {
     const unlessSelf = (end: ExchangeEnd): void => {
       const triesAgain = !end.ok && end.reachedSelf && ++selfConnections < MAX_SELF_CONNECTIONS
@@ -113,9 +114,30 @@ function contact(
         const end = second.ok || !membersOnly ? second : first
         unlessInUse(end, () => settle(end))
       }
-      exchange(membersOnly, onSecondEnd)
+      sampleBackends(context, pushPulls, to, () => exchange(membersOnly, onSecondEnd))
     })
   exchange(confirmedJoin, onEnd)
+}
+
+/** A member that started at most this long before the local one may belong to the same wave of new replicas. */
+const SAME_WAVE_MS = 30_000
+/** Connections per known member, after which a random load balancer has missed a further one in 1 of 1,000 joins. */
+const SAMPLES_PER_MEMBER = 8
+const MAX_BACKEND_SAMPLES = 48
+
+/**
+ * Exchanges members with further backends if the address may be a load balancer, and has led only to members that are
+ * as new as this one. They could otherwise form a cluster of their own beside the existing one.
+ */
+function sampleBackends({ table, policy }: Context, pushPulls: PushPulls, to: string, done: () => void): void {
+  const startOf = (peer: PeerIndex): number => startedAtMs(table.incarnation(peer)) ?? Number.NEGATIVE_INFINITY
+  const isNew = (peer: PeerIndex): boolean => startOf(peer) > startOf(table.selfIndex) - SAME_WAVE_MS
+  if (!policy.catchUp || table.findEndpoint(to) !== NO_PEER || !Array.from(indices(table)).every(isNew)) return done()
+  let inFlight = Math.min(MAX_BACKEND_SAMPLES, SAMPLES_PER_MEMBER * table.liveCount)
+  const onEnd = (): void => {
+    if (--inFlight === 0) done()
+  }
+  for (let count = inFlight; count > 0; count--) pushPulls.begin({ to, join: true, membersOnly: true, onEnd })
 }
 
 /** Random variation of the delay between rejoin attempts, as a fraction of it. */
