@@ -152,3 +152,54 @@ it('a sender is not warned of a member that crashed long ago while others were a
   await stop('leaves')
   expect([warningsOf(UNDELIVERED), warningsOf(UNACKNOWLEDGED)]).toEqual([[], []])
 })
+
+describe('a sender with a third member', () => {
+  async function withBystander() {
+    const scene = await setUp(2)
+    const bystander = await scene.cluster.start('bystander', scene.a)
+    await scene.cluster.wait(2000)
+    await scene.cluster.finish(scene.sender.node.send('bystander', 0))
+    return { ...scene, bystander }
+  }
+
+  it('is warned if its proxy hangs, although the idle connection to that member looks healthy', async () => {
+    const { cluster, sidecar, sender, warningsOf } = await withBystander()
+    sidecar.stop('dropped', true)
+    await cluster.publish(sender, 'news', 1)
+    await cluster.wait(600)
+    expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
+  })
+
+  it('is warned if its proxy stops just after the crash of that member, which alone causes no warning', async () => {
+    const { cluster, sidecar, sender, bystander, warningsOf } = await withBystander()
+    await cluster.listen(bystander, 'news')
+    bystander.process.crash()
+    await cluster.wait(50)
+    await cluster.publish(sender, 'news', 1)
+    await cluster.wait(20)
+    expect(warningsOf(UNACKNOWLEDGED)).toEqual([])
+    sidecar.stop('refused', false)
+    await cluster.publish(sender, 'news', 2)
+    await cluster.wait(10)
+    expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
+  })
+})
+
+it('a graceful leave causes no gap at paused members whose idle connections have been closed', async () => {
+  const cluster = new Cluster()
+  const members = [await cluster.start('m0')]
+  while (members.length < 8) members.push(await cluster.start(`m${members.length}`, members[0]))
+  const leaver = members.pop()!
+  const gaps: string[] = []
+  for (const { node } of members) {
+    node.on('gap', () => gaps.push(node.name))
+    node.handle('echo', () => 1)
+    await cluster.finish(leaver.node.request(node.name, 'echo', 1))
+  }
+  await cluster.wait(150_000)
+  for (const { process } of members.slice(0, 4)) process.pause(2500)
+  await cluster.wait(500)
+  await cluster.finish(leaver.node.leave())
+  await cluster.wait(10_000)
+  expect(gaps).toEqual([])
+})

@@ -1,9 +1,10 @@
 // Goal: every loss is followed by a gap, even if the sender is gone, and nothing else causes a gap. Method: whole nodes
 // on virtual time.
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { Cluster, type Member, upTo } from './topic-cluster.ts'
 
-const SEEDS = Number(process.env.HEARSAY_GAP_SEEDS ?? 1)
+const SEEDS = runs(10, 1)
 
 /** What a member has received of broadcasts and of the topic `news`, with the gaps in between. */
 interface Watched extends Member {

@@ -475,10 +475,10 @@ export class Messaging {
     return this.#streams.lossNotice()
   }
 
-  /** @internal Whether any member has an open connection on which no acknowledgement is long overdue. */
-  get hasResponsiveMember(): boolean {
+  /** @internal Returns the members with an open connection on which no acknowledgement is long overdue. */
+  promptMembers(): string[] {
     const now = this.#system.now()
-    return this.connected().some((member) => (this.#machine.overdueMs(member, now) ?? Infinity) < REPLACE_AFTER_MS)
+    return this.connected().filter((member) => (this.#machine.overdueMs(member, now) ?? Infinity) < REPLACE_AFTER_MS)
   }
 
   /** Members with an open connection. */

@@ -46,6 +46,7 @@ export interface ContinuityHost extends Pick<WitnessHost, 'owed' | 'tell'> {
 /** The information that this member has about how a remote process stopped. */
 interface Ending {
   hasLeft?: boolean
+  hasCrashed?: boolean
   /** Whether the process confirmed, before leaving, that this member had received all of its messages. */
   isComplete?: boolean
   closedAtMs?: number | undefined
@@ -133,7 +134,9 @@ export class Continuity {
   replaced(member: string, previous: RemoteProcess): void {
     this.witness.replaced(member)
     const isSilent = this.#forgetSilent(member)
-    if (!isSilent && this.#endings.has(keyOf(member, previous.run))) return
+    // A gap alone does not count: it may have been raised on another member's report, and others still need this one's.
+    const { hasLeft, isComplete, hasCrashed } = this.#endings.get(keyOf(member, previous.run)) ?? {}
+    if (!isSilent && (hasLeft || isComplete || hasCrashed)) return
     const departure = this.#crashed(member, previous)
     if (departure.cause === 'vanished' || this.#isCloseDoubted(member, previous)) this.#raise(member, previous.run)
     this.witness.departed(departure, previous.hasSent)
@@ -244,7 +247,7 @@ export class Continuity {
     const { run, closedAtMs, hasSent } = process
     const atMs = this.#host.system.now()
     // The leave message is a sign of life, so the process could send while this member could not receive.
-    const wasCutOff = closedAtMs !== undefined || this.#wasPausedAt(atMs)
+    const wasCutOff = closedAtMs !== undefined || (this.#wasPausedAt(atMs) && this.#host.messaging.isConnected(member))
     if (wasCutOff && !this.#hasLeft) this.senderGone(member, run)
     this.witness.departed({ member, run, cause: 'left', atMs }, hasSent)
   }
@@ -267,7 +270,7 @@ export class Continuity {
   #crashed(member: string, { run, closedAtMs }: RemoteProcess): Departure {
     const now = this.#host.system.now()
     const isClosed = closedAtMs !== undefined && now - closedAtMs <= CLOSE_BEFORE_DEATH_MS
-    this.#ending(member, run).closedAtMs = isClosed ? closedAtMs : undefined
+    Object.assign(this.#ending(member, run), { hasCrashed: true, closedAtMs: isClosed ? closedAtMs : undefined })
     return isClosed ? { member, run, cause: 'closed', atMs: closedAtMs } : { member, run, cause: 'vanished', atMs: now }
   }
 

@@ -168,7 +168,10 @@ export class MessagingFacade {
       owed: () => [...messaging.owed(), ...this.topics.owed()],
       tell: (member, notice, signal) => this.#announcements.tell(member, notice, signal),
     })
-    this.#undelivered = new Undelivered({ memberlist, messaging, system, reports, topics: this.topics })
+    this.#undelivered = new Undelivered({
+      ...{ memberlist, messaging, system, reports, topics: this.topics },
+      isResponsive: (member, signal) => this.#announcements.tell(member, {}, signal),
+    })
     messaging.onReleased = () => this.#undelivered.released()
     memberlist.onDeclaredDead(declaredDead)
   }

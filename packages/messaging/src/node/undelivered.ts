@@ -3,6 +3,7 @@
  * crashed one to its receivers, so only the sender can report that these messages are lost.
  */
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
+import { pause, withTimeout } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Topics } from '../topics/topics.ts'
@@ -11,8 +12,10 @@ import { readFrames } from '../wire/frames.ts'
 import { remember } from './departures.ts'
 import type { Reports } from './reports.ts'
 
-/** Minimum interval between checks while the member is running, because each one reads every retained frame. */
-const CHECK_INTERVAL_MS = 1000
+/** Members that are asked whether they can still be reached, how long they have to answer, and the pause after that. */
+const MAX_ASKED_WITNESSES = 3
+const ANSWER_TIMEOUT_MS = 500
+const ASK_INTERVAL_MS = 500
 
 export interface UndeliveredHost {
   readonly memberlist: Memberlist
@@ -20,13 +23,19 @@ export interface UndeliveredHost {
   readonly topics: Topics
   readonly system: MessagingSystem
   readonly reports: Pick<Reports, 'unacknowledged' | 'undelivered'>
+  /** Resolves with whether a member answers a request. */
+  isResponsive(member: string, signal: AbortSignal): Promise<boolean>
 }
 
 export class Undelivered {
   readonly #host: UndeliveredHost
   /** The members that were declared dead, with the number of topic messages that had been published by then. */
   readonly #dead = new Map<string, number>()
-  #checkedAtMs = Number.NEGATIVE_INFINITY
+  readonly #closed = new AbortController()
+  #isCheckDue = false
+  #isAsking = false
+  /** Whether a call was released after the witnesses were last asked. */
+  #isUnasked = false
   #hasWarned = false
 
   constructor(host: UndeliveredHost) {
@@ -39,16 +48,39 @@ export class Undelivered {
    * witness could then report the loss if this process were killed.
    */
   released(): void {
-    const { messaging, system, reports } = this.#host
-    if (this.#hasWarned || system.now() - this.#checkedAtMs < CHECK_INTERVAL_MS) return
-    this.#checkedAtMs = system.now()
-    system.afterIo(() => {
-      if (messaging.isClosed || messaging.hasResponsiveMember) return
-      const counts = this.#counts()
-      if (counts.size === 0) return
-      this.#hasWarned = true
-      reports.unacknowledged(counts)
+    if (this.#hasWarned || this.#isCheckDue) return
+    this.#isCheckDue = true
+    this.#host.system.afterIo(() => {
+      this.#isCheckDue = false
+      if (this.#host.messaging.promptMembers().length === 0) this.#warnOnce()
+      else void this.#askWitnesses()
     })
+  }
+
+  /** An idle connection proves nothing, so this asks for an answer. Calls released meanwhile cause another round. */
+  async #askWitnesses(): Promise<void> {
+    const { messaging, system, isResponsive } = this.#host
+    const { signal } = this.#closed
+    this.#isUnasked = true
+    if (this.#isAsking) return
+    this.#isAsking = true
+    while (this.#isUnasked && !this.#hasWarned && !signal.aborted) {
+      this.#isUnasked = false
+      const witnesses = messaging.promptMembers().slice(0, MAX_ASKED_WITNESSES)
+      const answers = await withTimeout(system, ANSWER_TIMEOUT_MS, signal, (limit) =>
+        Promise.all(witnesses.map((member) => isResponsive(member, limit))),
+      )
+      if (!answers.includes(true)) this.#warnOnce()
+      await pause(system, ASK_INTERVAL_MS, signal, false)
+    }
+    this.#isAsking = false
+  }
+
+  #warnOnce(): void {
+    if (this.#hasWarned || this.#closed.signal.aborted) return
+    const counts = this.#counts()
+    this.#hasWarned = counts.size > 0
+    if (this.#hasWarned) this.#host.reports.unacknowledged(counts)
   }
 
   /** Called when a connection opens, which ends an outage. */
@@ -58,6 +90,7 @@ export class Undelivered {
 
   /** Warns of the messages that closing discards, and returns the members that lack them. */
   close(): string[] {
+    this.#closed.abort()
     const counts = this.#counts()
     if (counts.size > 0) this.#host.reports.undelivered(counts)
     return Array.from(counts.keys())

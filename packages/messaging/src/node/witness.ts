@@ -28,6 +28,8 @@ const LAST_ACKNOWLEDGEMENTS_MS = 300
 /** How long a leaving member tries to confirm delivery to the members whose connections broke. */
 const RECONNECT_MS = 300
 const POLL_MS = 10
+/** Lead of a report of undelivered messages over the leave message, on which a witness closes its connection. */
+const HEAD_START_MS = 5
 /** Maximum time for one attempt by `leave()` to report which members have not received its messages. */
 export const HANDOVER_TIMEOUT_MS = 1500
 /** Maximum number of members that a leaving member notifies of its undelivered messages. */
@@ -176,10 +178,13 @@ export class Witness {
    */
   async handOverInHaste(): Promise<void> {
     if (this.#handover !== 'due') return
+    const { system, owed } = this.#host
     const written = new AbortController()
     void this.#confirmDelivery(written.signal)
-    void this.#notifyWitnesses(this.#host.owed(), written.signal)
-    await new Promise<void>((resolve) => this.#host.system.afterIo(resolve))
+    void this.#notifyWitnesses(owed(), written.signal)
+    await new Promise<void>((resolve) =>
+      this.isHandoverUnconfirmed ? system.arm(HEAD_START_MS, resolve) : system.afterIo(resolve),
+    )
     written.abort()
   }
 
