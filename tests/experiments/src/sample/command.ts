@@ -11,6 +11,7 @@ import type { Command } from '../main.ts'
 import { run as messaging } from '../messaging/command.ts'
 import { run as month } from '../month/command.ts'
 import { run as nodes } from '../nodes/command.ts'
+import { run as outages } from '../outages/command.ts'
 import { run as replay } from '../replay/command.ts'
 import { run as sharding } from '../sharding/command.ts'
 import { run as swarm } from '../swarm/command.ts'
@@ -29,6 +30,7 @@ const commands = {
   messaging,
   month,
   nodes,
+  outages,
   replay,
   sharding,
   swarm,
@@ -45,6 +47,7 @@ const samples = [
   'ticks --from 5 --seeds 3',
   'nodes --from 2 --seeds 1',
   'delivery --seeds 4',
+  'outages --from 40 --seeds 16',
   'sharding --seeds 6',
   'clocks --from 8 --seeds 4',
   'month --days 1 --hit-seconds 120',
