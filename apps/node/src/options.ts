@@ -208,7 +208,7 @@ export interface NodeOptions
   readonly obsoleteEntriesTimeoutMs?: number | undefined
   /**
    * How long `leave` waits for pending store changes, messages, requests and handlers to finish, in milliseconds; 0
-   * means no limit. Default 10 000, except that a transfer of the store is awaited for as long as it makes progress.
+   * means no limit. Default 10 000. Only a different value limits a transfer of the store that is making progress.
    */
   readonly flushTimeoutMs?: number | undefined
   /** How long `leave` waits for the leave announcement to propagate, in milliseconds. Default 20 000. */
@@ -290,7 +290,7 @@ export type Settings = Omit<NodeOptions, 'logger'> & { readonly logger: ProblemL
   > &
   Pick<ProfileSettings, 'tuning' | 'streamCompression' | 'maxDecompressedBytes' | 'delegateProtocol'> & {
     /**
-     * The limit for store transfers during `leave`: `flushTimeoutMs` if the user has set it, and otherwise 0 for none.
+     * The limit for store transfers during `leave`: `flushTimeoutMs` unless it is the default, and then 0 for none.
      */
     readonly transferTimeoutMs: number
   }
@@ -392,7 +392,8 @@ export function resolveOptions(options: NodeOptions): Settings {
     name: `${namePrefix}${hostname()}-${hexDigits(isSystem(given.system) ? given.system : nodeSystem(), 8)}`,
     ...given,
     profile,
-    transferTimeoutMs: given.flushTimeoutMs ?? 0,
+    // Flags and saved configuration files spell out the default, which must not turn it into a limit.
+    transferTimeoutMs: given.flushTimeoutMs === defaults.flushTimeoutMs ? 0 : (given.flushTimeoutMs ?? 0),
     logger: loggerOf(given.logger),
     tuning: tune(usual.tuning, given.tuning),
     tcp: {
