@@ -3,7 +3,14 @@
 import { type JoinFailure, SeedJoiner } from '@hearsay/discovery'
 import { CountingResolver, seedOptionNames } from '@hearsay/discovery/internal'
 import type { KvChange, KvStore, PlainValue } from '@hearsay/kv'
-import { Histogram, isStorePair, PUBLISHED_PREFIX, PublishedState, storeDelegate } from '@hearsay/kv/internal'
+import {
+  FailedMembers,
+  Histogram,
+  isStorePair,
+  PUBLISHED_PREFIX,
+  PublishedState,
+  storeDelegate,
+} from '@hearsay/kv/internal'
 import {
   type JoinResult,
   type Member,
@@ -134,6 +141,7 @@ class ClusterNode implements HearsayNode {
   readonly #settings: Settings
   readonly #transport: Transport
   readonly #memberlist: Memberlist
+  readonly #failedMembers = new FailedMembers()
   readonly #members: TaggedMembers
   readonly #messages: MessagingFacade
   readonly #resolver: CountingResolver
@@ -184,8 +192,10 @@ class ClusterNode implements HearsayNode {
     if (settings.kvTraffic) {
       const peers = storePeers(this.#memberlist, this.#messages.messaging, settings)
       this.#memberlist.use(storeDelegate(store, peers, otherProgram(settings) === undefined))
-      this.#memberlist.on('member', ({ type }) => {
-        if (type === 'join' || type === 'fail' || type === 'leave') store.peersChanged()
+      this.#memberlist.on('member', ({ type, member }) => {
+        if (type !== 'join' && type !== 'fail' && type !== 'leave') return
+        store.peersChanged()
+        this.#failedMembers.changed(type, member.name, system.now())
       })
     }
     if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings, system.random)
@@ -465,6 +475,7 @@ class ClusterNode implements HearsayNode {
       store: this.kv,
       memberlist: this.#memberlist,
       messaging: this.#messages.messaging,
+      failedMembers: this.#failedMembers,
       isNameInUse: this.#seeds.isNameInUse,
       serf: this.serf,
     }

@@ -4,7 +4,7 @@
  */
 import { whileOthersListen } from '@hearsay/discovery/internal'
 import type { KvStore } from '@hearsay/kv'
-import { flushBeforeLeaving, type PublishedState, StoreHandover } from '@hearsay/kv/internal'
+import { type FailedMembers, flushBeforeLeaving, type PublishedState, StoreHandover } from '@hearsay/kv/internal'
 import type { Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
 import { HANDOVER_TIMEOUT_MS, type Presences, type Topics, type Witness } from '@hearsay/messaging/internal'
@@ -41,6 +41,7 @@ export interface LeavingParts {
   readonly topics: Topics
   readonly store: KvStore
   readonly memberlist: Memberlist
+  readonly failedMembers: FailedMembers
   readonly messaging: Messaging
   /** Whether another live member has this node's name. Peers would then apply our leave message to that member. */
   readonly isNameInUse: boolean
@@ -65,7 +66,7 @@ export async function leaveCluster(
   const limitOf = (timeoutMs: number): TimeLimit =>
     new TimeLimit(limit.timers, limit.atMost(timeoutMs || Number.POSITIVE_INFINITY), limit.signal)
   const flushLimit = limitOf(flushTimeoutMs)
-  const storeHandover = new StoreHandover(store, memberlist, limitOf(transferTimeoutMs))
+  const storeHandover = new StoreHandover(store, memberlist, parts.failedMembers, limitOf(transferTimeoutMs))
   await flush(parts, flushLimit)
   // Peers reject a member whose name is in use, so there is nobody to hand the store to.
   if (!isNameInUse) await storeHandover.finish()
@@ -84,7 +85,7 @@ export async function leaveCluster(
   // broadcast was lost.
   if (witness.isHandoverUnconfirmed) await handOver()
   await within(flushLimit, (signal) => messaging.drain.finishLateArrivals(signal))
-  await storeHandover.finishTransfers()
+  await storeHandover.finishAfterAnnouncement()
   storeHandover.report(logger)
   return failure
 }

@@ -173,3 +173,145 @@ it('a replica that leaves right after a join does not wait for the periodic comp
   await cluster.wait(500)
   expect(old.node.member('old')?.status).toBe('left')
 })
+
+it('a flushTimeoutMs that spells out the default, as the daemon does, is no limit for a transfer', async () => {
+  const { cluster, old, leave, keyCount } = await filled({ flushTimeoutMs: 10_000 })
+  const joining = cluster.spawn('new', old)
+  await cluster.wait(1000)
+  await leave()
+  expect([await keyCount(joining), old.warnings]).toEqual([KEYS, []])
+})
+
+it('a replica raises no false alarm if the joiner restarts during the transfer', async () => {
+  const { cluster, old, leave, keyCount } = await filled()
+  void cluster.spawn('new', old)
+  await cluster.wait(1000)
+  void old.node.leave()
+  await cluster.wait(2000)
+  cluster.crash('new')
+  await cluster.wait(1000)
+  const joining = cluster.spawn('new', old)
+  await leave()
+  expect([await keyCount(joining), old.warnings]).toEqual([KEYS, []])
+})
+
+/** Starts `count` members that have `keys` keys, each behind its own sidecar. */
+async function replicas(count: number, keys: number, valueBytes = VALUE_BYTES) {
+  const cluster = new Cluster()
+  const sidecars = upTo(count).map(() => new Sidecar())
+  const olds: Member[] = []
+  for (const sidecar of sidecars) olds.push(await cluster.start(`old-${olds.length}`, olds[0], { sidecar }))
+  const first = olds[0]!
+  const write = (key: string) =>
+    first.node.kv.update(key, register, (held) => held.set(new Uint8Array(randomBytes(valueBytes))))
+  await cluster.finish(Promise.all(upTo(keys).map((key) => write(`key-${key}`))))
+  await cluster.wait(10_000)
+  const throttle = (bytesPerMs: number): void => {
+    for (const sidecar of sidecars) sidecar.bytesPerMs = bytesPerMs
+  }
+  /** Returns how long the slowest leave took. */
+  const leave = async (members: readonly Member[]): Promise<number> => {
+    const startedAtMs = cluster.world.now
+    const left = members.map(({ node, process }) => node.leave().then(() => process.crash()))
+    await cluster.finish(Promise.all(left), 200_000)
+    return cluster.world.now - startedAtMs
+  }
+  const losses = (): string[] => olds.flatMap(({ node, warnings }) => (warnings.includes(LOSS) ? [node.name] : []))
+  return { cluster, sidecars, olds, first, write, throttle, leave, losses }
+}
+
+it.each([2, 3, 5].flatMap((count) => [0, 8000, 90_000].map((ms) => ({ count, ms }))))(
+  'one of $count members that has been cut off for $ms ms reports the writes that nobody has acknowledged',
+  async ({ count, ms }) => {
+    const { cluster, olds, first, write, leave, losses } = await replicas(count, 1)
+    cluster.isolate(first, olds.slice(1))
+    await cluster.finish(write('late'))
+    await cluster.wait(ms)
+    expect(await leave([first])).toBeLessThan(30_000)
+    expect(losses()).toEqual(['old-0'])
+  },
+)
+
+it.each([2, 3, 5])('one of %i members whose sidecar has ended reports its last writes', async (count) => {
+  const { cluster, sidecars, first, write, leave, losses } = await replicas(count, 1)
+  sidecars[0]!.stop('refused', false)
+  await cluster.finish(write('late'))
+  await leave([first])
+  expect(losses()).toEqual(['old-0'])
+})
+
+it.each(['left', 'died after it had acknowledged everything'])('a member whose peer %s logs no loss', async (fate) => {
+  const { cluster, olds, first, write, leave, losses } = await replicas(2, 1)
+  if (fate === 'left') await leave(olds.slice(1)).then(() => cluster.finish(write('late')))
+  else olds[1]!.process.crash()
+  await cluster.wait(20_000)
+  await leave([first])
+  expect(losses()).toEqual([])
+})
+
+it.each([2, 3])('%i replicas that leave together repair a joiner whose transfer was reset', async (count) => {
+  const { cluster, olds, first, throttle, leave, losses } = await replicas(count, 40)
+  throttle(125)
+  const sidecar = new Sidecar()
+  const joining = cluster.spawn('new', first, { sidecar })
+  await cluster.wait(2000)
+  sidecar.stop('refused', true)
+  sidecar.start()
+  await cluster.wait(20)
+  await leave(olds)
+  expect([(await cluster.finish(joining)).node.kv.keys().length, losses()]).toEqual([40, []])
+})
+
+it.each([2, 3])('%i replicas that leave together serve a member that joined without the store', async (count) => {
+  const { cluster, olds, first, throttle, leave, losses } = await replicas(count, 40)
+  const seed = await cluster.start('seed', first, { kvTraffic: false })
+  await cluster.wait(20_000)
+  throttle(125)
+  const joiner = await cluster.start('new', seed)
+  await cluster.wait(1000)
+  await leave(olds)
+  expect([joiner.node.kv.keys().length, losses()]).toEqual([40, []])
+})
+
+it('replicas that leave together finish the transfer of a small store on a slow link', async () => {
+  const { cluster, olds, first, throttle, leave, losses } = await replicas(2, 50, 1000)
+  throttle(20)
+  const joining = cluster.spawn('new', first)
+  await cluster.wait(100)
+  await leave(olds)
+  expect([(await cluster.finish(joining)).node.kv.keys().length, losses()]).toEqual([50, []])
+})
+
+it('a joiner whose host vanishes does not hold up its seed while other members have the store', async () => {
+  const { cluster, olds, first, throttle, leave, losses } = await replicas(3, 300)
+  throttle(625)
+  void cluster.spawn('new', first)
+  await cluster.wait(300)
+  for (const { node } of olds) cluster.network.cut(node.address, '10.0.0.4:7946', 'both')
+  expect(await leave([first])).toBeLessThan(15_000)
+  expect(losses()).toEqual([])
+})
+
+it('members of a cluster of 20 leave quickly and quietly, alone or all at once', async () => {
+  const { olds, first, leave, losses } = await replicas(20, 5, 100)
+  expect(await leave([first])).toBeLessThan(2000)
+  expect(await leave(olds.slice(1))).toBeLessThan(5000)
+  expect(losses()).toEqual([])
+})
+
+it('a member without a store does not delay a leave', async () => {
+  const { cluster, first, leave, losses } = await replicas(2, 1)
+  await cluster.start('without-store', first, { kvTraffic: false })
+  await cluster.wait(5000)
+  expect(await leave([first])).toBeLessThan(2000)
+  expect(losses()).toEqual([])
+})
+
+it('a replica whose timeout interrupts a transfer reports it, because the holder may be leaving too', async () => {
+  const { cluster, olds, first, throttle, losses } = await replicas(2, 80)
+  throttle(125)
+  void cluster.spawn('new', first)
+  await cluster.wait(1000)
+  await cluster.finish(Promise.all(olds.map(({ node }) => node.leave({ timeoutMs: 3000 }))))
+  expect(losses()).toContain('old-0')
+})

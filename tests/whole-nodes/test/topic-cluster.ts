@@ -18,6 +18,7 @@ export class Cluster {
   readonly world: World
   readonly network
   readonly #hosts = new Map<string, Host>()
+  readonly #processes = new Map<string, HostProcess>()
 
   constructor(seed = 1) {
     this.world = new World({ seed })
@@ -32,6 +33,7 @@ export class Cluster {
     const host = this.#hosts.get(name) ?? new Host(this.world, this.network, `10.0.0.${this.#hosts.size + 1}:7946`)
     this.#hosts.set(name, host)
     const process = host.spawn()
+    this.#processes.set(name, process)
     const warnings: string[] = []
     const warn = (_: string, fields?: Record<string, unknown>) => void warnings.push(String(fields?.code))
     const logger = { debug() {}, info() {}, warn, error: warn }
@@ -43,6 +45,11 @@ export class Cluster {
 
   start(name: string, seed?: Member, options?: StartOptions): Promise<Member> {
     return this.finish(this.spawn(name, seed, options))
+  }
+
+  /** Crashes the latest process of a name, even if it is still starting. */
+  crash(name: string): void {
+    this.#processes.get(name)!.crash()
   }
 
   hostOf({ node }: Member): Host {

@@ -48,8 +48,8 @@ const MAX_QUESTIONS = 4096
 export const MAX_COMPARED_KEYS = 16_384
 /** A round that reached the key limit still counts as complete with fewer differences, which are ordinary writes. */
 const FEW_DIFFERENCES = MAX_COMPARED_KEYS / 100
-/** Time after which a leaving member gives up an unanswered comparison for one with another member. */
-const URGENT_ROUND_MS = 500
+/** Time after which a leaving member repeats an unfinished comparison, since the member may have restarted. */
+const URGENT_ROUND_MS = 2000
 /** Maximum bytes of values in one anti-entropy message, unless a single value is larger. */
 const MAX_MESSAGE_BYTES = 64 * 1024
 /** A value that changed within this time may differ only because the change is still in flight. */
@@ -92,8 +92,8 @@ export type ComparisonInput =
   | { readonly kind: 'learned' }
   /** The clock has stepped, so values that were rejected earlier may be accepted now. */
   | { readonly kind: 'clock-stepped' }
-  /** This member is leaving, and needs a comparison now. */
-  | { readonly kind: 'urgent' }
+  /** This member is leaving, and needs to compare with all of `members` now. */
+  | { readonly kind: 'urgent'; readonly members: readonly string[] }
   | { readonly kind: 'message'; readonly member: string; readonly message: ComparisonMessage }
   | { readonly kind: 'confirmed'; readonly member: string; readonly payload: Uint8Array }
   | { readonly kind: 'failed'; readonly member: string; readonly payload: Uint8Array }
@@ -146,6 +146,8 @@ export class AntiEntropy {
   /** Members for which changes were lost. */
   readonly #lossy = new Set<string>()
   #round: Round | undefined
+  /** The comparisons of a leaving member, which run concurrently. */
+  readonly #urgentRounds = new Map<string, Round>()
   #nextAt: number | undefined
   #gapMs = FIRST_GAP_MS
   /**
@@ -194,7 +196,7 @@ export class AntiEntropy {
         this.#startOver()
         break
       case 'urgent':
-        this.#compareNow()
+        for (const member of input.members) this.#compareNow(member)
         break
       case 'message':
         this.#enqueue(input.member, input.message)
@@ -233,7 +235,7 @@ export class AntiEntropy {
     const now = new Set(names)
     this.#names = names
     for (const gone of [this.#due, this.#lossy]) for (const name of gone) if (!now.has(name)) gone.delete(name)
-    for (const gone of [this.#repairs, this.#disagreements])
+    for (const gone of [this.#repairs, this.#disagreements, this.#urgentRounds])
       for (const name of gone.keys()) if (!now.has(name)) gone.delete(name)
     if (this.#round && !now.has(this.#round.member)) this.#endRound()
     const added = names.filter((name) => !before.has(name))
@@ -268,14 +270,17 @@ export class AntiEntropy {
     this.#nextAt = Math.min(this.#nextAt ?? at, at)
   }
 
-  #compareNow(): void {
-    const isOverdue = this.#round !== undefined && this.#now >= this.#round.endsAt - ROUND_TIMEOUT_MS + URGENT_ROUND_MS
-    if (this.#round && !isOverdue) return
+  #compareNow(member: string): void {
+    const isRunning = this.#now < (this.#urgentRounds.get(member)?.endsAt ?? 0)
     // A comparison during a repair would find the same differences again.
-    const names = this.#names.filter((name) => name !== this.#round?.member && !this.#repairs.has(name))
-    if (names.length === 0) return
-    this.#nextAt = undefined
-    this.#startRound(names[randomBelow(names.length, this.#random)]!)
+    if (isRunning || this.#repairs.has(member) || !this.#names.includes(member)) return
+    const isCut = this.#roundWith(member)?.isCut ?? false
+    this.#urgentRounds.set(member, { member, endsAt: this.#now + URGENT_ROUND_MS, isCut })
+    this.#enqueue(member, undefined)
+  }
+
+  #roundWith(member: string): Round | undefined {
+    return this.#urgentRounds.get(member) ?? (this.#round?.member === member ? this.#round : undefined)
   }
 
   #reachDeadline(): void {
@@ -326,14 +331,17 @@ export class AntiEntropy {
    * data.
    */
   #compared(member: string, differences: number): void {
-    if (this.#round?.member !== member) return
-    const { isCut } = this.#round
+    const round = this.#roundWith(member)
+    if (round === undefined) return
+    const { isCut } = round
+    this.#urgentRounds.delete(member)
     this.#effects.push({ kind: 'compared', member, differences })
     if (!isCut || differences < FEW_DIFFERENCES) {
       const repair = this.#repairs.get(member)
       if (repair) repair.isLast = true
       else this.#effects.push({ kind: 'in-sync', member })
     }
+    if (this.#round?.member !== member) return
     if (differences === 0 && !isCut) this.#gapMs = FIRST_GAP_MS
     else {
       if (isCut) this.#due.add(member)
@@ -432,7 +440,8 @@ export class AntiEntropy {
       keyCount += each.digests.size
       buckets.push(each)
     }
-    if (this.#round?.member === member) this.#round.isCut = buckets.length < wanted.length
+    const round = this.#roundWith(member)
+    if (round) round.isCut = buckets.length < wanted.length
     this.#send(member, { kind: 'keys', isLossy: this.#lossy.delete(member), buckets })
   }
 

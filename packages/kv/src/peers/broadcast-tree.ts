@@ -38,6 +38,8 @@ export interface Batch {
   readonly onUnreached?: ((member?: string) => void) | undefined
   /** Called once every target member has received the batch or has been reported to `onUnreached`. */
   readonly onRouted?: (() => void) | undefined
+  /** Called for each delivery that ends after a member with a store has acknowledged it. */
+  readonly onDelivered?: (() => void) | undefined
   /** Called when no delivery of the batch is in flight any more. */
   readonly onEnd?: (() => void) | undefined
 }
@@ -190,7 +192,8 @@ export class BroadcastTree {
         onOverdue?.(isAcknowledged)
         finishWaiting()
       },
-      onEnd: (answer) => {
+      onEnd: (answer, isAcknowledged) => {
+        if (isAcknowledged && link?.hasStore) broadcast.batch.onDelivered?.()
         onReceipt?.(member, answer)
         finishWaiting()
         endDelivery(broadcast)

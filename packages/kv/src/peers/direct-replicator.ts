@@ -40,6 +40,9 @@ const LARGE_REPAIR_KEYS = 32
 /** Minimum size of a message that counts as part of a bulk transfer. Backlogs and repairs are sent in batches. */
 const BULK_MESSAGE_BYTES = 16 * 1024
 
+/** A connected member that has sent no store message for this long has no store (`kvTraffic: false`). */
+const NO_STORE_AFTER_MS = 2000
+
 /** An encoded key-value pair that members are asked to merge and acknowledge. */
 export interface PairToConfirm {
   readonly key: string
@@ -70,6 +73,20 @@ export interface DirectReplicatorOptions {
   readonly isGossipSaturated: () => boolean
 }
 
+/** What a leaving member knows about the copies of its store. */
+export interface StoreCopies {
+  /** Whether each local change is known to have reached another member. */
+  readonly isDelivered: boolean
+  /** The alive or suspect members that may have a store. */
+  readonly live: readonly string[]
+  /** The live members that are known to have the store. */
+  readonly holders: readonly string[]
+  /** The other peers that could be given the store. */
+  readonly lacking: readonly string[]
+  /** Those of `lacking` whose connection has failed. */
+  readonly unreachable: readonly string[]
+}
+
 export class DirectReplicator {
   readonly dissemination: Dissemination
   /** The total size of the large messages that members have acknowledged. It grows while a backlog or repair drains. */
@@ -82,6 +99,8 @@ export class DirectReplicator {
   readonly #behind = new Set<string>()
   /** The members that are known to have received the whole store, with their incarnation at that time. */
   readonly #holders = new Map<string, number | undefined>()
+  /** The number of local changes when the handover began. Later ones are ignored, so that it can end. */
+  #handoverCount: number | undefined
   readonly #whenSent = new Set<() => void>()
   /**
    * Whether a member's state has arrived while other members were already connected. Those members may lack that data,
@@ -124,6 +143,9 @@ export class DirectReplicator {
       links: this.#links,
       scheduleAntiEntropy: () => this.#keyRepaired(),
       onProgress: () => this.#checkSent(),
+      onMissed: (member) => {
+        if (this.#handoverCount === undefined) this.#holders.delete(member)
+      },
     })
   }
 
@@ -138,10 +160,13 @@ export class DirectReplicator {
   /** Records that a member has received the whole store. */
   holdsStore(member: string): void {
     this.#holders.set(member, this.#options.host.incarnationOf?.(member))
+    this.dissemination.markDelivered()
   }
 
-  /** Called after an incomplete flush. Forgets the holders that may lack later changes. */
-  forgetHolders(): void {
+  /** Fixes the changes that a leaving member hands over. After an incomplete flush, forgets who may lack some. */
+  beginHandover(isFlushed: boolean): void {
+    this.#handoverCount = this.dissemination.localCount
+    if (isFlushed) return
     const peers = new Set(this.dissemination.isBatched ? this.#links.overlay.peerNames() : [])
     for (const member of this.#holders.keys()) {
       const link = this.#links.find(member)
@@ -150,24 +175,31 @@ export class DirectReplicator {
     }
   }
 
-  /** Returns the members that could be given the store, or `undefined` if one is known to have it. */
-  membersLackingStore(): string[] | undefined {
-    const { peers, host } = this.#options
-    const names = peers.names()
-    // A new incarnation may be a new process.
-    if (names.some((name) => this.#holders.has(name) && this.#holders.get(name) === host.incarnationOf?.(name)))
-      return undefined
-    // Among Go members, one that cannot be reached is probably a Go member too, which never compares stores.
+  copies(): StoreCopies {
+    const { host, system } = this.#options
     const { overlay, hasGossipOnlyMember } = this.#links
-    return Array.from(overlay.peerNames()).filter((name) => {
-      const status = this.#links.find(name)?.status
-      return status !== 'unsupported' && !(status === 'down' && hasGossipOnlyMember)
+    const isDelivered = this.dissemination.hasDelivered(this.#handoverCount ?? this.dissemination.localCount)
+    // A new incarnation may be a new process.
+    const isHolder = (name: string): boolean =>
+      isDelivered && this.#holders.has(name) && this.#holders.get(name) === host.incarnationOf?.(name)
+    const mayHaveStore = (name: string): boolean => {
+      const link = this.#links.find(name)
+      return link?.firstUpAt === undefined || link.hasStore || system.now() - link.firstUpAt < NO_STORE_AFTER_MS
+    }
+    const lacking = overlay.peerNames().filter((name) => {
+      const link = this.#links.find(name)
+      // Among Go members, one that was never reached is probably a Go member too, which never compares stores.
+      const mayBeGo = link?.status === 'down' && link.firstUpAt === undefined && hasGossipOnlyMember
+      return !isHolder(name) && mayHaveStore(name) && link?.status !== 'unsupported' && !mayBeGo
     })
+    const unreachable = lacking.filter((name) => this.#links.find(name)?.status === 'down')
+    const live = overlay.members.filter(mayHaveStore)
+    return { isDelivered, live, holders: overlay.members.filter(isHolder), lacking, unreachable }
   }
 
-  /** Starts a comparison, which repairs the other store and shows that it is complete. */
-  compareNow(): void {
-    this.#comparisonDriver.input({ kind: 'urgent' })
+  /** Starts comparisons, which repair the other stores and show that they are complete. */
+  compareNow(members: readonly string[]): void {
+    this.#comparisonDriver.input({ kind: 'urgent', members })
   }
 
   /** Must be called when a member's state, or a part of it, arrives. */

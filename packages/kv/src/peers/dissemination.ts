@@ -62,6 +62,8 @@ export interface DisseminationOptions {
   readonly scheduleAntiEntropy: () => void
   /** Called when a batch of local changes is no longer in flight. */
   readonly onProgress: () => void
+  /** Called when a member that has a link may have missed a batch. */
+  readonly onMissed: (member: string) => void
 }
 
 export class Dissemination {
@@ -79,6 +81,10 @@ export class Dissemination {
   #batchedCount = 0
   /** For each batch in flight, the number of local changes before it. In ascending order. */
   readonly #inFlight = new Set<number>()
+  /** The batches of `#inFlight` that no member has acknowledged. */
+  readonly #undelivered = new Set<number>()
+  /** The number of local changes before the first batch that ended without any acknowledgement. */
+  #lostFrom = Number.POSITIVE_INFINITY
   #flushedAt = Number.NEGATIVE_INFINITY
   #largeRepairEndsAt = Number.NEGATIVE_INFINITY
   #cancelFlush: Disarm | undefined
@@ -217,6 +223,18 @@ export class Dissemination {
     return sentCount >= count
   }
 
+  /** Whether each of the first `count` local changes is known to have reached another member. */
+  hasDelivered(count: number): boolean {
+    const [deliveredCount = this.#batchedCount] = this.#undelivered
+    return Math.min(deliveredCount, this.#lostFrom) >= count
+  }
+
+  /** Records that a member has received the whole store, and with it the changes that nobody acknowledged. */
+  markDelivered(): void {
+    this.#undelivered.clear()
+    this.#lostFrom = Number.POSITIVE_INFINITY
+  }
+
   close(): void {
     this.#isClosed = true
     this.#cancelFlush?.()
@@ -285,6 +303,7 @@ export class Dissemination {
     for (const { changes, pairs, positions } of packBatches(outgoing, system.wallNow())) {
       const before = this.#batchedCount
       this.#inFlight.add(before)
+      this.#undelivered.add(before)
       this.#batchedCount += changes.length
       const requests = changes.map((each) => each.requests)
       const gossipable = changes.map(({ change }) => change)
@@ -299,7 +318,9 @@ export class Dissemination {
           for (const change of gossipable)
             if (this.#recent.take(change.payload, system.now()) || !isGossiped) gossip(change)
         }),
+        onDelivered: () => this.#undelivered.delete(before),
         onEnd: () => {
+          if (this.#undelivered.delete(before)) this.#lostFrom = Math.min(this.#lostFrom, before)
           this.#inFlight.delete(before)
           onProgress()
         },
@@ -365,6 +386,7 @@ export class Dissemination {
       // Gossip-only members get no direct packets, because among Go members zone-aware routing decides which members
       // communicate.
       if (link === undefined || link.status === 'unsupported') return gossipOnce()
+      this.#options.onMissed(link.member)
       const payloads = payloadsOf(pairs, MAX_HEDGED_PAIRS + 1)
       const isHedged = payloads.length <= MAX_HEDGED_PAIRS
       if (isHedged || !link.isUsable) gossipOnce()

@@ -30,7 +30,7 @@ export interface Delivery {
   /** Called at most once, before {@link onEnd}, if the acknowledgement or the relay's receipt times out. */
   readonly onOverdue?: ((isAcknowledged: boolean) => void) | undefined
   /** Called once when the delivery ends, with the receipt if one arrived. */
-  readonly onEnd?: ((receipt: ReceiptMessage | undefined) => void) | undefined
+  readonly onEnd?: ((receipt: ReceiptMessage | undefined, isAcknowledged: boolean) => void) | undefined
 }
 
 /** A delivery in the queue of a link, or in flight. */
@@ -49,6 +49,10 @@ export type LinkStatus = 'new' | 'up' | 'down' | 'unsupported'
 export class PeerLink {
   readonly member: string
   status: LinkStatus = 'new'
+  /** The time of the first acknowledgement. A Go member never sends one. */
+  firstUpAt: number | undefined
+  /** Whether the member has sent a handshake or a receipt. One without a store only acknowledges. */
+  hasStore = false
   /** Whether an acknowledgement is overdue. */
   isStalled = false
   /** Whether the member can relay broadcasts, or `undefined` if that is not known yet. */
@@ -106,6 +110,7 @@ export class PeerLink {
 
   acknowledged(pending: Pending, now: number): void {
     this.status = 'up'
+    this.firstUpAt ??= now
     this.isStalled = false
     if (!this.#inFlight.has(pending)) return
     if (pending === this.#watched() && pending.delivery.relayHops === 0) this.#progressAt = now
@@ -114,6 +119,7 @@ export class PeerLink {
   }
 
   receiptArrived(receipt: ReceiptMessage, now: number): void {
+    this.hasStore = true
     if (receipt.kind === 'relayed') this.canRelay = true
     for (const pending of this.#inFlight) {
       if (pending.delivery.receipt !== receipt.receipt || receipt.receipt === 0) continue
@@ -164,7 +170,7 @@ export class PeerLink {
     this.#inFlightBytes = this.#queuedBytes = 0
     for (const pending of lost) {
       overdue(pending)
-      pending.delivery.onEnd?.(undefined)
+      pending.delivery.onEnd?.(undefined, pending.isAcknowledged)
     }
   }
 
@@ -193,7 +199,7 @@ export class PeerLink {
     // A callback may have failed the link meanwhile.
     if (!this.#inFlight.delete(pending)) return
     this.#inFlightBytes -= sizeOf(pending.delivery)
-    pending.delivery.onEnd?.(receipt)
+    pending.delivery.onEnd?.(receipt, pending.isAcknowledged)
     this.#fillWindow(now)
   }
 

@@ -130,6 +130,7 @@ export class PeerLinks {
     if (!this.overlay.has(member)) return
     const { link } = this.#links.get(member) ?? this.#add(member)
     link.canRelay = canRelay
+    link.hasStore = true
     if (link.status !== 'up' && !link.isBusy) this.#greet(member)
   }
 

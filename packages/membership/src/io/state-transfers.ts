@@ -16,6 +16,8 @@ export interface StateTransferStatus {
   readonly startedAtMs: number
   /** Whether the peer may not have received the local state yet. */
   readonly isSending: boolean
+  /** The time of the latest visible progress. */
+  readonly progressAtMs: number
   /** Whether the transfer has made no progress for a stream timeout. */
   readonly isStalled: boolean
 }
@@ -87,7 +89,7 @@ export class StateTransfers {
       .map((transfer) => {
         const { peer, startedAtMs, isSending, progressAtMs, allowanceMs } = transfer
         const isStalled = now - progressAtMs >= timeoutMs + (mayBeLive(transfer) ? allowanceMs : 0)
-        return { peer, startedAtMs, isSending, isStalled }
+        return { peer, startedAtMs, isSending, progressAtMs, isStalled }
       })
   }
 }
