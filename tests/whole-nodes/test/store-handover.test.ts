@@ -205,7 +205,8 @@ async function replicas(count: number, keys: number, valueBytes = VALUE_BYTES) {
   const write = (key: string) =>
     first.node.kv.update(key, register, (held) => held.set(new Uint8Array(randomBytes(valueBytes))))
   await cluster.finish(Promise.all(upTo(keys).map((key) => write(`key-${key}`))))
-  await cluster.wait(10_000)
+  // Long enough for a periodic comparison, after which each member knows another that has the store.
+  await cluster.wait(40_000)
   const throttle = (bytesPerMs: number): void => {
     for (const sidecar of sidecars) sidecar.bytesPerMs = bytesPerMs
   }
@@ -250,7 +251,7 @@ it.each(['left', 'died after it had acknowledged everything'])('a member whose p
 })
 
 it.each([2, 3])('%i replicas that leave together repair a joiner whose transfer was reset', async (count) => {
-  const { cluster, olds, first, throttle, leave, losses } = await replicas(count, 40)
+  const { cluster, olds, first, throttle, leave, losses } = await replicas(count, KEYS)
   throttle(125)
   const sidecar = new Sidecar()
   const joining = cluster.spawn('new', first, { sidecar })
@@ -259,7 +260,7 @@ it.each([2, 3])('%i replicas that leave together repair a joiner whose transfer 
   sidecar.start()
   await cluster.wait(20)
   await leave(olds)
-  expect([(await cluster.finish(joining)).node.kv.keys().length, losses()]).toEqual([40, []])
+  expect([(await cluster.finish(joining)).node.kv.keys().length, losses()]).toEqual([KEYS, []])
 })
 
 it.each([2, 3])('%i replicas that leave together serve a member that joined without the store', async (count) => {
