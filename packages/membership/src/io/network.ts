@@ -219,7 +219,17 @@ export class Network implements TransportHandler {
     const compression = isPlain && streamCompression !== 'always' ? 'none' : this.settings.compression
     const clock = Math.min(MAX_CLOCK_SECONDS, Math.max(0, Math.floor(system.wallNow() / 1000)))
     const stamped = message.type === 'push-pull' ? { ...message, clock, processId: this.#idFor(message) } : message
-    const bytes = encodeStreamMessage(stamped, { compression, when: streamCompression, label, encryption })
+    let bytes = encodeStreamMessage(stamped, { compression, when: streamCompression, label, encryption })
+    // Compression may have been skipped on an estimate, which must not make the message unusable.
+    if (isFrameTooLarge(bytes) && streamCompression !== 'always' && this.settings.compression !== 'none') {
+      const forced = encodeStreamMessage(stamped, {
+        compression: this.settings.compression,
+        when: 'always',
+        label,
+        encryption,
+      })
+      if (forced.length < bytes.length) bytes = forced
+    }
     if (isFrameTooLarge(bytes)) {
       this.counters.drops.add('own-state-too-large')
       this.#warnings.warn(
