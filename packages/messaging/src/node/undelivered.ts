@@ -66,9 +66,10 @@ export class Undelivered {
     this.#isAsking = true
     while (this.#isUnasked && !this.#hasWarned && !signal.aborted) {
       this.#isUnasked = false
-      const witnesses = messaging.promptMembers().slice(0, MAX_ASKED_WITNESSES)
+      const lacking = this.#counts()
+      const witnesses = messaging.promptMembers().filter((member) => lacking.size > 0 && !lacking.has(member))
       const answers = await withTimeout(system, ANSWER_TIMEOUT_MS, signal, (limit) =>
-        Promise.all(witnesses.map((member) => isResponsive(member, limit))),
+        Promise.all(witnesses.slice(0, MAX_ASKED_WITNESSES).map((member) => isResponsive(member, limit))),
       )
       if (!answers.includes(true)) this.#warnOnce()
       await pause(system, ASK_INTERVAL_MS, signal, false)
