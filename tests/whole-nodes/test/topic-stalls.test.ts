@@ -67,6 +67,8 @@ describe.each(['paused', 'cut off'])('a member that is %s', (how) => {
 })
 
 describe('a job that publishes its first message and leaves while a subscriber is paused', () => {
+  const cutShort = ['HEARSAY_LEAVE_CUT_SHORT', 'HEARSAY_MESSAGES_UNDELIVERED']
+
   async function run(pauseAfterMs: number, pauseMs: number, timeoutMs?: number) {
     const { cluster, a, b } = await trio()
     await cluster.finish(Promise.all(upTo(10_000).map((id) => b.node.topic(`user/${id}`).subscribe(() => {}))))
@@ -83,12 +85,15 @@ describe('a job that publishes its first message and leaves while a subscriber i
   }
 
   it.each([0, 2])('waits for a pause of 4 s that begins after %i ms', async (afterMs) => {
-    expect(await run(afterMs, 4000)).toEqual({ heard: ['only'], heardAtLeave: ['only'], warnings: [] })
+    const { warnings, ...received } = await run(afterMs, 4000)
+    expect(received).toEqual({ heard: ['only'], heardAtLeave: ['only'] })
+    // When the subscriber resumes, its answer on the silent connection races with the handshake of the replacement.
+    expect([[], ['HEARSAY_CONNECTION_REPLACED']]).toContainEqual(warnings)
   })
 
   it.each([0, 2])('causes a gap and a warning if it times out in a pause that begins after %i ms', async (afterMs) => {
     const { heard, warnings } = await run(afterMs, 4500, 200)
-    expect([new Set(heard), warnings]).toEqual([new Set(['gap of job']), ['HEARSAY_LEAVE_CUT_SHORT']])
+    expect([new Set(heard), warnings]).toEqual([new Set(['gap of job']), cutShort])
   })
 
   // After 4 ms the subscriber has sent its topics, so the message is written, and waits in its socket unacknowledged.
@@ -99,7 +104,7 @@ describe('a job that publishes its first message and leaves while a subscriber i
 
   it('causes a gap and a warning if it times out with the message in flight, which still arrives', async () => {
     const { heard, warnings } = await run(4, 4500, 200)
-    expect([heard, warnings]).toEqual([['only', 'gap of job'], ['HEARSAY_LEAVE_CUT_SHORT']])
+    expect([heard, warnings]).toEqual([['only', 'gap of job'], cutShort])
   })
 })
 
