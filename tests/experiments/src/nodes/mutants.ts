@@ -1,7 +1,7 @@
 /** Mutants of node components. The whole-node invariants must catch each of them. */
 import { code, condition, drop, type Mutant } from '../mutants/mutant.ts'
 
-export const publishingMutants: readonly Mutant[] = [
+const publishingMutants: readonly Mutant[] = [
   {
     name: 'state of the dead',
     wrong: 'what a dead member has published stays visible',
@@ -22,7 +22,7 @@ export const publishingMutants: readonly Mutant[] = [
   },
 ]
 
-export const ringMutants: readonly Mutant[] = [
+const ringMutants: readonly Mutant[] = [
   {
     name: 'crash not noted',
     wrong: 'a crashed instance keeps its keys until its heartbeat times out',
@@ -37,7 +37,7 @@ export const ringMutants: readonly Mutant[] = [
   },
 ]
 
-export const joiningMutants: readonly Mutant[] = [
+const joiningMutants: readonly Mutant[] = [
   {
     name: 'seeds tried once',
     wrong: 'a node that found no seed at its start stays alone',
