@@ -109,7 +109,8 @@ export const writtenCases: readonly ClocksCase[] = [
   ),
   // Regression seeds that lie beyond the range of a short search.
   ...[481, 694, 893, 914].map((seed) => drawClocksCase(seed)),
-  // Two of the regression cases depend on message order. These world seeds produce the orders that expose their bugs.
+  // Three cases depend on message order. These world seeds produce the orders that expose their bugs.
   { ...drawClocksCase(694), seed: 1 },
-  { ...drawClocksCase(893), seed: 4 },
+  { ...drawClocksCase(893), seed: 5 },
+  { ...drawClocksCase(3, 4), seed: 7 },
 ]

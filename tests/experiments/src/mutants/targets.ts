@@ -107,7 +107,7 @@ export const targets: Readonly<Record<string, Target>> = {
     mutants: clockMutants,
     sources: ['packages/kv/src'],
     search: 'clocks/mutant-search.ts',
-    seeds: 45,
+    seeds: 50,
     maxNodes: 4,
   },
 }
