@@ -111,6 +111,8 @@ export class Continuity {
     const { signal } = this.#closed
     const closedAtMs = messaging.process(member)?.closedAtMs
     if (closedAtMs === undefined) return
+    // A member that was already suspect may have been sending into a broken network.
+    if (memberlist.member(member)?.status === 'suspect') return void remember(this.#doubtedCloses, member, closedAtMs)
     const isStillClosedAfter = async (delayMs: number): Promise<boolean> => {
       await pause(system, delayMs, signal, false)
       return !signal.aborted && messaging.process(member)?.closedAtMs === closedAtMs
