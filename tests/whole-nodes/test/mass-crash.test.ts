@@ -3,7 +3,7 @@
  * options.
  */
 import { describe, expect, it } from 'vitest'
-import { Cluster, type Member, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
 
 const KILLED_WITHIN_MS = 15_000
 const HEARTBEAT_TIMEOUT_MS = 60_000
@@ -109,4 +109,18 @@ describe('when hosts vanish', () => {
     expectWorking(survivors)
     expect([...accused.suspect].sort()).toEqual(namesOf(victims))
   })
+})
+
+it.each([5000, 8000])('members with only TCP between them survive the accusations of a deaf one: %i ms', async (ms) => {
+  const { cluster, a, b, c } = await trio()
+  cluster.network.link(b.node.address, c.node.address, { loss: 1 })
+  cluster.network.link(c.node.address, b.node.address, { loss: 1 })
+  const dead = new Set<string>()
+  for (const { node } of [b, c]) node.on('member', ({ type, member }) => type === 'fail' && dead.add(member.name))
+  await cluster.wait(5000)
+  for (const { node } of [b, c]) cluster.network.cut(node.address, a.node.address)
+  await cluster.wait(ms)
+  cluster.network.heal()
+  await cluster.wait(30_000)
+  expect([...dead].filter((name) => name !== 'a')).toEqual([])
 })

@@ -309,7 +309,7 @@ export class Machine {
       case 'previous-address':
         return this.#previousAddress.expire(now)
       case 'suspect-probe':
-        return probeSuspect(this.#context, this.#suspectSeqNo, now)
+        return this.#probeSuspect(now)
       case 'api':
         return this.#commands.expire(now)
       case 'gossip':
@@ -331,6 +331,19 @@ export class Machine {
       case 'leave-notice':
         return this.#commands.expireLeaveNotices(now)
     }
+  }
+
+  /**
+   * Where packets do not pass, two push/pulls replace the probe: the first carries the suspicion, and the second the
+   * refutation.
+   */
+  #probeSuspect(now: number): void {
+    const { table, policy, tuning } = this.#context
+    const peer = probeSuspect(this.#context, this.#suspectSeqNo, now)
+    if (peer === undefined || !policy.verifiedDeaths || !tuning.probe.streamFallback) return
+    if (!this.#detector.lacksPackets(peer)) return
+    const exchange = { to: table.endpoint(peer), membersOnly: true }
+    this.#pushPulls.begin({ ...exchange, onEnd: ({ ok }) => ok && this.#pushPulls.begin(exchange) })
   }
 
   /**

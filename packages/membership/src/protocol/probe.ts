@@ -63,6 +63,8 @@ export class FailureDetector {
   readonly #sweeps: ProbeSweeps
   readonly #targets: ProbeTargets
   readonly #settlements: Settlement[] = []
+  /** Members that answered their latest successful probe only through a relay or on a stream. */
+  readonly #withoutPackets = new Set<PeerIndex>()
   #probe: Probe | undefined
   #tickAt = NEVER
   #tickMissed = false
@@ -140,6 +142,8 @@ export class FailureDetector {
     const { table, out } = this.#context
     const target = this.#targetOf(probe)
     if (target >= 0) this.#changes.answered(target)
+    if (probe.phase === 'direct') this.#withoutPackets.delete(probe.index)
+    else this.#withoutPackets.add(probe.index)
     // A late ack shows how long this process was busy, not the round-trip time.
     if (target >= 0 && probe.phase === 'direct' && now <= probe.directUntilMs) {
       const rttMs = now - probe.startedAtMs
@@ -175,6 +179,11 @@ export class FailureDetector {
     return true
   }
 
+  /** Whether packets may not pass between this member and another, although it could be reached. */
+  lacksPackets(peer: PeerIndex): boolean {
+    return this.#withoutPackets.has(peer)
+  }
+
   /** Records event loop lag during the current probe. */
   lagged(lagMs: number): void {
     this.#lagMs = Math.max(this.#lagMs, lagMs)
@@ -187,6 +196,7 @@ export class FailureDetector {
     const { self, tuning, policy, health, reachability } = this.#context
     if (probe.streamContact) {
       reachability.missed(now)
+      this.#withoutPackets.add(probe.index)
       return this.#finish(-1, now)
     }
     if (this.#suggestsMassCrash(probe)) this.#sweeps.findCrashed(now)

@@ -246,15 +246,16 @@ export class Suspicions {
 /**
  * Probes the next suspect directly before it is declared dead. The ping carries a suspect message with the highest
  * known incarnation, because peers would ignore a refutation below that. All these pings share `seqNo`, since only the
- * refutation matters, not the ack.
+ * refutation matters, not the ack. Returns the suspect.
  */
-export function probeSuspect(context: Context, seqNo: number, now: number): void {
+export function probeSuspect(context: Context, seqNo: number, now: number): PeerIndex | undefined {
   const { suspicions, table, self, out } = context
   const peer = suspicions.nextToProbe(now)
-  if (peer === undefined || !table.has(peer)) return
+  if (peer === undefined || !table.has(peer)) return undefined
   const node = table.name(peer)
   const accusation: Suspect = { type: 'suspect', incarnation: table.evidence(peer), node, from: self.name }
   out.send(table.endpoint(peer), [context.ping(node, seqNo), accusation], 'probe')
+  return peer
 }
 
 /**
