@@ -61,12 +61,22 @@ interface Silent extends Departure {
   isPresumedStopped?: boolean
 }
 
+/** The abrupt close of a process's last connection. */
+interface Close {
+  readonly run: string
+  readonly atMs: number
+  /** Whether the same process has connected again. */
+  isResumed?: boolean
+  isDoubted?: boolean
+}
+
 export class Continuity {
   readonly witness: Witness
   readonly #host: ContinuityHost
   readonly #startedAtMs: number
   readonly #endings = new Map<string, Ending>()
   readonly #silent = new Map<string, Silent>()
+  readonly #closes = new Map<string, Close>()
   /** For each member, the time of a connection loss that does not show when its process stopped. */
   readonly #doubtedCloses = new Map<string, number>()
   /** Whether all other members were declared dead, as happens on the minority side of a partition. */
@@ -98,6 +108,9 @@ export class Continuity {
     const run = this.#host.messaging.process(member)?.run
     if (run === undefined || !this.#isLive(member)) return
     this.witness.connected(member)
+    const close = this.#closes.get(member)
+    this.#closes.delete(member)
+    if (close?.run === run) this.#resumed(close)
     if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
     if (this.#endings.delete(keyOf(member, run))) this.witness.retract(member, run)
   }
@@ -109,8 +122,9 @@ export class Continuity {
   async disconnected(member: string): Promise<void> {
     const { memberlist, messaging, system } = this.#host
     const { signal } = this.#closed
-    const closedAtMs = messaging.process(member)?.closedAtMs
-    if (closedAtMs === undefined) return
+    const { run, closedAtMs } = messaging.process(member) ?? {}
+    if (run === undefined || closedAtMs === undefined) return
+    remember(this.#closes, member, { run, atMs: closedAtMs })
     // A member that was already suspect may have been sending into a broken network.
     if (memberlist.member(member)?.status === 'suspect') return void remember(this.#doubtedCloses, member, closedAtMs)
     const isStillClosedAfter = async (delayMs: number): Promise<boolean> => {
@@ -130,6 +144,25 @@ export class Continuity {
       if (!(await isStillClosedAfter(CLOSE_TOLERANCE_MS))) return
     }
     remember(this.#doubtedCloses, member, closedAtMs) // mutant: doubt-close
+  }
+
+  /**
+   * A process has outlived its connection. The connections that closed at the same moment probably fell to the same
+   * fault of the local network, so their processes may have kept sending too.
+   */
+  #resumed(resumed: Close): void {
+    const { messaging, system } = this.#host
+    resumed.isResumed = true
+    for (const [member, close] of this.#closes) {
+      if (Math.abs(close.atMs - resumed.atMs) > LAST_PACKETS_MS || close.isDoubted) continue
+      close.isDoubted = true
+      remember(this.#doubtedCloses, member, close.atMs)
+      // The process may have been declared dead or replaced already.
+      void pause(system, REUNION_MS, this.#closed.signal, false).then(() => {
+        const isRunning = this.#isLive(member) && messaging.process(member)?.run === close.run
+        if (!close.isResumed && !isRunning) this.senderGone(member, close.run)
+      })
+    }
   }
 
   /** Called when a new connection shows that a member's process has been replaced. */
