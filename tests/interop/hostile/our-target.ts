@@ -15,6 +15,8 @@ export async function startOurs(group: Group): Promise<Target> {
     label: group.label,
     labelMode: group.skipLabelCheck ? 'stripped-by-proxy' : 'strict',
     initialIncarnation: 1,
+    // Probes are out of scope here, so a dead message takes effect at once, as in Go.
+    policy: { verifiedDeaths: false },
     // A fixed number instead of a random one: no result may depend on it.
     system: { ...nodeSystem(), random: () => 0.5 },
     tuning: {
