@@ -99,7 +99,7 @@ export interface EditedStore {
   readonly counters: Counters
   readonly machine: KvMachine
   readonly remedies: Remedies
-  /** Aborts when the store is closed. */
+  /** Aborts when the store stops accepting writes. */
   readonly closing: AbortSignal
   readonly handle: (input: KvInput) => readonly KvEffect[]
   /** Called when an update function created a new value, but neither returned nor read it. */

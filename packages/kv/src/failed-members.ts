@@ -1,6 +1,6 @@
 /** Remembers the members that died rather than left, which the member list soon forgets. */
 
-/** Maximum number of members remembered. They are only named in a warning. */
+/** Maximum number of members remembered. One is enough for a warning, which names them. */
 const MAX_FAILED_MEMBERS = 10
 /** A failure that precedes another member's leave by this long is not the reason why this member ends up alone. */
 const UNRELATED_AFTER_MS = 600_000

@@ -91,6 +91,8 @@ export class KvStore {
   readonly #machine: KvMachine
   readonly #counters = new Counters()
   readonly #closing = new AbortController()
+  /** Aborts when writes are rejected: at the end of a leave, or when the store is closed. */
+  readonly #writing = new AbortController()
   readonly #pairs: PairQueue
   readonly #receiver: Receiver
   readonly #sent: SentChanges
@@ -154,7 +156,7 @@ export class KvStore {
       counters: this.#counters,
       machine,
       remedies,
-      closing: this.closing,
+      closing: this.#writing.signal,
       handle: (input) => this.#driver.handle(input),
       onUnusedEdit: logger === false ? () => {} : logUnusedEdits(loggerOf<'warn'>(logger), system),
     })
@@ -338,7 +340,7 @@ export class KvStore {
     signal?: AbortSignal,
   ): Promise<Result> {
     const result = this.#writeTurns.write(operation, edit, signal)
-    return this.closing.aborted ? droppable(result) : result
+    return this.#writing.signal.aborted ? droppable(result) : result
   }
 
   /**
@@ -544,6 +546,11 @@ export class KvStore {
     return this.#sent.exchange(members, signal, this.#system)
   }
 
+  /** @internal Rejects further writes, so that a leaving member can deliver all that have resolved. */
+  rejectWrites(): void {
+    this.#writing.abort(new KvError('STOPPED', 'the store is closing, because its member has left the cluster'))
+  }
+
   /** Stops all outgoing replication, for the time between leaving the cluster and closing. Local edits still work. */
   quiesce(): void {
     this.#isQuiesced = true
@@ -591,6 +598,7 @@ export class KvStore {
     if (this.closing.aborted) return
     this.quiesce()
     this.#closing.abort(new KvError('STOPPED', 'the store was closed'))
+    this.#writing.abort(this.closing.reason)
     this.#driver.stop()
     this.#fullStateFallback.close()
     this.#peers?.close()

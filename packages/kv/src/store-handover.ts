@@ -42,8 +42,6 @@ export class StoreHandover {
   readonly #failed: FailedMembers
   readonly #limit: TimeLimit
   readonly #startedAtMs: number
-  /** The peers that may lack the store, including those that have died during the leave. */
-  #lacking: readonly string[]
   /** The peers of the transfers that were abandoned. */
   readonly #abandoned = new Set<string>()
   #bulkBytes: number
@@ -57,39 +55,40 @@ export class StoreHandover {
     this.#failed = failed
     this.#limit = limit
     this.#startedAtMs = limit.timers.now()
-    this.#lacking = store.replicator?.copies().lacking ?? []
+    store.replicator?.beginHandover()
     this.#bulkBytes = store.replicator?.bulkBytes ?? 0
   }
 
   /** Waits, before the leave is announced, until transfers have finished and the peers have the store. */
-  async finish(): Promise<void> {
-    this.#store.replicator?.beginHandover(await this.#store.flushed(AbortSignal.abort()))
-    await this.#handOver(false)
+  finish(): Promise<void> {
+    return this.#handOver(false)
   }
 
-  /** Checks again, because members may have joined meanwhile, and the holders may have left. */
+  /**
+   * Rejects further writes and delivers the last ones. Checks again, because members may have joined meanwhile, and the
+   * holders may have left.
+   */
   finishAfterAnnouncement(): Promise<void> {
+    this.#store.rejectWrites()
     return this.#handOver(true)
   }
 
-  /** Warns if closing now may lose data. */
+  /** Warns unless a live member has confirmed the store, or every other member has left gracefully. */
   report(logger: Pick<ProblemLogger, 'warn'>): void {
     const { replicator, closing } = this.#store
     if (replicator === undefined || closing.aborted) return
-    const { isDelivered, holders, live } = replicator.copies()
+    const { isDelivered, holders, gossipOnly, lacking, live } = replicator.copies()
     const keys = this.#store.keys().length
+    if (isDelivered && keys === 0) return
+    const sending = this.#members.stateTransfers().flatMap(({ peer, isSending }) => (isSending ? [peer] : []))
+    const unfinished = [...new Set([...this.#abandoned, ...sending])]
+    // Go members cannot confirm anything, so gossip is trusted to have reached them.
+    const isGossiped = unfinished.length === 0 && gossipOnly.some((name) => this.#isAlive(name))
     // If a limit has interrupted a transfer, there was no time to find out whether the holders are leaving too.
     const isInterrupted =
-      this.#limit.atMost(POLL_MS) === 0 && this.#limit.timers.now() < this.#flowsUntilMs && this.#lacking.length > 0
-    if ((holders.length > 0 && !isInterrupted) || (isDelivered && keys === 0)) return
-    const sending = this.#members.stateTransfers().flatMap(({ peer, isSending }) => (isSending ? [peer] : []))
-    const isCutOff = !isDelivered && !live.some((name) => this.#hasStatus(name, 'alive'))
-    const candidates = [
-      this.#lacking,
-      [...new Set([...this.#abandoned, ...sending])],
-      isCutOff ? [...live, ...this.#failed.names()] : [],
-    ]
-    const peers = candidates.find(({ length }) => length > 0)
+      this.#limit.atMost(POLL_MS) === 0 && this.#limit.timers.now() < this.#flowsUntilMs && lacking.length > 0
+    if ((holders.length > 0 || isGossiped) && !isInterrupted) return
+    const peers = [lacking, unfinished, live, this.#failed.names()].find(({ length }) => length > 0)
     if (peers === undefined) return
     logger.warn(
       'this member is leaving before its store has been transferred, so keys that only it has are lost; allow leave() more time, check the link, or use dataDir',
@@ -110,10 +109,13 @@ export class StoreHandover {
     const maxBulkBytes = replicator.bulkBytes + MAX_STATE_COPIES * stateBytes
     await this.#while(() => {
       const now = timers.now()
-      const { isDelivered, holders, lacking, unreachable } = replicator.copies()
-      this.#lacking = [...new Set([...lacking, ...this.#lacking.filter((name) => this.#hasStatus(name, 'dead'))])]
+      const { isDelivered, holders, lacking, trailing, unreachable } = replicator.copies()
       const hasNothing = isEmpty && isDelivered
-      const isHeld = hasNothing || holders.some((name) => this.#hasStatus(name, 'alive'))
+      // Until writes are rejected, some may always be in flight.
+      const [having, missing] = isAnnounced
+        ? [holders, [...lacking, ...trailing]]
+        : [[...holders, ...trailing], lacking]
+      const isHeld = hasNothing || having.some((name) => this.#isAlive(name))
       const transfers = this.#transfers(startedAtMs)
       const isMoving = transfers.some(({ progressAtMs }) => now - progressAtMs < QUIET_MS)
       const isTransferring = isMoving || (!isHeld && transfers.length > 0)
@@ -126,8 +128,8 @@ export class StoreHandover {
       // A comparison during a transfer would send the same data again.
       if (isMoving) comparedAtMs = now
       const isResponsive = (name: string): boolean =>
-        this.#hasStatus(name, 'alive') && (now - startedAtMs < QUIET_MS || !unreachable.includes(name))
-      const awaited = hasNothing ? [] : lacking.filter((name) => !isHeld || isResponsive(name))
+        this.#isAlive(name) && (now - startedAtMs < QUIET_MS || !unreachable.includes(name))
+      const awaited = hasNothing ? [] : missing.filter((name) => !isHeld || isResponsive(name))
       // What is still in flight then is most likely a repeated push/pull.
       if (isAnnounced && isHeld && awaited.length === 0) return false
       if (now - comparedAtMs >= COMPARE_EVERY_MS) {
@@ -149,8 +151,8 @@ export class StoreHandover {
     return transfers.filter(({ isStalled }) => !isStalled)
   }
 
-  #hasStatus(name: string, status: 'alive' | 'dead'): boolean {
-    return this.#members.member(name)?.status === status
+  #isAlive(name: string): boolean {
+    return this.#members.member(name)?.status === 'alive'
   }
 
   async #while(isPending: () => boolean): Promise<void> {

@@ -526,9 +526,9 @@ export type WarningCode =
    */
   | 'HEARSAY_SOCKET_IO_CALLBACK_FAILED'
   /**
-   * `leave()` ended before `peers` had received the store, because the transfer stalled, a timeout expired, or this
-   * member was cut off. Keys that no other member has are lost. Fix: allow `leave()` more time, check the link, or keep
-   * the store in a `dataDir`.
+   * `leave()` ended before a live member had confirmed the store, because the transfer stalled, a timeout expired, or
+   * `peers` were cut off or had failed. Keys that no other member has are lost. Fix: allow `leave()` more time, check
+   * the link, or keep the store in a `dataDir`.
    */
   | 'HEARSAY_STORE_NOT_TRANSFERRED'
   /**

@@ -241,13 +241,81 @@ it.each([2, 3, 5])('one of %i members whose sidecar has ended reports its last w
   expect(losses()).toEqual(['old-0'])
 })
 
-it.each(['left', 'died after it had acknowledged everything'])('a member whose peer %s logs no loss', async (fate) => {
+it('a member whose peer has left logs no loss', async () => {
   const { cluster, olds, first, write, leave, losses } = await replicas(2, 1)
-  if (fate === 'left') await leave(olds.slice(1)).then(() => cluster.finish(write('late')))
-  else olds[1]!.process.crash()
+  await leave(olds.slice(1))
+  await cluster.finish(write('late'))
   await cluster.wait(20_000)
   await leave([first])
   expect(losses()).toEqual([])
+})
+
+it.each([0, 1000, 30_000])(
+  'a member whose only peer crashed %i ms ago reports that it has the last copy',
+  async (ms) => {
+    const { cluster, olds, first, leave, losses } = await replicas(2, 1)
+    olds[1]!.process.crash()
+    await cluster.wait(ms)
+    await leave([first])
+    expect(losses()).toEqual(['old-0'])
+  },
+)
+
+it.each([3, 5])('one of %i members leaves quickly and quietly right after another has crashed', async (count) => {
+  const { olds, first, leave, losses } = await replicas(count, 1)
+  olds[1]!.process.crash()
+  expect(await leave([first])).toBeLessThan(5000)
+  expect(losses()).toEqual([])
+})
+
+it.each([
+  { count: 3, ms: 1000, how: 'together' },
+  { count: 3, ms: 45_000, how: 'together' },
+  { count: 3, ms: 1000, how: 'in turn' },
+  { count: 3, ms: 15_000, how: 'in turn' },
+  { count: 3, ms: 1000, how: 'by a crash and a leave' },
+  { count: 5, ms: 3000, how: 'together' },
+])('two of $count members, cut off for $ms ms, report their writes if they go $how', async ({ count, ms, how }) => {
+  const { cluster, olds, first, write, leave, losses } = await replicas(count, 1)
+  const pair = olds.slice(0, 2)
+  for (const member of pair) cluster.isolate(member, olds.slice(2))
+  await cluster.finish(write('late'))
+  await cluster.wait(ms)
+  if (how === 'in turn') await leave([first])
+  else if (how !== 'together') first.process.crash()
+  await leave(how === 'together' ? pair : pair.slice(1))
+  expect(losses()).not.toEqual([])
+})
+
+it.each([2, 3])('one of %i members that is cut off during its leave reports the writes since', async (count) => {
+  const { cluster, olds, first, write, leave, losses } = await replicas(count, 1)
+  void first.node.leave()
+  await cluster.wait(20)
+  cluster.isolate(first, olds.slice(1))
+  await cluster.finish(write('late'))
+  await leave([first])
+  expect(losses()).toEqual(['old-0'])
+})
+
+it.each([2, 3, 4])('one of %i distant members delivers every write that resolves during its leave', async (count) => {
+  const cluster = new Cluster(count, 40)
+  const first = await cluster.start('first')
+  const others: Member[] = []
+  for (const index of upTo(count - 1)) others.push(await cluster.start(`other-${index}`, first))
+  await cluster.wait(11_000)
+  const written: string[] = []
+  const keepWriting = (): void => {
+    const key = `key-${cluster.world.now}`
+    const update = first.node.kv.update(key, register, (held) => held.set(new Uint8Array(1)))
+    update.then(() => written.push(key)).catch(() => {})
+    first.process.options.system.arm(7, keepWriting)
+  }
+  keepWriting()
+  await cluster.wait(200)
+  await cluster.finish(first.node.leave(), 15_000)
+  first.process.crash()
+  await cluster.wait(1000)
+  expect([others[0]!.node.kv.keys().length, first.warnings]).toEqual([written.length, []])
 })
 
 it.each([2, 3])('%i replicas that leave together repair a joiner whose transfer was reset', async (count) => {

@@ -20,10 +20,10 @@ export class Cluster {
   readonly #hosts = new Map<string, Host>()
   readonly #processes = new Map<string, HostProcess>()
 
-  constructor(seed = 1) {
+  constructor(seed = 1, minDelayMs = 0.2) {
     this.world = new World({ seed })
     const random = this.world.random('delays')
-    this.network = this.world.network({ delayMs: () => 0.2 + random() })
+    this.network = this.world.network({ delayMs: () => minDelayMs + random() })
   }
 
   /**

@@ -79,11 +79,15 @@ export interface StoreCopies {
   readonly isDelivered: boolean
   /** The alive or suspect members that may have a store. */
   readonly live: readonly string[]
-  /** The live members that are known to have the store. */
+  /** The live members that have responded during the leave, and have the store with every local change. */
   readonly holders: readonly string[]
-  /** The other peers that could be given the store. */
+  /** The live members that cannot confirm anything, such as Go members. */
+  readonly gossipOnly: readonly string[]
+  /** The peers that could be given the store, and have not confirmed during the leave that they have it. */
   readonly lacking: readonly string[]
-  /** Those of `lacking` whose connection has failed. */
+  /** The other peers that have yet to acknowledge the latest local changes. */
+  readonly trailing: readonly string[]
+  /** The peers whose connection has failed, or has been silent throughout the leave. */
   readonly unreachable: readonly string[]
 }
 
@@ -99,8 +103,8 @@ export class DirectReplicator {
   readonly #behind = new Set<string>()
   /** The members that are known to have received the whole store, with their incarnation at that time. */
   readonly #holders = new Map<string, number | undefined>()
-  /** The number of local changes when the handover began. Later ones are ignored, so that it can end. */
-  #handoverCount: number | undefined
+  /** The members that have responded since the leave began, and those that have confirmed the whole store since. */
+  #handover: { readonly responded: Set<string>; readonly confirmed: Set<string> } | undefined
   readonly #whenSent = new Set<() => void>()
   /**
    * Whether a member's state has arrived while other members were already connected. Those members may lack that data,
@@ -135,6 +139,7 @@ export class DirectReplicator {
       onOverflow: (member) => {
         counters.peerChangesForgotten++
         this.#behind.add(member)
+        this.#holders.delete(member)
         this.#comparisonDriver.input({ kind: 'lost', member })
       },
     })
@@ -143,9 +148,7 @@ export class DirectReplicator {
       links: this.#links,
       scheduleAntiEntropy: () => this.#keyRepaired(),
       onProgress: () => this.#checkSent(),
-      onMissed: (member) => {
-        if (this.#handoverCount === undefined) this.#holders.delete(member)
-      },
+      onMissed: (member) => this.#holders.delete(member),
     })
   }
 
@@ -160,41 +163,52 @@ export class DirectReplicator {
   /** Records that a member has received the whole store. */
   holdsStore(member: string): void {
     this.#holders.set(member, this.#options.host.incarnationOf?.(member))
+    this.#handover?.responded.add(member)
+    this.#handover?.confirmed.add(member)
     this.dissemination.markDelivered()
   }
 
-  /** Fixes the changes that a leaving member hands over. After an incomplete flush, forgets who may lack some. */
-  beginHandover(isFlushed: boolean): void {
-    this.#handoverCount = this.dissemination.localCount
-    if (isFlushed) return
-    const peers = new Set(this.dissemination.isBatched ? this.#links.overlay.peerNames() : [])
-    for (const member of this.#holders.keys()) {
-      const link = this.#links.find(member)
-      const isCurrent = peers.has(member) && link?.status === 'up' && !link.isBusy && !this.#behind.has(member)
-      if (!isCurrent) this.#holders.delete(member)
-    }
+  /** Asks the holders to confirm again, because they may have crashed, or missed the changes of other members. */
+  beginHandover(): void {
+    this.#handover = { responded: new Set(), confirmed: new Set() }
+    // A comparison would send a backlog a second time.
+    this.compareNow([...this.#holders.keys()].filter((name) => !this.#isSendingTo(name)))
   }
 
   copies(): StoreCopies {
     const { host, system } = this.#options
     const { overlay, hasGossipOnlyMember } = this.#links
-    const isDelivered = this.dissemination.hasDelivered(this.#handoverCount ?? this.dissemination.localCount)
+    const { responded, confirmed } = this.#handover ?? {}
+    const isDelivered = this.dissemination.hasDelivered(this.dissemination.localCount)
     // A new incarnation may be a new process.
-    const isHolder = (name: string): boolean =>
-      isDelivered && this.#holders.has(name) && this.#holders.get(name) === host.incarnationOf?.(name)
+    const hadStore = (name: string): boolean =>
+      this.#holders.has(name) && this.#holders.get(name) === host.incarnationOf?.(name)
+    const isHolder = (name: string): boolean => hadStore(name) && !!responded?.has(name) && !this.#isSendingTo(name)
     const mayHaveStore = (name: string): boolean => {
       const link = this.#links.find(name)
       return link?.firstUpAt === undefined || link.hasStore || system.now() - link.firstUpAt < NO_STORE_AFTER_MS
     }
-    const lacking = overlay.peerNames().filter((name) => {
+    const isGossipOnly = (name: string): boolean => {
       const link = this.#links.find(name)
       // Among Go members, one that was never reached is probably a Go member too, which never compares stores.
       const mayBeGo = link?.status === 'down' && link.firstUpAt === undefined && hasGossipOnlyMember
-      return !isHolder(name) && mayHaveStore(name) && link?.status !== 'unsupported' && !mayBeGo
-    })
-    const unreachable = lacking.filter((name) => this.#links.find(name)?.status === 'down')
-    const live = overlay.members.filter(mayHaveStore)
-    return { isDelivered, live, holders: overlay.members.filter(isHolder), lacking, unreachable }
+      return !overlay.has(name) || link?.status === 'unsupported' || mayBeGo
+    }
+    const isUnreachable = (name: string): boolean => {
+      const status = this.#links.find(name)?.status
+      return status === 'down' || (status === 'up' && !responded?.has(name))
+    }
+    const peers = overlay.peerNames().filter((name) => mayHaveStore(name) && !isGossipOnly(name))
+    const lacking = peers.filter((name) => !hadStore(name) || !confirmed?.has(name))
+    return {
+      isDelivered,
+      live: overlay.members.filter(mayHaveStore),
+      holders: overlay.members.filter(isHolder),
+      gossipOnly: (host.memberNames?.() ?? overlay.members).filter(isGossipOnly),
+      lacking,
+      trailing: peers.filter((name) => !lacking.includes(name) && !isHolder(name)),
+      unreachable: peers.filter(isUnreachable),
+    }
   }
 
   /** Starts comparisons, which repair the other stores and show that they are complete. */
@@ -310,6 +324,14 @@ export class DirectReplicator {
     this.#checkSent()
   }
 
+  /** Whether local changes may still be on their way to a member. */
+  #isSendingTo(member: string): boolean {
+    const { dissemination } = this
+    const count = dissemination.localCount
+    if (!dissemination.hasDelivered(count)) return true
+    return !dissemination.hasSent(count) && (this.#links.find(member)?.isBusy ?? true)
+  }
+
   #keyRepaired(): void {
     this.#comparisonDriver.input({ kind: 'learned' })
     if (!this.#isEstablished) return
@@ -383,9 +405,12 @@ export class DirectReplicator {
     counters.peerMessagesSentBytes += payload.length
     const { length } = payload
     const sent = peers.send(member, payload)
-    if (length >= BULK_MESSAGE_BYTES)
+    if (length >= BULK_MESSAGE_BYTES || this.#handover)
       sent.then(
-        () => (this.bulkBytes += length),
+        () => {
+          if (length >= BULK_MESSAGE_BYTES) this.bulkBytes += length
+          this.#handover?.responded.add(member)
+        },
         () => {},
       )
     return sent

@@ -212,11 +212,6 @@ export class Dissemination {
     return this.#localCount
   }
 
-  /** Whether every local change has been passed to the links. */
-  get isBatched(): boolean {
-    return this.#batchedCount === this.#localCount && !this.hasOversizedValue
-  }
-
   /** Whether none of the first `count` local changes is queued or in flight. */
   hasSent(count: number): boolean {
     const [sentCount = this.#batchedCount] = this.#inFlight
