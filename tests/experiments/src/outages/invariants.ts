@@ -47,8 +47,8 @@ const invariants = {
   },
 
   *'delivered-or-reported'({ case: { outage, ending }, replicas }) {
-    // Only the sender can know of the loss if it loses packets and connections at once, or if it answers probes until it
-    // crashes, and the proxy then resets connections that had only stalled.
+    // Only the sender can know of the loss if it loses packets and connections at once, or if it answers probes until
+    // it crashes, and the proxy then resets connections that had only stalled.
     const isLikeCrash =
       outage?.mode === 'refuse' ? outage.protocol === 'both' : outage?.protocol === 'tcp' && ending === 'crash'
     for (const [receiver, sender] of pairs(replicas)) {
