@@ -26,6 +26,7 @@ import {
   type RingKey,
   withOwnBody,
 } from '../wire/frames.ts'
+import type { NoticeKind } from '../wire/handshake.ts'
 import { BatchClock } from './batch-clock.ts'
 import { abortedBy, assertValidRequestName, sendError, tooLarge } from './call-errors.ts'
 import { Drain } from './drain.ts'
@@ -471,8 +472,8 @@ export class Messaging {
   }
 
   /** @internal Returns the notice that tells a member, without a connection, that it lacks messages of this process. */
-  lossNotice(): Uint8Array {
-    return this.#streams.lossNotice()
+  notice(kind: NoticeKind): Uint8Array {
+    return this.#streams.notice(kind)
   }
 
   /** @internal Returns the members with an open connection on which no acknowledgement is long overdue. */

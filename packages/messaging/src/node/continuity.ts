@@ -8,7 +8,7 @@ import { pause } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import type { RemoteProcess } from '../sessions/peer.ts'
 import type { MessagingSystem } from '../system.ts'
-import { isLossNotice, runOf } from '../wire/handshake.ts'
+import { noticeKindOf, runOf } from '../wire/handshake.ts'
 import {
   type Departure,
   type DepartureNotice,
@@ -35,6 +35,9 @@ const CLOSE_BEFORE_DEATH_MS = 60_000
 const CLOSE_TOLERANCE_MS = 1000
 /** How long the packets of a stopping process may lag behind the closing of its connections. */
 const LAST_PACKETS_MS = 100
+
+/** How long a report of unacknowledged messages counts. A sender repeats it about twice a second. */
+const BACKLOG_VALID_MS = 5000
 
 export interface ContinuityHost extends Pick<WitnessHost, 'owed' | 'tell'> {
   readonly memberlist: Memberlist
@@ -76,6 +79,8 @@ export class Continuity {
   readonly #startedAtMs: number
   readonly #endings = new Map<string, Ending>()
   readonly #silent = new Map<string, Silent>()
+  /** When each process last reported, by packet, that this member has not acknowledged its messages. */
+  readonly #backlogs = new Map<string, number>()
   readonly #closes = new Map<string, Close>()
   /** For each member, the time of a connection loss that does not show when its process stopped. */
   readonly #doubtedCloses = new Map<string, number>()
@@ -93,10 +98,12 @@ export class Continuity {
       isLive: (member) => this.#isLive(member),
       isConnected: (member) => messaging.isConnected(member),
       isBroken: (member) => messaging.process(member)?.closedAtMs !== undefined,
-      sendLossNotice: (member) => memberlist.sendNotice(member, messaging.lossNotice()),
+      sendLossNotice: (member) => memberlist.sendNotice(member, messaging.notice('loss')),
     })
     memberlist.onNotice((from, notice) => {
-      if (isLossNotice(notice) && memberlist.member(from)) this.#raise(from, runOf(notice))
+      const kind = memberlist.member(from) && noticeKindOf(notice)
+      if (kind === 'loss') this.#raise(from, runOf(notice))
+      else if (kind === 'backlog') remember(this.#backlogs, keyOf(from, runOf(notice)), system.now())
     })
     memberlist.on('member', (event) => this.#memberChanged(event))
   }
@@ -288,8 +295,10 @@ export class Continuity {
   }
 
   /** Whether the process may have sent messages that were lost before or after its connection closed. */
-  #isCloseDoubted(member: string, { closedAtMs }: RemoteProcess): boolean {
-    return closedAtMs !== undefined && (this.#doubtedCloses.get(member) === closedAtMs || this.#wasPausedAt(closedAtMs))
+  #isCloseDoubted(member: string, { run, closedAtMs }: RemoteProcess): boolean {
+    if (closedAtMs === undefined) return false
+    const hadBacklog = closedAtMs - (this.#backlogs.get(keyOf(member, run)) ?? -Infinity) <= BACKLOG_VALID_MS
+    return hadBacklog || this.#doubtedCloses.get(member) === closedAtMs || this.#wasPausedAt(closedAtMs)
   }
 
   /** Whether an event that was read at this time may have happened during a pause of this process. */

@@ -12,10 +12,10 @@ import { readFrames } from '../wire/frames.ts'
 import { remember } from './departures.ts'
 import type { Reports } from './reports.ts'
 
-/** Members that are asked whether they can still be reached, how long they have to answer, and the pause after that. */
+/** Members that are asked whether they can still be reached, and how long they have to answer. */
 const MAX_ASKED_WITNESSES = 3
 const ANSWER_TIMEOUT_MS = 500
-const ASK_INTERVAL_MS = 500
+const WATCH_INTERVAL_MS = 500
 
 export interface UndeliveredHost {
   readonly memberlist: Memberlist
@@ -33,7 +33,7 @@ export class Undelivered {
   readonly #dead = new Map<string, number>()
   readonly #closed = new AbortController()
   #isCheckDue = false
-  #isAsking = false
+  #isWatching = false
   /** Whether a call was released after the witnesses were last asked. */
   #isUnasked = false
   #hasWarned = false
@@ -48,33 +48,47 @@ export class Undelivered {
    * witness could then report the loss if this process were killed.
    */
   released(): void {
-    if (this.#hasWarned || this.#isCheckDue) return
+    if (this.#isCheckDue) return
     this.#isCheckDue = true
     this.#host.system.afterIo(() => {
       this.#isCheckDue = false
       if (this.#host.messaging.promptMembers().length === 0) this.#warnOnce()
-      else void this.#askWitnesses()
+      void this.#watch()
     })
   }
 
-  /** An idle connection proves nothing, so this asks for an answer. Calls released meanwhile cause another round. */
-  async #askWitnesses(): Promise<void> {
-    const { messaging, system, isResponsive } = this.#host
+  /**
+   * For as long as live members lack messages, tells them so by packet, so that they raise a gap if this process is
+   * killed.
+   */
+  async #watch(): Promise<void> {
+    const { memberlist, messaging, system } = this.#host
     const { signal } = this.#closed
     this.#isUnasked = true
-    if (this.#isAsking) return
-    this.#isAsking = true
-    while (this.#isUnasked && !this.#hasWarned && !signal.aborted) {
+    if (this.#isWatching) return
+    this.#isWatching = true
+    while (!signal.aborted) {
+      // Only the names matter here, so the frames are not parsed.
+      const lacking = this.#counts(() => 1)
+      const live = Array.from(lacking.keys()).filter((member) => isLive(memberlist.member(member)?.status))
+      if (live.length === 0 && !this.#isUnasked) break
+      for (const member of live) memberlist.sendNotice(member, messaging.notice('backlog'))
+      const shouldAsk = this.#isUnasked && !this.#hasWarned && lacking.size > 0
       this.#isUnasked = false
-      const lacking = this.#counts()
-      const witnesses = messaging.promptMembers().filter((member) => lacking.size > 0 && !lacking.has(member))
-      const answers = await withTimeout(system, ANSWER_TIMEOUT_MS, signal, (limit) =>
-        Promise.all(witnesses.slice(0, MAX_ASKED_WITNESSES).map((member) => isResponsive(member, limit))),
-      )
-      if (!answers.includes(true)) this.#warnOnce()
-      await pause(system, ASK_INTERVAL_MS, signal, false)
+      if (shouldAsk && !(await this.#hasWitness(lacking))) this.#warnOnce()
+      await pause(system, WATCH_INTERVAL_MS, signal, false)
     }
-    this.#isAsking = false
+    this.#isWatching = false
+  }
+
+  /** An idle connection proves nothing, so this asks for an answer. */
+  async #hasWitness(lacking: ReadonlyMap<string, number>): Promise<boolean> {
+    const { messaging, system, isResponsive } = this.#host
+    const witnesses = messaging.promptMembers().filter((member) => !lacking.has(member))
+    const answers = await withTimeout(system, ANSWER_TIMEOUT_MS, this.#closed.signal, (limit) =>
+      Promise.all(witnesses.slice(0, MAX_ASKED_WITNESSES).map((member) => isResponsive(member, limit))),
+    )
+    return answers.includes(true)
   }
 
   #warnOnce(): void {
@@ -98,12 +112,10 @@ export class Undelivered {
   }
 
   /** Returns the number of messages that each member lacks. Messages that were already discarded count as one. */
-  #counts(): Map<string, number> {
+  #counts(countOf: (frames: Uint8Array) => number = countMessages): Map<string, number> {
     const { memberlist, messaging, topics } = this.#host
     const live = new Set(
-      memberlist
-        .members()
-        .flatMap(({ name, isSelf, status }) => (!isSelf && (status === 'alive' || status === 'suspect') ? [name] : [])),
+      memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && isLive(status) ? [name] : [])),
     )
     const owed = new Set(messaging.owed())
     // A member that stays dead while others are alive has stopped, or gets a gap from them when it returns.
@@ -113,7 +125,7 @@ export class Undelivered {
       let count =
         topics.unsentCount(member) ?? topics.publishedCount - (this.#dead.get(member) ?? topics.publishedCount)
       if (owed.has(member)) {
-        for (const frames of messaging.releasedFrames(member)) count += countMessages(frames)
+        for (const frames of messaging.releasedFrames(member)) count += countOf(frames)
         if (!live.has(member)) count ||= 1
       }
       if (count > 0) counts.set(member, count)
@@ -133,6 +145,8 @@ export class Undelivered {
     }
   }
 }
+
+const isLive = (status: string | undefined): boolean => status === 'alive' || status === 'suspect'
 
 function countMessages(frames: Uint8Array): number {
   let count = 0

@@ -16,6 +16,7 @@ import {
   hasRingRules,
   hasSessions,
   lacksStore,
+  type NoticeKind,
   runOf,
 } from '../wire/handshake.ts'
 import { type MemberConnection, type MessagingHost, sealingOf } from './host.ts'
@@ -87,8 +88,8 @@ export class Streams {
     this.#handshake.offerClocks()
   }
 
-  lossNotice(): Uint8Array {
-    return this.#handshake.lossNotice()
+  notice(kind: NoticeKind): Uint8Array {
+    return this.#handshake.notice(kind)
   }
 
   connect(dial: Dial): void {

@@ -15,6 +15,8 @@ const HOP_HELLO_BYTES = 1 + 16
 const HAS_PATH_TESTS = 1
 /** The first byte of the notice by which a stopping process reports undelivered messages without a connection. */
 const LOSS_NOTICE = 0x82
+/** The same for a running process, which will deliver the messages if a connection recovers. */
+const BACKLOG_NOTICE = 0x84
 const RUN_BYTES = 8
 const HELLO_BYTES = 1 + RUN_BYTES + 16
 
@@ -51,8 +53,8 @@ export class Handshake {
     this.#features[0]! |= HAS_CLOCKS
   }
 
-  lossNotice(): Uint8Array {
-    return concatBytes([Uint8Array.of(LOSS_NOTICE), this.#run])
+  notice(kind: NoticeKind): Uint8Array {
+    return concatBytes([Uint8Array.of(kind === 'loss' ? LOSS_NOTICE : BACKLOG_NOTICE), this.#run])
   }
 
   newHello(): Uint8Array {
@@ -62,7 +64,12 @@ export class Handshake {
 
 export const isHello = (hello: Uint8Array): boolean => hello[0] === VERSION && hello.length >= HELLO_BYTES
 
-export const isLossNotice = (notice: Uint8Array): boolean => notice[0] === LOSS_NOTICE && notice.length > RUN_BYTES
+export type NoticeKind = 'loss' | 'backlog'
+
+export function noticeKindOf(notice: Uint8Array): NoticeKind | undefined {
+  if (notice.length <= RUN_BYTES) return undefined
+  return notice[0] === LOSS_NOTICE ? 'loss' : notice[0] === BACKLOG_NOTICE ? 'backlog' : undefined
+}
 
 export const newHopHello = (): Uint8Array =>
   concatBytes([Uint8Array.of(HOP_VERSION), randomBytes(HOP_HELLO_BYTES - 1), Uint8Array.of(HAS_PATH_TESTS)])

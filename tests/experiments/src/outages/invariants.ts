@@ -46,11 +46,9 @@ const invariants = {
       if (atMs > healMs + RECOVERY_MS) yield [atMs, `${observer} declared ${name} dead after its network had recovered`]
   },
 
-  *'delivered-or-reported'({ case: { outage, ending }, replicas }) {
-    // Only the sender can know of the loss if it loses packets and connections at once, or if it answers probes until
-    // it crashes, and the proxy then resets connections that had only stalled.
-    const isLikeCrash =
-      outage?.mode === 'refuse' ? outage.protocol === 'both' : outage?.protocol === 'tcp' && ending === 'crash'
+  *'delivered-or-reported'({ case: { outage }, replicas }) {
+    // A process that loses packets and connections at once looks like a crashed one, so only it can know of the loss.
+    const isLikeCrash = outage?.protocol === 'both' && outage.mode === 'refuse'
     for (const [receiver, sender] of pairs(replicas)) {
       if (receiver.state !== 'running' || (isLikeCrash && wasWarned(sender))) continue
       for (const message of sender.sent)
