@@ -150,7 +150,7 @@ export class Continuity {
       messaging.open(member)
       if (!(await isStillClosedAfter(CLOSE_TOLERANCE_MS))) return
     }
-    remember(this.#doubtedCloses, member, closedAtMs) // mutant: doubt-close
+    remember(this.#doubtedCloses, member, closedAtMs)
   }
 
   /**
@@ -298,6 +298,7 @@ export class Continuity {
   #isCloseDoubted(member: string, { run, closedAtMs }: RemoteProcess): boolean {
     if (closedAtMs === undefined) return false
     const hadBacklog = closedAtMs - (this.#backlogs.get(keyOf(member, run)) ?? -Infinity) <= BACKLOG_VALID_MS
+    // mutant: doubt-close
     return hadBacklog || this.#doubtedCloses.get(member) === closedAtMs || this.#wasPausedAt(closedAtMs)
   }
 

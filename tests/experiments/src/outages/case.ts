@@ -11,6 +11,8 @@ export interface Outage {
   /** Whether only the link to the first member fails. */
   readonly isOneLink: boolean
   readonly durationMs: number
+  /** Whether it ends early, just as the member declares another one dead. Random durations rarely hit that moment. */
+  readonly endsAtVerdict?: boolean
 }
 
 export interface OutageCase {
@@ -70,5 +72,6 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
     durationMs: between(MIN_OUTAGE_MS, oneOf(SHORT_OUTAGE_MS, MAX_OUTAGE_MS)),
   }
   const ending = oneOf('stay', 'stay', 'stay', 'leave', 'leave', 'crash')
-  return { ...common, size, outage, ending, endingAfterMs: between(0, outage.durationMs) }
+  const endsAtVerdict = ending === 'stay' && seed % 3 === 1
+  return { ...common, size, outage: { ...outage, endsAtVerdict }, ending, endingAfterMs: between(0, outage.durationMs) }
 }

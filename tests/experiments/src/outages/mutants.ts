@@ -35,7 +35,7 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     name: 'closed connection taken for a crash',
     wrong: 'a sender that outlives its proxy and then crashes causes no gap',
     at: 'doubt-close',
-    change: drop,
+    change: code('false'),
     invariant: 'delivered-or-reported',
   },
   {

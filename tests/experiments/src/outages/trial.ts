@@ -96,7 +96,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     proxies.set(outage && { ...outage, address: affected.address, peer: replicas[0]!.address })
     const ended = end(affected)
     ended.catch(() => {})
-    await advance(world, outage?.durationMs ?? 0)
+    await runUntil(world, () => outage?.endsAtVerdict === true && affected.deaths.length > 0, outage?.durationMs ?? 0)
     proxies.set(undefined)
     const healMs = world.now
     trace('OUTAGE ENDS')
