@@ -1,6 +1,11 @@
-/** Searches for a case that catches a mutant of the sharded state. The fixed case runs first, then the seeds from 1. */
+/** Searches for a case that catches a mutant of the sharded state. The fixed cases run first, then the seeds from 1. */
 import { answerSearch } from '../mutants/search.ts'
 import { overtakenClaim } from './overtaken-claim.ts'
+import { staleCaller } from './stale-caller.ts'
 import { shardingTrial } from './trial.ts'
 
-answerSearch(async (number) => (number === 1 ? overtakenClaim() : (await shardingTrial(number - 1)).violations))
+const fixedCases = [overtakenClaim, staleCaller]
+
+answerSearch(
+  async (number) => fixedCases[number - 1]?.() ?? (await shardingTrial(number - fixedCases.length)).violations,
+)
