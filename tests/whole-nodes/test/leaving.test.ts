@@ -277,3 +277,15 @@ describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during l
     expect([await outcome, heard]).toEqual(['ok', [0, 1]])
   })
 })
+
+it("leave() does not report hearsay's own unanswered requests as unfinished work", async () => {
+  const { cluster, a, b } = await trio()
+  b.node.on('member', ({ type, member }) => {
+    if (type !== 'leave' || !member.isSelf) return
+    a.process.pause(5000)
+    // A connection that opens in the last turn of the leave causes the same system request.
+    void outcomeOf(b.node.announce())
+  })
+  await cluster.finish(b.node.leave())
+  expect(b.warnings).toEqual([])
+})

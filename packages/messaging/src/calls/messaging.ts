@@ -44,7 +44,7 @@ interface Unfinished {
   readonly handlers: readonly UnfinishedCalls[]
   /** Members that have not acknowledged every call of the application. */
   readonly members: readonly string[]
-  /** The number of this member's requests that are still in flight. */
+  /** The number of the application's requests that are still in flight. */
   readonly requests: number
   /** Whether the application has received messages that it has not consumed. */
   readonly hasUnread: boolean
@@ -520,7 +520,7 @@ export class Messaging {
     return {
       handlers: this.#handlers.unfinished().filter(({ name }) => name !== SYSTEM_REQUEST),
       members: Array.from(new Set([...members, ...(this.#topics?.awaited?.() ?? [])])),
-      requests: this.#requests.count,
+      requests: this.#requests.namedCount,
       hasUnread: !this.#receiver.isEmpty || (this.#topics?.hasUnread || this.#topics?.hasDiscarded) === true,
     }
   }
