@@ -1,7 +1,7 @@
-// Goal: released members understand the refusals of a leaving one. Method: their real code, on a network in memory.
+// Goal: released members understand a leaving one. Method: their real code, on a network in memory.
 
 import { expect, it, onTestFinished } from 'vitest'
-import { createNode, memoryNetwork } from '../../apps/node/src/index.ts'
+import { createNode, memoryNetwork, register } from '../../apps/node/src/index.ts'
 import { importReleased } from './sources.ts'
 
 const patience = { timeout: 60_000 }
@@ -31,6 +31,43 @@ it.each([
     finish!('done')
     expect(await answer).toBe('done')
     await leaving
+  },
+  200_000,
+)
+
+it.each([
+  ['607bccd', true],
+  ['46ded5b', true],
+  ['addca39', true],
+  ['ac46a89', true],
+  ['46ded5b', false],
+  ['ac46a89', false],
+] as const)(
+  'a member that leaves its store to %s warns unless that has the value type (%s)',
+  async (release, hasType) => {
+    const released = await importReleased<{ createNode: typeof createNode; register: typeof register }>(release, 'node')
+    const network = memoryNetwork()
+    const quiet = { debug() {}, info() {}, warn() {}, error() {} }
+    const values = hasType ? [{ ...released.register, codecId: 'custom' }] : []
+    const old = await released.createNode({
+      name: 'old',
+      transport: network.transport('10.0.0.1:7946'),
+      values,
+      logger: quiet,
+    })
+    onTestFinished(() => old.close())
+    const codes: unknown[] = []
+    const logger = { ...quiet, warn: (_: string, fields?: Record<string, unknown>) => void codes.push(fields?.code) }
+    const type = { ...register, codecId: 'custom' }
+    const transport = network.transport('10.0.0.2:7946')
+    const node = await createNode({ name: 'new', join: [old.address], transport, values: [type], logger })
+    onTestFinished(() => node.close())
+    // The leave notice then carries a name.
+    node.kv.replicator!.departures.memberChanged('fail', 'crashed')
+    await node.kv.update('key', type, (held) => held.set(new Uint8Array(1)))
+    await node.leave()
+    expect(codes.includes('HEARSAY_STORE_NOT_TRANSFERRED')).toBe(!hasType)
+    expect([old.kv.keys(), old.kv.metrics().peerMessagesInvalid ?? 0]).toEqual([hasType ? ['key'] : [], 0])
   },
   200_000,
 )

@@ -3,14 +3,7 @@
 import { type JoinFailure, SeedJoiner } from '@hearsay/discovery'
 import { CountingResolver, seedOptionNames } from '@hearsay/discovery/internal'
 import type { KvChange, KvStore, PlainValue } from '@hearsay/kv'
-import {
-  FailedMembers,
-  Histogram,
-  isStorePair,
-  PUBLISHED_PREFIX,
-  PublishedState,
-  storeDelegate,
-} from '@hearsay/kv/internal'
+import { Histogram, isStorePair, PUBLISHED_PREFIX, PublishedState, storeDelegate } from '@hearsay/kv/internal'
 import {
   type JoinResult,
   type Member,
@@ -141,7 +134,6 @@ class ClusterNode implements HearsayNode {
   readonly #settings: Settings
   readonly #transport: Transport
   readonly #memberlist: Memberlist
-  readonly #failedMembers = new FailedMembers()
   readonly #members: TaggedMembers
   readonly #messages: MessagingFacade
   readonly #resolver: CountingResolver
@@ -195,7 +187,7 @@ class ClusterNode implements HearsayNode {
       this.#memberlist.on('member', ({ type, member }) => {
         if (type !== 'join' && type !== 'fail' && type !== 'leave') return
         store.peersChanged()
-        this.#failedMembers.changed(type, member.name, system.now())
+        this.kv.replicator?.departures.memberChanged(type, member.name)
       })
     }
     if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings, system.random)
@@ -475,7 +467,8 @@ class ClusterNode implements HearsayNode {
       store: this.kv,
       memberlist: this.#memberlist,
       messaging: this.#messages.messaging,
-      failedMembers: this.#failedMembers,
+      unreachedSeeds: () =>
+        this.joined ? [] : this.seeds().flatMap(({ seed, outcome }) => (outcome === 'failed' ? [seed] : [])),
       isNameInUse: this.#seeds.isNameInUse,
       serf: this.serf,
     }

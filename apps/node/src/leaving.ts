@@ -4,7 +4,7 @@
  */
 import { whileOthersListen } from '@hearsay/discovery/internal'
 import type { KvStore } from '@hearsay/kv'
-import { type FailedMembers, flushBeforeLeaving, type PublishedState, StoreHandover } from '@hearsay/kv/internal'
+import { flushBeforeLeaving, type PublishedState, StoreHandover } from '@hearsay/kv/internal'
 import type { Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
 import { HANDOVER_TIMEOUT_MS, type Presences, type Topics, type Witness } from '@hearsay/messaging/internal'
@@ -41,7 +41,8 @@ export interface LeavingParts {
   readonly topics: Topics
   readonly store: KvStore
   readonly memberlist: Memberlist
-  readonly failedMembers: FailedMembers
+  /** Returns the seeds that have failed, if this node has never joined a cluster. */
+  readonly unreachedSeeds: () => readonly string[]
   readonly messaging: Messaging
   /** Whether another live member has this node's name. Peers would then apply our leave message to that member. */
   readonly isNameInUse: boolean
@@ -66,10 +67,10 @@ export async function leaveCluster(
   const limitOf = (timeoutMs: number): TimeLimit =>
     new TimeLimit(limit.timers, limit.atMost(timeoutMs || Number.POSITIVE_INFINITY), limit.signal)
   const flushLimit = limitOf(flushTimeoutMs)
-  const storeHandover = new StoreHandover(store, memberlist, parts.failedMembers, limitOf(transferTimeoutMs))
-  await flush(parts, flushLimit)
   // Peers reject a member whose name is in use, so there is nobody to hand the store to.
-  if (!isNameInUse) await storeHandover.finish()
+  const storeHandover = isNameInUse ? undefined : new StoreHandover(store, memberlist, limitOf(transferTimeoutMs))
+  await flush(parts, flushLimit)
+  await storeHandover?.finish()
   const handOver = (): Promise<void> =>
     whileOthersListen(memberlist, limit, HANDOVER_TIMEOUT_MS, (signal) => witness.handOver(signal))
   await handOver()
@@ -85,8 +86,8 @@ export async function leaveCluster(
   // broadcast was lost.
   if (witness.isHandoverUnconfirmed) await handOver()
   await within(flushLimit, (signal) => messaging.drain.finishLateArrivals(signal))
-  await storeHandover.finishAfterAnnouncement()
-  storeHandover.report(logger)
+  await storeHandover?.finishAfterAnnouncement()
+  storeHandover?.report(logger, parts.unreachedSeeds())
   return failure
 }
 

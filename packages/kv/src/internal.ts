@@ -1,7 +1,6 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
 export { type ChangeNote, rejectionOf } from './events.ts'
-export { FailedMembers } from './failed-members.ts'
 export { flushBeforeLeaving } from './final-flush.ts'
 export { Histogram } from './metrics.ts'
 export { valueTypeProblems } from './options.ts'

@@ -546,6 +546,13 @@ export class KvStore {
     return this.#sent.exchange(members, signal, this.#system)
   }
 
+  /** @internal Returns the codec ids of the replicated keys that are not deleted. */
+  replicatedCodecIds(): string[] {
+    const inUse = new Set<string>()
+    for (const { type, deleted } of this.#listed('')) if (!deleted) inUse.add(type.codecId)
+    return [...inUse].filter((codecId) => this.#options.maySend?.(codecId) ?? true)
+  }
+
   /** @internal Rejects further writes, so that a leaving member can deliver all that have resolved. */
   rejectWrites(): void {
     this.#writing.abort(new KvError('STOPPED', 'the store is closing, because its member has left the cluster'))

@@ -1,10 +1,10 @@
 /**
- * Keeps a leaving member until its store is safe: transfers have finished, and its peers are known to have the data.
- * One holder is not enough, because it may be leaving too. It waits for as long as there is progress.
+ * Keeps a leaving member until its peers have its store, for as long as there is progress. One rule decides whether the
+ * leave is silent: a member that stays has confirmed the store during the leave, or every other member has left or is
+ * leaving.
  */
 import type { ProblemLogger } from '@hearsay/runtime'
 import { pause, type TimeLimit } from '@hearsay/runtime/internal'
-import type { FailedMembers } from './failed-members.ts'
 import type { KvStore } from './kv-store.ts'
 
 /** Time without progress after which the handover is abandoned. */
@@ -18,6 +18,8 @@ const MAX_STATE_COPIES = 4
 const POLL_MS = 10
 /** Interval between requests to compare stores. */
 const COMPARE_EVERY_MS = 250
+/** Maximum number of push/pulls with one Go member during a leave. */
+const MAX_EXCHANGES = 2
 /** Maximum number of peers in one log line. */
 const MAX_LOGGED_PEERS = 10
 
@@ -25,38 +27,40 @@ const MAX_LOGGED_PEERS = 10
 interface Transfer {
   readonly peer: string
   readonly startedAtMs: number
-  readonly isSending: boolean
   readonly progressAtMs: number
   readonly isStalled: boolean
 }
 
-/** The parts of a memberlist that the handover reads. */
+/** The parts of a memberlist that the handover uses. */
 interface HandoverMembers {
   stateTransfers(): readonly Transfer[]
+  exchangeWith(name: string): Promise<boolean>
+  members(): readonly { readonly name: string; readonly status: string }[]
   member(name: string): { readonly status: string; readonly address: string } | undefined
 }
 
 export class StoreHandover {
   readonly #store: KvStore
   readonly #members: HandoverMembers
-  readonly #failed: FailedMembers
   readonly #limit: TimeLimit
   readonly #startedAtMs: number
-  /** The peers of the transfers that were abandoned. */
-  readonly #abandoned = new Set<string>()
   #bulkBytes: number
-  /** The time until which data counts as still flowing to a peer. */
-  #flowsUntilMs = Number.NEGATIVE_INFINITY
+  /** The push/pulls with Go members, oldest first. `isAnswered` is unset while one is in flight. */
+  readonly #exchanges: { readonly member: string; readonly atMs: number; isAnswered?: boolean }[] = []
 
   /** Create it when the leave begins. `limit` holds the timeouts that the user has set. */
-  constructor(store: KvStore, members: HandoverMembers, failed: FailedMembers, limit: TimeLimit) {
+  constructor(store: KvStore, members: HandoverMembers, limit: TimeLimit) {
     this.#store = store
     this.#members = members
-    this.#failed = failed
     this.#limit = limit
     this.#startedAtMs = limit.timers.now()
-    store.replicator?.beginHandover()
     this.#bulkBytes = store.replicator?.bulkBytes ?? 0
+    const suspects = () => members.members().flatMap(({ name, status }) => (status === 'suspect' ? [name] : []))
+    const codecIds = store.replicatedCodecIds()
+    store.replicator?.beginHandover(codecIds, suspects)
+    // The flush may use up a short timeout.
+    const copies = store.replicator?.copies()
+    if (copies && (codecIds.length > 0 || !copies.isDelivered)) this.#exchange(copies.gossipOnly)
   }
 
   /** Waits, before the leave is announced, until transfers have finished and the peers have the store. */
@@ -73,25 +77,17 @@ export class StoreHandover {
     return this.#handOver(true)
   }
 
-  /** Warns unless a live member has confirmed the store, or every other member has left gracefully. */
-  report(logger: Pick<ProblemLogger, 'warn'>): void {
+  /** Warns unless the rule above holds. `unreachedSeeds` stand for a cluster that this member has never joined. */
+  report(logger: Pick<ProblemLogger, 'warn'>, unreachedSeeds: readonly string[]): void {
     const { replicator, closing } = this.#store
     if (replicator === undefined || closing.aborted) return
-    const { isDelivered, holders, gossipOnly, lacking, live } = replicator.copies()
+    const { isDelivered, holders, gossipOnly, staying } = replicator.copies()
+    const peers = [...staying, ...replicator.departures.missing, ...unreachedSeeds]
+    const hasNothing = isDelivered && this.#store.replicatedCodecIds().length === 0
+    if (hasNothing || this.#isHeldBy(holders, gossipOnly) || peers.length === 0) return
     const keys = this.#store.keys().length
-    if (isDelivered && keys === 0) return
-    const sending = this.#members.stateTransfers().flatMap(({ peer, isSending }) => (isSending ? [peer] : []))
-    const unfinished = [...new Set([...this.#abandoned, ...sending])]
-    // Go members cannot confirm anything, so gossip is trusted to have reached them.
-    const isGossiped = unfinished.length === 0 && gossipOnly.some((name) => this.#isAlive(name))
-    // If a limit has interrupted a transfer, there was no time to find out whether the holders are leaving too.
-    const isInterrupted =
-      this.#limit.atMost(POLL_MS) === 0 && this.#limit.timers.now() < this.#flowsUntilMs && lacking.length > 0
-    if ((holders.length > 0 || isGossiped) && !isInterrupted) return
-    const peers = [lacking, unfinished, live, this.#failed.names()].find(({ length }) => length > 0)
-    if (peers === undefined) return
     logger.warn(
-      'this member is leaving before its store has been transferred, so keys that only it has are lost; allow leave() more time, check the link, or use dataDir',
+      'this member is leaving before its store has been transferred, so keys that only it has are lost; allow leave() more time, check the link and the value types and kvTraffic of the peers, or use dataDir',
       { peers: peers.slice(0, MAX_LOGGED_PEERS).join(', '), keys, code: 'HEARSAY_STORE_NOT_TRANSFERRED' },
     )
   }
@@ -100,7 +96,8 @@ export class StoreHandover {
     const { timers } = this.#limit
     const { replicator, stateBytes } = this.#store
     if (replicator === undefined) return
-    const isEmpty = this.#store.keys().length === 0
+    const codecIds = this.#store.replicatedCodecIds()
+    replicator.requireTypes(codecIds)
     const startedAtMs = timers.now()
     let dueAtMs = Math.max(isAnnounced ? 0 : this.#startedAtMs + STALL_MS, startedAtMs + MIN_COMPARISON_MS)
     // The first comparison waits too, because a joiner may be about to request the state, which would travel twice.
@@ -109,13 +106,14 @@ export class StoreHandover {
     const maxBulkBytes = replicator.bulkBytes + MAX_STATE_COPIES * stateBytes
     await this.#while(() => {
       const now = timers.now()
-      const { isDelivered, holders, lacking, trailing, unreachable } = replicator.copies()
-      const hasNothing = isEmpty && isDelivered
+      const { isDelivered, holders, lacking, trailing, unreachable, gossipOnly } = replicator.copies()
+      const hasNothing = codecIds.length === 0 && isDelivered
       // Until writes are rejected, some may always be in flight.
       const [having, missing] = isAnnounced
         ? [holders, [...lacking, ...trailing]]
         : [[...holders, ...trailing], lacking]
-      const isHeld = hasNothing || having.some((name) => this.#isAlive(name))
+      const alive = having.filter((name) => this.#isAlive(name))
+      const isHeld = hasNothing || this.#isHeldBy(alive, gossipOnly)
       const transfers = this.#transfers(startedAtMs)
       const isMoving = transfers.some(({ progressAtMs }) => now - progressAtMs < QUIET_MS)
       const isTransferring = isMoving || (!isHeld && transfers.length > 0)
@@ -123,8 +121,6 @@ export class StoreHandover {
       const isSending = bulkBytes > this.#bulkBytes
       this.#bulkBytes = bulkBytes
       if (isTransferring || isSending) dueAtMs = now + STALL_MS
-      // At first, the acknowledged bytes are those of the flush.
-      if (isMoving || (isSending && now - startedAtMs >= POLL_MS)) this.#flowsUntilMs = now + QUIET_MS
       // A comparison during a transfer would send the same data again.
       if (isMoving) comparedAtMs = now
       const isResponsive = (name: string): boolean =>
@@ -137,8 +133,40 @@ export class StoreHandover {
         const uploads = new Set(transfers.map(({ peer }) => peer))
         replicator.compareNow(awaited.filter((name) => !uploads.has(this.#members.member(name)?.address ?? '')))
       }
-      return isTransferring || (awaited.length > 0 && now < dueAtMs)
+      // Even if the store is held, because its holders may leave after the announcement, when it is too late.
+      if (!isAnnounced && !hasNothing && !isTransferring) this.#exchange(gossipOnly)
+      const isExchanging = this.#exchanges.some(({ isAnswered }) => isAnswered === undefined)
+      const isWaiting = awaited.length > 0 || (isExchanging && (!isHeld || now - startedAtMs < QUIET_MS))
+      return isTransferring || (isWaiting && now < dueAtMs)
     })
+  }
+
+  /** Whether the holders together have the store, or Go members stay and one has received it. */
+  #isHeldBy(holders: readonly string[], gossipOnly: readonly string[]): boolean {
+    if (this.#store.replicator!.haveTypes(holders)) return true
+    const answered = this.#exchanges.find(({ isAnswered }) => isAnswered)
+    return gossipOnly.length > 0 && answered !== undefined && this.#members.member(answered.member)?.status !== 'dead'
+  }
+
+  /**
+   * Starts a push/pull, which is all that a Go member can confirm, with the next of these members. Does nothing if one
+   * has answered, or a recent one is in flight.
+   */
+  #exchange(members: readonly string[]): void {
+    const exchanges = this.#exchanges
+    const now = this.#limit.timers.now()
+    if (this.#limit.atMost(POLL_MS) === 0) return
+    if (exchanges.some(({ isAnswered, atMs }) => isAnswered ?? now - atMs < QUIET_MS)) return
+    const attempts = (name: string): number => exchanges.filter(({ member }) => member === name).length
+    const [member] = members.toSorted(
+      (a, b) => attempts(a) - attempts(b) || Number(this.#isAlive(b)) - Number(this.#isAlive(a)),
+    )
+    if (member === undefined || attempts(member) >= MAX_EXCHANGES) return
+    const index = exchanges.push({ member, atMs: now }) - 1
+    const end = (isAnswered: boolean): void => {
+      exchanges[index]!.isAnswered = isAnswered
+    }
+    this.#members.exchangeWith(member).then(end, () => end(false))
   }
 
   /**
@@ -146,9 +174,7 @@ export class StoreHandover {
    * of them cannot prolong the wait.
    */
   #transfers(sinceMs: number): Transfer[] {
-    const transfers = this.#members.stateTransfers().filter(({ startedAtMs }) => startedAtMs < sinceMs + STALL_MS)
-    for (const { peer, isSending, isStalled } of transfers) if (isSending && isStalled) this.#abandoned.add(peer)
-    return transfers.filter(({ isStalled }) => !isStalled)
+    return this.#members.stateTransfers().filter((each) => !each.isStalled && each.startedAtMs < sinceMs + STALL_MS)
   }
 
   #isAlive(name: string): boolean {

@@ -526,9 +526,9 @@ export type WarningCode =
    */
   | 'HEARSAY_SOCKET_IO_CALLBACK_FAILED'
   /**
-   * `leave()` ended before a live member had confirmed the store, because the transfer stalled, a timeout expired, or
-   * `peers` were cut off or had failed. Keys that no other member has are lost. Fix: allow `leave()` more time, check
-   * the link, or keep the store in a `dataDir`.
+   * `leave()` ended before a member that stays had confirmed the store: the transfer stalled, a timeout expired, or
+   * `peers` are cut off, have failed, lack a value type or have `kvTraffic: false`. Keys that no other member has are
+   * lost. Fix: allow `leave()` more time, check the link and those options, or keep the store in a `dataDir`.
    */
   | 'HEARSAY_STORE_NOT_TRANSFERRED'
   /**

@@ -1,7 +1,10 @@
 // Goal: leave() finishes a store transfer that is making progress, or reports the loss. Method: whole nodes on virtual
 // time. The old replica's store takes 13 s to cross its link, which is longer than every default timeout.
 import { randomBytes } from 'node:crypto'
+import { KvStore } from '@hearsay/kv'
+import { Memberlist } from '@hearsay/membership'
 import { type NodeOptions, register } from '@hearsay/node'
+import { Host } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
 import { Sidecar } from './sidecar.ts'
 import { Cluster, type Member, upTo } from './topic-cluster.ts'
@@ -383,4 +386,135 @@ it('a replica whose timeout interrupts a transfer reports it, because the holder
   await cluster.wait(1000)
   await cluster.finish(Promise.all(olds.map(({ node }) => node.leave({ timeoutMs: 3000 }))))
   expect(losses()).toContain('old-0')
+})
+
+const writeOne = (cluster: Cluster, { node }: Member, type = register) =>
+  cluster.finish(node.kv.update(type.codecId, type, (held) => held.set(new Uint8Array(1))))
+
+it('the last of two members reports its writes if the third was cut off 11 minutes ago', async () => {
+  const { cluster, olds, first, write, leave, losses } = await replicas(3, 1)
+  cluster.isolate(olds[2]!, olds.slice(0, 2))
+  await cluster.finish(write('late'))
+  await cluster.wait(660_000)
+  await leave([first])
+  await leave([olds[1]!])
+  expect(losses()).toEqual(['old-1'])
+})
+
+it.each([
+  { status: 'suspect', returns: false },
+  { status: 'dead', returns: false },
+  { status: 'dead', returns: true },
+])(
+  'a replica reports a member that was $status two deploys ago, unless it returns ($returns)',
+  async ({ status, returns }) => {
+    const { cluster, sidecars, olds, first, write, leave, losses } = await replicas(2, 1)
+    sidecars[1]!.stop('dropped', false)
+    await cluster.finish(write('late'))
+    while (first.node.member('old-1')?.status !== status) await cluster.wait(100)
+    const second = await cluster.start('second', first)
+    await leave([first])
+    const third = await cluster.start('third', second)
+    await leave([second])
+    if (returns) {
+      olds[1]!.process.crash()
+      await leave([await cluster.start('old-1', third)])
+    }
+    await leave([third])
+    expect([losses(), second.warnings.includes(LOSS), third.warnings.includes(LOSS)]).toEqual([[], false, !returns])
+  },
+)
+
+it('a replica that has never reached its seed reports its writes', async () => {
+  const { cluster, sidecars, first, leave } = await replicas(1, 1)
+  sidecars[0]!.stop('refused', false)
+  const replica = await cluster.start('new', first)
+  await writeOne(cluster, replica)
+  await leave([replica])
+  expect(replica.warnings).toContain(LOSS)
+})
+
+it.each([50, 300])('two holders that leave within %i ms report what the unreachable third lacks', async (timeoutMs) => {
+  const { cluster, olds, write, losses } = await replicas(3, 1)
+  const pair = olds.slice(0, 2)
+  cluster.isolate(olds[2]!, pair)
+  await cluster.finish(write('late'))
+  await cluster.wait(100)
+  await cluster.finish(Promise.all(pair.map(({ node }) => node.leave({ timeoutMs }))))
+  expect(losses()).toEqual(['old-0', 'old-1'])
+})
+
+it('a new cluster that stops within 50 ms logs no loss', async () => {
+  const cluster = new Cluster()
+  const members: Member[] = []
+  for (const index of upTo(5)) members.push(await cluster.start(`member-${index}`, members[0]))
+  await cluster.wait(700)
+  await writeOne(cluster, members[0]!)
+  await cluster.finish(Promise.all(members.map(({ node }) => node.leave({ timeoutMs: 50 }))))
+  expect(members.flatMap(({ warnings }) => warnings)).toEqual([])
+})
+
+const [red, blue] = [
+  { ...register, codecId: 'red' },
+  { ...register, codecId: 'blue' },
+]
+
+it.each(
+  [
+    { have: 'no store', peers: [{ kvTraffic: false }], isLost: true },
+    { have: 'one of its two value types', peers: [{ values: [red] }], isLost: true },
+    { have: 'both of its value types', peers: [{ values: [red, blue] }], isLost: false },
+    { have: 'one of its value types each', peers: [{ values: [red] }, { values: [blue] }], isLost: false },
+  ].flatMap((row) => [0, 5000].map((ms) => ({ ...row, ms }))),
+)('a member whose peers joined $ms ms ago and have $have reports a loss: $isLost', async ({ peers, isLost, ms }) => {
+  const { cluster, old, leave } = await setUp({ values: [red, blue, { ...register, codecId: 'unused' }] })
+  for (const type of [red, blue]) await writeOne(cluster, old, type)
+  for (const [index, options] of peers.entries()) await cluster.start(`peer-${index}`, old, options)
+  await cluster.wait(ms)
+  expect(await leave()).toBeLessThan(4000)
+  expect(old.warnings.includes(LOSS)).toBe(isLost)
+})
+
+/** Starts a member and `count` peers that replicate only by gossip and push/pull, as Go members do. */
+async function amongGoMembers(count: number) {
+  const stage = await setUp()
+  const { cluster, old } = stage
+  const peers = []
+  for (const index of upTo(count)) {
+    const process = new Host(cluster.world, cluster.network, `10.0.1.${index + 1}:7946`).spawn()
+    const logger = { debug() {}, info() {}, warn() {}, error() {} }
+    const store = new KvStore({ system: process.options.system, logger })
+    const memberlist = new Memberlist({ name: `go-${index}`, logger, ...process.options }).use(store.delegate())
+    await cluster.finish(memberlist.start().then(() => memberlist.join([old.node.address])))
+    peers.push({ process, store, address: memberlist.address })
+  }
+  await cluster.wait(5000)
+  return { ...stage, peers }
+}
+
+it('a member reports its writes if its only peer is a Go member that has just crashed', async () => {
+  const { cluster, old, peers, leave } = await amongGoMembers(1)
+  await writeOne(cluster, old)
+  await cluster.wait(2000)
+  peers[0]!.process.crash()
+  expect(await leave()).toBeLessThan(5000)
+  expect(old.warnings).toContain(LOSS)
+})
+
+it.each([0, 1])('a member hands its store to the other Go member if go-%i is unreachable', async (index) => {
+  const { cluster, old, peers, leave } = await amongGoMembers(2)
+  cluster.network.cut(old.node.address, peers[index]!.address, 'both')
+  await writeOne(cluster, old)
+  expect(await leave()).toBeLessThan(6000)
+  expect([peers[1 - index]!.store.keys().length, old.warnings]).toEqual([1, []])
+})
+
+it.each([300, undefined])('a leave with timeoutMs %s repairs a Go member that has missed gossip', async (timeoutMs) => {
+  const { cluster, sidecar, old, peers, leave } = await amongGoMembers(1)
+  sidecar.stop('dropped', false)
+  await writeOne(cluster, old)
+  await cluster.wait(1000)
+  sidecar.start()
+  await leave(timeoutMs)
+  expect([peers[0]!.store.keys().length, old.warnings]).toEqual([1, []])
 })

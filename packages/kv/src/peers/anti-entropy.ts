@@ -92,8 +92,8 @@ export type ComparisonInput =
   | { readonly kind: 'learned' }
   /** The clock has stepped, so values that were rejected earlier may be accepted now. */
   | { readonly kind: 'clock-stepped' }
-  /** This member is leaving, and needs to compare with all of `members` now. */
-  | { readonly kind: 'urgent'; readonly members: readonly string[] }
+  /** This member is leaving, and needs to compare with all of `members` now, and learn which of `codecs` they have. */
+  | { readonly kind: 'urgent'; readonly members: readonly string[]; readonly codecs: readonly number[] }
   | { readonly kind: 'message'; readonly member: string; readonly message: ComparisonMessage }
   | { readonly kind: 'confirmed'; readonly member: string; readonly payload: Uint8Array }
   | { readonly kind: 'failed'; readonly member: string; readonly payload: Uint8Array }
@@ -148,6 +148,11 @@ export class AntiEntropy {
   #round: Round | undefined
   /** The comparisons of a leaving member, which run concurrently. */
   readonly #urgentRounds = new Map<string, Round>()
+  /**
+   * The types whose totals are made to differ. A reply omits both equal and undeclared types, so only a difference
+   * shows that a member, of any release, has the type.
+   */
+  #probedCodecs: readonly number[] = []
   #nextAt: number | undefined
   #gapMs = FIRST_GAP_MS
   /**
@@ -196,6 +201,7 @@ export class AntiEntropy {
         this.#startOver()
         break
       case 'urgent':
+        this.#probedCodecs = input.codecs
         for (const member of input.members) this.#compareNow(member)
         break
       case 'message':
@@ -379,7 +385,8 @@ export class AntiEntropy {
     switch (request?.kind) {
       case undefined: {
         const totals = new Map<number, number>()
-        for (const [codec, sums] of yield* this.#sums()) totals.set(codec, totalOf(sums))
+        for (const [codec, sums] of yield* this.#sums())
+          totals.set(codec, addDigests(totalOf(sums), this.#probedCodecs.includes(codec) ? 1 : 0))
         if (this.#store.log) totals.set(LOG_CODEC, totalOf(this.#store.log.sums()))
         return this.#send(member, { kind: 'totals', totals })
       }

@@ -6,8 +6,10 @@
 import { Driver, unlessAborted, whenAborted } from '@hearsay/runtime'
 import type { KvHost, KvPeers } from '../delegate.ts'
 import type { Counters } from '../metrics.ts'
+import { digestOf } from '../replication/digests.ts'
 import type { KvBroadcast } from '../replication/inputs-effects.ts'
 import type { Disarm, KvSystem } from '../system.ts'
+import { builtInTypes } from '../values/built-in-types.ts'
 import {
   AntiEntropy,
   COMPARE_INTERVAL_MS,
@@ -15,9 +17,11 @@ import {
   type ComparisonEffect,
   type ComparisonInput,
 } from './anti-entropy.ts'
+import { Departures } from './departures.ts'
 import { Dissemination, type OnSettled } from './dissemination.ts'
 import { answerLogBuckets, answerLogTotal, LOG_CODEC } from './log-sync.ts'
 import {
+  type BucketsMessage,
   decodeStoreMessage,
   encodeStoreMessage,
   type LogBucketsMessage,
@@ -42,6 +46,9 @@ const BULK_MESSAGE_BYTES = 16 * 1024
 
 /** A connected member that has sent no store message for this long has no store (`kvTraffic: false`). */
 const NO_STORE_AFTER_MS = 2000
+
+/** Number of replies after which a member is known to lack a type. The first may answer an earlier comparison. */
+const REPLIES_WITHOUT_TYPE = 3
 
 /** An encoded key-value pair that members are asked to merge and acknowledge. */
 export interface PairToConfirm {
@@ -73,15 +80,27 @@ export interface DirectReplicatorOptions {
   readonly isGossipSaturated: () => boolean
 }
 
-/** What a leaving member knows about the copies of its store. */
+/** The state of a leave. */
+interface Handover {
+  readonly notice: () => Uint8Array
+  /** The members that have responded since the leave began, and those that have confirmed the whole store since. */
+  readonly responded: Set<string>
+  readonly confirmed: Set<string>
+  /** The number of comparisons that each member has answered. */
+  readonly replies: Map<string, number>
+  /** The digests of the codec ids in use that a member may not have declared. */
+  codecs: readonly number[]
+}
+
+/** What a leaving member knows about the copies of its store. The lists omit members that are leaving too. */
 export interface StoreCopies {
   /** Whether each local change is known to have reached another member. */
   readonly isDelivered: boolean
-  /** The alive or suspect members that may have a store. */
-  readonly live: readonly string[]
+  /** The alive or suspect members that have sent no leave notice. */
+  readonly staying: readonly string[]
   /** The live members that have responded during the leave, and have the store with every local change. */
   readonly holders: readonly string[]
-  /** The live members that cannot confirm anything, such as Go members. */
+  /** The live members that cannot compare stores, such as Go members. */
   readonly gossipOnly: readonly string[]
   /** The peers that could be given the store, and have not confirmed during the leave that they have it. */
   readonly lacking: readonly string[]
@@ -93,6 +112,7 @@ export interface StoreCopies {
 
 export class DirectReplicator {
   readonly dissemination: Dissemination
+  readonly departures: Departures
   /** The total size of the large messages that members have acknowledged. It grows while a backlog or repair drains. */
   bulkBytes = 0
   readonly #options: DirectReplicatorOptions
@@ -103,8 +123,7 @@ export class DirectReplicator {
   readonly #behind = new Set<string>()
   /** The members that are known to have received the whole store, with their incarnation at that time. */
   readonly #holders = new Map<string, number | undefined>()
-  /** The members that have responded since the leave began, and those that have confirmed the whole store since. */
-  #handover: { readonly responded: Set<string>; readonly confirmed: Set<string> } | undefined
+  #handover: Handover | undefined
   readonly #whenSent = new Set<() => void>()
   /**
    * Whether a member's state has arrived while other members were already connected. Those members may lack that data,
@@ -123,6 +142,7 @@ export class DirectReplicator {
   constructor(options: DirectReplicatorOptions) {
     this.#options = options
     const { system, store, counters } = options
+    this.departures = new Departures(options.host)
     this.#comparisons = new AntiEntropy({ store, random: system.random })
     this.#comparisonDriver = new Driver<ComparisonInput, ComparisonEffect>(
       {
@@ -168,17 +188,38 @@ export class DirectReplicator {
     this.dissemination.markDelivered()
   }
 
-  /** Asks the holders to confirm again, because they may have crashed, or missed the changes of other members. */
-  beginHandover(): void {
-    this.#handover = { responded: new Set(), confirmed: new Set() }
+  /**
+   * Sends the leave notice, and asks the holders to confirm again, because they may have crashed, or missed the changes
+   * of other members. The notice precedes every later confirmation, so two leaving members never rely on each other.
+   */
+  beginHandover(codecIds: readonly string[], suspects: () => readonly string[]): void {
+    const notice = () => encodeStoreMessage({ kind: 'leaving', missing: [...this.departures.missing, ...suspects()] })
+    this.#handover = { notice, responded: new Set(), confirmed: new Set(), replies: new Map(), codecs: [] }
+    this.requireTypes(codecIds)
+    const payload = notice()
+    for (const member of this.#links.connected()) this.#post(member, payload)
     // A comparison would send a backlog a second time.
     this.compareNow([...this.#holders.keys()].filter((name) => !this.#isSendingTo(name)))
+  }
+
+  /** Sets the value types that the holders must have declared. */
+  requireTypes(codecIds: readonly string[]): void {
+    const handover = this.#handover!
+    const codecs = codecIds.flatMap((id) => (builtInTypes.some(({ codecId }) => codecId === id) ? [] : [digestOf(id)]))
+    if (codecs.some((codec) => !handover.codecs.includes(codec))) handover.replies.clear()
+    handover.codecs = codecs
+  }
+
+  /** Whether each required type is known to be declared by one of these members. */
+  haveTypes(members: readonly string[]): boolean {
+    const isDeclared = (codec: number) => members.some((name) => this.#links.find(name)?.codecs.includes(codec))
+    return members.length > 0 && !!this.#handover?.codecs.every(isDeclared)
   }
 
   copies(): StoreCopies {
     const { host, system } = this.#options
     const { overlay, hasGossipOnlyMember } = this.#links
-    const { responded, confirmed } = this.#handover ?? {}
+    const { responded, confirmed, replies } = this.#handover ?? {}
     const isDelivered = this.dissemination.hasDelivered(this.dissemination.localCount)
     // A new incarnation may be a new process.
     const hadStore = (name: string): boolean =>
@@ -198,13 +239,17 @@ export class DirectReplicator {
       const status = this.#links.find(name)?.status
       return status === 'down' || (status === 'up' && !responded?.has(name))
     }
-    const peers = overlay.peerNames().filter((name) => mayHaveStore(name) && !isGossipOnly(name))
-    const lacking = peers.filter((name) => !hadStore(name) || !confirmed?.has(name))
+    const areTypesKnown = (name: string): boolean =>
+      this.haveTypes([name]) || (replies?.get(name) ?? 0) >= REPLIES_WITHOUT_TYPE
+    const isStaying = (name: string): boolean => !this.departures.isLeaving(name)
+    const staying = (host.memberNames?.() ?? overlay.members).filter(isStaying)
+    const peers = overlay.peerNames().filter((name) => isStaying(name) && mayHaveStore(name) && !isGossipOnly(name))
+    const lacking = peers.filter((name) => !hadStore(name) || !confirmed?.has(name) || !areTypesKnown(name))
     return {
       isDelivered,
-      live: overlay.members.filter(mayHaveStore),
-      holders: overlay.members.filter(isHolder),
-      gossipOnly: (host.memberNames?.() ?? overlay.members).filter(isGossipOnly),
+      staying,
+      holders: staying.filter(isHolder),
+      gossipOnly: staying.filter(isGossipOnly),
       lacking,
       trailing: peers.filter((name) => !lacking.includes(name) && !isHolder(name)),
       unreachable: peers.filter(isUnreachable),
@@ -213,7 +258,7 @@ export class DirectReplicator {
 
   /** Starts comparisons, which repair the other stores and show that they are complete. */
   compareNow(members: readonly string[]): void {
-    this.#comparisonDriver.input({ kind: 'urgent', members })
+    this.#comparisonDriver.input({ kind: 'urgent', members, codecs: this.#handover?.codecs ?? [] })
   }
 
   /** Must be called when a member's state, or a part of it, arrives. */
@@ -265,10 +310,12 @@ export class DirectReplicator {
     }
     if (message === undefined) counters.peerMessagesInvalid++
     else if (message.kind === 'pairs') this.#takePairs({ ...message, pairs: new Uint8Array(message.pairs) }, member)
+    else if (message.kind === 'leaving') this.departures.noticeArrived(member, message.missing)
     else if ('receipt' in message) this.#links.receiptArrived(member, message)
     else if (message.kind === 'log-records') this.#options.mergeLog(message.records)
     else if (message.kind === 'log-buckets') this.#sendLog(member, message)
     else {
+      if (message.kind === 'totals' || message.kind === 'buckets') this.#recordTypes(member, message)
       if (message.kind === 'totals') this.#compareLogs(member, message)
       this.#comparisonDriver.input({ kind: 'message', member, message })
     }
@@ -332,6 +379,17 @@ export class DirectReplicator {
     return !dissemination.hasSent(count) && (this.#links.find(member)?.isBusy ?? true)
   }
 
+  #recordTypes(member: string, message: TotalsMessage | BucketsMessage): void {
+    const link = this.#links.find(member)
+    if (link === undefined) return
+    if (message.kind === 'totals') link.codecs = [...message.totals.keys()]
+    else if (this.#handover) {
+      const { replies } = this.#handover
+      link.codecs = [...message.types.keys()]
+      replies.set(member, (replies.get(member) ?? 0) + 1)
+    }
+  }
+
   #keyRepaired(): void {
     this.#comparisonDriver.input({ kind: 'learned' })
     if (!this.#isEstablished) return
@@ -374,7 +432,9 @@ export class DirectReplicator {
   #connected(added: string | undefined): void {
     for (const member of this.#behind) if (!this.#links.find(member)) this.#behind.delete(member)
     this.#comparisonDriver.input({ kind: 'members', names: this.#links.connected() })
-    if (added !== undefined) this.dissemination.connected(added)
+    if (added === undefined) return
+    if (this.#handover) this.#post(added, this.#handover.notice())
+    this.dissemination.connected(added)
   }
 
   /**

@@ -25,6 +25,8 @@ export const MAX_PAIR_BYTES = 16 * 1024 * 1024
 export const MAX_QUESTION_BYTES = 1024 * 1024
 /** Maximum number of members to which one member forwards changes on behalf of another. */
 export const MAX_PASSED_TO = 256
+/** Maximum number of failed members that a store remembers, and passes on when its member leaves. */
+export const MAX_MISSING_MEMBERS = 256
 /** Maximum length of a bound in a range of member names. A name has at most 255 bytes. */
 export const MAX_RANGE_BOUND_BYTES = 512
 /** Maximum number of value types in one comparison. */
@@ -47,6 +49,13 @@ export interface PairsMessage {
   readonly passTo: readonly string[]
   /** The pairs, encoded in the full-state layout. */
   readonly pairs: Uint8Array
+}
+
+/** Announces that the sender has begun to leave, so that its copy of the store no longer counts. */
+export interface LeavingMessage {
+  readonly kind: 'leaving'
+  /** The members that the sender has lost contact with. */
+  readonly missing: readonly string[]
 }
 
 /** Confirms that the pairs of a message have been merged. */
@@ -111,6 +120,7 @@ export interface LogRecordsMessage {
 /** Any message between two stores. */
 export type StoreMessage =
   | PairsMessage
+  | LeavingMessage
   | ReceiptMessage
   | TotalsMessage
   | BucketsMessage
@@ -127,16 +137,26 @@ const ROUTED = 2
  * members with those names, so it only merges the pairs and replies with a plain receipt.
  */
 const RANGE = 4
+/**
+ * Flag that marks an empty batch as a {@link LeavingMessage}, whose names are prefixed likewise. An older release would
+ * count a new kind of message as invalid.
+ */
+const LEAVING = 8
 
 /** Encodes a {@link PairsMessage}. `pairs` has the layout of a full state. */
 export function encodeBatch(
   pairs: Uint8Array,
   { isWhole, isRouted, receipt, range }: Pick<PairsMessage, 'isWhole' | 'isRouted' | 'receipt' | 'range'>,
 ): Uint8Array {
-  const bounds = range ? [encodeText(`\0${range.from}`), encodeText(`\0${range.to}`)] : []
+  const flags = (isWhole ? WHOLE : 0) | (isRouted ? ROUTED : 0) | (range ? RANGE : 0)
+  return writeBatch(flags, receipt, range ? [range.from, range.to] : [], pairs)
+}
+
+function writeBatch(flags: number, receipt: number, names: readonly string[], pairs: Uint8Array): Uint8Array {
+  const bounds = names.map((name) => encodeText(`\0${name}`))
   const out = new ByteWriter(bounds.reduce((bytes, bound) => bytes + 2 + bound.length, 8 + pairs.length))
   out.u8(Kind.pairs)
-  out.u8((isWhole ? WHOLE : 0) | (isRouted ? ROUTED : 0) | (range ? RANGE : 0))
+  out.u8(flags)
   out.u32(receipt)
   out.u16(bounds.length)
   for (const bound of bounds) {
@@ -160,6 +180,8 @@ export const GREETING: Uint8Array = encodeBatch(new Uint8Array(0), {
 
 /** Encodes any message other than a {@link PairsMessage}. */
 export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>): Uint8Array {
+  if (message.kind === 'leaving')
+    return writeBatch(LEAVING, 0, message.missing.slice(0, MAX_MISSING_MEMBERS), new Uint8Array(0))
   const out = new ByteWriter()
   out.u8(Kind[message.kind])
   switch (message.kind) {
@@ -247,13 +269,14 @@ export function decodeStoreMessage(payload: Uint8Array): StoreMessage | undefine
   }
 }
 
-function readPairs(reader: ByteReader): PairsMessage {
+function readPairs(reader: ByteReader): PairsMessage | LeavingMessage {
   const flags = reader.u8()
   const receipt = reader.u32()
   const count = reader.u16()
   const hasRange = (flags & RANGE) !== 0
   if (hasRange && count !== 2) reader.fail('malformed', `a range must have 2 bounds, not ${count}`)
   if (count > MAX_PASSED_TO) reader.fail('malformed', `too many forwarding targets: ${count}`)
+  if (flags === LEAVING) return { kind: 'leaving', missing: Array.from({ length: count }, () => readBound(reader)) }
   const range = hasRange ? { from: readBound(reader), to: readBound(reader) } : undefined
   const passTo = hasRange ? [] : Array.from({ length: count }, () => reader.text(reader.u16()))
   const [isWhole, isRouted] = [(flags & WHOLE) !== 0, (flags & ROUTED) !== 0]
