@@ -388,7 +388,7 @@ it('a replica whose timeout interrupts a transfer reports it, because the holder
   expect(losses()).toContain('old-0')
 })
 
-const writeOne = (cluster: Cluster, { node }: Member, type = register) =>
+const writeOne = (cluster: Cluster, { node }: Member, type = { ...register }) =>
   cluster.finish(node.kv.update(type.codecId, type, (held) => held.set(new Uint8Array(1))))
 
 it('the last of two members reports its writes if the third was cut off 11 minutes ago', async () => {
