@@ -22,7 +22,7 @@ export function checkLinks({ views }: Pick<Survey, 'views'>): readonly Finding[]
     {
       code: 'LINK_BROKEN',
       severity: 'warning',
-      summary: `The link between ${first} is broken${others.length > 0 ? `, and ${others.length} more` : ''}. Other members relay their messages`,
+      summary: `The link between ${first} is broken${others.length > 0 ? `, and ${others.length} more` : ''}. Their messages need a third member as a relay`,
       members: [...new Set(pairs.flat().map(({ name }) => name))].sort(),
       details: limited([...details.values()].sort()),
       remedy:
