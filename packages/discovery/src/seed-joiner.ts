@@ -106,7 +106,7 @@ export class SeedJoiner {
     const seeds = this.#seeds.status()
     if (seeds.some(({ code }) => code === 'NAME_IN_USE')) return false
     // Membership retries the seeds too, and often succeeds before the next round.
-    this.#joined = seeds.some(({ seed }) => this.#memberlist.hasJoinedSeed(seed))
+    this.#joined = seeds.some(({ seed }) => this.#memberlist.hasJoinedSeed(seed)) // mutant: joined-by-membership
     if (this.#isSeed || this.#isBehindSeed)
       this.#joined ||= !isAlone(this.#memberlist) || seeds.every(({ outcome }) => outcome === 'joined')
     const { requireJoin, joinTimeoutMs } = this.#settings
@@ -196,6 +196,7 @@ export class SeedJoiner {
   readonly #onFirstPeer = (): void => {
     if (isAlone(this.#memberlist)) return
     this.#memberlist.off('member', this.#onFirstPeer)
+    // mutant: join-at-first-peer
     if (!this.joined && this.#roundsInFlight === 0) void detached(() => this.#round())
   }
 

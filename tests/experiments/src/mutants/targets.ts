@@ -91,7 +91,7 @@ export const targets: Readonly<Record<string, Target>> = {
   },
   outages: {
     mutants: outageMutants,
-    sources: ['packages/membership/src', 'packages/messaging/src', 'packages/kv/src'],
+    sources: ['packages/membership/src', 'packages/messaging/src', 'packages/kv/src', 'packages/discovery/src'],
     search: 'outages/mutant-search.ts',
     seeds: 1000,
     maxNodes: 6,

@@ -23,6 +23,11 @@ export interface OutageCase {
   readonly isBalanced: boolean
   /** How long the name of the last member's seed does not resolve. */
   readonly dnsLagMs: number
+  /**
+   * What complicates that late join. `silent-seed`: a second seed never answers, which prolongs each join round.
+   * `inbound`: the first member joins the last one, just as the name starts to resolve.
+   */
+  readonly lateJoin?: 'plain' | 'silent-seed' | 'inbound'
   readonly outage: Outage | undefined
   /** What the last member does. `replace` starts a successor on another host first, and then leaves. */
   readonly ending: 'stay' | 'leave' | 'crash' | 'replace'
@@ -63,6 +68,7 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
       outage: undefined,
       ending: oneOf('leave', 'crash', 'replace'),
       endingAfterMs: between(0, 2000),
+      lateJoin: oneOf('plain', 'silent-seed', 'inbound'),
     }
   const outage: Outage = {
     protocol: oneOf('both', 'both', 'tcp', 'tcp', 'udp'),

@@ -32,6 +32,20 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'required-join',
   },
   {
+    name: 'join by membership not noticed',
+    wrong: 'a node that has joined one seed is not ready until its attempt at another has timed out',
+    at: 'joined-by-membership',
+    change: drop,
+    invariant: 'ready-once-joined',
+  },
+  {
+    name: 'first peer not noticed',
+    wrong: 'a node that another member has joined is not ready until it next retries its seeds',
+    at: 'join-at-first-peer',
+    change: condition(false),
+    invariant: 'ready-once-joined',
+  },
+  {
     name: 'closed connection taken for a crash',
     wrong: 'a sender that outlives its proxy and then crashes causes no gap',
     at: 'doubt-close',

@@ -9,6 +9,7 @@ import { Proxies } from './proxy.ts'
 import { Replica } from './replica.ts'
 
 const BALANCER = '10.0.1.1:7946'
+const SILENT_SEED = '10.0.1.2:7946'
 const SEED_NAME = 'seed.internal'
 /** Time from meeting the first peer to the end of the join. */
 const JOIN_MS = 200
@@ -44,10 +45,11 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
   /** Starts a replica, and starts it again, as an orchestrator would, if it could not join. */
   async function start(name: string): Promise<Replica> {
     const host = new Host(world, network, `10.0.0.${++hostCount}:7946`)
+    network.cut(host.address, SILENT_SEED)
     const seeds = replicas.slice(0, 1).map(({ address }) => address)
     const options =
       each.dnsLagMs > 0 && hostCount === each.size
-        ? { join: [`${SEED_NAME}:7946`] }
+        ? { join: [`${SEED_NAME}:7946`, ...(each.lateJoin === 'silent-seed' ? [SILENT_SEED] : [])] }
         : { join: each.isBalanced ? [BALANCER] : seeds, requireJoin: seeds.length > 0 && slowValueCount === 0 }
     for (;;) {
       const replica = new Replica(world, host, name, trace)
@@ -83,6 +85,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     const affected = replicas.at(-1)!
     await advance(world, each.dnsLagMs)
     world.names.set(SEED_NAME, [replicas[0]!.address.split(':')[0]!])
+    if (each.lateJoin === 'inbound') await finish(world, 'a join', replicas[0]!.node.join([affected.address]))
     await runUntil(world, () => each.size === 1 || affected.node.members().length > 1, RECOVERY_MS)
     await advance(world, JOIN_MS)
     const wasReady = affected.node.joined
