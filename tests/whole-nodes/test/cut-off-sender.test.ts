@@ -204,38 +204,70 @@ it('a graceful leave causes no gap at paused members whose idle connections have
   expect(gaps).toEqual([])
 })
 
-it.each([50, 900])("a receiver gets a gap if the sender crashes %i ms after the receiver's proxy stops", async (ms) => {
-  const cluster = new Cluster()
-  const sidecar = new Sidecar()
-  const sender = await cluster.start('sender')
-  await cluster.start('witness', sender)
-  const heard = await cluster.listen(await cluster.start('receiver', sender, { sidecar }), 'news')
-  await cluster.wait(5000)
-  await cluster.publish(sender, 'news', 'before')
-  sidecar.stop('refused', false)
-  await cluster.publish(sender, 'news', 'lost')
-  await cluster.wait(ms)
-  sender.process.crash()
-  await cluster.wait(3000)
-  sidecar.start()
-  await cluster.wait(30_000)
-  expect(heard).toEqual(['before', 'gap of sender'])
-})
+describe('a receiver behind a proxy', () => {
+  async function withWitness(idleMs = 5000) {
+    const cluster = new Cluster()
+    const sidecar = new Sidecar()
+    const sender = await cluster.start('sender')
+    const witness = await cluster.start('witness', sender)
+    const heard = await cluster.listen(await cluster.start('receiver', sender, { sidecar }), 'news')
+    await cluster.wait(idleMs)
+    await cluster.publish(sender, 'news', 'before')
+    const recoverAfter = async (ms: number): Promise<void> => {
+      await cluster.wait(ms)
+      sidecar.start()
+      await cluster.wait(30_000)
+    }
+    return { cluster, sidecar, sender, witness, heard, recoverAfter }
+  }
 
-it('a receiver gets a gap if the sender crashes while only the connections of the receiver are stalled', async () => {
-  const cluster = new Cluster()
-  const sidecar = new Sidecar()
-  const sender = await cluster.start('sender')
-  await cluster.start('witness', sender)
-  const heard = await cluster.listen(await cluster.start('receiver', sender, { sidecar }), 'news')
-  await cluster.wait(5000)
-  await cluster.publish(sender, 'news', 'before')
-  sidecar.stop('dropped', true)
-  await cluster.publish(sender, 'news', 'lost')
-  await cluster.wait(15_000)
-  sender.process.crash()
-  await cluster.wait(200)
-  sidecar.start()
-  await cluster.wait(30_000)
-  expect(heard).toEqual(['before', 'gap of sender'])
+  it.each([50, 900])('gets a gap if the sender crashes %i ms after the proxy stops', async (ms) => {
+    const { cluster, sidecar, sender, heard, recoverAfter } = await withWitness()
+    sidecar.stop('refused', false)
+    await cluster.publish(sender, 'news', 'lost')
+    await cluster.wait(ms)
+    sender.process.crash()
+    await recoverAfter(3000)
+    expect(heard).toEqual(['before', 'gap of sender'])
+  })
+
+  it('gets a gap if the sender crashes while only its connections are stalled', async () => {
+    const { cluster, sidecar, sender, heard, recoverAfter } = await withWitness()
+    sidecar.stop('dropped', true)
+    await cluster.publish(sender, 'news', 'lost')
+    await cluster.wait(15_000)
+    sender.process.crash()
+    await recoverAfter(200)
+    expect(heard).toEqual(['before', 'gap of sender'])
+  })
+
+  it('gets the message and no gap if all keep running, although it has declared the others dead', async () => {
+    const { cluster, sidecar, sender, heard, recoverAfter } = await withWitness()
+    sidecar.stop('refused', false)
+    await cluster.publish(sender, 'news', 'late')
+    await recoverAfter(20_000)
+    expect(heard).toEqual(['before', 'late'])
+  })
+
+  describe.each([5000, 150_000])('that has not talked to the only witness for %i ms', (idleMs) => {
+    it.each(['crash', 'restart'])('gets a gap if sender and witness %s while the proxy is down', async (how) => {
+      const { cluster, sidecar, sender, witness, heard, recoverAfter } = await withWitness(idleMs)
+      sidecar.stop('refused', false)
+      await cluster.publish(sender, 'news', 'lost')
+      await cluster.wait(700)
+      for (const { process } of [sender, witness]) process.crash()
+      if (how === 'restart') await cluster.start('witness', await cluster.start('sender'))
+      await recoverAfter(1000)
+      // Members that do not return may still be running behind the fault, until they have been silent for 120 s.
+      if (how === 'crash') await cluster.wait(120_000)
+      expect(heard).toContain('gap of sender')
+    })
+
+    it('gets no gap if the sender crashes while the proxy works', async () => {
+      const { cluster, sender, heard } = await withWitness(idleMs)
+      sender.process.crash()
+      await cluster.wait(30_000)
+      expect(heard).toEqual(['before'])
+    })
+  })
 })

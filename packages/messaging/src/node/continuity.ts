@@ -35,6 +35,8 @@ const CLOSE_BEFORE_DEATH_MS = 60_000
 const CLOSE_TOLERANCE_MS = 1000
 /** How long the packets of a stopping process may lag behind the closing of its connections. */
 const LAST_PACKETS_MS = 100
+/** Members that are pinged to test the local network when no connection is left. */
+const PINGED_WITNESSES = 8
 
 /** How long a report of unacknowledged messages counts. A sender repeats it about twice a second. */
 const BACKLOG_VALID_MS = 5000
@@ -57,7 +59,7 @@ interface Ending {
   isRaised?: boolean
 }
 
-/** A process that was declared dead but may still be running, because its connection was not closed. */
+/** A process that was declared dead but may still be running, because this member did not see it end. */
 interface Silent extends Departure {
   disarm: () => void
   /** Whether the gap after {@link MAX_SENDER_SILENCE_MS} has been raised. */
@@ -84,6 +86,8 @@ export class Continuity {
   readonly #closes = new Map<string, Close>()
   /** For each member, the time of a connection loss that does not show when its process stopped. */
   readonly #doubtedCloses = new Map<string, number>()
+  /** For each member, the time of a connection loss after which no witness could be reached either. */
+  readonly #cutOffCloses = new Map<string, number>()
   /** Whether all other members were declared dead, as happens on the minority side of a partition. */
   #isIsolated = false
   readonly #closed = new AbortController()
@@ -124,7 +128,7 @@ export class Continuity {
 
   /**
    * Called when a member's last connection closes. A proxy that stops closes it just as a crash does, so this checks
-   * whether the process has outlived it.
+   * whether the process has outlived it, and whether the local network still works.
    */
   async disconnected(member: string): Promise<void> {
     const { memberlist, messaging, system } = this.#host
@@ -141,16 +145,36 @@ export class Continuity {
     if (!(await isStillClosedAfter(LAST_PACKETS_MS))) return
     if (!this.#wasPausedAt(closedAtMs)) {
       if (!this.#isLive(member) || this.#hasLeft) return
-      const isAnswered = await memberlist.ping(member, { signal }).then(
-        () => true,
-        () => false,
-      )
-      if (!isAnswered) return
+      void this.#checkOwnNetwork(member, closedAtMs)
+      if (!(await this.#answersPing([member]))) return
       // Connects, because a restarted process may have answered.
       messaging.open(member)
       if (!(await isStillClosedAfter(CLOSE_TOLERANCE_MS))) return
     }
     remember(this.#doubtedCloses, member, closedAtMs)
+  }
+
+  /**
+   * A close is evidence of a crash only while this member is in contact with a witness. Otherwise the sender may keep
+   * sending, and the witnesses may stop before they can report that. A sender without witnesses warns by itself.
+   */
+  async #checkOwnNetwork(sender: string, closedAtMs: number): Promise<void> {
+    const { messaging } = this.#host
+    const witnesses = this.#liveMembers().filter((member) => member !== sender)
+    if (witnesses.length === 0 || witnesses.some((member) => messaging.isConnected(member))) return
+    remember(this.#cutOffCloses, sender, closedAtMs)
+    const unbroken = witnesses.filter((member) => messaging.process(member)?.closedAtMs === undefined)
+    const isAnswered = await this.#answersPing(unbroken.slice(0, PINGED_WITNESSES))
+    if (isAnswered && this.#cutOffCloses.get(sender) === closedAtMs) this.#cutOffCloses.delete(sender)
+  }
+
+  /** Resolves with whether any of the members answers a ping. */
+  #answersPing(members: readonly string[]): Promise<boolean> {
+    const { signal } = this.#closed
+    return Promise.any(members.map((member) => this.#host.memberlist.ping(member, { signal }))).then(
+      () => true,
+      () => false,
+    )
   }
 
   /**
@@ -180,7 +204,7 @@ export class Continuity {
     const { hasLeft, isComplete, hasCrashed } = this.#endings.get(keyOf(member, previous.run)) ?? {}
     if (!isSilent && (hasLeft || isComplete || hasCrashed)) return
     const departure = this.#crashed(member, previous)
-    if (departure.cause === 'vanished' || this.#isCloseDoubted(member, previous)) this.#raise(member, previous.run)
+    if (!this.#sawEnd(departure) || this.#isCloseDoubted(member, previous)) this.#raise(member, previous.run)
     this.witness.departed(departure, previous.hasSent)
   }
 
@@ -252,8 +276,10 @@ export class Continuity {
     const process = messaging.process(member)
     if (process === undefined || this.#silent.has(member) || this.#endings.get(keyOf(member, process.run))?.hasLeft)
       return
-    const departure = this.#crashed(member, process)
-    if (departure.cause === 'closed') return this.#reportUnlessRefuted(departure, process)
+    const crash = this.#crashed(member, process)
+    if (crash.cause === 'closed') this.#reportUnlessRefuted(crash, process)
+    if (this.#sawEnd(crash)) return
+    const departure: Departure = { ...crash, cause: 'vanished', atMs: system.now() }
     // The entry is kept after the timeout: if this member is the partitioned one, more messages can be lost until it
     // rejoins.
     const disarm = system.arm(MAX_SENDER_SILENCE_MS, () => {
@@ -292,6 +318,11 @@ export class Continuity {
     const wasCutOff = closedAtMs !== undefined || (this.#wasPausedAt(atMs) && this.#host.messaging.isConnected(member))
     if (wasCutOff && !this.#hasLeft) this.senderGone(member, run)
     this.witness.departed({ member, run, cause: 'left', atMs }, hasSent)
+  }
+
+  /** Whether the connection of a crashed process closed while the local network worked. */
+  #sawEnd({ member, cause, atMs }: Departure): boolean {
+    return cause === 'closed' && this.#cutOffCloses.get(member) !== atMs
   }
 
   /** Whether the process may have sent messages that were lost before or after its connection closed. */
