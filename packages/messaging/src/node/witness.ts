@@ -137,7 +137,7 @@ export class Witness {
   connected(member: string): void {
     const { system, owed, tell } = this.#host
     if (this.#handover === 'due' || owed().includes(member)) return
-    // Awaits no answer, because the leave would count it as unfinished work.
+    // Awaits no answer, because the leave may end at any moment.
     const written = new AbortController()
     void tell(member, { isComplete: true }, written.signal)
     system.afterIo(() => system.afterIo(() => written.abort()))
