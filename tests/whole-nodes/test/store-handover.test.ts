@@ -388,6 +388,34 @@ it('a replica whose timeout interrupts a transfer reports it, because the holder
   expect(losses()).toContain('old-0')
 })
 
+it.each(['its timeout', 'the end of its sidecar'])(
+  'a member reports a repair of the keys of a crashed writer that is interrupted by %s',
+  async (cause) => {
+    const { cluster, sidecars, olds, first, write, throttle, losses } = await replicas(3, 1)
+    const [leaver, stayer] = [olds[1]!, olds[2]!]
+    await cluster.wait(120_000)
+    cluster.isolate(first, [stayer])
+    await cluster.finish(Promise.all(upTo(KEYS).map((key) => write(`late-${key}`))))
+    await cluster.wait(100)
+    first.process.crash()
+    throttle(125)
+    const left = leaver.node.leave({ timeoutMs: cause === 'its timeout' ? 3000 : undefined })
+    await cluster.wait(2000)
+    if (cause !== 'its timeout') sidecars[1]!.stop('refused', true)
+    await cluster.finish(left, 200_000)
+    expect(stayer.node.kv.keys().length).toBeLessThan(KEYS)
+    expect(losses()).toEqual(['old-1'])
+  },
+)
+
+it.each([2, 3])('one of %i members that writes and then leaves within 100 ms logs no loss', async (count) => {
+  const { cluster, olds, first, write, losses } = await replicas(count, 1)
+  await cluster.wait(120_000)
+  cluster.isolate(first, olds.slice(2))
+  await cluster.finish(write('late').then(() => first.node.leave({ timeoutMs: 100 })))
+  expect(losses()).toEqual([])
+})
+
 const writeOne = (cluster: Cluster, { node }: Member, type = { ...register }) =>
   cluster.finish(node.kv.update(type.codecId, type, (held) => held.set(new Uint8Array(1))))
 

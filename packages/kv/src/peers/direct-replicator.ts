@@ -86,6 +86,8 @@ interface Handover {
   /** The members that have responded since the leave began, and those that have confirmed the whole store since. */
   readonly responded: Set<string>
   readonly confirmed: Set<string>
+  /** The earlier holders that have yet to be asked to confirm again. */
+  readonly unasked: Set<string>
   /** The number of comparisons that each member has answered. */
   readonly replies: Map<string, number>
   /** The digests of the codec ids in use that a member may not have declared. */
@@ -98,7 +100,7 @@ export interface StoreCopies {
   readonly isDelivered: boolean
   /** The alive or suspect members that have sent no leave notice. */
   readonly staying: readonly string[]
-  /** The live members that have responded during the leave, and have the store with every local change. */
+  /** The live members that have confirmed the store during the leave, and have every local change. */
   readonly holders: readonly string[]
   /** The live members that cannot compare stores, such as Go members. */
   readonly gossipOnly: readonly string[]
@@ -167,7 +169,10 @@ export class DirectReplicator {
       ...options,
       links: this.#links,
       scheduleAntiEntropy: () => this.#keyRepaired(),
-      onProgress: () => this.#checkSent(),
+      onProgress: () => {
+        this.#checkSent()
+        this.#askHolders()
+      },
       onMissed: (member) => this.#holders.delete(member),
     })
   }
@@ -194,12 +199,21 @@ export class DirectReplicator {
    */
   beginHandover(codecIds: readonly string[], suspects: () => readonly string[]): void {
     const notice = () => encodeStoreMessage({ kind: 'leaving', missing: [...this.departures.missing, ...suspects()] })
-    this.#handover = { notice, responded: new Set(), confirmed: new Set(), replies: new Map(), codecs: [] }
+    const unasked = new Set(this.#holders.keys())
+    this.#handover = { notice, unasked, responded: new Set(), confirmed: new Set(), replies: new Map(), codecs: [] }
     this.requireTypes(codecIds)
     const payload = notice()
     for (const member of this.#links.connected()) this.#post(member, payload)
-    // A comparison would send a backlog a second time.
-    this.compareNow([...this.#holders.keys()].filter((name) => !this.#isSendingTo(name)))
+    this.#askHolders()
+  }
+
+  /** Compares with each earlier holder once its backlog has drained, which a comparison would send a second time. */
+  #askHolders(): void {
+    const unasked = this.#handover?.unasked
+    if (unasked === undefined || this.#isClosed) return
+    const ready = [...unasked].filter((name) => !this.#isSendingTo(name))
+    for (const name of ready) unasked.delete(name)
+    if (ready.length > 0) this.compareNow(ready)
   }
 
   /** Sets the value types that the holders must have declared. */
@@ -224,7 +238,7 @@ export class DirectReplicator {
     // A new incarnation may be a new process.
     const hadStore = (name: string): boolean =>
       this.#holders.has(name) && this.#holders.get(name) === host.incarnationOf?.(name)
-    const isHolder = (name: string): boolean => hadStore(name) && !!responded?.has(name) && !this.#isSendingTo(name)
+    const isHolder = (name: string): boolean => hadStore(name) && !!confirmed?.has(name) && !this.#isSendingTo(name)
     const mayHaveStore = (name: string): boolean => {
       const link = this.#links.find(name)
       return link?.firstUpAt === undefined || link.hasStore || system.now() - link.firstUpAt < NO_STORE_AFTER_MS
@@ -311,8 +325,10 @@ export class DirectReplicator {
     if (message === undefined) counters.peerMessagesInvalid++
     else if (message.kind === 'pairs') this.#takePairs({ ...message, pairs: new Uint8Array(message.pairs) }, member)
     else if (message.kind === 'leaving') this.departures.noticeArrived(member, message.missing)
-    else if ('receipt' in message) this.#links.receiptArrived(member, message)
-    else if (message.kind === 'log-records') this.#options.mergeLog(message.records)
+    else if ('receipt' in message) {
+      this.#links.receiptArrived(member, message)
+      this.#askHolders()
+    } else if (message.kind === 'log-records') this.#options.mergeLog(message.records)
     else if (message.kind === 'log-buckets') this.#sendLog(member, message)
     else {
       if (message.kind === 'totals' || message.kind === 'buckets') this.#recordTypes(member, message)
