@@ -14,6 +14,7 @@ function publisher() {
       counters: new Counters(),
       liveMembers: () => ['b'],
       released() {},
+      addressed() {},
       isLive: () => true,
       ask() {},
       send: (_, frame) => sent.push(frame),

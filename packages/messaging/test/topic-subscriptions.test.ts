@@ -18,6 +18,7 @@ function subscribed() {
       counters: new Counters(),
       liveMembers: () => [],
       released() {},
+      addressed() {},
       isLive: () => true,
       ask: ignore,
       send: ignore,

@@ -2,7 +2,7 @@
 // nodes on virtual time, with a proxy in front of the sender.
 import { describe, expect, it } from 'vitest'
 import { Sidecar } from './sidecar.ts'
-import { Cluster } from './topic-cluster.ts'
+import { Cluster, type Member, upTo } from './topic-cluster.ts'
 
 const UNDELIVERED = 'HEARSAY_MESSAGES_UNDELIVERED'
 const UNACKNOWLEDGED = 'HEARSAY_MESSAGES_UNACKNOWLEDGED'
@@ -32,7 +32,7 @@ async function setUp(size: number, { hasPublished = true } = {}) {
   }
   const warningsOf = (code: string) => warned.filter((fields) => fields.code === code)
   const gaps = receivers.map(() => ['gap of sender'])
-  return { cluster, sidecar, a, sender, heard, gaps, send, stop, warningsOf }
+  return { cluster, sidecar, a, sender, receivers, heard, gaps, send, stop, warningsOf }
 }
 
 describe.each([2, 3])('in a cluster of %i', (size) => {
@@ -95,6 +95,26 @@ describe.each([2, 3])('in a cluster of %i', (size) => {
     expect(heard).toEqual(gaps)
   })
 
+  it.each(['refused', 'dropped'] as const)('the sender is warned before a %s publish resolves', async (fault) => {
+    const { cluster, sidecar, sender, warningsOf } = await setUp(size)
+    sidecar.stop(fault, false)
+    await cluster.wait(200)
+    const published = sender.node.topic('news').publish(1)
+    expect(await cluster.finish(published.then(() => warningsOf(UNACKNOWLEDGED)))).toHaveLength(1)
+  })
+
+  it('the sender is warned again after an earlier stall that ended without a new connection', async () => {
+    const { cluster, sidecar, receivers, send, warningsOf } = await setUp(size)
+    for (const { process } of receivers) process.pause(3200)
+    await send()
+    for (const _ of upTo(12)) await cluster.wait(10_000).then(send)
+    expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
+    sidecar.stop('refused', false)
+    await send()
+    await cluster.wait(1000)
+    expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(2)
+  })
+
   it('the sender is warned if it publishes after it has declared all others dead', async () => {
     const { cluster, sidecar, sender, stop, warningsOf } = await setUp(size)
     sidecar.stop('refused', false)
@@ -151,6 +171,52 @@ it('a sender is not warned of a member that crashed long ago while others were a
   await send()
   await stop('leaves')
   expect([warningsOf(UNDELIVERED), warningsOf(UNACKNOWLEDGED)]).toEqual([[], []])
+})
+
+describe('a sender in a cluster of four', () => {
+  async function four() {
+    const cluster = new Cluster()
+    const sidecars = upTo(4).map(() => new Sidecar())
+    const members: Member[] = []
+    for (const sidecar of sidecars) members.push(await cluster.start(`m${members.length}`, members[0], { sidecar }))
+    for (const member of members) await cluster.listen(member, 'news')
+    await cluster.wait(12_000)
+    for (const member of members) await cluster.publish(member, 'news', 'before')
+    const [near, far] = [members.slice(0, 2), members.slice(2)]
+    const split = (): void => {
+      for (const [index, sidecar] of sidecars.entries())
+        sidecar.refuse((index < 2 ? far : near).map(({ node }) => node.address))
+    }
+    return { cluster, sender: near[0]!, neighbor: near[1]!, far, split }
+  }
+
+  describe.each(['publish', 'broadcast'])('that is cut off with a neighbor and calls %s', (call) => {
+    it.each([200, 30_000, 100_000])('after %i ms is warned at once, and when it leaves last', async (ms) => {
+      const { cluster, sender, neighbor, split } = await four()
+      const { node, warnings } = sender
+      split()
+      await cluster.wait(ms)
+      const sent = call === 'publish' ? node.topic('news').publish(1) : node.broadcast(1, { to: 'all' })
+      expect(await cluster.finish(sent.then(() => [...warnings]))).toContain(UNACKNOWLEDGED)
+      await cluster.wait(100_000)
+      await cluster.finish(neighbor.node.leave())
+      await cluster.finish(node.leave())
+      expect(warnings).toContain(UNDELIVERED)
+    })
+  })
+
+  it('is not warned if two members crash one after the other', async () => {
+    const { cluster, sender, far } = await four()
+    for (const { process } of far) {
+      process.crash()
+      await cluster.publish(sender, 'news', 1)
+      await cluster.wait(20_000)
+    }
+    await cluster.wait(70_000)
+    await cluster.publish(sender, 'news', 2)
+    await cluster.finish(sender.node.leave())
+    expect(sender.warnings).toEqual([])
+  })
 })
 
 describe('a sender with a third member', () => {

@@ -62,7 +62,9 @@ export class Messaging {
   /** Whether this member owns the key of a ring's request. A node sets it; without rings, every request is handled. */
   ownsKey: (key: RingKey) => boolean = () => true
   /** @internal Called when a message's call resolves without an acknowledgement. A node sets it. */
-  onReleased: () => void = () => {}
+  onReleased: (member: string) => void = () => {}
+  /** @internal Called when the recipients of a topic are chosen. */
+  onAddressed: () => void = () => {}
   readonly #host: MessagingHost
   readonly #options: MessagingOptions
   readonly #system: MessagingSystem
@@ -109,7 +111,7 @@ export class Messaging {
       system,
       overdueMs,
       usesBlackHole: (member) => this.#streams.router.usesBlackHole(member),
-      released: () => this.onReleased(),
+      released: (member) => this.onReleased(member),
       yieldIfBusy: () => this.yieldIfBusy(),
     })
     this.#clock = new BatchClock(system)

@@ -36,14 +36,19 @@ export interface RetainedCallsHost {
   /** Resolves immediately, or after pending I/O if local calls have kept the event loop busy. */
   yieldIfBusy(): Promise<void>
   /** Called when a call stops waiting for its acknowledgement. */
-  released(): void
+  released(member: string): void
 }
 
 /** The responsiveness of one member and the calls that await its acknowledgement, oldest first. */
 class Recipient {
+  readonly member: string
   readonly calls = new Fifo<WatchedCall>()
   isUnresponsive = false
   disarm: (() => void) | undefined
+
+  constructor(member: string) {
+    this.member = member
+  }
 
   dropSettled(): void {
     while (this.calls.first?.isSettled) this.calls.shift()
@@ -87,7 +92,7 @@ class WatchedCall implements RetainedCall {
   retained(): void {
     if (!this.#settle()) return
     this.#recipient.isUnresponsive ||= this.#host.system.now() - this.startedAtMs >= SLOW_FAILURE_MS
-    this.#host.released()
+    this.#host.released(this.#recipient.member)
     void this.#host.yieldIfBusy().then(() => this.#call.retained())
   }
 
@@ -119,7 +124,7 @@ export class RetainedCalls {
   watch(member: string, call: RetainedCall): RetainedCall {
     let recipient = this.#recipients.get(member)
     if (recipient === undefined) {
-      recipient = new Recipient()
+      recipient = new Recipient(member)
       this.#recipients.set(member, recipient)
     }
     const watched = new WatchedCall(call, recipient, this.#host)

@@ -172,7 +172,8 @@ export class MessagingFacade {
       ...{ memberlist, messaging, system, reports, topics: this.topics },
       isResponsive: (member, signal) => this.#announcements.tell(member, {}, signal),
     })
-    messaging.onReleased = () => this.#undelivered.released()
+    messaging.onReleased = (member) => this.#undelivered.released(member)
+    messaging.onAddressed = () => this.#undelivered.addressed()
     memberlist.onDeclaredDead(declaredDead)
   }
 
@@ -315,7 +316,7 @@ export class MessagingFacade {
     const bytes = this.#fallbackBytes(live, encoded)
     const fallBack = (member: string): Promise<void> => this.#sendOnStream(member, bytes, signal)
     const isAlone = live.length + absent.length === 0
-    if (isAlone) this.#undelivered.released()
+    this.#undelivered.addressed()
     const outcome = new BroadcastOutcome({ live, absent, signal: isAlone ? undefined : signal, fallBack })
     // The broadcast is counted even without recipients, so that members whose retention period has expired receive a
     // gap on rejoining.

@@ -162,7 +162,7 @@ export class Reports {
   unacknowledged(counts: ReadonlyMap<string, number>): void {
     this.#log.warn(
       'unacknowledged',
-      'no member is acknowledging messages, and they are lost if this process stops now; check its network or proxy, unless the other members have crashed',
+      'too few members are acknowledging messages, which are lost if this process stops now; check its network or proxy, unless the other members have crashed',
       { ...lacking(counts), code: 'HEARSAY_MESSAGES_UNACKNOWLEDGED' },
     )
   }

@@ -1,6 +1,7 @@
 /**
  * Finds the messages whose calls have resolved without an acknowledgement. A sender that is cut off looks like a
- * crashed one to its receivers, so only the sender can report that these messages are lost.
+ * crashed one to its receivers, so only the sender can report that these messages are lost. It stays silent only
+ * while it is in contact with a strict majority, because a witness that is cut off with it can notify nobody.
  */
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
 import { pause, withTimeout } from '@hearsay/runtime/internal'
@@ -31,23 +32,66 @@ export class Undelivered {
   readonly #host: UndeliveredHost
   /** The members that were declared dead, with the number of topic messages that had been published by then. */
   readonly #dead = new Map<string, number>()
+  /** The dead members that may be running beyond a partition, because no majority has been seen since their death. */
+  readonly #missing = new Set<string>()
+  /** The members for which calls have stopped waiting, until they have acknowledged their backlog. */
+  readonly #released = new Set<string>()
+  /** Whether the missing members are at least half of the cluster. */
+  #isOutnumbered = false
   readonly #closed = new AbortController()
+  #isCountDue = false
   #isCheckDue = false
   #isWatching = false
   /** Whether a call was released after the witnesses were last asked. */
   #isUnasked = false
-  #hasWarned = false
+  /** The members that the warning of the current outage has named. */
+  #warnedOf: readonly string[] = []
 
   constructor(host: UndeliveredHost) {
     this.#host = host
     host.memberlist.on('member', (event) => this.#memberChanged(event))
   }
 
-  /**
-   * Called when a call stops waiting for an acknowledgement. Warns once per outage if no member responds, because no
-   * witness could then report the loss if this process were killed.
-   */
-  released(): void {
+  /** Called when a call stops waiting for a member's acknowledgement, before the call resolves. */
+  released(member: string): void {
+    this.#released.add(member)
+    this.#checkMajority()
+    this.#checkWitnesses()
+  }
+
+  /** Called when the recipients of a message are chosen. No call waits for a member that has long been dead. */
+  addressed(): void {
+    if (this.#isOutnumbered) this.#checkMajority()
+  }
+
+  /** Runs in a microtask: after the message has been queued, and before its caller can end the process. */
+  #checkMajority(): void {
+    if (this.#isCountDue || this.#hasWarned) return
+    this.#isCountDue = true
+    void Promise.resolve().then(() => {
+      this.#isCountDue = false
+      if (!this.#mayHaveMajority()) this.#warnOnce()
+    })
+  }
+
+  /** Counts a member as unreachable only on evidence, so that an idle or briefly slow one causes no warning. */
+  #mayHaveMajority(): boolean {
+    const { messaging } = this.#host
+    const live = this.#liveMembers()
+    const prompt = new Set(messaging.promptMembers())
+    const hasFailed = (member: string): boolean =>
+      this.#released.has(member) || messaging.process(member)?.closedAtMs !== undefined
+    this.#forgetExpired(live.length)
+    return this.#isMajority(live.filter((member) => prompt.has(member) || !hasFailed(member)).length, live.length)
+  }
+
+  /** Whether this member and `count` of the `liveCount` others are more than half of the cluster. */
+  #isMajority(count: number, liveCount: number): boolean {
+    return 2 * (count + 1) > liveCount + 1 + this.#missing.size
+  }
+
+  /** Detects a cut-off that idle connections hide. Reads the sockets first, in case this process was paused. */
+  #checkWitnesses(): void {
     if (this.#isCheckDue) return
     this.#isCheckDue = true
     this.#host.system.afterIo(() => {
@@ -71,6 +115,9 @@ export class Undelivered {
       // Only the names matter here, so the frames are not parsed.
       const lacking = this.#counts(() => 1)
       const live = Array.from(lacking.keys()).filter((member) => isLive(memberlist.member(member)?.status))
+      for (const member of this.#released) if (!lacking.has(member)) this.#released.delete(member)
+      // An acknowledged backlog ends the outage.
+      if (this.#warnedOf.some((member) => !lacking.has(member) && messaging.isConnected(member))) this.#warnedOf = []
       if (live.length === 0 && !this.#isUnasked) break
       for (const member of live) memberlist.sendNotice(member, messaging.notice('backlog'))
       const shouldAsk = this.#isUnasked && !this.#hasWarned && lacking.size > 0
@@ -91,16 +138,20 @@ export class Undelivered {
     return answers.includes(true)
   }
 
+  get #hasWarned(): boolean {
+    return this.#warnedOf.length > 0
+  }
+
   #warnOnce(): void {
     if (this.#hasWarned || this.#closed.signal.aborted) return
     const counts = this.#counts()
-    this.#hasWarned = counts.size > 0
+    this.#warnedOf = Array.from(counts.keys())
     if (this.#hasWarned) this.#host.reports.unacknowledged(counts)
   }
 
   /** Called when a connection opens, which ends an outage. */
   connected(): void {
-    this.#hasWarned = false
+    this.#warnedOf = []
   }
 
   /** Warns of the messages that closing discards, and returns the members that lack them. */
@@ -113,13 +164,11 @@ export class Undelivered {
 
   /** Returns the number of messages that each member lacks. Messages that were already discarded count as one. */
   #counts(countOf: (frames: Uint8Array) => number = countMessages): Map<string, number> {
-    const { memberlist, messaging, topics } = this.#host
-    const live = new Set(
-      memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && isLive(status) ? [name] : [])),
-    )
+    const { messaging, topics } = this.#host
+    const live = new Set(this.#liveMembers())
     const owed = new Set(messaging.owed())
-    // A member that stays dead while others are alive has stopped, or gets a gap from them when it returns.
-    const members = new Set([...live, ...(live.size > 0 ? messaging.absent() : this.#dead.keys())])
+    // A member that stays dead while a majority is alive has stopped, or gets a gap from them when it returns.
+    const members = new Set([...live, ...messaging.absent(), ...(this.#isOutnumbered ? this.#missing : [])])
     const counts = new Map<string, number>()
     for (const member of Array.from(members).sort()) {
       let count =
@@ -134,15 +183,37 @@ export class Undelivered {
   }
 
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
-    const { messaging, topics } = this.#host
-    if (isSelf) return
-    if (type === 'join') this.#dead.delete(name)
-    else if (type === 'fail' && messaging.process(name)) remember(this.#dead, name, topics.publishedCount)
-    else if (type === 'leave') {
-      // A leave message shows that this member is not the one that was cut off.
-      const absent = new Set(messaging.absent())
-      for (const member of this.#dead.keys()) if (!absent.has(member)) this.#dead.delete(member)
+    const { memberlist, messaging, topics } = this.#host
+    if (isSelf || (type !== 'join' && type !== 'fail' && type !== 'leave')) return
+    if (type !== 'fail') this.#dead.delete(name)
+    else if (messaging.process(name)) {
+      remember(this.#dead, name, topics.publishedCount)
+      this.#missing.add(name)
     }
+    if (this.#missing.size === 0) return
+    for (const member of this.#missing) if (!this.#dead.has(member)) this.#missing.delete(member)
+    const liveCount = this.#liveMembers().length
+    const reached = messaging.promptMembers().filter((member) => memberlist.member(member)?.status === 'alive')
+    if (this.#isMajority(reached.length, liveCount)) this.#missing.clear()
+    // A member that leaves was on this side until now.
+    else if (type !== 'fail') this.#forgetExpired(liveCount + Number(type === 'leave'))
+    this.#isOutnumbered = !this.#isMajority(liveCount, liveCount)
+  }
+
+  /**
+   * A large cluster has no connections to a majority. By the end of a dead member's retention period, all that were cut
+   * off with it are dead too, so the member list is evidence enough.
+   */
+  #forgetExpired(liveCount: number): void {
+    if (this.#missing.size === 0 || !this.#isMajority(liveCount, liveCount)) return
+    const absent = new Set(this.#host.messaging.absent())
+    for (const member of this.#missing) if (!absent.has(member)) this.#missing.delete(member)
+  }
+
+  #liveMembers(): string[] {
+    return this.#host.memberlist
+      .members()
+      .flatMap(({ name, isSelf, status }) => (!isSelf && isLive(status) ? [name] : []))
   }
 }
 

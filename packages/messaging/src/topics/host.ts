@@ -30,8 +30,10 @@ export interface TopicsHost {
   ): void
   /** Queues a frame with the delivery guarantees of a broadcast. The frame must not be modified afterwards. */
   send(member: string, frame: Uint8Array, call: RetainedCall): void
-  /** Called when `publish` stops waiting for a member whose subscriptions are unknown, or has no member to wait for. */
-  released(): void
+  /** Called when `publish` stops waiting for a member whose subscriptions are unknown. */
+  released(member: string): void
+  /** Called when the recipients of a topic are chosen. */
+  addressed(): void
 }
 
 /** Whether an error shows that the member is a Go program or a release without topics. */

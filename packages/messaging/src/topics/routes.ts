@@ -133,7 +133,7 @@ export class Routes {
   /** Returns the routes of the members that subscribe to a topic, or whose subscriptions are not known yet. */
   recipients(topic: string): readonly Route[] {
     if (!this.#isPublishing) this.#beginPublishing()
-    if (this.#routes.size === 0) this.#host.released()
+    this.#host.addressed()
     const recipients: Route[] = []
     for (const route of this.#routes.values())
       if (route.table !== 'complete' || route.admits(topic)) recipients.push(route)
@@ -167,7 +167,7 @@ export class Routes {
     }
     route.held.push({ frame, done: route.isResponsive ? done : undefined })
     route.heldBytes += sizeBytes
-    if (!route.isResponsive) this.#stopWaitingFor(done)
+    if (!route.isResponsive) this.#stopWaitingFor(route, done)
   }
 
   /** Applies the update of a subscriber, and returns the flags of the reply. Throws TOO_MANY_SUBSCRIPTIONS. */
@@ -336,13 +336,13 @@ export class Routes {
   #stopWaiting(route: Route): void {
     route.isResponsive = false
     for (const held of route.held) {
-      if (held.done) this.#stopWaitingFor(held.done)
+      if (held.done) this.#stopWaitingFor(route, held.done)
       held.done = undefined
     }
   }
 
-  #stopWaitingFor(done: () => void): void {
-    this.#host.released()
+  #stopWaitingFor(route: Route, done: () => void): void {
+    this.#host.released(route.member)
     done()
   }
 

@@ -332,7 +332,8 @@ function hostOf(memberlist: Memberlist, messaging: Messaging, system: MessagingS
       const caller = { answered: (reply: Body): void => done(reply.bytes[0] ?? 0, reply.bytes), failed: done }
       messaging.ask(member, undefined, { format: UPDATE_FORMAT, bytes }, { timeoutMs }, caller)
     },
-    released: () => messaging.onReleased(),
+    released: (member) => messaging.onReleased(member),
+    addressed: () => messaging.onAddressed(),
     send: (member, frame, call) => messaging.sendTopicFrame(member, frame, call),
   }
 }
