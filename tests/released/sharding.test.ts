@@ -59,7 +59,7 @@ it.each([
   await cluster.finish(Promise.all(calls))
 
   expect([problems, loads.toSorted()]).toEqual([[], KEYS.toSorted()])
-  expect(second.rooms.metrics()).toEqual({ keys: KEYS.length, shards: 1024 })
+  expect(second.rooms.metrics()).toMatchObject({ keys: KEYS.length, shards: 1024 })
   expect(await cluster.finish(Promise.all(KEYS.map((key) => second.rooms.for(key).list())))).toEqual(ledger)
   expect(ledger.flat()).toHaveLength(calls.length)
   const byCaller = ledger.flatMap((list) => [0, 1].map((caller) => list.filter((call) => call % 2 === caller)))

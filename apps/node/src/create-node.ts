@@ -145,6 +145,7 @@ class ClusterNode implements HearsayNode {
   readonly #routing: ZoneRouting | undefined
   readonly #rings: Rings
   readonly #listeners: NodeListeners
+  readonly #problemSources: (() => readonly MemberProblem[])[] = []
   #leaving: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
@@ -412,7 +413,18 @@ class ClusterNode implements HearsayNode {
 
   problems(): readonly MemberProblem[] {
     const { reports, messaging, clocks } = this.#messages
-    return [...this.#memberlist.problems(), ...reports.problems(messaging), ...clocks.problems()]
+    const added = this.#problemSources.flatMap((source) => source())
+    return [...this.#memberlist.problems(), ...reports.problems(messaging), ...clocks.problems(), ...added]
+  }
+
+  /** @internal Lets a package that builds on the node add to {@link problems}. */
+  addProblemSource(source: () => readonly MemberProblem[]): void {
+    this.#problemSources.push(source)
+  }
+
+  /** @internal Whether `leave()` has begun. It does not run the hooks of a ring that is joined afterwards. */
+  get isLeaving(): boolean {
+    return this.#leaving !== undefined
   }
 
   updateMeta(meta: Uint8Array, options?: Abortable): Promise<SpreadResult> {

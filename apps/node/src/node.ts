@@ -146,7 +146,7 @@ export interface HearsayNode extends MessagingMethods {
   seeds(): readonly SeedStatus[]
   /**
    * Returns the known problems that prevent other members from reaching this node, or this node from accepting their
-   * messages, and clocks that disagree. Empty if there are none.
+   * messages, clocks that disagree, and the problems of its sharded states. Empty if there are none.
    */
   problems(): readonly MemberProblem[]
   /**

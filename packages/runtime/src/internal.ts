@@ -1,6 +1,7 @@
 /** Internal API shared by the hearsay packages. It may change in any version. */
 
 export * from './async-context.ts'
+export * from './async-stack.ts'
 export * from './callbacks.ts'
 export { cancellable } from './cancellation.ts'
 export * from './copies.ts'

@@ -448,15 +448,24 @@ export type WarningCode =
    */
   | 'HEARSAY_SHARDING_CALLBACK_FAILED'
   /**
-   * A key of a sharded state had two copies after a partition or pause, and the older one was discarded. Fix: merge
-   * them in `onConflict`.
+   * A key of a sharded state was changed in two places, and one copy was discarded. Fix: merge them in `onConflict`, or
+   * set `durable`.
    */
   | 'HEARSAY_SHARDING_CONFLICT'
+  /**
+   * A key of a sharded state has no snapshot and stays on its host, or a handover makes no progress. Fix: see the
+   * message.
+   */
+  | 'HEARSAY_SHARDING_HANDOVER_STUCK'
+  /** The saves of a sharded state fail or are late, so a crash would lose more. Fix: check the database. */
+  | 'HEARSAY_SHARDING_SAVES_OVERDUE'
   /**
    * The state of a key could be neither handed over nor saved. Fix: see `error`; provide `save`, and give `leave()`
    * enough time.
    */
   | 'HEARSAY_SHARDING_STATE_LOST'
+  /** A host of a sharded state refuses calls. Fix: correct its seeds, or start as many hosts as `minMembers`. */
+  | 'HEARSAY_SHARDING_UNAVAILABLE'
   /**
    * The store given to `watchDeaths` is not attached to the memberlist, so each member sees only itself in a ring. Fix:
    * call `memberlist.use(store.delegate())` before `start()`.

@@ -1,29 +1,41 @@
 /** Tracks which method is making a call, so that a call cycle back to the same key fails instead of deadlocking. */
 import { AsyncLocalStorage } from 'node:async_hooks'
+import { ShardingError } from './errors.ts'
 
 let lastFrameId = 0
 
-/** One invocation of a method or of `load`. */
+/** A key whose callbacks make calls. */
+export interface CallSource {
+  readonly key: string
+  /** The name of its sharded state. */
+  readonly name: string
+  /** Whether its holder is shutting down without a successor. */
+  readonly isDraining: boolean
+  /** Registers a call, and returns the function to call when it has settled. */
+  trackCall(isToSelf: boolean): () => void
+}
+
+/** One invocation of a method or of another callback. */
 export class Frame {
-  readonly #name: string
-  readonly #key: string
-  readonly #callers: readonly string[] | undefined
+  readonly source: CallSource
+  /** The call of a method. */
+  readonly invocation: { readonly chain: readonly string[] | undefined } | undefined
   readonly #id = ++lastFrameId
   isFinished = false
+  isDiscarding = false
 
-  constructor(name: string, key: string, callers: readonly string[] | undefined) {
-    this.#name = name
-    this.#key = key
-    this.#callers = callers
+  constructor(source: CallSource, invocation: Frame['invocation']) {
+    this.source = source
+    this.invocation = invocation
   }
 
   get link(): string {
-    return prefixOf(this.#name, this.#key) + this.#id
+    return prefixOf(this.source) + this.#id
   }
 
-  /** The invocations that may be waiting for a call made by this one. */
+  /** This invocation, and those that are known to await it. */
   get chain(): readonly string[] {
-    return [...(this.#callers ?? []), this.link].slice(-MAX_CHAIN_LENGTH)
+    return [...(this.invocation?.chain ?? []), this.link].slice(-MAX_CHAIN_LENGTH)
   }
 }
 
@@ -34,11 +46,34 @@ export class Frame {
 export const MAX_CHAIN_LENGTH = 32
 
 /** Returns the prefix shared by the chain links of all invocations on a key. */
-export const prefixOf = (name: string, key: string): string => `${name}/${key}\0`
+export const prefixOf = ({ name, key }: CallSource): string => `${name}/${key}\0`
 
 export const frames = new AsyncLocalStorage<Frame>()
 
 export function runningFrame(): Frame | undefined {
   const frame = frames.getStore()
   return frame?.isFinished ? undefined : frame
+}
+
+/** The result of {@link methodContext}. */
+export interface MethodContext {
+  /** The key on which the method runs. */
+  readonly key: string
+  /** Drops the key's state without saving it when the method ends. The next call loads it again. */
+  discard(): void
+}
+
+/** Returns the context of the running method. Throws a {@link ShardingError} NOT_IN_METHOD anywhere else. */
+export function methodContext(): MethodContext {
+  const frame = frames.getStore()
+  const running = (): Frame => {
+    if (frame && !frame.isFinished) return frame
+    throw new ShardingError('NOT_IN_METHOD', 'no method is running. From a timer or a listener, call the key instead.')
+  }
+  return {
+    key: running().source.key,
+    discard() {
+      running().isDiscarding = true
+    },
+  }
 }

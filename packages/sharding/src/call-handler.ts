@@ -1,53 +1,72 @@
 /** Admits local and remote calls in the order in which each caller made them. */
 import type { RequestContext } from '@hearsay/node'
 import { shown } from '@hearsay/runtime'
+import type { Entry, Invocation } from './entry.ts'
 import { holderError } from './errors.ts'
-import type { Settings } from './options.ts'
-import { type CallReply, parseCall } from './protocol.ts'
+import { type CallReply, parseCall, parseProbe, UNLOAD } from './protocol.ts'
 import type { Shards } from './shards.ts'
+import type { Unloading } from './unloading.ts'
 
 /** Number of admitted call ids remembered per caller. A call whose predecessor was forgotten is refused and resent. */
 const REMEMBERED_CALLS = 1024
 
+const cycleError = (): Error => holderError('CALL_CYCLE', 'the key is waiting for the method that made this call')
+
 export class CallHandler {
-  readonly #settings: Settings
   readonly #shards: Shards
-  readonly #keyAdded: () => void
+  readonly #unloading: Unloading
   /** The admitted call ids per member, indexed by id modulo `REMEMBERED_CALLS`. */
   readonly #admitted = new Map<string, Uint32Array>()
+  /** The unfinished calls that callbacks have made, by id and member. */
+  readonly #nested = new Map<string, readonly [Entry, Invocation]>()
 
-  constructor(settings: Settings, shards: Shards, keyAdded: () => void) {
-    this.#settings = settings
+  constructor(shards: Shards, unloading: Unloading) {
     this.#shards = shards
-    this.#keyAdded = keyAdded
+    this.#unloading = unloading
   }
 
   handle(body: unknown, context: RequestContext): CallReply | Promise<CallReply> {
-    const { methods, maxKeys, maxQueuedCalls } = this.#settings
+    const shards = this.#shards
+    const { methods, maxKeys, maxQueuedCalls } = shards.settings
     const [key, methodName, given, id, after, chain] = parseCall(body)
-    const shard = this.#shards.of(key)
-    const refusal = this.#shards.refusalFor(shard)
+    const shard = shards.of(key)
+    shards.partitions.poll()
+    const refusal = shards.refusalFor(shard)
     if (refusal) return refusal
+    if (shards.isDraining && !(chain && shards.admits === 'nested')) return { refused: 'moved' }
     const admitted = this.#admittedOf(context.from)
     // The previous call was refused or has not arrived yet, and this one must not run before it.
     if (after !== 0 && admitted[after % REMEMBERED_CALLS] !== after) return { refused: 'order' } // mutant: keep-order
+    let entry = shard.entries.get(key)
+    if (entry === undefined) this.#unloading.keyAdded()
+    const isFull = entry === undefined && shards.keyCount >= maxKeys && methodName !== UNLOAD
+    if (isFull && this.#unloading.canFreeCapacity) return { refused: 'full' }
     admitted[id % REMEMBERED_CALLS] = id
     const method = methods.get(methodName)
-    if (method === undefined) throw holderError('UNKNOWN_METHOD', `the holder has no method ${shown(methodName)}`)
-    let entry = shard.entries.get(key)
-    if (entry === undefined) {
-      this.#keyAdded()
-      if (this.#shards.keyCount >= maxKeys)
-        throw holderError('TOO_MANY_KEYS', `the holder has ${maxKeys} live keys (maxKeys)`)
-      entry = shard.entry(key)
-    } else if (chain && entry.waitsFor(chain))
-      throw holderError('CALL_CYCLE', 'the key is waiting for the method that made this call')
-    else if (entry.waitingCount >= maxQueuedCalls)
+    if (method === undefined && methodName !== UNLOAD)
+      throw holderError('UNKNOWN_METHOD', `the holder has no method ${shown(methodName)}`)
+    if (isFull) throw holderError('TOO_MANY_KEYS', `the holder has ${maxKeys} live keys (maxKeys)`)
+    entry ??= shard.entry(key)
+    if (chain && entry.waitsFor(chain)) throw cycleError()
+    if (entry.waitingCount >= maxQueuedCalls)
       throw holderError('KEY_BUSY', `${maxQueuedCalls} calls are waiting for the key (maxQueuedCalls)`)
     const refused = (): void => {
       if (admitted[id % REMEMBERED_CALLS] === id) admitted[id % REMEMBERED_CALLS] = 0
     }
-    return entry.call({ method, args: Array.isArray(given) ? given : Array.from(given), chain, context, refused })
+    const invocation = { method, args: Array.isArray(given) ? given : Array.from(given), chain, context, refused }
+    const reply = entry.call(invocation)
+    if (chain === undefined || !(reply instanceof Promise)) return reply
+    const token = `${id} ${context.from}`
+    this.#nested.set(token, [entry, invocation])
+    return reply.finally(() => this.#nested.delete(token))
+  }
+
+  /** Records who awaits a call, and rejects the call if its key is among them. */
+  probed(body: unknown, from: string): void {
+    const [id, chain] = parseProbe(body)
+    const [entry, invocation] = this.#nested.get(`${id} ${from}`) ?? []
+    if (invocation) invocation.chain = chain
+    if (entry?.waitsFor(chain)) invocation?.cancel?.(cycleError())
   }
 
   forget(member: string): void {

@@ -4,13 +4,15 @@
  */
 import { decodeData, encodeData } from '@hearsay/encoding/plain-data'
 import type { HearsayNode, MessagingError } from '@hearsay/node'
-import { droppable, shown } from '@hearsay/runtime'
-import { inCurrentContext } from '@hearsay/runtime/internal'
-import { type Frame, runningFrame } from './call-chain.ts'
+import { droppable, Fifo, shown } from '@hearsay/runtime'
+import { detached, inCurrentContext } from '@hearsay/runtime/internal'
+import { type CallSource, runningFrame } from './call-chain.ts'
 import { fromHandler, ShardingError, type ShardingErrorCode } from './errors.ts'
+import { followNested } from './nested-calls.ts'
 import { DEFAULT_CALL_TIMEOUT_MS, type Settings } from './options.ts'
 import type { Placement } from './placement.ts'
-import { type CallReply, MAX_ARGUMENTS, type Refusal, requestName, SHARD_COUNT, shardOf } from './protocol.ts'
+import { type CallReply, MAX_ARGUMENTS, type Refusal, requestName, SHARD_COUNT, shardOf, UNLOAD } from './protocol.ts'
+import type { Reports } from './reports.ts'
 
 /** Bounds of the exponential backoff before refused calls are resent. */
 const FIRST_RETRY_MS = 2
@@ -20,6 +22,10 @@ const RESERVED_SHARE = 0.1
 /** How long to avoid a member that announced its departure. By then the ring no longer lists it. */
 const AVOID_MS = 5000
 const MAX_ID = 0x7fff_ffff
+/** Maximum calls of a sharded state in flight to one member. Further calls wait at the caller, until they time out. */
+export const MAX_CALLS_IN_FLIGHT = 32_768
+/** Maximum calls of a sharded state that wait for one member at the caller. Further calls fail with UNAVAILABLE. */
+export const MAX_BACKLOG_CALLS = 1_048_576
 
 /** Error codes which mean that the handler did not run. */
 const notHandled: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER', 'UNREACHABLE', 'NO_HANDLER', 'TOO_MANY_REQUESTS'])
@@ -30,6 +36,7 @@ const reasons: Readonly<Record<Refusal['refused'], string>> = {
   unclaimed: 'its owner has not got it yet, because another member holds it or does not answer',
   unjoined: 'this member has not reached any of its seeds; see node.seeds(), or start the first member without seeds',
   minority: 'fewer hosts than minMembers are alive',
+  full: 'its holder has maxKeys live keys, and is still unloading others',
 }
 
 /**
@@ -42,7 +49,8 @@ const isTooLarge = (args: unknown): boolean =>
 class Call {
   readonly method: string
   readonly args: ArrayLike<unknown>
-  readonly chain: readonly string[] | undefined
+  /** The id with which the call was last sent. */
+  id = 0
   readonly order: number
   readonly startMs: number
   resolve!: (result: unknown) => void
@@ -54,10 +62,9 @@ class Call {
   /** Resends the call in its caller's async context. Set when the call is first queued. */
   send: (() => void) | undefined
 
-  constructor(method: string, args: unknown[], frame: Frame | undefined, order: number, startMs: number) {
+  constructor(method: string, args: unknown[], order: number, startMs: number) {
     this.method = method
     this.args = args.includes(undefined) ? { ...args, length: args.length } : args
-    this.chain = frame?.chain
     this.order = order
     this.startMs = startMs
   }
@@ -68,6 +75,8 @@ class Lane {
   readonly key: string
   readonly shard: number
   readonly table: Map<string, Lane>
+  /** The key whose callbacks make the calls, if any. */
+  readonly source: CallSource | undefined
   target = ''
   inFlight = 0
   lastId = 0
@@ -75,7 +84,8 @@ class Lane {
   attempts = 0
   reason = ''
 
-  constructor(key: string, table: Map<string, Lane>) {
+  constructor(key: string, table: Map<string, Lane>, source: CallSource | undefined) {
+    this.source = source
     this.key = key
     this.shard = shardOf(key)
     this.table = table
@@ -86,24 +96,28 @@ export class Caller {
   readonly #node: HearsayNode
   readonly #settings: Settings
   readonly #placement: Placement
+  readonly #reports: Reports
   readonly #requestName: string
   readonly #lanes = new Map<string, Lane>()
   /**
-   * Separate pipelines for the calls made by each running method. Otherwise such a call could queue behind one that
-   * awaits that method.
+   * Separate pipelines for the calls made by each key. Otherwise such a call could queue behind one that awaits its
+   * method.
    */
-  readonly #nestedLanes = new WeakMap<Frame, Map<string, Lane>>()
+  readonly #nestedLanes = new WeakMap<CallSource, Map<string, Lane>>()
   /** The member that last served each shard. It keeps serving after a ring change until the handover. */
   readonly #holders = new Array<string | undefined>(SHARD_COUNT)
   /** The number of calls in flight, by member. */
   readonly #inFlight = new Map<string, number>()
+  /** The calls beyond {@link MAX_CALLS_IN_FLIGHT}, by member. Their pipelines count them as in flight. */
+  readonly #backlogs = new Map<string, Fifo<readonly [Lane, Call, after: number]>>()
   /** For each leaving member, the time until which it is not called. */
   readonly #leavingUntilMs = new Map<string, number>()
   #lastId: number
   #lastOrder = 0
   isClosed = false
 
-  constructor(node: HearsayNode, settings: Settings, placement: Placement) {
+  constructor(node: HearsayNode, settings: Settings, placement: Placement, reports: Reports) {
+    this.#reports = reports
     this.#node = node
     this.#settings = settings
     this.#placement = placement
@@ -116,11 +130,14 @@ export class Caller {
     if (args.length > MAX_ARGUMENTS)
       return Promise.reject(new ShardingError('INVALID_ARGUMENT', `a method takes at most ${MAX_ARGUMENTS} arguments`))
     const frame = runningFrame()
-    const lane = this.#laneOf(key, frame)
-    const call = new Call(method, args, frame, ++this.#lastOrder, this.#settings.system.now())
+    const lane = this.#laneOf(key, frame?.source)
+    const call = new Call(method, args, ++this.#lastOrder, this.#settings.system.now())
     const { maxQueuedCalls, callTimeoutMs } = this.#settings
-    const target = lane.waiting ? undefined : this.#route(lane.shard)
-    if (target !== undefined && (lane.inFlight === 0 || target === lane.target)) {
+    const target = lane.waiting ? undefined : this.#route(lane)
+    if (target !== undefined && (this.#backlogs.get(target)?.length ?? 0) >= MAX_BACKLOG_CALLS) {
+      this.#fail(lane, call, 'UNAVAILABLE', `${MAX_BACKLOG_CALLS} calls are waiting for ${target}; await some first`)
+      this.#continue(lane)
+    } else if (target !== undefined && (lane.inFlight === 0 || target === lane.target)) {
       lane.target = target
       this.#send(lane, call, callTimeoutMs)
     } else if ((lane.waiting?.length ?? 0) >= maxQueuedCalls)
@@ -130,7 +147,14 @@ export class Caller {
       this.#wait(lane, call)
       if (isFirst) this.#continue(lane)
     }
-    return call.promise
+    if (frame === undefined) return call.promise
+    const { name, system } = this.#settings
+    const isToSelf = frame.source.key === key && frame.source.name === name
+    const probe = (): void => {
+      if (lane.inFlight > 0)
+        droppable(this.#node.request(lane.target, requestName(name, 'probe'), [call.id, frame.chain]))
+    }
+    return followNested({ frame, promise: call.promise, isToSelf, probe }, system, this.#reports)
   }
 
   /** Sends no more calls to a member that is leaving. */
@@ -153,33 +177,62 @@ export class Caller {
     return untilMs === undefined || untilMs <= this.#settings.system.now()
   }
 
-  #laneOf(key: string, frame: Frame | undefined): Lane {
-    const table = frame ? (this.#nestedLanes.get(frame) ?? new Map<string, Lane>()) : this.#lanes
-    if (frame) this.#nestedLanes.set(frame, table)
+  #laneOf(key: string, source: CallSource | undefined): Lane {
+    const table = source ? (this.#nestedLanes.get(source) ?? new Map<string, Lane>()) : this.#lanes
+    if (source) this.#nestedLanes.set(source, table)
     let lane = table.get(key)
     if (lane === undefined) {
-      lane = new Lane(key, table)
+      lane = new Lane(key, table, source)
       table.set(key, lane)
     }
     return lane
   }
 
-  #route(shard: number): string | undefined {
+  #route({ shard, source, attempts }: Lane): string | undefined {
     const holder = this.#holders[shard]
     if (this.isClosed) return undefined
     if (this.#isCallable(holder)) return holder
-    const owner = this.#placement.owner(shard)
+    const { hosts } = this.#placement
+    // While all hosts are leaving, one of them may still serve the key for a callback.
+    const owner = this.#placement.owner(shard) ?? (source && hosts[attempts % hosts.length])
     return this.#isCallable(owner) ? owner : undefined
   }
 
   #send(lane: Lane, call: Call, timeoutMs: number): void {
-    const { key, target } = lane
+    const { target } = lane
+    const backlog = lane.source ? undefined : this.#backlogs.get(target)
     const after = lane.inFlight++ === 0 ? 0 : lane.lastId
-    const id = (this.#lastId % MAX_ID) + 1
-    this.#lastId = lane.lastId = id
+    this.#lastId = lane.lastId = call.id = (this.#lastId % MAX_ID) + 1
+    // The calls of callbacks never wait here, because those in flight may depend on them.
+    if (lane.source || (!backlog && (this.#inFlight.get(target) ?? 0) < MAX_CALLS_IN_FLIGHT))
+      return this.#request(lane, call, after, timeoutMs)
+    if (backlog === undefined) this.#backlogs.set(target, new Fifo())
+    this.#backlogs.get(target)!.push([lane, call, after])
+  }
+
+  #sendBacklog(member: string): void {
+    const { system, callTimeoutMs } = this.#settings
+    const backlog = this.#backlogs.get(member)
+    while (backlog?.first && (this.#inFlight.get(member) ?? 0) < MAX_CALLS_IN_FLIGHT) {
+      const [lane, call, after] = backlog.shift()!
+      if (backlog.length === 0) this.#backlogs.delete(member)
+      const leftMs = callTimeoutMs - (system.now() - call.startMs)
+      if (!lane.waiting && !this.isClosed && this.#isCallable(member) && leftMs > RESERVED_SHARE * callTimeoutMs) {
+        detached(() => this.#request(lane, call, after, leftMs))
+        continue
+      }
+      lane.reason ||= `too many calls to ${member} are in flight`
+      detached(() => this.#wait(lane, call))
+      lane.inFlight--
+      this.#continue(lane)
+    }
+  }
+
+  #request(lane: Lane, call: Call, after: number, timeoutMs: number): void {
+    const { key, target } = lane
     this.#inFlight.set(target, (this.#inFlight.get(target) ?? 0) + 1)
-    const body = [key, call.method, call.args, id, after]
-    if (call.chain) body.push(call.chain)
+    const body = [key, call.method, call.args, call.id, after]
+    if (lane.source) body.push([])
     // Requests with the default timeout share a timer.
     const options = timeoutMs === DEFAULT_CALL_TIMEOUT_MS ? undefined : { timeoutMs }
     this.#node.request<CallReply>(target, this.#requestName, body, options).then(
@@ -234,6 +287,7 @@ export class Caller {
     const count = this.#inFlight.get(lane.target)! - 1
     if (count > 0) this.#inFlight.set(lane.target, count)
     else this.#inFlight.delete(lane.target)
+    if (this.#backlogs.size > 0) this.#sendBacklog(lane.target)
     lane.inFlight--
     this.#continue(lane)
   }
@@ -262,13 +316,17 @@ export class Caller {
   #resend(lane: Lane): void {
     const { system, callTimeoutMs } = this.#settings
     const oldestMs = system.now() - callTimeoutMs * (1 - RESERVED_SHARE)
-    const target = this.#route(lane.shard)
+    const target = this.#route(lane)
     if (target === undefined)
       lane.reason = this.#placement.hasOwners ? 'its owner is suspected of having failed' : 'no member hosts this state'
+    const { hasOwners, hosts } = this.#placement
+    // Such a call would hold up the remaining saves of its host.
+    const isFutile = lane.source?.isDraining && !hasOwners && lane.attempts > 2 * hosts.length
     const calls: Call[] = []
     // mutant: resend-in-order
     for (const call of lane.waiting!.sort((a, b) => a.order - b.order))
       if (this.isClosed) this.#fail(lane, call, 'CLOSED', 'the node is closed')
+      else if (isFutile) this.#fail(lane, call, 'UNAVAILABLE', 'all hosts are leaving, and none has the key any more')
       else if (call.startMs > oldestMs) calls.push(call)
       else this.#fail(lane, call, 'UNAVAILABLE', `the key was not served within ${callTimeoutMs} ms: ${lane.reason}`)
     lane.waiting = target === undefined && calls.length > 0 ? calls : undefined
@@ -284,6 +342,6 @@ export class Caller {
   }
 
   #describe({ key }: Lane, { method }: Call): string {
-    return `${method} of ${shown(key)} in ${this.#settings.name}`
+    return `${method === UNLOAD ? 'unload' : method} of ${shown(key)} in ${this.#settings.name}`
   }
 }

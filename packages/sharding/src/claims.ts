@@ -12,9 +12,11 @@ import type { Shard, Shards } from './shards.ts'
 const CLAIM_TIMEOUT_MS = 5000
 const FIRST_RETRY_MS = 10
 const LAST_RETRY_MS = 500
+/** Time within which running members find a seed that has restarted. They retry it every two seconds. */
+const DISCOVERY_MS = 3000
 
 /** The reply assumed for a member that has not registered this sharded state. */
-const uninvolved: ClaimReply = { busy: [], bootId: '', version: 0, isHost: false }
+const uninvolved: ClaimReply = { busy: [], bootId: '', version: 0, isHost: false, isStarting: true }
 
 export class Claims {
   readonly #node: HearsayNode
@@ -22,7 +24,8 @@ export class Claims {
   readonly #shards: Shards
   readonly #closed: AbortSignal
   #isRunning = false
-  isLeaving = false
+  /** Until this time, no shard is acquired unless a member responds that has been running for longer. */
+  #startingUntilMs: number
   #nextDelayMs: () => number = () => 0
 
   constructor(node: HearsayNode, settings: Settings, shards: Shards, closed: AbortSignal) {
@@ -30,6 +33,8 @@ export class Claims {
     this.#settings = settings
     this.#shards = shards
     this.#closed = closed
+    const waitMs = node.seeds().length > 0 ? Math.min(DISCOVERY_MS, settings.callTimeoutMs / 2) : 0 // mutant: await-discovery
+    this.#startingUntilMs = settings.system.now() + waitMs
   }
 
   /** Retries until this member has acquired every shard that the ring assigns to it. */
@@ -56,7 +61,15 @@ export class Claims {
     const isComplete = placement.isLive(from) && placement.liveMembers().every((member) => asked.has(member))
     const isBusy = (shard: Shard): boolean => shard.isClaiming || isInUse(shard, since) || shard.isPresent // mutant: deny-held
     const busy = isComplete ? shards.filter((index) => isBusy(all[index]!)) : shards
-    return { busy, bootId: this.#node.bootId, version, isHost: this.#settings.host && !this.isLeaving }
+    const kept = busy.filter((index) => all[index]!.isKept)
+    const isHost = this.#settings.host && !this.#shards.isLeaving
+    return { busy, bootId: this.#node.bootId, version, isHost, kept, isStarting: this.#isStarting }
+  }
+
+  /** Whether a host runs the first release of the protocol. Resolves with `undefined` if it does not respond. */
+  async isLegacy(host: string): Promise<boolean | undefined> {
+    const reply = await this.#request(host, { shards: [], members: [] })
+    return reply && reply !== uninvolved ? reply.kept === undefined : undefined
   }
 
   /**
@@ -80,6 +93,10 @@ export class Claims {
     return hosts.filter((_, at) => replies[at] !== uninvolved && !replies[at]?.isHost)
   }
 
+  get #isStarting(): boolean {
+    return this.#settings.system.now() < this.#startingUntilMs
+  }
+
   #missing(): Shard[] {
     const { all, placement } = this.#shards
     return placement.hasQuorum ? all.filter(({ index, isHeld }) => !isHeld && placement.isOwner(index)) : []
@@ -97,6 +114,11 @@ export class Claims {
     }
     const others = members.filter((member) => member !== this.#node.name)
     const replies = await Promise.all(others.map((member) => poll(member, undefined)))
+    for (const shard of missing) {
+      shard.keptBy = others.find((_, at) => replies[at]?.kept?.includes(shard.index))
+      if (shard.keptBy !== undefined && !shard.isHeld) shard.refuseWaiting({ refused: 'moved', to: shard.keptBy })
+    }
+    if (this.#isStarting) return
     // mutant: ask-twice
     if (free.size > 0) await Promise.all(others.map((member, at) => poll(member, replies[at])))
     const asked = new Set(members)
@@ -114,7 +136,8 @@ export class Claims {
     try {
       const name = requestName(this.#settings.name, 'claim')
       const reply = await this.#node.request<ClaimReply>(member, name, claim, { timeoutMs: CLAIM_TIMEOUT_MS })
-      return isShardList(reply.busy) ? reply : undefined
+      if (!reply.isStarting) this.#startingUntilMs = Number.NEGATIVE_INFINITY
+      return isShardList(reply.busy) && isShardList(reply.kept ?? []) ? reply : undefined
     } catch (error) {
       const { code } = error as MessagingError
       return code === 'NO_HANDLER' || code === 'NOT_SUPPORTED' ? uninvolved : undefined

@@ -1,87 +1,196 @@
-/** A copy of a key's state: the application's object, or a snapshot that has not been restored yet. */
-import { decodeData, encodeData } from '@hearsay/encoding/plain-data'
+/** A copy of a key's state: the application's object or its snapshot, and what it knows about the key's row. */
+import { createHash } from 'node:crypto'
+import { encodeData } from '@hearsay/encoding/plain-data'
 import { shown } from '@hearsay/runtime'
-import { isThenable } from '@hearsay/runtime/internal'
+import { detached, isThenable } from '@hearsay/runtime/internal'
 import type { Settings } from './options.ts'
-import type { Lineage } from './protocol.ts'
+import { type Attempt, type DeliveredKey, Doubt, type History, type Lineage, MAX_SAVE_ATTEMPTS } from './protocol.ts'
+import { applyUpdates, type Difference, type Known } from './row-comparison.ts'
+import { decodeSnapshot, encodeOutline, encodeSnapshot, isOutline, isSameBytes } from './snapshots.ts'
 
-const invalid = (message: string): Error => new TypeError(message)
+const NO_ATTEMPTS: readonly Attempt[] = []
 
 export class Copy {
+  readonly #settings: Settings
   /** Random id of the `load` call that this copy descends from. */
   readonly #origin: number
-  /** When the state was loaded, by the local monotonic clock. */
-  readonly #loadedAtMs: number
-  /** Number of methods that have run on the state since it was loaded. */
-  callCount: number
+  /** When the state was last loaded or saved, by the local monotonic clock. */
+  #syncedAtMs: number
+  /** Whether the state was loaded by a member that had never seen another one. */
+  #isLoadedAlone = false
+  /** Number of snapshots that have differed from their predecessors. */
+  #revision = 0
+  /** The latest snapshot. Without `save`, only its digest is needed. */
+  #fingerprint: Uint8Array | undefined
+  /** The snapshot, while there is no object. */
+  #bytes: Uint8Array | undefined
   /** The application's object, or `undefined` while the copy is a snapshot. */
   state: object | undefined
-  #bytes: Uint8Array | undefined
+  /** Number of methods that have run on the state since it was loaded. */
+  callCount: number
+  /** Why the latest snapshot is only an outline. */
+  snapshotError: unknown
+  /** The snapshot of what was last loaded or saved. Unknown for a copy from a host of an earlier release. */
+  base: Uint8Array | undefined
+  /** The recent saves that did not succeed, and may have committed or still commit. */
+  attempts = NO_ATTEMPTS
+  /** When the first method since the last checkpoint started. */
+  changedAtMs: number | undefined
+  doubt: number = Doubt.none
+  /** Whether the copy was saved during a partition, so that the other side may have overwritten its changes. */
+  isContested = false
 
-  private constructor([origin, ageMs, callCount]: Lineage, nowMs: number) {
+  private constructor([origin, ageMs, callCount]: Lineage, settings: Settings) {
+    this.#settings = settings
     this.#origin = origin
-    this.#loadedAtMs = nowMs - ageMs
+    this.#syncedAtMs = settings.system.now() - ageMs
     this.callCount = callCount
   }
 
-  static loaded(state: unknown, { system, snapshot, save }: Settings): Copy {
-    const copy = new Copy([system.random(), 0, 0], system.now())
+  static loaded(state: unknown, isAlone: boolean, settings: Settings): Copy {
+    const copy = new Copy([settings.system.random(), 0, 0], settings)
     copy.state = asState(state, 'load')
-    if (snapshot === undefined && save === undefined) assertPlain(copy.state)
+    if (settings.snapshot === undefined && settings.save === undefined) assertPlain(copy.state)
+    copy.#isLoadedAlone = isAlone
+    copy.markSaved()
     return copy
   }
 
-  static received(bytes: Uint8Array, lineage: Lineage, nowMs: number): Copy {
-    const copy = new Copy(lineage, nowMs)
+  static received(bytes: Uint8Array, lineage: Lineage, history: History | undefined, settings: Settings): Copy {
+    const copy = new Copy(lineage, settings)
+    const now = settings.system.now()
     copy.#bytes = bytes
+    copy.#revision = history?.revision ?? copy.callCount
+    copy.#isLoadedAlone = history?.isLoadedAlone === true
+    copy.isContested = history?.isContested === true
+    copy.doubt = history?.doubt ?? Doubt.none // mutant: carry-doubt
+    copy.attempts = history?.attempts ?? NO_ATTEMPTS
+    const isUnsaved = history === undefined || history.unsavedMs !== undefined
+    if (settings.save) copy.base = isUnsaved ? history?.base : bytes
+    if (isUnsaved) copy.changedAtMs = now - (history?.unsavedMs ?? 0) // mutant: carry-deadline
     return copy
   }
 
-  lineage(nowMs: number): Lineage {
-    return [this.#origin, nowMs - this.#loadedAtMs, this.callCount]
+  /** Returns the form in which a detached copy is handed over. */
+  delivered(key: string, isLegacy: boolean): DeliveredKey {
+    const now = this.#settings.system.now()
+    const lineage: Lineage = [this.#origin, now - this.#syncedAtMs, this.callCount]
+    const isDirty = this.isDirty()
+    // The first release would let a doubtful copy without changes win a conflict.
+    if (isLegacy) return isDirty || this.doubt === Doubt.none ? [key, this.#bytes!, lineage] : [key]
+    const history: History = {
+      revision: this.#revision,
+      unsavedMs: isDirty ? now - (this.changedAtMs ?? now) : undefined,
+      base: isDirty ? this.base : undefined,
+      attempts: this.attempts.length > 0 ? this.attempts : undefined,
+      doubt: this.doubt || undefined,
+      isContested: this.isContested || undefined,
+      isLoadedAlone: this.#isLoadedAlone || undefined,
+    }
+    return [key, this.#bytes!, lineage, history]
+  }
+
+  /** Returns the current snapshot, or an outline if none can be taken. */
+  snapshot(): Uint8Array {
+    if (this.#bytes) return this.#bytes
+    const { snapshot } = this.#settings
+    let bytes: Uint8Array
+    try {
+      bytes = encodeSnapshot(snapshot ? detached(snapshot, this.state!) : this.state)
+    } catch (error) {
+      this.snapshotError = error
+      bytes = encodeOutline(this.state!)
+    }
+    const fingerprint = this.#settings.save ? bytes : createHash('sha256').update(bytes).digest()
+    if (!isSameBytes(fingerprint, this.#fingerprint)) {
+      if (this.#fingerprint) this.#revision++
+      this.#fingerprint = fingerprint
+    }
+    return this.#settings.save ? this.#fingerprint! : bytes
+  }
+
+  /** Whether the copy has changes that `load` would not return. Without a snapshot, every call counts as a change. */
+  isDirty(snapshot = this.snapshot()): boolean {
+    if (isOutline(snapshot) && this.changedAtMs !== undefined) return true
+    return this.#settings.save ? !isSameBytes(snapshot, this.base) : this.#revision > 0 // mutant: detect-change
+  }
+
+  /** Records that the database has the current state, including a version that `save` has just set. */
+  markSaved(): void {
+    const snapshot = this.snapshot()
+    if (this.#settings.save) this.base = snapshot
+    this.#syncedAtMs = this.#settings.system.now()
+    this.changedAtMs = undefined
+  }
+
+  /** Keeps the first attempts, which a conditional save commits, and the last, which any other save leaves behind. */
+  addAttempt(snapshot: Uint8Array, isRefused: boolean): void {
+    if (this.attempts.some(([bytes, was]) => was === isRefused && isSameBytes(snapshot, bytes))) return
+    const excess = this.attempts.length + 1 - MAX_SAVE_ATTEMPTS
+    this.attempts = [...this.attempts.toSpliced(MAX_SAVE_ATTEMPTS / 2, excess), [snapshot, isRefused]]
+  }
+
+  known(): Known {
+    return {
+      current: decodeSnapshot(this.snapshot()),
+      base: decodeSnapshot(this.base ?? this.snapshot()),
+      attempts: this.attempts.map(([bytes, isRefused]) => ({ value: decodeSnapshot(bytes), isRefused })),
+    }
+  }
+
+  /** Takes over versions, tokens and timestamps from the row. */
+  adopt(updates: readonly Difference[]): void {
+    if (updates.length === 0) return
+    const updated = (bytes: Uint8Array): Uint8Array => {
+      const value = decodeSnapshot(bytes)
+      applyUpdates(value, updates)
+      return isOutline(bytes) ? encodeOutline(value as object) : encodeSnapshot(value)
+    }
+    this.base &&= updated(this.base)
+    if (!this.detach(updated(this.snapshot()))) applyUpdates(this.state, updates)
   }
 
   /**
-   * Whether this copy wins a conflict. The later load wins, as it has the later fencing token. Two copies from one
-   * load, left by a handover with an unknown outcome, are compared by call count.
+   * Whether this copy wins a conflict. Changes win against none. Otherwise the later load or save wins, as it has the
+   * later fencing token or version, unless its member had not found the cluster yet. Two copies from one load, left by
+   * a handover with an unknown outcome, are compared by their progress.
    */
   supersedes(other: Copy): boolean {
-    return this.#origin === other.#origin ? this.callCount > other.callCount : this.#loadedAtMs > other.#loadedAtMs
+    const isDirty = this.isDirty()
+    if (isDirty !== other.isDirty()) return isDirty // mutant: prefer-changes
+    if (this.#origin === other.#origin)
+      return (this.#revision - other.#revision || this.callCount - other.callCount) > 0
+    const later = this.#syncedAtMs > other.#syncedAtMs ? this : other
+    return (later === this) !== (later.#isLoadedAlone && this.#settings.save === undefined)
+  }
+
+  /** Whether two copies have the same history. Equal states alone may result from different calls. */
+  isDuplicateOf(other: Copy): boolean {
+    return this.#origin === other.#origin && isSameBytes(this.snapshot(), other.snapshot())
   }
 
   /**
    * Returns the state. If `restore` throws, the snapshot is kept for another attempt, or for a member that can read it.
    */
-  restore(key: string, { restore }: Settings): object {
+  restore(key: string): object {
     if (this.state) return this.state
-    const snapshot = decodeData(this.#bytes!, invalid)
-    this.state = asState(restore ? restore(snapshot, key) : snapshot, 'restore')
-    this.#bytes = undefined
+    const { restore } = this.#settings
+    const isSaved = isSameBytes(this.#bytes!, this.base)
+    const value = decodeSnapshot(this.#bytes!)
+    this.state = asState(restore ? restore(value, key) : value, 'restore')
+    this.#bytes = this.#fingerprint = undefined
+    // A restored state may be encoded differently, which is not a change.
+    const snapshot = this.snapshot()
+    if (isSaved) this.base = snapshot
     return this.state
   }
 
-  /**
-   * Replaces the application's object by its snapshot, which it returns. Throws, and keeps the object, if that fails.
-   */
-  detach(settings: Settings): Uint8Array {
-    this.#bytes ??= this.#snapshot(settings)
+  /** Replaces the application's object by a snapshot. Returns false, and keeps the object, for an outline. */
+  detach(snapshot = this.snapshot()): boolean {
+    if (isOutline(snapshot)) return false
+    this.#bytes = snapshot
     this.state = undefined
-    return this.#bytes
-  }
-
-  /** Like {@link detach}, for a handover. Also throws, and keeps the object, if the snapshot is too large. */
-  pack(settings: Settings): void {
-    const bytes = this.#bytes ?? this.#snapshot(settings)
-    if (bytes.length > settings.maxSnapshotBytes)
-      throw new RangeError(
-        `the snapshot has ${bytes.length} bytes, and maxSnapshotBytes is ${settings.maxSnapshotBytes}`,
-      )
-    this.#bytes = bytes
-    this.state = undefined
-  }
-
-  #snapshot({ snapshot }: Settings): Uint8Array {
-    return encodeData(snapshot ? snapshot(this.state!) : this.state, 'snapshot', invalid)
+    return true
   }
 }
 

@@ -1,32 +1,42 @@
-/** One key on its holder: its copy and its queued calls. All operations on the copy are serialized. */
+/** One key on its holder. It runs the key's calls, checkpoints and handover one at a time. */
 import { encodeData } from '@hearsay/encoding/plain-data'
 import { Fifo } from '@hearsay/runtime'
-import { backoff, detached, inCurrentContext, isThenable, messageOf, pause } from '@hearsay/runtime/internal'
-import { Frame, frames, prefixOf } from './call-chain.ts'
-import { Copy } from './copy.ts'
+import { detached, inCurrentContext, isThenable, messageOf } from '@hearsay/runtime/internal'
+import { type CallSource, Frame, frames, prefixOf } from './call-chain.ts'
+import type { Checkpoints } from './checkpoints.ts'
+import type { Copy } from './copy.ts'
 import { holderError } from './errors.ts'
-import type { Settings } from './options.ts'
-import { type CallReply, HANDOVER_TIMEOUT_MS, type Refusal } from './protocol.ts'
-import { reportCallback, reportConflict, reportLoss } from './reports.ts'
+import { KeyStore, RefusedError, type StoreHost } from './key-store.ts'
+import type { CallReply, Refusal } from './protocol.ts'
+import { isOutline } from './snapshots.ts'
 import { inTime, TimeoutError } from './time-limit.ts'
 
+export interface EntryHost extends StoreHost {
+  readonly checkpoints: Checkpoints
+  readonly isDraining: boolean
+  /** Number of unsettled calls that callbacks have made. */
+  nestedCallCount: number
+}
+
 export interface EntryShard {
-  readonly settings: Settings
   /** Whether methods may start. */
   readonly isServing: boolean
-  readonly isClosed: boolean
   /** Called when an entry has neither state nor pending work. */
   remove(entry: Entry): void
 }
 
 export interface Invocation {
-  readonly method: (state: object, ...args: unknown[]) => unknown
+  /** `undefined` for a request to unload the key. */
+  readonly method: ((state: object, ...args: unknown[]) => unknown) | undefined
   readonly args: readonly unknown[]
-  readonly chain: readonly string[] | undefined
+  /** The invocations that are known to await this one. `undefined` unless a callback has made the call. */
+  chain: readonly string[] | undefined
   /** The request context, whose signal aborts when the caller stops waiting. */
   readonly context: { readonly signal: AbortSignal }
   /** Called synchronously if the call is refused while queued. */
   refused(): void
+  /** Rejects the call. Set while it is queued. */
+  cancel?: ((error: Error) => void) | undefined
 }
 
 interface Waiting {
@@ -37,36 +47,58 @@ interface Waiting {
   readonly reject: (error: unknown) => void
 }
 
-/** Bounds of the exponential backoff before a failed `save` is retried. */
-const FIRST_RETRY_MS = 50
-const LAST_RETRY_MS = 2000
+/** Durable calls that have run, and whose replies wait for one save. */
+interface Batch {
+  readonly replies: { send(): void; reject(error: Error): void }[]
+  closesAtMs: number
+}
+
+/** Time after which no further method joins a batch, so that slow methods do not delay the earlier replies. */
+const BATCH_MS = 20
+/** Minimum time between the checkpoints that failed methods cause. */
+const FAILED_METHOD_MS = 1000
 
 const stuckError = (): Error => holderError('KEY_BUSY', 'a method of the key has timed out and is still running')
+const notSaved = (cause: unknown): Error => holderError('NOT_SAVED', `the call had no effect: ${messageOf(cause)}`)
 
-export class Entry {
+export class Entry implements CallSource {
   readonly key: string
+  readonly store: KeyStore
   readonly #shard: EntryShard
-  readonly #settings: Settings
-  #copy: Copy | undefined
+  readonly #host: EntryHost
   #waiting: Fifo<Waiting> | undefined
+  /** Operations that run before any queued call. */
+  #tasks: (() => Promise<void> | void)[] | undefined
+  #batch: Batch | undefined
   #isRunning = false
   #frame: Frame | undefined
   /** Number of handovers that have announced a copy of the key but not yet delivered it. */
   #awaitedCopies = 0
-  #arrived: Copy[] | undefined
-  /** The pending handover or final save. It runs once the key is idle, and no call runs afterwards. */
-  #depart: (() => void) | undefined
+  /** The pending handover. It runs once the key is idle, and no call runs afterwards. */
+  #depart: (() => Promise<void> | void) | undefined
   /** Whether a timed-out method still holds the live object, because taking a snapshot failed. */
   #isStuck = false
-  /** A `save` that has timed out, and could still overwrite a later one. */
-  #lateSave: Promise<void> | undefined
+  #failedAtMs = Number.NEGATIVE_INFINITY
+  /** The snapshot with which the key was offered while a method was running. */
+  offered: Uint8Array | undefined
+  /** The unsettled calls that this key has made to itself and to others. */
+  madeCalls: { toSelf: number; toOthers: number } | undefined
   usedAtMs: number
 
-  constructor(key: string, shard: EntryShard) {
+  constructor(key: string, shard: EntryShard, host: EntryHost) {
     this.key = key
+    this.store = new KeyStore(this, host)
     this.#shard = shard
-    this.#settings = shard.settings
-    this.usedAtMs = shard.settings.system.now()
+    this.#host = host
+    this.usedAtMs = host.settings.system.now()
+  }
+
+  get name(): string {
+    return this.#host.settings.name
+  }
+
+  get isDraining(): boolean {
+    return this.#host.isDraining
   }
 
   /** Whether the entry is running an operation or waiting for a copy. */
@@ -76,7 +108,7 @@ export class Entry {
 
   /** Whether the entry has a copy or is about to get one. */
   get isLive(): boolean {
-    return this.#copy !== undefined || this.isBusy
+    return this.store.copy !== undefined || this.isBusy
   }
 
   get waitingCount(): number {
@@ -85,22 +117,36 @@ export class Entry {
 
   /** Whether a method in a call's chain is running on this key, here or on the previous holder. */
   waitsFor(chain: readonly string[]): boolean {
-    const prefix = prefixOf(this.#settings.name, this.key)
+    const prefix = prefixOf(this)
     if (this.#awaitedCopies > 0 && chain.some((link) => link.startsWith(prefix))) return true
     return this.#frame !== undefined && chain.includes(this.#frame.link)
   }
 
+  trackCall(isToSelf: boolean): () => void {
+    const add = (count: number): void => {
+      this.madeCalls ??= { toSelf: 0, toOthers: 0 }
+      this.madeCalls[isToSelf ? 'toSelf' : 'toOthers'] += count
+      this.#host.nestedCallCount += count
+    }
+    add(1)
+    return () => add(-1)
+  }
+
   call(invocation: Invocation): CallReply | Promise<CallReply> {
     if (this.#isStuck) throw stuckError()
-    const state = this.#copy?.state
-    if (state && !this.isBusy && this.waitingCount === 0 && this.#shard.isServing)
+    const state = this.store.copy?.state
+    const isIdle = !this.isBusy && this.waitingCount === 0 && this.#shard.isServing
+    if (state && isIdle && invocation.method && this.store.isTrusted && !this.#host.settings.durable)
       return this.#callNow(state, invocation)
     return new Promise((resolve, reject) => {
-      const start = inCurrentContext(
-        () => void this.#exclusively(() => this.#callLater(invocation).then(resolve, reject)),
-      )
+      const run = (): void => void this.#exclusively(() => this.#callLater(call).catch(reject))
+      const call: Waiting = { invocation, start: isIdle ? run : inCurrentContext(run), resolve, reject }
+      invocation.cancel = (error) => {
+        invocation.cancel = undefined
+        reject(error)
+      }
       this.#waiting ??= new Fifo()
-      this.#waiting.push({ invocation, start, resolve, reject })
+      this.#waiting.push(call)
       this.advance()
     })
   }
@@ -117,227 +163,254 @@ export class Entry {
     this.#awaitedCopies++
   }
 
-  /** Ends the wait started by {@link expectCopy}. `copy` is `undefined` if no state was delivered. */
-  receiveCopy(copy: Copy | undefined): void {
-    this.#awaitedCopies--
-    if (copy) this.#arrived = [...(this.#arrived ?? []), copy]
-    this.advance()
-  }
-
-  /** Passes the copy to `send` as a snapshot once the key is idle. If the snapshot fails, the copy is saved instead. */
-  handOver(send: (copy: Copy | undefined) => void): void {
-    this.#depart = () => {
-      try {
-        detached(() => this.#copy?.pack(this.#settings))
-      } catch (error) {
-        const untilMs = this.#settings.system.now() + HANDOVER_TIMEOUT_MS
-        return void this.#exclusively(() => this.#saveOrLose(error, untilMs))
-      }
-      const copy = this.#copy
-      this.#copy = this.#depart = undefined
-      send(copy)
-    }
-    this.advance()
-  }
-
   /**
-   * Saves and unloads the copy once the key is idle, because no member can accept it. Resolves with false if the state
-   * is lost.
+   * Ends the wait started by {@link expectCopy}. `copy` is `undefined` if no state was delivered. `epoch` is that of
+   * the partition watch when the wait began.
    */
-  retire(untilMs: number): Promise<boolean> {
-    return new Promise((resolve) => {
-      this.#depart = () => {
-        this.#depart = undefined
-        if (this.#settings.save === undefined) this.#copy = undefined
-        if (this.#copy === undefined) resolve(true)
-        else void this.#exclusively(() => this.#saveOrLose(undefined, untilMs).then(resolve))
-      }
-      this.advance()
-    })
+  receiveCopy(copy: Copy | undefined, epoch: number): void {
+    this.#awaitedCopies--
+    if (copy === undefined) return this.advance()
+    this.#enqueue(() => (this.store.copy ? this.store.merge(copy, epoch) : this.store.install(copy, epoch)))
   }
 
-  /** Saves and unloads an idle copy. The copy stays loaded if `save` fails or a call arrives meanwhile. */
-  async unload(): Promise<void> {
-    if (this.isBusy || this.#copy === undefined || this.#depart || !this.#shard.isServing) return
-    if (this.#isStuck || this.#lateSave) return
-    await this.#exclusively(async () => {
-      try {
-        await this.#save()
-        if (this.waitingCount === 0) this.#copy = undefined
-      } catch (error) {
-        reportCallback(this.#settings, 'save', this.key, error)
-      }
-    })
+  /** Runs `depart` once the key is idle. */
+  handOver(depart: () => Promise<void> | void): void {
+    this.#depart = depart
+    this.advance()
   }
 
-  /** Starts the next operation: installing a received copy, a handover or final save, or a queued call. */
+  /** Saves the copy if it has changed, and drops it if `isUnwanted` says so afterwards. Rejects if saving fails. */
+  checkpoint(isUnwanted?: () => boolean): Promise<void> {
+    const run = async (): Promise<void> => {
+      await this.store.checkpoint()
+      if (isUnwanted?.() && this.waitingCount === 0 && !this.#isStuck) this.store.copy = undefined
+    }
+    return new Promise((resolve, reject) => this.#enqueue(() => run().then(resolve, reject)))
+  }
+
+  async callBack<T>(callback: () => T | PromiseLike<T>): Promise<T> {
+    const outer = this.#frame
+    const frame = new Frame(this, outer?.invocation)
+    this.#frame = frame
+    try {
+      return await inTime(frames.run(frame, callback), this.#host.settings)
+    } finally {
+      frame.isFinished = true
+      this.#frame = outer
+    }
+  }
+
+  /** Starts the next operation: the save of a batch, a task, the handover, or a queued call. */
   advance(): void {
     while (!this.#isRunning) {
-      const arrived = this.#arrived?.shift()
-      if (arrived && this.#copy) return void this.#exclusively(() => this.#resolveConflict(arrived))
-      if (arrived) {
-        this.#copy = arrived
-        continue
-      }
-      if (this.#awaitedCopies > 0) return // mutant: await-copy
-      if (this.#depart) this.#depart()
-      else if (this.waitingCount === 0) return void (this.#copy || this.#shard.remove(this))
+      const canCall = this.#awaitedCopies === 0 && !this.#depart && this.#shard.isServing
+      const isCallNext = canCall && this.waitingCount > 0 && !this.#tasks?.length
+      if (this.#batch && !(isCallNext && this.#joinsBatch(this.#batch))) this.#run(() => this.#commit())
+      else if (this.#tasks?.length) this.#run(this.#tasks.shift()!)
+      // mutant: await-copy
+      else if (this.#awaitedCopies > 0) return
+      else if (this.#depart) {
+        const depart = this.#depart
+        this.#depart = undefined
+        this.#run(depart)
+      } else if (this.waitingCount === 0) return void (this.store.copy || this.#shard.remove(this))
       else if (!this.#shard.isServing) return
       else this.#start(this.#waiting!.shift()!)
     }
   }
 
+  #joinsBatch({ closesAtMs }: Batch): boolean {
+    return this.usedAtMs < closesAtMs && this.#waiting!.first!.invocation.method !== undefined
+  }
+
+  #enqueue(task: () => Promise<void> | void): void {
+    this.#tasks ??= []
+    this.#tasks.push(task)
+    this.advance()
+  }
+
+  /** Runs an operation that belongs to no caller. */
+  #run(task: () => Promise<void> | void): void {
+    this.#isRunning = true
+    const pending = detached(task)
+    if (pending) return void pending.finally(() => this.#release())
+    this.#isRunning = false
+    this.#host.checkpoints.watch(this)
+  }
+
   #start({ invocation, start, reject }: Waiting): void {
-    const { signal } = invocation.context
-    if (signal.aborted) reject(signal.reason)
-    else start()
+    const { cancel, context } = invocation
+    invocation.cancel = undefined
+    if (context.signal.aborted) reject(context.signal.reason)
+    else if (cancel) start()
   }
 
   /** Fast path for an idle, loaded key. It needs no promise if the method is synchronous. */
-  #callNow(state: object, { method, args, chain }: Invocation): CallReply | Promise<CallReply> {
-    const frame = new Frame(this.#settings.name, this.key, chain)
-    this.#frame = frame
+  #callNow(state: object, invocation: Invocation): CallReply | Promise<CallReply> {
+    const frame = new Frame(this, invocation)
+    const hadChanges = this.#begin(frame)
     let result: unknown
     this.#isRunning = true
-    this.#copy!.callCount++
     try {
-      result = frames.run(frame, method, state, ...args)
-      if (isThenable(result)) return this.#exclusively(() => this.#finish(result, frame))
+      result = frames.run(frame, invocation.method!, state, ...invocation.args)
+      if (isThenable(result))
+        return this.#exclusively(() => this.#replyOf(result).finally(() => this.#end(frame, hadChanges)))
       return result === undefined ? [] : [result]
     } finally {
       if (!isThenable(result)) {
-        frame.isFinished = true
+        this.#end(frame, hadChanges)
         this.#release()
       }
     }
   }
 
-  async #callLater({ method, args, chain }: Invocation): Promise<CallReply> {
-    const frame = new Frame(this.#settings.name, this.key, chain)
+  async #callLater({ invocation, resolve, reject }: Waiting): Promise<void> {
+    const { method, args, chain } = invocation
+    const { durable } = this.#host.settings
+    const frame = new Frame(this, invocation)
     this.#frame = frame
+    if (method === undefined) {
+      await this.#saveFirst()
+      this.store.copy = undefined
+      return resolve([])
+    }
+    const state = await this.#open()
+    const hadChanges = this.#begin(frame)
+    let send: () => void
     try {
-      const state = this.#copy?.state ?? (await frames.run(frame, () => this.#load()))
-      this.#copy!.callCount++
-      return await this.#finish(frames.run(frame, method, state, ...args), frame)
-    } finally {
-      frame.isFinished = true
+      const reply = await this.#replyOf(frames.run(frame, method, state, ...args))
+      send = () => resolve(reply)
+    } catch (error) {
+      send = () => reject(error)
+    }
+    this.#end(frame, hadChanges)
+    if (!durable || frame.isDiscarding) return send() // mutant: await-commit
+    this.#batch ??= { replies: [], closesAtMs: this.usedAtMs + BATCH_MS }
+    this.#batch.replies.push({ send, reject })
+    // The next method could await the key that is waiting for this reply.
+    if (chain) this.#batch.closesAtMs = Number.NEGATIVE_INFINITY
+  }
+
+  /** Returns the state for a method. The calls of one batch must all run on the same copy. */
+  async #open(): Promise<object> {
+    const { store } = this
+    try {
+      if (this.#batch === undefined) await store.open()
+    } catch (error) {
+      throw this.#loadFailed('load', error)
+    }
+    // Changes from a host that is not durable have been acknowledged, and must not share the fate of a batch.
+    if (this.#host.settings.durable && !this.#batch && store.copy?.changedAtMs !== undefined) await this.#saveFirst()
+    try {
+      return store.copy!.restore(this.key)
+    } catch (error) {
+      throw this.#loadFailed('restore', error)
     }
   }
 
-  async #finish(pending: unknown, frame: Frame): Promise<CallReply> {
+  #loadFailed(callback: string, error: unknown): Error {
+    this.#host.reports.callback(callback, this.key, error)
+    const failure = holderError('LOAD_FAILED', `${callback} failed: ${messageOf(error)}`)
+    // Queued calls fail too, because each would otherwise wait for its own load attempt.
+    this.#rejectWaiting(failure)
+    return failure
+  }
+
+  #saveFirst(): Promise<void> {
+    return this.store.checkpoint().catch((error: unknown) => Promise.reject(notSaved(error)))
+  }
+
+  /** Returns whether earlier methods may have left unsaved changes. */
+  #begin(frame: Frame): boolean {
+    const copy = this.store.copy!
+    const hadChanges = copy.changedAtMs !== undefined
+    this.#frame = frame
+    copy.callCount++
+    copy.changedAtMs ??= this.#host.settings.system.now()
+    return hadChanges
+  }
+
+  #end(frame: Frame, hadChanges: boolean): void {
+    const { system, save, durable } = this.#host.settings
+    frame.isFinished = true
+    this.usedAtMs = system.now()
+    if (!frame.isDiscarding) return
+    const cause = new Error('a method has called discard()')
+    for (const { reject } of this.#batch?.replies ?? []) reject(notSaved(cause))
+    if (hadChanges && save && !durable) this.store.lose(cause)
+    this.store.copy = this.#batch = undefined
+  }
+
+  async #replyOf(pending: unknown): Promise<CallReply> {
+    let result = pending
     try {
-      const result = isThenable(pending) ? await inTime(pending, this.#settings) : pending
-      if (typeof result !== 'object' || result === null) return result === undefined ? [] : [result]
-      // Encodes the result now, because it may reference the state, which the next method could modify before the reply
-      // is encoded.
-      return encodeData(result, 'result', (message) => new TypeError(message)) // mutant: copy-result
+      if (isThenable(pending)) result = await inTime(pending, this.#host.settings)
     } catch (error) {
-      if (!(error instanceof TimeoutError)) throw error
-      reportCallback(this.#settings, 'a method', this.key, error)
-      this.#abandonState(error)
-      throw holderError('OUTCOME_UNKNOWN', error.message)
-    } finally {
-      frame.isFinished = true
+      this.#keepMovable()
+      throw this.#methodFailed(error)
     }
+    this.#keepMovable()
+    if (typeof result !== 'object' || result === null) return result === undefined ? [] : [result]
+    // Encodes the result now, because it may reference the state, which the next method could modify before the reply
+    // is encoded.
+    return encodeData(result, 'result', (message) => new TypeError(message)) // mutant: copy-result
+  }
+
+  /** Undoes the rest of a method that has made the state unmovable when its shard could no longer stay. */
+  #keepMovable(): void {
+    const { offered, store } = this
+    if (offered === undefined || store.copy === undefined || !isOutline(store.copy.snapshot())) return
+    store.copy.detach(offered)
+    throw holderError('OUTCOME_UNKNOWN', `the key is being handed over, but ${messageOf(store.copy.snapshotError)}`)
+  }
+
+  #methodFailed(error: unknown): unknown {
+    const { settings, reports } = this.#host
+    if (error instanceof TimeoutError) {
+      reports.callback('a method', this.key, error)
+      this.#abandonState(error)
+      return holderError('OUTCOME_UNKNOWN', error.message)
+    }
+    const now = settings.system.now()
+    this.store.hasFailedMethod = true
+    if (settings.save && now - this.#failedAtMs >= FAILED_METHOD_MS) {
+      this.#failedAtMs = now
+      this.checkpoint().catch((cause: unknown) => reports.callback('save', this.key, cause))
+    }
+    return error
   }
 
   /**
-   * Replaces the object with a snapshot, so that a timed-out callback that still holds it cannot interfere with later
-   * methods.
+   * Replaces the object with a snapshot, so that a timed-out method that still holds it cannot interfere with later
+   * ones.
    */
   #abandonState({ finished }: TimeoutError): void {
+    const { copy } = this.store
+    if (copy === undefined || copy.detach()) return
+    this.#host.reports.callback('snapshot', this.key, copy.snapshotError)
+    this.#isStuck = true
+    this.#rejectWaiting(stuckError())
+    void finished.then(() => {
+      this.#isStuck = false
+    })
+  }
+
+  async #commit(): Promise<void> {
+    const { replies } = this.#batch!
     try {
-      this.#copy?.detach(this.#settings)
+      await this.store.commit()
+      for (const { send } of replies) send()
     } catch (error) {
-      reportCallback(this.#settings, 'snapshot', this.key, error)
-      this.#isStuck = true
-      this.#rejectWaiting(stuckError())
-      void finished.then(() => {
-        this.#isStuck = false
-      })
+      const isRefused = error instanceof RefusedError
+      if (!isRefused) this.#host.checkpoints.failed(this, error)
+      const failure = isRefused ? notSaved(error) : holderError('OUTCOME_UNKNOWN', `save failed: ${messageOf(error)}`)
+      for (const { reject } of replies) reject(failure)
     }
+    this.#batch = undefined
   }
 
   #rejectWaiting(error: Error): void {
     while (this.waitingCount > 0) this.#waiting!.shift()!.reject(error)
-  }
-
-  async #load(): Promise<object> {
-    const { load } = this.#settings
-    const callback = this.#copy ? 'restore' : 'load'
-    try {
-      this.#copy ??= Copy.loaded(await inTime(load(this.key), this.#settings), this.#settings)
-      return this.#copy.restore(this.key, this.#settings)
-    } catch (error) {
-      reportCallback(this.#settings, callback, this.key, error)
-      const failure = holderError('LOAD_FAILED', `${callback} failed: ${messageOf(error)}`)
-      // Queued calls fail too, because each would otherwise wait for its own load attempt.
-      this.#rejectWaiting(failure)
-      throw failure
-    }
-  }
-
-  async #save(): Promise<void> {
-    const settings = this.#settings
-    const { save } = settings
-    if (save === undefined) return
-    await inTime(this.#lateSave, settings)
-    this.#lateSave = undefined
-    try {
-      const saving = detached(() => save(this.key, this.#copy!.restore(this.key, settings)))
-      if ((await inTime(saving, settings)) !== false) return
-    } catch (error) {
-      if (error instanceof TimeoutError)
-        this.#lateSave = error.finished.then(() => {
-          this.#lateSave = undefined
-        })
-      throw error
-    }
-    this.#copy = undefined
-    reportConflict(settings, this.key, 'save() found a newer version')
-  }
-
-  /**
-   * Unloads a copy that cannot be handed over. Retries saving it until `untilMs`, and resolves with whether that
-   * succeeded.
-   */
-  async #saveOrLose(cause: unknown, untilMs: number): Promise<boolean> {
-    const { save, system } = this.#settings
-    const nextDelayMs = backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())
-    let failure: unknown = cause ?? new Error(`no save has succeeded for ${HANDOVER_TIMEOUT_MS} ms`)
-    if (save && cause !== undefined) reportCallback(this.#settings, 'snapshot', this.key, cause)
-    while (save && system.now() < untilMs && !this.#shard.isClosed) {
-      try {
-        await this.#save() // mutant: save-last
-        this.#copy = undefined
-        return true
-      } catch (error) {
-        failure = error
-        await pause(system, nextDelayMs(), undefined, false)
-      }
-    }
-    if (!this.#shard.isClosed) reportLoss(this.#settings, this.key, failure)
-    this.#copy = undefined
-    return false
-  }
-
-  async #resolveConflict(arrived: Copy): Promise<void> {
-    const settings = this.#settings
-    const { key } = this
-    const { onConflict } = settings
-    const [kept, discarded] = arrived.supersedes(this.#copy!) ? [arrived, this.#copy!] : [this.#copy!, arrived]
-    this.#copy = kept
-    if (onConflict === undefined) return reportConflict(settings, key, 'merge them in onConflict, or set minMembers')
-    try {
-      // mutant: report-conflict
-      await inTime(
-        detached(() => onConflict(key, kept.restore(key, settings), discarded.restore(key, settings))),
-        settings,
-      )
-    } catch (error) {
-      reportCallback(settings, 'onConflict', key, error)
-      if (error instanceof TimeoutError) this.#abandonState(error)
-    }
   }
 
   async #exclusively<T>(work: () => Promise<T>): Promise<T> {
@@ -352,7 +425,7 @@ export class Entry {
   #release(): void {
     this.#isRunning = false
     this.#frame = undefined
-    this.usedAtMs = this.#settings.system.now()
+    if (this.#batch === undefined) this.#host.checkpoints.watch(this) // mutant: save-periodically
     this.advance()
   }
 }

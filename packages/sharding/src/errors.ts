@@ -35,8 +35,8 @@ export type ShardingErrorCode =
    */
   | 'KEY_BUSY'
   /**
-   * The holder has `maxKeys` live keys, so the method did not run. Fix: provide `save`, raise `maxKeys`, or add
-   * members.
+   * The holder has `maxKeys` live keys and cannot unload any, so the method did not run. Fix: provide a working `save`,
+   * raise `maxKeys`, or add members.
    */
   | 'TOO_MANY_KEYS'
   /**
@@ -45,10 +45,14 @@ export type ShardingErrorCode =
    */
   | 'UNAVAILABLE'
   /**
-   * The holder crashed or was cut off, or the call or method timed out. The method may have run. Fix: retry only if it
-   * is idempotent.
+   * The holder crashed or was cut off, the call or method timed out, or the save of a durable call failed. The call may
+   * have taken effect. Fix: retry only if it is idempotent.
    */
   | 'OUTCOME_UNKNOWN'
+  /** A durable call or `unload` had no effect, because the key could not be saved. Fix: retrying is safe. */
+  | 'NOT_SAVED'
+  /** `methodContext()` was used while no method was running. Fix: from a timer or a listener, call the key. */
+  | 'NOT_IN_METHOD'
   /** The node is closed, and the call was not sent. Fix: await calls before leaving. */
   | 'CLOSED'
 

@@ -3,27 +3,32 @@
  * rest.
  */
 import type { HearsayNode, RequestHandler } from '@hearsay/node'
-import { pause } from '@hearsay/runtime/internal'
+import { detached, pause } from '@hearsay/runtime/internal'
 import { CallHandler } from './call-handler.ts'
 import type { Caller } from './caller.ts'
 import { Claims } from './claims.ts'
+import { Departure } from './departure.ts'
 import { Incoming } from './incoming.ts'
+import { pageOfKeys } from './key-list.ts'
 import type { Settings } from './options.ts'
 import { Outgoing } from './outgoing.ts'
 import type { Placement } from './placement.ts'
-import { HANDOVER_TIMEOUT_MS, parseTransferId, type RequestKind, requestName } from './protocol.ts'
-import { reportLoss } from './reports.ts'
+import { type Problem, problemsOf } from './problems.ts'
+import { parseTransferId, type RequestKind, requestName } from './protocol.ts'
 import { Shards } from './shards.ts'
 import { Unloading } from './unloading.ts'
 
 /** Interval between checks for idle keys, stalled handovers and calls waiting for a shard. */
 const SWEEP_MS = 1000
+/** Number of consecutive sweeps after which a problem is logged. Shorter ones are normal while a cluster starts. */
+const SWEEPS_UNTIL_LOGGED = 30
 const LEAVE_POLL_MS = 10
 /** How long a host that has handed over all shards waits for calls in flight to drain. */
 const LEAVING_TIMEOUT_MS = 2000
 
 export class Host {
   readonly shards: Shards
+  readonly departure: Departure
   readonly #node: HearsayNode
   readonly #settings: Settings
   readonly #closed: AbortSignal
@@ -34,15 +39,16 @@ export class Host {
   readonly #unloading: Unloading
 
   constructor(node: HearsayNode, settings: Settings, placement: Placement, closed: AbortSignal) {
-    const shards = new Shards(settings, placement, closed)
+    const shards = new Shards(settings, placement, closed, () => detached(() => queueMicrotask(() => this.rebalance())))
     this.shards = shards
     this.#node = node
     this.#settings = settings
     this.#closed = closed
-    this.#unloading = new Unloading(settings, shards)
-    this.#calls = new CallHandler(settings, shards, () => this.#unloading.keyAdded())
+    this.#unloading = new Unloading(shards)
+    this.#calls = new CallHandler(shards, this.#unloading)
     this.#claims = new Claims(node, settings, shards, closed)
-    this.#outgoing = new Outgoing(node, settings, shards, closed, () => this.#outgoing.run())
+    this.#outgoing = new Outgoing(node, shards, this.#claims)
+    this.departure = new Departure(shards, this.#outgoing, this.#claims)
     this.#incoming = new Incoming(node, settings, shards)
   }
 
@@ -50,9 +56,12 @@ export class Host {
   listen(caller: Caller): (() => void)[] {
     const handlers: Record<RequestKind, RequestHandler> = {
       call: (body, context) => this.#calls.handle(body, context),
+      probe: (body, { from }) => this.#calls.probed(body, from),
+      keys: (body) => pageOfKeys(this.shards, body),
       claim: (body, { from }) => this.#claims.answer(body, from),
       offer: (body, { from }) => this.#incoming.offered(body, from),
       deliver: (body) => this.#incoming.delivered(body),
+      piece: (body) => this.#incoming.piece(body),
       status: (body) => this.#outgoing.has(parseTransferId(body)),
       leaving: async (_, { from, signal }) => {
         caller.avoid(from)
@@ -68,6 +77,7 @@ export class Host {
   /** Starts handing over and acquiring shards to match the ring. Call it after refreshing the placement. */
   rebalance(): void {
     this.shards.review()
+    if (!this.shards.isHosting) return
     this.#incoming.review()
     this.#outgoing.run()
     void this.#claims.run()
@@ -81,9 +91,15 @@ export class Host {
     this.#calls.forget(member)
   }
 
+  problems(): Problem[] {
+    return this.#closed.aborted ? [] : problemsOf(this.shards, this.#outgoing)
+  }
+
   /** Runs the periodic checks. Resolves when the node closes. */
   async sweep(): Promise<void> {
+    let sweepCounts = new Map<string, number>()
     for (;;) {
+      this.shards.partitions.poll()
       await pause(this.#settings.system, SWEEP_MS, this.#closed, false)
       if (this.#closed.aborted) return
       // Polls the join state, because no event reports that the only seed turned out to be this member.
@@ -92,7 +108,14 @@ export class Host {
         this.rebalance()
       }
       this.#incoming.review()
+      this.#outgoing.run()
+      this.shards.checkpoints.startWorkers()
       void this.#unloading.run()
+      const problems = this.problems()
+      sweepCounts = new Map(problems.map(({ code }) => [code, (sweepCounts.get(code) ?? 0) + 1]))
+      for (const { code, message } of problems)
+        if (sweepCounts.get(code) === SWEEPS_UNTIL_LOGGED && !this.shards.isLeaving)
+          this.#settings.logger.warn(message, { code })
       // Rejects the queued calls so that their callers resend them. A later timeout then guarantees that the method did
       // not run.
       for (const shard of this.shards.all) if (!shard.isHeld) shard.refuseWaiting({ refused: 'unclaimed' })
@@ -104,29 +127,11 @@ export class Host {
    * as leaving.
    */
   async leave(): Promise<void> {
-    const { system } = this.#settings
-    const { all, placement } = this.shards
-    const outgoing = this.#outgoing
-    const untilMs = system.now() + HANDOVER_TIMEOUT_MS
-    this.#claims.isLeaving = true
-    placement.refresh()
+    this.shards.isLeaving = true
+    this.shards.placement.refresh()
     this.rebalance()
-    while (!this.#closed.aborted && !(outgoing.isIdle && all.every(({ isPresent }) => !isPresent))) {
-      outgoing.isStopped = system.now() >= untilMs
-      const isStranded = outgoing.isStopped || (!placement.hasOwners && (await this.#claims.isLastHost()))
-      const stranded = isStranded ? all.filter(({ isPresent, isFrozen }) => isPresent && !isFrozen) : []
-      if (stranded.length > 0) await this.#unloading.retire(stranded)
-      else await pause(system, LEAVE_POLL_MS, this.#closed)
-    }
-    outgoing.isStopped = false
+    await this.departure.run()
     await this.#stopCallers() // mutant: stop-callers
-  }
-
-  /** Reports as lost the keys that the node still held when it left the cluster. */
-  reportRest(): void {
-    const error = new Error('leave() ran out of time; raise its timeoutMs')
-    const kept = this.shards.all.flatMap((shard) => shard.liveEntries().map(({ key }) => key))
-    for (const key of [...kept, ...this.#outgoing.unacknowledgedKeys()]) reportLoss(this.#settings, key, error)
   }
 
   /**

@@ -1,9 +1,18 @@
 /** Accepts the shards that this member owns, and blocks each of their keys until its snapshot has arrived. */
+import { decodeData } from '@hearsay/encoding/plain-data'
 import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { Copy } from './copy.ts'
 import type { Entry } from './entry.ts'
 import type { Settings } from './options.ts'
-import { HANDOVER_TIMEOUT_MS, parseDelivery, parseOffer, requestName } from './protocol.ts'
+import {
+  HANDOVER_TIMEOUT_MS,
+  MAX_DELIVERY_BYTES,
+  malformed,
+  parseDelivery,
+  parseOffer,
+  parsePiece,
+  requestName,
+} from './protocol.ts'
 import type { Shards } from './shards.ts'
 
 /** Maximum number of finished handovers remembered, so that a repeated offer or delivery gets the same response. */
@@ -18,6 +27,11 @@ interface Transfer {
   readonly from: string
   readonly accepted: readonly number[]
   readonly awaited: Map<string, Entry>
+  /** The epoch of the partition watch at the time of the offer. */
+  readonly epoch: number
+  /** The pieces of the delivery in progress. */
+  readonly pieces: Uint8Array[]
+  nextPiece: number
   lastActivityMs: number
   isCheckingStatus: boolean
 }
@@ -44,10 +58,10 @@ export class Incoming {
     const { id, shards } = parseOffer(body)
     const known = this.#unfinished.get(id) ?? this.#finished.get(id) // mutant: remember-offer
     if (known) return known.accepted
-    const { all, placement } = this.#shards
+    const { all, placement, partitions, isHosting, isLeaving } = this.#shards
     const accepted: number[] = []
     const awaited = new Map<string, Entry>()
-    for (const [index, isHeld, keys] of shards) {
+    for (const [index, isHeld, keys] of isHosting && !isLeaving ? shards : []) {
       const shard = all[index]!
       if (shard.isFrozen || !placement.isOwner(index) || !placement.isLive(from)) continue
       accepted.push(index)
@@ -60,7 +74,16 @@ export class Incoming {
       shard.setHeld(shard.isHeld || isHeld)
       shard.resume()
     }
-    const transfer = { from, accepted, awaited, lastActivityMs: this.#settings.system.now(), isCheckingStatus: false }
+    const transfer = {
+      from,
+      accepted,
+      awaited,
+      epoch: partitions.epoch,
+      pieces: [],
+      nextPiece: 0,
+      lastActivityMs: this.#settings.system.now(),
+      isCheckingStatus: false,
+    }
     this.#unfinished.set(id, transfer)
     if (awaited.size === 0) this.#finish(id, transfer)
     return accepted
@@ -71,15 +94,28 @@ export class Incoming {
     const { id, keys } = parseDelivery(body)
     const transfer = this.#unfinished.get(id)
     if (transfer === undefined) return this.#finished.get(id)?.isComplete === true // mutant: remember-delivery
-    const now = this.#settings.system.now()
-    transfer.lastActivityMs = now
-    for (const [key, snapshot, lineage] of keys) {
+    transfer.lastActivityMs = this.#settings.system.now()
+    for (const [key, snapshot, lineage, history] of keys) {
       const entry = transfer.awaited.get(key)
       transfer.awaited.delete(key)
-      entry?.receiveCopy(snapshot && Copy.received(snapshot, lineage!, now))
+      entry?.receiveCopy(snapshot && Copy.received(snapshot, lineage!, history, this.#settings), transfer.epoch)
     }
     if (transfer.awaited.size === 0) this.#finish(id, transfer)
     return true
+  }
+
+  /** Handles one piece of a large delivery, with the same result as {@link delivered}. */
+  piece(body: unknown): boolean {
+    const [id, number, bytes, isLast] = parsePiece(body)
+    const transfer = this.#unfinished.get(id)
+    if (transfer === undefined) return this.#finished.get(id)?.isComplete === true
+    if (number !== transfer.nextPiece) return number < transfer.nextPiece
+    const { pieces } = transfer
+    if (pieces.reduce((sum, { length }) => sum + length, bytes.length) > MAX_DELIVERY_BYTES) throw malformed('piece')
+    transfer.nextPiece++
+    transfer.lastActivityMs = this.#settings.system.now()
+    pieces.push(bytes)
+    return !isLast || this.delivered(decodeData(Buffer.concat(pieces.splice(0)), () => malformed('delivery')))
   }
 
   /** Ends the handovers whose senders are gone. Their remaining keys are loaded by the next call. */
@@ -103,10 +139,10 @@ export class Incoming {
       this.#finish(id, transfer)
   }
 
-  #finish(id: string, { accepted, awaited }: Transfer): void {
+  #finish(id: string, { accepted, awaited, epoch }: Transfer): void {
     if (!this.#unfinished.delete(id)) return
     this.#finished.set(id, { accepted, isComplete: awaited.size === 0 })
     if (this.#finished.size > MAX_REMEMBERED_HANDOVERS) this.#finished.delete(this.#finished.keys().next().value!)
-    for (const entry of awaited.values()) entry.receiveCopy(undefined) // mutant: end-wait
+    for (const entry of awaited.values()) entry.receiveCopy(undefined, epoch) // mutant: end-wait
   }
 }

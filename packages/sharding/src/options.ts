@@ -27,13 +27,23 @@ export interface ShardedStateOptions<
   M extends Methods<State> = Methods<State>,
   Snapshot = unknown,
 > {
-  /** Returns the state of a key that no member has in memory. */
+  /**
+   * Returns the state of a key that no member has in memory. Also called to check a doubtful copy. It must throw if the
+   * database is unavailable.
+   */
   readonly load: (key: string) => State | Promise<State>
   /**
-   * Stores a key's state before it is unloaded: when it is idle, and when the last host leaves. Return `false` if the
-   * database has a newer version, which discards this copy. Default: none, so state exists only in memory.
+   * Stores the state of a key that has changed. No method of the key runs meanwhile. Return `false` if nothing was
+   * written, as when the database has a newer version. Default: none, so state exists only in memory.
    */
   readonly save?: ((key: string, state: State) => unknown) | undefined
+  /** Time within which a change is saved, and so the most that a crash can lose. Default: 5 s. */
+  readonly saveIntervalMs?: number | undefined
+  /**
+   * Whether a call settles only after a save that includes it. Requires a `save` that returns `false` instead of
+   * overwriting a newer version. Default: `false`.
+   */
+  readonly durable?: boolean | undefined
   /** The methods that callers can invoke on a key. Arguments and results are plain data. */
   readonly methods: M
   /** Converts the state to plain data or bytes for a handover. Default: the state is plain data. */
@@ -44,8 +54,8 @@ export interface ShardedStateOptions<
    */
   readonly restore?: ((snapshot: Snapshot, key: string) => State) | undefined
   /**
-   * Called when two copies of a key meet after a partition. Change `kept` to merge `discarded` into it. Default: a
-   * warning is logged.
+   * Called when a copy with changes loses to another copy, or to a newer row. Change `kept` to merge `discarded` into
+   * it. Default: a warning is logged.
    */
   readonly onConflict?: ((key: string, kept: State, discarded: State) => unknown) | undefined
   /** Whether this member holds keys. With `false`, it only makes calls. Default: `true`. */
@@ -64,7 +74,7 @@ export interface ShardedStateOptions<
   readonly maxKeys?: number | undefined
   /** Maximum calls queued for one key, at the holder and at each caller. Default: 10,000. */
   readonly maxQueuedCalls?: number | undefined
-  /** Maximum size of a snapshot, up to 16 MiB. A larger state is moved through `save` and `load`. Default: 4 MiB. */
+  /** With `save`, a state with a larger snapshot is moved through the database. At most 16 MiB. Default: 4 MiB. */
   readonly maxSnapshotBytes?: number | undefined
   /** Timeout for one method, `load`, `save` or `onConflict`. Default: 10 s. */
   readonly methodTimeoutMs?: number | undefined
@@ -76,12 +86,21 @@ export interface ShardedStateOptions<
   readonly system?: System | undefined
 }
 
+/** Options of {@link shardedState} for a member that only makes calls. */
+export interface ShardedClientOptions
+  extends Pick<ShardedStateOptions<object>, 'maxQueuedCalls' | 'callTimeoutMs' | 'logger' | 'system'> {
+  /** The member holds no keys, so it needs no callbacks. */
+  readonly host: false
+}
+
 type AnyOptions = ShardedStateOptions<object, Methods<object>, unknown>
 
 export interface Settings extends Pick<AnyOptions, 'load' | 'save' | 'snapshot' | 'restore' | 'onConflict'> {
   readonly name: string
   readonly methods: ReadonlyMap<string, (state: object, ...args: unknown[]) => unknown>
   readonly host: boolean
+  readonly durable: boolean
+  readonly saveIntervalMs: number
   readonly minMembers: number
   readonly idleMs: number
   readonly maxKeys: number
@@ -94,12 +113,14 @@ export interface Settings extends Pick<AnyOptions, 'load' | 'save' | 'snapshot' 
   readonly system: System
 }
 
-/** Maximum size of a key's snapshot. It has to fit into one request. */
+/** Maximum of `maxSnapshotBytes`, and the largest snapshot for a host that cannot receive one in pieces. */
 export const MAX_SNAPSHOT_BYTES = 16 * 1024 * 1024
 export const DEFAULT_CALL_TIMEOUT_MS = 30_000
 
 const defaults = {
   host: true,
+  durable: false,
+  saveIntervalMs: 5000,
   minMembers: 1,
   maxKeys: 100_000,
   maxQueuedCalls: 10_000,
@@ -114,15 +135,19 @@ const isMethods = (value: unknown): boolean => {
   return entries.length > 0 && entries.every(([name, method]) => typeof method === 'function' && name !== 'then')
 }
 
-const checks: Checks<AnyOptions> = {
-  load: required(callable),
-  methods: required(must("an object of functions, none of them named 'then'", isMethods)),
+const clientChecks: Checks<AnyOptions> = {
+  load: callable,
+  methods: must("an object of functions, none of them named 'then'", isMethods),
   ...each(['save', 'onConflict'], callable),
   ...each(
     ['snapshot', 'restore'],
     must('a function that is not async', (value) => typeof value === 'function' && !isAsyncFunction(value)),
   ),
-  host: flag,
+  ...each(['host', 'durable'], flag),
+  saveIntervalMs: must(
+    'a positive, finite number of milliseconds',
+    (value) => Number.isFinite(value) && Number(value) > 0,
+  ),
   ...each(['minMembers', 'maxKeys', 'maxQueuedCalls'], count(1)),
   maxSnapshotBytes: count(1, MAX_SNAPSHOT_BYTES),
   ...each(
@@ -132,6 +157,11 @@ const checks: Checks<AnyOptions> = {
   logger: loggerWith('warn'),
   system: checkedLater,
 }
+const hostChecks: Checks<AnyOptions> = {
+  ...clientChecks,
+  load: required(callable),
+  methods: required(clientChecks.methods),
+}
 
 /** Throws CONFIG_INVALID, listing every problem. */
 export function settingsOf(node: unknown, name: string, options: AnyOptions): Settings {
@@ -140,11 +170,17 @@ export function settingsOf(node: unknown, name: string, options: AnyOptions): Se
   const isName = typeof name === 'string' && /^[\w.-]{1,100}$/.test(name)
   problems.require(isName, 'the name', 'must have 1 to 100 letters, digits, dots, dashes or underscores')
   if (problems.group(options, 'the third argument')) {
-    checkOptions(problems, options, checks)
+    checkOptions(problems, options, options.host === false ? clientChecks : hostChecks)
+    for (const option of ['durable', 'saveIntervalMs'] as const)
+      problems.require(
+        !options[option] || options.save !== undefined || options.host === false,
+        'save',
+        `is required with ${option}`,
+      )
     problems.require(!options.snapshot || options.restore !== undefined, 'restore', 'is required with snapshot')
   }
   throwIfAny(problems, (message) => new ShardingError('CONFIG_INVALID', `shardedState: ${message}`))
-  const { logger, methods, system = nodeSystem, ...rest } = options
+  const { logger, methods = {}, system = nodeSystem, ...rest } = options
   return {
     ...defaults,
     idleMs: options.save ? 300_000 : Number.POSITIVE_INFINITY,

@@ -3,18 +3,25 @@
  * soon as its running method has finished. So a slow method delays only its own key, and no snapshot leaves before the
  * outcome of the offer is known.
  */
+
+import { encodeData } from '@hearsay/encoding/plain-data'
 import type { HearsayNode, MessagingError } from '@hearsay/node'
-import { Fifo } from '@hearsay/runtime'
-import { backoff, pause } from '@hearsay/runtime/internal'
+import { Fifo, shown } from '@hearsay/runtime'
+import { backoff, messageOf, pause } from '@hearsay/runtime/internal'
+import type { Claims } from './claims.ts'
 import type { Copy } from './copy.ts'
 import type { Entry } from './entry.ts'
 import type { Settings } from './options.ts'
+import { Packing } from './packing.ts'
 import {
   type DeliveredKey,
   type Delivery,
+  Doubt,
   HANDOVER_TIMEOUT_MS,
   isShardList,
+  malformed,
   type Offer,
+  type Piece,
   requestName,
 } from './protocol.ts'
 import type { Shard, Shards } from './shards.ts'
@@ -26,6 +33,10 @@ import type { Shard, Shards } from './shards.ts'
 const KEYS_PER_OFFER = 128
 /** Size at which no more snapshots are added to a delivery. */
 const BYTES_PER_DELIVERY = 256 * 1024
+/** A larger delivery is sent in pieces, so that the timeout of a request measures progress on a slow link. */
+const BYTES_PER_PIECE = 1024 * 1024
+/** Time after which a shard that could not move is tried again. */
+const KEPT_MS = 5000
 const FIRST_RETRY_MS = 5
 const LAST_RETRY_MS = 200
 
@@ -34,8 +45,10 @@ interface Transfer {
   readonly to: string
   readonly shards: Shard[]
   readonly ready: Fifo<readonly [key: string, copy: Copy | undefined]>
-  /** Keys that have been neither delivered nor restored locally. */
-  readonly remaining: Set<string>
+  /** Keys that have been neither delivered nor restored locally, with access to their copies. */
+  readonly remaining: Map<string, () => Copy | undefined>
+  readonly packing: Packing
+  nextPiece: number
   isSending: boolean
   hasFailed: boolean
 }
@@ -45,21 +58,20 @@ export class Outgoing {
   readonly #settings: Settings
   readonly #shards: Shards
   readonly #closed: AbortSignal
-  readonly #changed: () => void
+  readonly #claims: Claims
   readonly #transfers = new Map<string, Transfer>()
   /** Members to which offers are being made. */
   readonly #receivers = new Set<string>()
   #lastId = 0
-  /** Whether new offers are suspended. */
-  isStopped = false
+  /** When a receiver last acknowledged shards or data, or when the current handovers began. */
+  progressAtMs = 0
 
-  /** `changed` is called when a handover has ended. */
-  constructor(node: HearsayNode, settings: Settings, shards: Shards, closed: AbortSignal, changed: () => void) {
+  constructor(node: HearsayNode, shards: Shards, claims: Claims) {
     this.#node = node
-    this.#settings = settings
+    this.#settings = shards.settings
     this.#shards = shards
-    this.#closed = closed
-    this.#changed = changed
+    this.#closed = shards.closed
+    this.#claims = claims
   }
 
   get isIdle(): boolean {
@@ -70,8 +82,14 @@ export class Outgoing {
     return Array.from(this.#transfers.values()).some(({ to }) => to === member)
   }
 
-  unacknowledgedKeys(): string[] {
-    return Array.from(this.#transfers.values()).flatMap(({ remaining }) => Array.from(remaining))
+  receivers(): string[] {
+    return [...this.#receivers, ...Array.from(this.#transfers.values(), ({ to }) => to)]
+  }
+
+  /** Reports the unsaved changes that no receiver has acknowledged. */
+  reportRest(error: Error): void {
+    for (const { remaining } of this.#transfers.values())
+      for (const [key, copy] of remaining) if (copy()?.isDirty()) this.#shards.reports.loss(key, error)
   }
 
   has(id: string): boolean {
@@ -80,50 +98,84 @@ export class Outgoing {
 
   /** Starts to hand over the shards that other members own. */
   run(): void {
-    const { all, placement } = this.#shards
-    for (const shard of all) {
-      const owner = shard.isPresent ? placement.owner(shard.index) : undefined
-      if (owner !== undefined && owner !== this.#node.name && !this.#receivers.has(owner)) void this.#offerAll(owner)
+    for (const shard of this.#shards.all) {
+      const to = this.#receiverOf(shard)
+      if (to !== undefined && !this.#receivers.has(to)) void this.#offerAll(to)
     }
+  }
+
+  /** Returns the member to which a shard can be offered now. */
+  #receiverOf(shard: Shard): string | undefined {
+    const { placement, isLeaving, isHandoverStalled } = this.#shards
+    if (isHandoverStalled || this.#closed.aborted || shard.isFrozen || placement.isOwner(shard.index)) return undefined
+    if (shard.obstacle && !isLeaving && this.#settings.system.now() < shard.obstacle.atMs + KEPT_MS) return undefined
+    return shard.isPresent ? placement.owner(shard.index) : undefined
   }
 
   async #offerAll(to: string): Promise<void> {
     const { system } = this.#settings
+    const shards = this.#shards
     const newBackoff = (): (() => number) => backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())
     let nextDelayMs = newBackoff()
+    let isLegacy: boolean | undefined
+    if (this.#receivers.size === 0 && this.isIdle && !shards.isLeaving) this.progressAtMs = system.now()
     this.#receivers.add(to)
-    // Starts at a different shard each time, so that declined shards do not block the rest.
-    for (let from = 0, batch = this.#nextBatch(to, from); batch.size > 0; batch = this.#nextBatch(to, from)) {
-      from = Array.from(batch.keys()).at(-1)!.index + 1
-      if (await this.#offer(to, batch)) nextDelayMs = newBackoff()
-      else await pause(system, nextDelayMs(), this.#closed, false)
+    for (let from = 0; shards.all.some((shard) => this.#receiverOf(shard) === to); ) {
+      isLegacy ??= await this.#claims.isLegacy(to)
+      const packing = new Packing(shards, isLegacy === true)
+      const batch = isLegacy === undefined ? new Map<Shard, Entry[]>() : this.#nextBatch(to, from, packing)
+      // Starts at a different shard each time, so that declined shards do not block the rest.
+      from = (Array.from(batch.keys()).at(-1)?.index ?? 0) + 1
+      if (batch.size > 0 && (await this.#offer(to, batch, packing))) nextDelayMs = newBackoff()
+      else {
+        // The member may be restarting with another release.
+        isLegacy = undefined
+        await pause(system, nextDelayMs(), this.#closed, false)
+      }
     }
     this.#receivers.delete(to)
   }
 
-  #nextBatch(to: string, from: number): Map<Shard, Entry[]> {
-    const { all, placement } = this.#shards
+  #nextBatch(to: string, from: number, packing: Packing): Map<Shard, Entry[]> {
+    const { all } = this.#shards
     const batch = new Map<Shard, Entry[]>()
-    if (this.isStopped || this.#closed.aborted) return batch
     for (let step = 0, keyCount = 0; step < all.length && keyCount < KEYS_PER_OFFER; step++) {
       const shard = all[(from + step) % all.length]!
-      if (shard.isFrozen || placement.owner(shard.index) !== to || !shard.isPresent) continue
+      if (this.#receiverOf(shard) !== to) continue
       const entries = shard.liveEntries()
+      if (this.#mustStay(shard, entries, packing)) continue
       batch.set(shard, entries)
       keyCount += entries.length
     }
     return batch
   }
 
+  /** Whether a key would be lost in a handover that the holder can do without. */
+  #mustStay(shard: Shard, entries: readonly Entry[], packing: Packing): boolean {
+    shard.obstacle = undefined
+    for (const entry of entries)
+      try {
+        packing.assertMovable(entry)
+      } catch (error) {
+        if (this.#shards.isLeaving || !shard.isHeld) continue
+        shard.obstacle = { key: shown(entry.key), reason: messageOf(error), atMs: this.#settings.system.now() }
+        withdraw(entries)
+        return true
+      }
+    return false
+  }
+
   /** Resolves with whether any shard was accepted, once the keys that were idle have been delivered. */
-  async #offer(to: string, batch: ReadonlyMap<Shard, Entry[]>): Promise<boolean> {
+  async #offer(to: string, batch: ReadonlyMap<Shard, Entry[]>, packing: Packing): Promise<boolean> {
     const id = `${this.#node.bootId}/${++this.#lastId}`
     const transfer: Transfer = {
       id,
       to,
       shards: [],
       ready: new Fifo(),
-      remaining: new Set(),
+      remaining: new Map(),
+      packing,
+      nextPiece: 0,
       isSending: true,
       hasFailed: false,
     }
@@ -138,14 +190,18 @@ export class Outgoing {
     for (const [shard, entries] of batch) {
       shard.isFrozen = false
       if (accepted.has(shard.index)) this.#release(shard, entries, transfer)
-      else shard.resume()
+      else {
+        withdraw(entries)
+        shard.resume()
+      }
     }
     await this.#deliver(transfer)
-    return transfer.shards.length > 0
+    return transfer.shards.length > 0 && !transfer.hasFailed
   }
 
   #release(shard: Shard, entries: readonly Entry[], transfer: Transfer): void {
-    const { to, ready } = transfer
+    const { to, ready, remaining, packing } = transfer
+    if (shard.isHeld) this.progressAtMs = this.#settings.system.now()
     shard.setHeld(false) // mutant: release-shard
     shard.givenTo = to
     shard.outgoingCount++
@@ -153,28 +209,34 @@ export class Outgoing {
     transfer.shards.push(shard)
     for (const entry of entries) {
       shard.remove(entry)
-      transfer.remaining.add(entry.key)
-      entry.handOver((copy) => {
+      remaining.set(entry.key, () => entry.store.copy)
+      const send = (copy: Copy | undefined): void => {
+        remaining.set(entry.key, () => copy)
         ready.push([entry.key, copy])
         if (!transfer.isSending) void this.#deliver(transfer)
-      })
+      }
+      entry.handOver(() => packing.pack(entry, send))
     }
   }
 
   async #deliver(transfer: Transfer): Promise<void> {
-    const { id, to, ready } = transfer
+    const { id, ready, packing } = transfer
     transfer.isSending = true
     while (ready.length > 0) {
       const copies: (readonly [string, Copy | undefined])[] = []
       const keys: DeliveredKey[] = []
-      for (let sizeBytes = 0; ready.length > 0 && sizeBytes < BYTES_PER_DELIVERY; ) {
+      let sizeBytes = 0
+      while (ready.length > 0 && sizeBytes < BYTES_PER_DELIVERY) {
         const [key, copy] = ready.shift()!
-        const bytes = copy?.detach(this.#settings)
+        const delivered: DeliveredKey = copy ? copy.delivered(key, packing.isLegacy) : [key] // mutant: send-snapshot
         copies.push([key, copy])
-        keys.push(copy ? [key, bytes!, copy.lineage(this.#settings.system.now())] : [key]) // mutant: send-snapshot
-        sizeBytes += key.length + (bytes?.length ?? 0)
+        keys.push(delivered)
+        sizeBytes += sizeOf(delivered)
       }
-      transfer.hasFailed ||= (await this.#ask(to, 'deliver', { id, keys })) !== true
+      const isLarge = sizeBytes > BYTES_PER_PIECE && !packing.isLegacy
+      transfer.hasFailed ||= !(await (isLarge
+        ? this.#sendPieces(transfer, keys)
+        : this.#send(transfer, 'deliver', { id, keys })))
       if (transfer.hasFailed) for (const [key, copy] of copies) this.#takeBack(key, copy) // mutant: take-back
       for (const [key] of keys) transfer.remaining.delete(key)
     }
@@ -182,7 +244,24 @@ export class Outgoing {
     if (transfer.remaining.size > 0) return
     this.#transfers.delete(id)
     for (const shard of transfer.shards) shard.outgoingCount--
-    this.#changed()
+    this.run()
+  }
+
+  async #sendPieces(transfer: Transfer, keys: readonly DeliveredKey[]): Promise<boolean> {
+    const { id } = transfer
+    const bytes = encodeData({ id, keys }, 'delivery', malformed)
+    for (let at = 0; at < bytes.length; at += BYTES_PER_PIECE) {
+      const end = at + BYTES_PER_PIECE
+      const piece: Piece = [id, transfer.nextPiece++, bytes.subarray(at, end), end >= bytes.length]
+      if (!(await this.#send(transfer, 'piece', piece))) return false
+    }
+    return true
+  }
+
+  async #send({ to }: Transfer, kind: 'deliver' | 'piece', body: Delivery | Piece): Promise<boolean> {
+    if ((await this.#ask(to, kind, body)) !== true) return false
+    this.progressAtMs = this.#settings.system.now()
+    return true
   }
 
   /**
@@ -192,18 +271,20 @@ export class Outgoing {
   #takeBack(key: string, copy: Copy | undefined): void {
     const entry = this.#shards.of(key).entry(key)
     entry.expectCopy()
-    entry.receiveCopy(copy)
+    // The receiver may have got the copy, and changed and saved it.
+    if (copy) copy.doubt = Doubt.absence
+    entry.receiveCopy(copy, this.#shards.partitions.epoch)
   }
 
   /**
    * Sends an idempotent request, retrying while its outcome is unknown. Resolves with `undefined` if it was not handled
    * or the member is gone.
    */
-  async #ask(to: string, kind: 'offer' | 'deliver', body: Offer | Delivery): Promise<unknown> {
+  async #ask(to: string, kind: 'offer' | 'deliver' | 'piece', body: Offer | Delivery | Piece): Promise<unknown> {
     const { name, system } = this.#settings
     const untilMs = system.now() + HANDOVER_TIMEOUT_MS
     // A receiver that has accepted an offer blocks its keys until they are delivered.
-    let isAwaited = kind === 'deliver'
+    let isAwaited = kind !== 'offer'
     for (;;) {
       try {
         return await this.#node.request(to, requestName(name, kind), body)
@@ -217,4 +298,13 @@ export class Outgoing {
       if (this.#closed.aborted || !this.#shards.placement.isLive(to) || system.now() >= untilMs) return undefined
     }
   }
+}
+
+function withdraw(entries: readonly Entry[]): void {
+  for (const entry of entries) entry.offered = undefined
+}
+
+function sizeOf([key, snapshot, , history]: DeliveredKey): number {
+  const attemptBytes = history?.attempts?.reduce((sum, [{ length }]) => sum + length, 0) ?? 0
+  return key.length + (snapshot?.length ?? 0) + (history?.base?.length ?? 0) + attemptBytes
 }

@@ -25,6 +25,11 @@ export class Placement {
   hasQuorum = false
   /** Whether any host accepts shards. */
   hasOwners = false
+  /** The live members in the ring, including those that are leaving. */
+  hosts: readonly string[] = []
+  hasSuspects = false
+  /** Whether this member has ever seen another one. */
+  hasHadPeers = false
 
   constructor(node: HearsayNode, ring: Ring, minMembers: number) {
     this.#node = node
@@ -40,7 +45,10 @@ export class Placement {
     // next holder.
     this.#callable = new Set(hosts.flatMap(({ id }) => (this.#node.member(id)?.status === 'alive' ? [id] : [])))
     this.#owners = new Array(SHARD_COUNT)
-    this.hasJoined ||= this.#node.joined || this.liveMembers().length > 1
+    this.hosts = hosts.map(({ id }) => id)
+    this.hasSuspects = this.#callable.size < hosts.length
+    this.hasHadPeers ||= this.liveMembers().length > 1
+    this.hasJoined ||= this.#node.joined || this.hasHadPeers
     this.hasQuorum = this.hasJoined && hosts.length >= this.#minMembers // mutant: require-quorum
     this.hasOwners = this.#ring.working().length > 0
   }
@@ -52,6 +60,10 @@ export class Placement {
 
   isOwner(shard: number): boolean {
     return this.owner(shard) === this.#node.name
+  }
+
+  isInRing(member: string): boolean {
+    return this.hosts.includes(member) || this.#ring.instances().some(({ id }) => id === member)
   }
 
   /** Whether a member is in the ring and not suspected. */

@@ -8,13 +8,18 @@ export const MAX_KEY_LENGTH = 512
 /** Maximum number of arguments in one call of a sharded state. */
 export const MAX_ARGUMENTS = 64
 
-/**
- * Time after which a handover gives up on a member that is alive but does not answer, or on a `save` that keeps
- * failing.
- */
+/** Maximum size of one delivery of a handover, which is sent in pieces. The snapshots of one key may take half. */
+export const MAX_DELIVERY_BYTES = 1024 * 1024 * 1024
+/** Maximum number of unsuccessful saves that a key remembers, in order to recognize one that commits late. */
+export const MAX_SAVE_ATTEMPTS = 8
+
+/** Time without progress after which a leaving host gives up on a handover, or on its saves. */
 export const HANDOVER_TIMEOUT_MS = 30_000
 
-export type RequestKind = 'call' | 'claim' | 'offer' | 'deliver' | 'status' | 'leaving'
+export type RequestKind = 'call' | 'probe' | 'keys' | 'claim' | 'offer' | 'deliver' | 'piece' | 'status' | 'leaving'
+
+/** The method name of a call that unloads its key. No method of an application can have it. */
+export const UNLOAD = 'then'
 
 export const requestName = (name: string, kind: RequestKind): string => `sharding/${name}/${kind}`
 
@@ -30,8 +35,8 @@ export function shardOf(key: string): number {
 
 /**
  * The body of a call request. `after` is the id of the caller's previous call for the key if that is still in flight,
- * otherwise 0. `args` is array-like, because arrays cannot carry `undefined`. `chain` lists the invocations that led to
- * this call.
+ * otherwise 0. `args` is array-like, because arrays cannot carry `undefined`. `chain` is present if a callback has made
+ * the call, and lists the invocations that count as awaiting it.
  */
 export type CallBody = readonly [
   key: string,
@@ -42,9 +47,12 @@ export type CallBody = readonly [
   chain?: readonly string[],
 ]
 
+/** A request that names the invocations which await one of the sender's calls. */
+export type Probe = readonly [id: number, chain: readonly string[]]
+
 /** The reply to a rejected call. The method did not run, so the call may be resent. */
 export interface Refusal {
-  readonly refused: 'moved' | 'order' | 'unclaimed' | 'minority' | 'unjoined'
+  readonly refused: 'moved' | 'order' | 'unclaimed' | 'minority' | 'unjoined' | 'full'
   /** The member to which the shard was handed over. */
   readonly to?: string | undefined
 }
@@ -67,6 +75,10 @@ export interface ClaimReply {
   readonly version: number
   /** Whether the member is a host that is not leaving, even if the ring does not show that yet. */
   readonly isHost: boolean
+  /** The busy shards that the member keeps serving because they cannot move. Absent in the first release. */
+  readonly kept?: readonly number[]
+  /** Whether the member has just started, and may not have found the cluster yet. */
+  readonly isStarting?: boolean
 }
 
 /** A shard in a handover offer. `isHeld` is false for copies that the sender has kept from a failed handover. */
@@ -78,17 +90,46 @@ export interface Offer {
   readonly shards: readonly OfferedShard[]
 }
 
-/** The history of a copy: the id of its load, the time since that load, and the number of methods run since. */
+/** The id of a copy's load, the time since its last load or save, and the number of methods run since the load. */
 export type Lineage = readonly [origin: number, ageMs: number, callCount: number]
 
+/** Why a copy has to be checked against the database, by increasing likelihood that it is stale. */
+export const Doubt = {
+  none: 0,
+  /** A failed host has returned, and may have been serving the key. */
+  partition: 1,
+  /** The copy's member was paused or declared dead, or the key had a second copy. */
+  absence: 2,
+} as const
+
+/** What an unsuccessful save was writing, and whether it returned `false`. */
+export type Attempt = readonly [snapshot: Uint8Array, isRefused: boolean]
+
+/** The fields of a `Copy` that the first release neither sends nor reads. */
+export interface History {
+  readonly revision: number
+  /** The age of the oldest unsaved change. Absent if there is none. */
+  readonly unsavedMs?: number | undefined
+  readonly base?: Uint8Array | undefined
+  readonly attempts?: readonly Attempt[] | undefined
+  readonly doubt?: number | undefined
+  readonly isContested?: boolean | undefined
+  readonly isLoadedAlone?: boolean | undefined
+}
+
 /** A key in a delivery. It has no snapshot if it no longer has a live copy. */
-export type DeliveredKey = readonly [key: string] | readonly [key: string, snapshot: Uint8Array, lineage: Lineage]
+export type DeliveredKey =
+  | readonly [key: string]
+  | readonly [key: string, snapshot: Uint8Array, lineage: Lineage, history?: History]
 
 /** A request that carries the snapshots of an accepted offer. The reply says whether the receiver accepted the keys. */
 export interface Delivery {
   readonly id: string
   readonly keys: readonly DeliveredKey[]
 }
+
+/** A request with part of an encoded {@link Delivery}. Pieces are numbered throughout their handover. */
+export type Piece = readonly [id: string, number: number, bytes: Uint8Array, isLast: boolean]
 
 const isKey = (value: unknown): value is string =>
   typeof value === 'string' && value.length > 0 && value.length <= MAX_KEY_LENGTH
@@ -100,7 +141,7 @@ const isListOf = (value: unknown, test: (item: never) => boolean, maxLength = Nu
 
 export const isShardList = (value: unknown): value is readonly number[] => isListOf(value, isShard, SHARD_COUNT)
 
-const malformed = (what: string): Error => holderError('MALFORMED', `the ${what} is malformed`)
+export const malformed = (what: string): Error => holderError('MALFORMED', `the ${what} is malformed`)
 
 export function parseCall(body: unknown): CallBody {
   const [key, method, args, id, after, chain] = Array.isArray(body) ? body : []
@@ -133,9 +174,36 @@ export function parseDelivery(body: unknown): Delivery {
   const isDelivered = (item: DeliveredKey): boolean =>
     Array.isArray(item) &&
     isKey(item[0]) &&
-    (item.length === 1 || (item[1] instanceof Uint8Array && isListOf(item[2], Number.isFinite) && item[2].length === 3))
+    (item.length === 1 ||
+      (item[1] instanceof Uint8Array && isListOf(item[2], Number.isFinite) && item[2].length === 3)) &&
+    (item[3] === undefined || isHistory(item[3]))
   if (isKey(id) && isListOf(keys, isDelivered)) return body as Delivery
   throw malformed('delivery')
+}
+
+function isHistory(value: unknown): boolean {
+  const { revision, unsavedMs = 0, doubt = 0, base, attempts = [] } = Object(value) as History
+  const isAttempt = (attempt: Attempt): boolean => Array.isArray(attempt) && attempt[0] instanceof Uint8Array
+  const hasSnapshots =
+    (base === undefined || base instanceof Uint8Array) && isListOf(attempts, isAttempt, MAX_SAVE_ATTEMPTS)
+  return hasSnapshots && [revision, unsavedMs, doubt].every(Number.isFinite)
+}
+
+export function parsePiece(body: unknown): Piece {
+  const [id, number, bytes] = Array.isArray(body) ? body : []
+  if (isKey(id) && Number.isInteger(number) && bytes instanceof Uint8Array) return body as Piece
+  throw malformed('piece')
+}
+
+export function parseProbe(body: unknown): Probe {
+  const [id, chain] = Array.isArray(body) ? body : []
+  if (Number.isInteger(id) && isListOf(chain, isString)) return body as Probe
+  throw malformed('probe')
+}
+
+export function parseShard(body: unknown): number {
+  if (isShard(body)) return body as number
+  throw malformed('shard')
 }
 
 export function parseTransferId(body: unknown): string {

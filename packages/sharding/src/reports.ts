@@ -1,19 +1,57 @@
-/** The warnings of a sharded state. */
+/** The warnings of a sharded state. Those about lost changes are not throttled, so that the log names every key. */
 import { stackOf } from '@hearsay/runtime/internal'
 import type { Settings } from './options.ts'
 
-export function reportCallback({ log, name }: Settings, callback: string, key: string, error: unknown): void {
-  const fields = { state: name, key, error: stackOf(error), code: 'HEARSAY_SHARDING_CALLBACK_FAILED' } as const
-  log.warn(callback, `${callback} of a sharded state failed`, fields)
-}
+/** Maximum number of keys named in one warning of a sharded state. */
+export const MAX_LOGGED_KEYS = 1000
 
-export function reportConflict({ log, name }: Settings, key: string, remedy: string): void {
-  const fields = { state: name, key, code: 'HEARSAY_SHARDING_CONFLICT' } as const
-  log.warn('conflict', `a key had two copies, and the older one was discarded; ${remedy}`, fields)
-}
+export class Reports {
+  readonly #settings: Settings
+  /** Number of copies that were discarded with unsaved changes, and not merged by `onConflict`. */
+  discardedCount = 0
 
-/** Logs the loss of a key's state. The warning is not throttled, so that the log names every key. */
-export function reportLoss({ logger, name }: Settings, key: string, error: unknown): void {
-  const fields = { state: name, key, error: stackOf(error), code: 'HEARSAY_SHARDING_STATE_LOST' } as const
-  logger.warn('the state of a key could be neither handed over nor saved, so its unsaved changes are lost', fields)
+  constructor(settings: Settings) {
+    this.#settings = settings
+  }
+
+  callback(callback: string, key: string, error: unknown): void {
+    const { log, name } = this.#settings
+    const fields = { state: name, key, error: stackOf(error), code: 'HEARSAY_SHARDING_CALLBACK_FAILED' } as const
+    log.warn(callback, `${callback} of a sharded state failed`, fields)
+  }
+
+  conflict(key: string): void {
+    const { logger, name } = this.#settings
+    this.discardedCount++
+    logger.warn(
+      'a key was changed in two places, and one copy was discarded; merge them in onConflict, or set durable',
+      {
+        state: name,
+        key,
+        code: 'HEARSAY_SHARDING_CONFLICT',
+      },
+    )
+  }
+
+  loss(key: string, error: unknown): void {
+    const { logger, name } = this.#settings
+    const fields = { state: name, key, error: stackOf(error), code: 'HEARSAY_SHARDING_STATE_LOST' } as const
+    this.discardedCount++
+    logger.warn('the state of a key could be neither handed over nor saved, so its unsaved changes are lost', fields)
+  }
+
+  /** Reports the changed keys with which a host without `save` stops. */
+  stoppedWith(keys: readonly string[]): void {
+    const { logger, name } = this.#settings
+    this.discardedCount += keys.length
+    for (let at = 0; at < keys.length; at += MAX_LOGGED_KEYS)
+      logger.warn(
+        'no other host takes over these keys, so their state ends with this process; provide save to keep it',
+        {
+          state: name,
+          keys: keys.slice(at, at + MAX_LOGGED_KEYS).join(', '),
+          code: 'HEARSAY_SHARDING_STATE_LOST',
+        },
+      )
+  }
 }

@@ -5,9 +5,18 @@ import { detached } from '@hearsay/runtime/internal'
 import { Caller } from './caller.ts'
 import { ShardingError } from './errors.ts'
 import { Host } from './host.ts'
-import { type Methods, type Settings, type ShardedStateOptions, settingsOf } from './options.ts'
+import { listKeys } from './key-list.ts'
+import {
+  type Methods,
+  type Settings,
+  type ShardedClientOptions,
+  type ShardedStateOptions,
+  settingsOf,
+} from './options.ts'
 import { Placement } from './placement.ts'
-import { MAX_KEY_LENGTH } from './protocol.ts'
+import type { PlainMethods, PlainState } from './plain-types.ts'
+import type { Problem } from './problems.ts'
+import { MAX_KEY_LENGTH, UNLOAD } from './protocol.ts'
 
 /** The methods of one key, without their first parameter. Each rejects with a {@link ShardingError}. */
 export type KeyMethods<M> = {
@@ -22,6 +31,10 @@ export interface ShardingMetrics {
   readonly keys: number
   /** Number of shards held, out of 1,024 in the cluster. */
   readonly shards: number
+  /** Number of keys that were called since their last save, or since they were last found unchanged. */
+  readonly unsavedKeys: number
+  /** Number of copies that were discarded with unsaved changes, other than through `onConflict`. */
+  readonly discardedKeys: number
 }
 
 /** The result of {@link shardedState}. It closes with its node. */
@@ -31,19 +44,42 @@ export interface ShardedState<M> {
    * INVALID_ARGUMENT for an invalid key.
    */
   for(key: string): KeyMethods<M>
+  /**
+   * Removes a key from its holder's memory after this member's earlier calls, so that the next call loads it. Changes
+   * are saved first; without `save`, they are gone. Rejects like a call, and with NOT_SAVED if the save fails.
+   */
+  unload(key: string): Promise<void>
+  /**
+   * Returns the keys that any host has in memory, sorted. A key that moves meanwhile may be missing. Rejects with
+   * UNAVAILABLE if a host does not respond.
+   */
+  keys(): Promise<string[]>
   metrics(): ShardingMetrics
 }
 
+/** The internal members of a node. Those of earlier releases and test doubles lack them. */
+interface NodeInternals {
+  readonly isLeaving?: boolean
+  addProblemSource?(source: () => readonly Problem[]): void
+}
+
+/** Calls a sharded state that other members host. `M` is the type of their `methods`. */
+export function shardedState<M extends object = Record<string, (state: never, ...args: unknown[]) => unknown>>(
+  node: HearsayNode,
+  name: string,
+  options: ShardedClientOptions & { readonly methods?: undefined },
+): Promise<ShardedState<M>>
 /**
  * Keeps the state of each key in memory on one member, and moves it there when members join or leave. Call it with the
  * same name on every member that holds or uses the state. Rejects with a {@link ShardingError} CONFIG_INVALID, or with
  * the error of joining the ring.
  */
-export async function shardedState<State extends object, M extends object, Snapshot = State>(
+export function shardedState<State extends object, M extends object, Snapshot = State>(
   node: HearsayNode,
-  name: string,
-  options: ShardedStateOptions<State, M & Methods<State>, Snapshot>,
-): Promise<ShardedState<M>> {
+  name: string & PlainMethods<M>,
+  options: ShardedStateOptions<State, M & Methods<State>, Snapshot> & PlainState<State>,
+): Promise<ShardedState<M>>
+export async function shardedState(node: HearsayNode, name: string, options: object): Promise<ShardedState<object>> {
   const settings = settingsOf(node, name, options as never)
   // The background work serves every caller, and must not inherit the context of this one.
   const { caller, host } = await detached(start, node, settings)
@@ -51,37 +87,63 @@ export async function shardedState<State extends object, M extends object, Snaps
   return {
     for(key) {
       assertValidKey(key)
+      if (names.length === 0) return anyMethods((method, args) => caller.call(key, method, args))
       const methods: Record<string, unknown> = {}
       for (const method of names) methods[method] = (...args: unknown[]) => caller.call(key, method, args)
-      return methods as KeyMethods<M>
+      return methods
     },
+    unload(key) {
+      assertValidKey(key)
+      return caller.call(key, UNLOAD, []) as Promise<void>
+    },
+    keys: () => listKeys(node, host.shards),
     metrics: () => ({
       keys: host.shards.keyCount,
       shards: host.shards.all.filter(({ isHeld }) => isHeld).length,
+      unsavedKeys: host.shards.checkpoints.unsaved().count,
+      discardedKeys: host.shards.reports.discardedCount,
     }),
   }
 }
 
-async function start(node: HearsayNode, settings: Settings): Promise<{ caller: Caller; host: Host }> {
+/** Returns an object with a method of every name, except those that `await`, JSON and string conversion look up. */
+const anyMethods = (call: (method: string, args: unknown[]) => unknown): object =>
+  new Proxy(
+    {},
+    {
+      get: (target, name) =>
+        typeof name === 'symbol' || name === 'then' || name === 'toJSON' || name in target
+          ? Reflect.get(target, name)
+          : (...args: unknown[]) => call(name, args),
+    },
+  )
+
+async function start(node: HearsayNode & NodeInternals, settings: Settings): Promise<{ caller: Caller; host: Host }> {
   const ring = node.ring(`sharding/${settings.name}`, { instanceId: node.name })
   const closed = new AbortController()
   const placement = new Placement(node, ring, settings.minMembers)
-  const caller = new Caller(node, settings, placement)
   // A call-only member also responds to shard acquisition polls, since it may list a host that the requester does not.
   const host = new Host(node, settings, placement, closed.signal)
+  const { shards } = host
+  const caller = new Caller(node, settings, placement, shards.reports)
   const changes = ring.changes({ signal: closed.signal })
-  let isHosting = false
   const changed = (): void => {
     placement.refresh()
-    if (isHosting) host.rebalance()
+    host.rebalance()
   }
-  const memberChanged = ({ type, member }: TaggedMemberEvent): void => {
+  const memberChanged = (event: TaggedMemberEvent): void => {
+    const { type, member } = event
+    shards.partitions.memberChanged(event)
     if (type === 'leave' || type === 'fail') for (const part of [host, caller]) part.forget(member.name)
     changed()
   }
-  const cleanups: (() => void)[] = [() => void node.off('member', memberChanged)]
+  const rejoined = (): void => shards.partitions.wasAbsent(true)
+  const cleanups: (() => void)[] = [
+    () => void node.off('member', memberChanged),
+    () => void node.off('rejoin', rejoined),
+  ]
   const close = (): void => {
-    if (!caller.isClosed && node.member(node.name)?.status === 'left') host.reportRest()
+    if (!caller.isClosed) host.departure.reportRest(node.member(node.name)?.status === 'left')
     caller.isClosed = true
     closed.abort()
     for (const cleanup of cleanups) cleanup()
@@ -92,14 +154,16 @@ async function start(node: HearsayNode, settings: Settings): Promise<{ caller: C
   try {
     cleanups.push(...host.listen(caller))
     node.on('member', memberChanged)
+    node.on('rejoin', rejoined)
     follow().then(close, close)
     // Acquiring a shard is safe only once every other member has this one in its member list.
     await node.announce()
     const hosts = ring.instances().flatMap(({ id }) => (id !== node.name && placement.isLive(id) ? [id] : []))
     for (const member of await host.findLeaving(hosts)) caller.avoid(member)
-    isHosting = settings.host
+    shards.isLeaving = node.isLeaving === true
     const onLeaving = (): Promise<void> => host.leave() // mutant: hand-over-on-leave
-    if (isHosting) await ring.join({ onLeaving })
+    if (!settings.host || shards.isLeaving) return { caller, host }
+    await ring.join({ onLeaving })
   } catch (error) {
     close()
     if ((error as MessagingError).code !== 'HANDLER_EXISTS') throw error
@@ -108,8 +172,10 @@ async function start(node: HearsayNode, settings: Settings): Promise<{ caller: C
       `this node already has a sharded state named ${settings.name}; share that one`,
     )
   }
+  shards.isHosting = true
   changed()
-  if (isHosting) void host.sweep()
+  node.addProblemSource?.(() => host.problems())
+  void host.sweep()
   return { caller, host }
 }
 

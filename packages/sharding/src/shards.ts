@@ -1,12 +1,14 @@
 /** The shards of this member, and their keys. */
-import { Entry, type EntryShard } from './entry.ts'
+import { Checkpoints } from './checkpoints.ts'
+import { Entry, type EntryHost, type EntryShard } from './entry.ts'
 import type { Settings } from './options.ts'
+import { PartitionWatch } from './partition-watch.ts'
 import type { Placement } from './placement.ts'
 import { type Refusal, SHARD_COUNT, shardOf } from './protocol.ts'
+import { Reports } from './reports.ts'
 
 export class Shard implements EntryShard {
   readonly index: number
-  readonly settings: Settings
   readonly entries = new Map<string, Entry>()
   readonly #table: Shards
   /**
@@ -14,10 +16,7 @@ export class Shard implements EntryShard {
    * or is wrongly declared dead.
    */
   isHeld = false
-  /**
-   * Whether the shard is being offered to another member or saved by the last host. No method starts while it is
-   * frozen.
-   */
+  /** Whether the shard is being offered to another member. No method starts while it is frozen. */
   isFrozen = false
   isClaiming = false
   /** Number of outgoing handovers that still have keys of this shard to deliver. */
@@ -26,15 +25,19 @@ export class Shard implements EntryShard {
   version = 0
   /** The member to which the shard was last handed over. */
   givenTo: string | undefined
+  /** The key that prevented the last attempt to hand the shard over. */
+  obstacle: { readonly key: string; readonly reason: string; readonly atMs: number } | undefined
+  /** The member that keeps serving the shard, which this member owns. */
+  keptBy: string | undefined
 
-  constructor(index: number, table: Shards, settings: Settings) {
+  constructor(index: number, table: Shards) {
     this.index = index
     this.#table = table
-    this.settings = settings
   }
 
-  get isClosed(): boolean {
-    return this.#table.closed.aborted
+  /** Whether this member keeps serving the shard for its owner. */
+  get isKept(): boolean {
+    return this.obstacle !== undefined && !this.#table.placement.isOwner(this.index)
   }
 
   get isServing(): boolean {
@@ -53,7 +56,7 @@ export class Shard implements EntryShard {
   entry(key: string): Entry {
     let entry = this.entries.get(key)
     if (entry === undefined) {
-      entry = new Entry(key, this)
+      entry = new Entry(key, this, this.#table)
       this.entries.set(key, entry)
       this.#table.keyCount++
     }
@@ -68,7 +71,7 @@ export class Shard implements EntryShard {
 
   setHeld(isHeld: boolean): void {
     this.isHeld = isHeld
-    this.givenTo = undefined
+    this.givenTo = this.keptBy = this.obstacle = undefined
     this.version = ++this.#table.version
   }
 
@@ -82,17 +85,44 @@ export class Shard implements EntryShard {
   }
 }
 
-export class Shards {
+export class Shards implements EntryHost {
+  readonly settings: Settings
   readonly placement: Placement
   readonly closed: AbortSignal
+  readonly reports: Reports
+  readonly checkpoints: Checkpoints
+  readonly partitions: PartitionWatch
   readonly all: readonly Shard[]
   keyCount = 0
   version = 0
+  nestedCallCount = 0
+  savedAtMs = Number.NEGATIVE_INFINITY
+  /** Whether this member has joined the ring. Until then it takes no shards, as `leave()` would not hand them over. */
+  isHosting = false
+  isLeaving = false
+  /** Whether a leaving host has given up on handovers. */
+  isHandoverStalled = false
+  /** Which calls are admitted. A host that is saving its last keys admits only those that callbacks make. */
+  admits: 'all' | 'nested' | 'none' = 'all'
 
-  constructor(settings: Settings, placement: Placement, closed: AbortSignal) {
+  /** `released` is called when all shards have to be acquired again. */
+  constructor(settings: Settings, placement: Placement, closed: AbortSignal, released: () => void) {
+    this.settings = settings
     this.placement = placement
     this.closed = closed
-    this.all = Array.from({ length: SHARD_COUNT }, (_, index) => new Shard(index, this, settings))
+    this.reports = new Reports(settings)
+    this.checkpoints = new Checkpoints(settings, this.reports, closed)
+    this.all = Array.from({ length: SHARD_COUNT }, (_, index) => new Shard(index, this))
+    this.partitions = new PartitionWatch(settings.system, placement, (wasDead) => {
+      if (this.isDraining) return
+      // The copies stay, but serve again only after any other holder has delivered its own.
+      for (const shard of this.all) if (shard.isHeld && (wasDead || !shard.isKept)) shard.setHeld(false) // mutant: reclaim
+      released()
+    })
+  }
+
+  get isDraining(): boolean {
+    return this.admits !== 'all'
   }
 
   of(key: string): Shard {
@@ -104,6 +134,7 @@ export class Shards {
    */
   refusalFor(shard: Shard): Refusal | undefined {
     if (!shard.isHeld && !this.placement.isOwner(shard.index)) return { refused: 'moved', to: shard.givenTo }
+    if (!shard.isHeld && shard.keptBy !== undefined) return { refused: 'moved', to: shard.keptBy }
     if (this.placement.hasQuorum) return undefined
     return { refused: this.placement.hasJoined ? 'minority' : 'unjoined' }
   }

@@ -1,6 +1,7 @@
-/** Applies `methodTimeoutMs` to the application's callbacks. */
-import { isThenable } from '@hearsay/runtime/internal'
+/** Applies `methodTimeoutMs` to the application's callbacks, and limits the time that they take in one turn. */
+import { isThenable, pause } from '@hearsay/runtime/internal'
 import type { Settings } from './options.ts'
+import type { System } from './system.ts'
 
 export class TimeoutError extends Error {
   /** Resolves if the timed-out callback eventually settles. */
@@ -12,13 +13,35 @@ export class TimeoutError extends Error {
   }
 }
 
+/** The name by which an async stack trace shows that a callback awaits a call. Minifiers keep the names of methods. */
+export const AWAITING_FUNCTION = 'awaitShardedCallback'
+const marker = {
+  async awaitShardedCallback<T>(value: T | PromiseLike<T>): Promise<T> {
+    return await value
+  },
+}
+
 export function inTime<T>(value: T | PromiseLike<T>, { system, methodTimeoutMs }: Settings): Promise<T> {
-  const pending = Promise.resolve(value)
-  if (!isThenable(value)) return pending
+  if (!isThenable(value)) return Promise.resolve(value)
+  const pending = marker.awaitShardedCallback<T>(value)
   return new Promise((resolve, reject) => {
     const disarm = system.arm(methodTimeoutMs, () => reject(new TimeoutError(methodTimeoutMs, pending)), false)
     pending.then(resolve, reject).finally(disarm)
   })
+}
+
+const SLICE_MS = 5
+
+/** Returns a function to await in loops over many keys, whose callbacks may never yield to the event loop. */
+export function timeSlices(system: System): () => Promise<void> | undefined {
+  let slice: { readonly endsAtMs: number; readonly next: Promise<void> } | undefined
+  const end = (): void => {
+    slice = undefined
+  }
+  return () => {
+    slice ??= { endsAtMs: system.now() + SLICE_MS, next: pause(system, 0).then(end) }
+    return system.now() < slice.endsAtMs ? undefined : slice.next
+  }
 }
 
 const ignore = (): void => {}

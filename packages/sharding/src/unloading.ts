@@ -1,87 +1,65 @@
-/**
- * Saves and unloads keys: those that are idle, the least recently used near `maxKeys`, and all of them on the last
- * host.
- */
+/** Saves and unloads the keys that are idle, and the least recently used near `maxKeys`. */
+import { MAX_CONCURRENT_SAVES } from './checkpoints.ts'
 import type { Entry } from './entry.ts'
-import type { Settings } from './options.ts'
-import { HANDOVER_TIMEOUT_MS } from './protocol.ts'
-import type { Shard, Shards } from './shards.ts'
+import type { Shards } from './shards.ts'
+import { timeSlices } from './time-limit.ts'
 
-/** Maximum number of concurrent `save` calls for the idle keys of a sharded state. */
-export const MAX_CONCURRENT_SAVES = 32
 /** Fractions of `maxKeys` at which unloading starts and stops. */
 const HIGH_WATER = 0.9
 const LOW_WATER = 0.8
+/** Minimum time before all keys are scanned again, after a run that has unloaded none. */
+const RESCAN_MS = 50
 
 export class Unloading {
-  readonly #settings: Settings
   readonly #shards: Shards
   #isRunning = false
-  /** Whether the last run failed to get below the high-water mark, in which case the next run waits for the timer. */
-  #isStuck = false
+  #nextRunAtMs = 0
+  /** Whether a full host will have capacity again soon. */
+  canFreeCapacity: boolean
 
-  constructor(settings: Settings, shards: Shards) {
-    this.#settings = settings
+  constructor(shards: Shards) {
     this.#shards = shards
+    this.canFreeCapacity = shards.settings.save !== undefined
   }
 
   keyAdded(): void {
-    if (this.#isFull && !this.#isStuck) void this.run()
+    if (this.#isFull && this.#shards.settings.system.now() >= this.#nextRunAtMs) void this.run()
   }
 
   async run(): Promise<void> {
-    const { idleMs, maxKeys, system } = this.#settings
-    const { all, keyCount } = this.#shards
+    const { all, keyCount, checkpoints, settings } = this.#shards
+    const { idleMs, maxKeys, system } = settings
     if (this.#isRunning || (idleMs === Number.POSITIVE_INFINITY && !this.#isFull)) return
     const startMs = system.now()
     const excess = this.#isFull ? keyCount - Math.floor(LOW_WATER * maxKeys) : 0
-    const isIdle = ({ usedAtMs }: Entry): boolean => startMs - usedAtMs >= idleMs
+    const isIdle = ({ usedAtMs, store }: Entry): boolean => startMs - usedAtMs >= idleMs && !store.isWatching
     const candidates: Entry[] = []
-    for (const { entries } of all)
-      for (const entry of entries.values()) if (!entry.isBusy && (excess > 0 || isIdle(entry))) candidates.push(entry)
+    for (const { entries, isServing } of all)
+      for (const entry of isServing ? entries.values() : [])
+        if (!entry.isBusy && (excess > 0 || isIdle(entry)) && !checkpoints.isFailing(entry)) candidates.push(entry)
     const chosen = candidates
       .sort((a, b) => a.usedAtMs - b.usedAtMs)
       .filter((entry, at) => at < excess || isIdle(entry))
+    const queue = chosen.values()
+    const yieldIfBusy = timeSlices(system)
+    let unloadedCount = 0
+    const work = async (): Promise<void> => {
+      for (const entry of queue) {
+        const isUnused = (): boolean => entry.usedAtMs <= startMs && !this.#shards.closed.aborted
+        if (isUnused()) await entry.checkpoint(isUnused).catch((error: unknown) => checkpoints.failed(entry, error))
+        if (entry.store.copy === undefined) unloadedCount++
+        await yieldIfBusy()
+      }
+    }
     this.#isRunning = true
-    await inParallel(chosen, async (entry) => (entry.usedAtMs <= startMs ? entry.unload() : undefined))
+    await Promise.all(Array.from({ length: Math.min(chosen.length, MAX_CONCURRENT_SAVES) }, work))
     this.#isRunning = false
-    this.#isStuck = this.#shards.keyCount >= keyCount && this.#isFull
-  }
-
-  /**
-   * Saves and releases shards that no member can accept. A new host cannot acquire them until they are saved, so it
-   * never loads stale state.
-   */
-  async retire(shards: readonly Shard[]): Promise<void> {
-    for (const shard of shards) {
-      shard.isFrozen = true
-      shard.setHeld(false)
-      shard.refuseWaiting({ refused: 'moved' })
-    }
-    const { system } = this.#settings
-    let savedAtMs = system.now()
-    const retire = async (shard: Shard): Promise<void> => {
-      for (const entry of shard.liveEntries())
-        if (await entry.retire(savedAtMs + HANDOVER_TIMEOUT_MS)) savedAtMs = system.now()
-      shard.isFrozen = false
-    }
-    // Idle shards are released separately, because a running method may be awaiting a key in one of them, which a new
-    // host can then serve.
-    const busy = new Set(shards.filter((shard) => shard.liveEntries().some(({ isBusy }) => isBusy)))
-    const idle = shards.filter((shard) => !busy.has(shard))
-    await Promise.all([inParallel(idle, retire), inParallel(Array.from(busy), retire)])
+    this.#nextRunAtMs = unloadedCount > 0 ? 0 : system.now() + RESCAN_MS
+    if (settings.save) this.canFreeCapacity = !excess || unloadedCount > 0 || checkpoints.unsaved().failingCount === 0
   }
 
   get #isFull(): boolean {
-    const { save, maxKeys } = this.#settings
+    const { save, maxKeys } = this.#shards.settings
     return save !== undefined && this.#shards.keyCount >= Math.floor(HIGH_WATER * maxKeys)
   }
-}
-
-async function inParallel<Item>(items: readonly Item[], run: (item: Item) => Promise<void>): Promise<void> {
-  let next = 0
-  const work = async (): Promise<void> => {
-    while (next < items.length) await run(items[next++]!)
-  }
-  await Promise.all(Array.from({ length: Math.min(items.length, MAX_CONCURRENT_SAVES) }, work))
 }

@@ -1,11 +1,11 @@
 // Goal: types, options and arguments. Method: one node. Clusters are in tests/whole-nodes.
 import { createNode, type HearsayNode, memoryNetwork } from '@hearsay/node'
 import { afterEach, beforeEach, expect, expectTypeOf, it } from 'vitest'
-import { ShardingError, shardedState } from '../src/index.ts'
+import { type Methods, methodContext, type ShardedStateOptions, ShardingError, shardedState } from '../src/index.ts'
 
 let node: HearsayNode
 beforeEach(async () => {
-  node = await createNode({ transport: memoryNetwork() })
+  node = await createNode({ transport: memoryNetwork(), logger: false })
 })
 afterEach(() => node.close())
 
@@ -22,7 +22,74 @@ it('shardedState infers the argument and result types of methods', async () => {
   expectTypeOf(rooms.for('a').list).toEqualTypeOf<() => Promise<string[]>>()
   const { append, list } = rooms.for('a')
   expect(await Promise.all([append('x'), list(), append('y')])).toEqual([1, ['x'], 2])
-  expect(rooms.metrics()).toEqual({ keys: 1, shards: 1024 })
+  expect(rooms.metrics()).toEqual({ keys: 1, shards: 1024, unsavedKeys: 0, discardedKeys: 0 })
+})
+
+it('the types of shardedState reject what fails at run time because it is not plain data', async () => {
+  const load = () => ({ users: new Set<string>() })
+  // @ts-expect-error: the state has a Set, and neither snapshot nor save
+  const a = await shardedState(node, 'a', { load, logger: false, methods: { count: () => 1 } })
+  // @ts-expect-error: the result is a Set
+  const b = await shardedState(node, 'b', { load: () => ({}), methods: { users: async () => new Set() } })
+  // @ts-expect-error: the argument is a function
+  const c = await shardedState(node, 'c', { load: () => ({}), methods: { run: (_: object, job: () => void) => job() } })
+  const calls = [
+    [a, 'count'],
+    [b, 'users'],
+    [c, 'run', () => {}],
+  ] as const
+  const codes = calls.map(([state, method, ...args]) =>
+    (
+      Object(state)
+        .for('x')
+        [method](...args) as Promise<never>
+    ).catch(({ code }) => code),
+  )
+  expect(await Promise.all(codes)).toEqual(['LOAD_FAILED', 'METHOD_FAILED', 'INVALID_ARGUMENT'])
+})
+
+it('the types of shardedState accept generic code, and any state that has a way to move', async () => {
+  const wrapped = <S extends object, M extends Methods<S>>(given: ShardedStateOptions<S, M, S>) =>
+    shardedState<S, M>(node, 'a', given)
+  const queue = <T>() =>
+    shardedState(node, 'b', {
+      load: () => ({ items: [] as T[] }),
+      methods: { add: (state, item: T) => state.items.push(item) },
+    })
+  const saved = await shardedState(node, 'c', {
+    load: () => new Set<string>(),
+    save: (_, users) => users.size,
+    logger: false,
+    methods: { add: (users, name: string) => users.add(name).size },
+  })
+  const converted = await shardedState(node, 'd', {
+    load: (key) => new Set([key]),
+    snapshot: (users) => [...users],
+    restore: (names) => new Set(names),
+    methods: { count: (users, extra?: number) => users.size + (extra ?? 0) },
+  })
+  const calls = [
+    (await wrapped(options)).for('x').echo(1),
+    (await queue<string>()).for('x').add('a'),
+    saved.for('x').add('a'),
+    converted.for('x').count(),
+  ]
+  expect(await Promise.all(calls)).toEqual([['1'], 1, 1, 1])
+})
+
+it('a member with host: false needs only the types of the methods', async () => {
+  const transport = memoryNetwork()
+  const host = await createNode({ transport, name: 'host' })
+  const client = await createNode({ transport, name: 'client', join: [host.address] })
+  await shardedState(host, 'rooms', options)
+  const room = await (await shardedState<typeof options.methods>(client, 'rooms', { host: false })).for('x')
+  expectTypeOf(room.echo).toEqualTypeOf<(...args: unknown[]) => Promise<string[]>>()
+  expect(await room.echo(1)).toEqual(['1'])
+  await Promise.all([host.close(), client.close()])
+})
+
+it('methodContext throws outside of a method', () => {
+  expect(methodContext).toThrow(expect.objectContaining({ code: 'NOT_IN_METHOD' }))
 })
 
 it.each([
@@ -33,6 +100,8 @@ it.each([
   [{ snapshot: async (): Promise<number> => 1, restore: () => ({}) }, 'not async'],
   [{ maxKey: 1 }, 'maxKeys'],
   [{ idleMs: 0 }, 'idleMs'],
+  [{ durable: true }, 'save'],
+  [{ save: () => {}, saveIntervalMs: 0 }, 'saveIntervalMs'],
   [{ maxSnapshotBytes: 2 ** 30 }, 'maxSnapshotBytes'],
 ])('shardedState rejects the options %o', async (wrong, named) => {
   const error = await shardedState(node, 'rooms', { ...options, ...wrong } as never).catch((each) => each)
@@ -72,6 +141,10 @@ it.each([
   ['deliver', { id: 'x', keys: [['a', 'no bytes', [0, 0, 0]]] }],
   ['deliver', { id: 'x', keys: [['a', new Uint8Array(1), [0]]] }],
   ['status', null],
+  ['deliver', { id: 'x', keys: [['a', new Uint8Array(1), [0, 0, 0], { revision: 1, base: 'no bytes' }]] }],
+  ['piece', ['x', 0, 'no bytes']],
+  ['probe', [1, [2]]],
+  ['keys', 1024],
 ])('a host rejects and counts a malformed %s request', async (kind, body) => {
   const rooms = await shardedState(node, 'rooms', options)
   const name = `sharding/rooms/${kind}`

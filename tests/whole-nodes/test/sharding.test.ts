@@ -125,7 +125,7 @@ describe('a sharded method', () => {
     await start('old')
     const { rooms } = await start('new', { host: false, methods: { clear: () => {} } })
     expect(await finish(codeOf((rooms.for('x') as never as { clear(): Promise<void> }).clear()))).toBe('UNKNOWN_METHOD')
-    expect([await finish(rooms.for('x').append(1)), rooms.metrics()]).toEqual([1, { keys: 0, shards: 0 }])
+    expect([await finish(rooms.for('x').append(1)), rooms.metrics()]).toMatchObject([1, { keys: 0, shards: 0 }])
   })
 
   it('runs outside the async context of any caller, even after being queued', async () => {
@@ -259,7 +259,10 @@ it('the last host leaves promptly if every save hangs, and reports each lost key
   const a = await start('a', { save: never })
   await finish(Promise.all(upTo(500).map((key) => a.rooms.for(String(key)).append(1))))
   await finish(a.node.leave(), 45_000)
-  expect(a.warnings).toEqual(upTo(500).map(() => 'HEARSAY_SHARDING_STATE_LOST'))
+  expect(a.warnings).toEqual([
+    'HEARSAY_SHARDING_CALLBACK_FAILED',
+    ...upTo(500).map(() => 'HEARSAY_SHARDING_STATE_LOST'),
+  ])
 })
 
 it('a method that calls another key finishes while the last host is replaced', async () => {
@@ -312,8 +315,8 @@ describe('a handover', () => {
   })
 
   it('reports a key that can be neither sent nor saved', async () => {
-    const { a } = await moved({ maxSnapshotBytes: 50 }, {})
-    expect(a.warnings).toEqual(['HEARSAY_SHARDING_STATE_LOST'])
+    const { a } = await moved({ snapshot: fail, restore: fail }, {})
+    expect(a.warnings).toEqual(['HEARSAY_SHARDING_CALLBACK_FAILED', 'HEARSAY_SHARDING_STATE_LOST'])
   })
 
   it('keeps a snapshot that the receiver cannot restore, for a member that can', async () => {

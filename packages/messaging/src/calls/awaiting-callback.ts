@@ -3,24 +3,16 @@
  * `AsyncLocalStorage` would slow every promise before Node.js 24, and could not tell a callback that awaits a call from
  * one that has only started it.
  */
+import { asyncStack } from '@hearsay/runtime/internal'
 
 export type CallbackKind = 'handler' | 'listener'
-
-/** Maximum depth of the async stack trace that `leave()` searches for a handler or listener that is awaiting it. */
-const MAX_AWAIT_DEPTH = 200
 
 /**
  * Returns the kind of callback that awaits the caller. Must be called after an `await`. V8 follows only promises with a
  * single consumer, so a result of `undefined` is inconclusive.
  */
 export function awaitingCallback(): CallbackKind | undefined {
-  const { stackTraceLimit, prepareStackTrace } = Error
-  // `Reflect.set` does not throw if `Error` is frozen.
-  Reflect.set(Error, 'stackTraceLimit', MAX_AWAIT_DEPTH)
-  Reflect.set(Error, 'prepareStackTrace', undefined)
-  const stack = String(new Error().stack)
-  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
-  Reflect.set(Error, 'prepareStackTrace', prepareStackTrace)
+  const stack = asyncStack()
   // The methods of `Handlers` and `Subscriber` that await the application. Minifiers keep the names of methods, unless
   // they begin with `#`.
   if (stack.includes('awaitHearsayHandler')) return 'handler'

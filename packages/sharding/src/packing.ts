@@ -1,0 +1,109 @@
+/** Decides how a key reaches the receiver of its shard: as a snapshot, through the database, or not at all. */
+import { backoff, pause } from '@hearsay/runtime/internal'
+import type { Copy } from './copy.ts'
+import type { Entry } from './entry.ts'
+import { MAX_SNAPSHOT_BYTES } from './options.ts'
+import { Doubt, MAX_DELIVERY_BYTES } from './protocol.ts'
+import type { Shards } from './shards.ts'
+import { asPlainData, isOutline } from './snapshots.ts'
+
+/** Bounds of the exponential backoff before a failed `save` is retried. */
+const FIRST_RETRY_MS = 50
+const LAST_RETRY_MS = 2000
+const CALLS_POLL_MS = 25
+/** How long a key waits for its own calls without progress. They may be waiting for this very handover. */
+const CALLS_STALL_MS = 1000
+
+export class Packing {
+  readonly #shards: Shards
+  /** Whether the receiver runs a release that reads only plain data, and ignores the history of a copy. */
+  readonly isLegacy: boolean
+
+  constructor(shards: Shards, isLegacy: boolean) {
+    this.#shards = shards
+    this.isLegacy = isLegacy
+  }
+
+  /** Checks a key before its shard is offered. Throws if the key would not arrive. */
+  assertMovable(entry: Entry): void {
+    const { settings, checkpoints } = this.#shards
+    const { copy } = entry.store
+    if (copy === undefined || (settings.save && !checkpoints.isFailing(entry))) return
+    const snapshot = this.#snapshotOf(entry, copy)
+    if (entry.isBusy && !settings.save) entry.offered = snapshot
+  }
+
+  /** Takes the copy from an idle key, and passes it to `send`. There is none if the receiver can load the key. */
+  pack(entry: Entry, send: (copy: Copy | undefined) => void): Promise<void> | void {
+    const { store, madeCalls } = entry
+    const finish = (): void => {
+      const { copy } = store
+      if (copy) store.doubt()
+      store.copy = undefined
+      send(copy)
+    }
+    const hasCalls = madeCalls !== undefined && madeCalls.toSelf + madeCalls.toOthers > 0
+    if (!hasCalls && this.#detach(entry, this.#preferredBytes) === undefined) return finish()
+    return (hasCalls ? this.#awaitCalls(madeCalls) : Promise.resolve()).then(() => this.#packOrSave(entry)).then(finish)
+  }
+
+  get #preferredBytes(): number {
+    const { save, maxSnapshotBytes } = this.#shards.settings
+    return save ? maxSnapshotBytes : Number.POSITIVE_INFINITY
+  }
+
+  /**
+   * Lets the key's unawaited calls go ahead, or those that it makes on its next holder would overtake them. Calls to
+   * the key itself only need the time to reach that holder's queue.
+   */
+  async #awaitCalls(calls: { readonly toOthers: number }): Promise<void> {
+    let stalledMs = 0
+    do {
+      const before = calls.toOthers
+      await pause(this.#shards.settings.system, CALLS_POLL_MS, this.#shards.closed)
+      stalledMs = calls.toOthers < before ? 0 : stalledMs + CALLS_POLL_MS
+    } while (calls.toOthers > 0 && stalledMs < CALLS_STALL_MS)
+  }
+
+  async #packOrSave(entry: Entry): Promise<void> {
+    const shards = this.#shards
+    const { save, system, snapshot } = shards.settings
+    const nextDelayMs = backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())
+    let failure = this.#detach(entry, this.#preferredBytes)
+    if (failure && snapshot && entry.store.copy?.snapshotError) shards.reports.callback('snapshot', entry.key, failure)
+    while (failure && save && !shards.closed.aborted) {
+      try {
+        await entry.store.checkpoint()
+        break
+      } catch (error) {
+        shards.checkpoints.failed(entry, error)
+        failure = this.#detach(entry, Number.POSITIVE_INFINITY) && (error ?? failure)
+      }
+      if (shards.isHandoverStalled) break
+      if (failure) await pause(system, nextDelayMs(), shards.closed, false)
+    }
+    if (failure) entry.store.lose(failure)
+  }
+
+  /** Replaces the key's object by a snapshot for the receiver. Returns the reason if that is not possible. */
+  #detach(entry: Entry, maxBytes: number): unknown {
+    const { copy } = entry.store
+    try {
+      return void copy?.detach(this.#snapshotOf(entry, copy, maxBytes))
+    } catch (error) {
+      return error || new Error('snapshot() failed')
+    }
+  }
+
+  #snapshotOf({ store }: Entry, copy: Copy, maxBytes = Number.POSITIVE_INFINITY): Uint8Array {
+    const snapshot = copy.snapshot()
+    if (isOutline(snapshot)) throw copy.snapshotError
+    if (this.isLegacy && this.#shards.settings.save && (store.isWatching || store.doubt() > Doubt.none))
+      throw new Error('the copy has to be checked against the database, which the release of its next holder cannot do')
+    const bytes = this.isLegacy ? asPlainData(snapshot) : snapshot
+    const historyBytes = copy.attempts.reduce((sum, [{ length }]) => sum + length, copy.base?.length ?? 0)
+    const limit = Math.min(maxBytes, this.isLegacy ? MAX_SNAPSHOT_BYTES : MAX_DELIVERY_BYTES / 2 - historyBytes)
+    if (bytes.length > limit) throw new RangeError(`the snapshot has ${bytes.length} bytes, and the limit is ${limit}`)
+    return bytes
+  }
+}

@@ -1,0 +1,49 @@
+/** The entries that a host adds to `node.problems()`. */
+import type { HearsayNode } from '@hearsay/node'
+import { messageOf } from '@hearsay/runtime/internal'
+import type { Outgoing } from './outgoing.ts'
+import type { Shards } from './shards.ts'
+
+export type Problem = ReturnType<HearsayNode['problems']>[number]
+
+/** Time without progress after which a handover is reported. */
+const STUCK_MS = 10_000
+/** How long the failed save of a durable call is reported if no other save follows. */
+const FAILED_COMMIT_MS = 60_000
+
+export function problemsOf(shards: Shards, outgoing: Outgoing): Problem[] {
+  const found = [
+    ['HEARSAY_SHARDING_UNAVAILABLE', refusal(shards)],
+    ['HEARSAY_SHARDING_SAVES_OVERDUE', overdueSaves(shards)],
+    ['HEARSAY_SHARDING_HANDOVER_STUCK', stuckHandover(shards, outgoing)],
+  ] as const
+  return found.flatMap(([code, text]) =>
+    text ? [{ code, message: `the sharded state ${shards.settings.name} ${text}` }] : [],
+  )
+}
+
+function refusal({ placement, settings, isLeaving }: Shards): string | undefined {
+  if (placement.hasQuorum || isLeaving) return undefined
+  return placement.hasJoined
+    ? `refuses calls, because minMembers is ${settings.minMembers} and the number of live hosts is ${placement.hosts.length}; start more hosts, or check the network`
+    : 'refuses calls, because this member has reached no seed; see node.seeds(), or start the first member without seeds'
+}
+
+function overdueSaves({ checkpoints, settings, savedAtMs }: Shards): string | undefined {
+  const { count, failingCount, oldestAgeMs } = checkpoints.unsaved()
+  const { error, atMs = Number.NEGATIVE_INFINITY } = checkpoints.lastFailure ?? {}
+  const backlog = `unsaved keys: ${count}, age of the oldest unsaved change: ${Math.round(oldestAgeMs / 1000)} s`
+  const isCommitFailing = settings.durable && atMs > Math.max(savedAtMs, settings.system.now() - FAILED_COMMIT_MS)
+  if (failingCount > 0 || isCommitFailing) return `cannot save (${backlog}): ${messageOf(error)}; check the database`
+  if (oldestAgeMs <= settings.saveIntervalMs) return undefined
+  return `misses saveIntervalMs (${backlog}); speed up save() and the methods, or add hosts`
+}
+
+function stuckHandover({ all, settings }: Shards, outgoing: Outgoing): string | undefined {
+  const kept = all.find((shard) => shard.isKept)?.obstacle
+  if (kept) return `cannot hand over the key ${kept.key}, which stays on this member until it stops: ${kept.reason}`
+  const stalledMs = settings.system.now() - outgoing.progressAtMs
+  const [receiver] = outgoing.receivers()
+  if (receiver === undefined || stalledMs < STUCK_MS) return undefined
+  return `has handed nothing over to ${receiver} for ${Math.round(stalledMs / 1000)} s; check that member, and the log for failing callbacks`
+}
