@@ -1,4 +1,7 @@
-/** Compile-time checks that state, arguments and results can be sent. */
+/**
+ * Compile-time checks that state, arguments and results can be sent. They constrain the name parameter, because on the
+ * options they would disturb the inference of parameter types.
+ */
 import type { PlainData } from '@hearsay/encoding/plain-data'
 
 /** No actual type gets the verdict `generic`, but the compiler considers it while `T` has type parameters. */
@@ -15,10 +18,10 @@ type Sent<M> = {
   [Name in keyof M]: M[Name] extends (state: never, ...args: infer A) => infer R ? [A, Awaited<R>] : never
 }
 
-/** A state that is not plain data needs another way to move, unless the member holds none. */
-export type PlainState<State> = Unless<
-  State,
-  { readonly snapshot: unknown } | { readonly save: unknown } | { readonly host: false }
+/** A state that is not plain data needs another way to move. `Given` are the names of the options. */
+export type PlainState<State, Given> = Unless<
+  [Given & ('snapshot' | 'save' | 'host')] extends [never] ? State : null,
+  { readonly 'a state that is not plain data needs snapshot and restore': never }
 >
 
 export type PlainMethods<M> = Unless<Sent<M>, { readonly 'arguments and results of methods must be plain data': never }>

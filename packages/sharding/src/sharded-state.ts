@@ -67,17 +67,22 @@ interface NodeInternals {
 export function shardedState<M extends object = Record<string, (state: never, ...args: unknown[]) => unknown>>(
   node: HearsayNode,
   name: string,
-  options: ShardedClientOptions & { readonly methods?: undefined },
+  options: ShardedClientOptions & Partial<Record<'methods', undefined>>,
 ): Promise<ShardedState<M>>
 /**
  * Keeps the state of each key in memory on one member, and moves it there when members join or leave. Call it with the
  * same name on every member that holds or uses the state. Rejects with a {@link ShardingError} CONFIG_INVALID, or with
  * the error of joining the ring.
  */
-export function shardedState<State extends object, M extends object, Snapshot = State>(
+export function shardedState<
+  State extends object,
+  M extends object,
+  Snapshot = State,
+  Given extends keyof ShardedStateOptions<object> = 'save',
+>(
   node: HearsayNode,
-  name: string & PlainMethods<M>,
-  options: ShardedStateOptions<State, M & Methods<State>, Snapshot> & PlainState<State>,
+  name: string & PlainState<State, Given> & PlainMethods<M>,
+  options: ShardedStateOptions<State, M & Methods<State>, Snapshot> & { readonly [Name in Given]?: unknown },
 ): Promise<ShardedState<M>>
 export async function shardedState(node: HearsayNode, name: string, options: object): Promise<ShardedState<object>> {
   const settings = settingsOf(node, name, options as never)

@@ -56,6 +56,8 @@ it('the types of shardedState accept generic code, and any state that has a way 
       load: () => ({ items: [] as T[] }),
       methods: { add: (state, item: T) => state.items.push(item) },
     })
+  const declared: ShardedStateOptions<Set<string>> = { load: () => new Set(), save() {}, methods: options.methods }
+  await shardedState(node, 'declared', declared)
   const saved = await shardedState(node, 'c', {
     load: () => new Set<string>(),
     save: (_, users) => users.size,
