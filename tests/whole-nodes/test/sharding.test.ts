@@ -1,49 +1,11 @@
 // Goal: the bounds of a sharded state, and what it does when the application's callbacks fail. Method: whole nodes on
 // virtual time.
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { shardedState } from '@hearsay/sharding'
 import { describe, expect, it } from 'vitest'
 import * as Y from 'yjs'
 import { overtakenClaim } from '../../experiments/src/sharding/overtaken-claim.ts'
-import { Cluster, type Member, upTo } from './topic-cluster.ts'
-
-type Room = { ops: unknown[] }
-
-const never = () => new Promise<never>(() => {})
-const fail = () => {
-  throw new Error('the database is down')
-}
-const codeOf = (call: Promise<unknown>) => call.catch(({ code }) => code)
-
-function scene() {
-  const cluster = new Cluster()
-  const database = new Map<string, unknown>()
-  const sleep = (ms: number) => new Promise<void>((resolve) => cluster.world.schedule(ms, resolve))
-  let seed: Member | undefined
-  async function start(name: string, options: Record<string, unknown> = {}) {
-    const member = await cluster.start(name, seed)
-    seed = member
-    const rooms = await cluster.finish(
-      shardedState(member.node, 'rooms', {
-        system: member.process.options.system,
-        logger: { warn: (_, fields) => void member.warnings.push(String(fields?.code)) },
-        load: (key) => structuredClone(database.get(key) ?? { ops: [] }) as Room,
-        ...options,
-        methods: {
-          append: (room: Room, op: unknown) => room.ops.push(op),
-          read: (room: Room) => room.ops,
-          late: (room: Room, ms: number) => sleep(ms).then(() => room.ops.push('late')),
-          throws: () => Promise.reject(Object.assign(new Error('the room is full'), { code: 'FULL' })),
-          visit: (_, [next, ...rest]: string[]): unknown => next && codeOf(rooms.for(next).visit(rest)),
-          ...(options.methods as object),
-        },
-      }),
-    )
-    return { ...member, rooms }
-  }
-  const save = (key: string, room: unknown) => void database.set(key, structuredClone(room))
-  return { cluster, database, start, save, sleep, finish: cluster.finish.bind(cluster) }
-}
+import { codeOf, fail, never, type Room, scene } from './sharding-scene.ts'
+import { upTo } from './topic-cluster.ts'
 
 describe('a sharded method', () => {
   it('that throws rejects its call with the cause, and the key stays usable', async () => {

@@ -1,0 +1,51 @@
+/** Hosts of a sharded state of rooms, and their database, on virtual time. */
+import type { NodeOptions } from '@hearsay/node'
+import { methodContext, shardedState } from '@hearsay/sharding'
+import { Cluster, type Member } from './topic-cluster.ts'
+
+export type Room = { ops: unknown[]; version?: number }
+
+export const never = () => new Promise<never>(() => {})
+export const fail = () => {
+  throw new Error('the database is down')
+}
+export const codeOf = (call: Promise<unknown>) => call.catch(({ code }) => code)
+
+export function scene(cluster = new Cluster()) {
+  const database = new Map<string, Room>()
+  /** The bodies that the method `run` can run, by index. */
+  const jobs: ((room: Room & Record<string, unknown>, host: string) => unknown)[] = []
+  const sleep = (ms: number) => new Promise<void>((resolve) => cluster.world.schedule(ms, resolve))
+  let seed: Member | undefined
+  async function start(name: string, options: Record<string, unknown> = {}, nodeOptions: NodeOptions = {}) {
+    const member = await cluster.start(name, seed, nodeOptions)
+    seed = member
+    const rooms = await cluster.finish(
+      shardedState(member.node, 'rooms', {
+        system: member.process.options.system,
+        logger: { warn: (_, fields) => void member.warnings.push(String(fields?.code)) },
+        load: (key) => structuredClone(database.get(key) ?? { ops: [] }) as Room,
+        ...options,
+        methods: {
+          append: (room: Room, op: unknown) => room.ops.push(op),
+          read: (room: Room) => room.ops,
+          late: (room: Room, ms: number) => sleep(ms).then(() => room.ops.push('late')),
+          run: (room: Room, job: number) => jobs[job]!(room, name),
+          discard: () => methodContext().discard(),
+          throws: () => Promise.reject(Object.assign(new Error('the room is full'), { code: 'FULL' })),
+          visit: (_, [next, ...rest]: string[]): unknown => next && codeOf(rooms.for(next).visit(rest)),
+          ...(options.methods as object),
+        },
+      }),
+    )
+    return { ...member, rooms }
+  }
+  const save = (key: string, room: Room) => void database.set(key, structuredClone(room))
+  const saveIfCurrent = (key: string, room: Room) => {
+    if (database.get(key)?.version !== room.version) return false
+    room.version = (room.version ?? 0) + 1
+    return save(key, room)
+  }
+  const job = (body: (typeof jobs)[number]) => jobs.push(body) - 1
+  return { cluster, database, start, save, saveIfCurrent, job, sleep, finish: cluster.finish.bind(cluster) }
+}
