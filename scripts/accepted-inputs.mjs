@@ -56,13 +56,20 @@ export function rejectedInputs(released, today, excused = () => []) {
     visit(was.result, is.result, `${path}()`, isInput)
   }
 
-  /** Scores how well two overloads correspond. */
+  /** Scores how well two overloads correspond. Each member that a parameter has lost counts against it. */
   function signatureLikeness(was, is) {
     const outline = ({ objects }, type = []) =>
       String(type.map((each) => (isObject(each) ? objects[each].name : each)).sort())
     const isAlike = (wasType, isType) => outline(released, wasType) === outline(today, isType)
     const alike = was.parameters.filter((type, at) => is.parameters[at] && isAlike(type, is.parameters[at]))
-    return alike.length + Number(isAlike(was.result, is.result)) + Number(is.minimum <= was.minimum)
+    const namesIn = ({ objects }, { parameters }) =>
+      parameters
+        .flat()
+        .filter(isObject)
+        .flatMap((each) => membersOf(objects[each]).map(([key]) => key))
+    const names = new Set(namesIn(today, is))
+    const missing = namesIn(released, was).filter((key) => !names.has(key))
+    return alike.length + Number(isAlike(was.result, is.result)) + Number(is.minimum <= was.minimum) - missing.length
   }
 }
 
