@@ -22,6 +22,8 @@ export class Copy {
   #revision = 0
   /** The latest snapshot. Without `save`, only its digest is needed. */
   #fingerprint: Uint8Array | undefined
+  /** The unsaved snapshot that arrived. Its sender saves it too, if the acknowledgement is lost. */
+  #inherited: Uint8Array | undefined
   /** The snapshot, while there is no object. */
   #bytes: Uint8Array | undefined
   /** The application's object, or `undefined` while the copy is a snapshot. */
@@ -67,6 +69,7 @@ export class Copy {
     copy.attempts = history?.attempts ?? NO_ATTEMPTS
     const isUnsaved = history === undefined || history.unsavedMs !== undefined
     if (settings.save) copy.base = isUnsaved ? history?.base : bytes
+    if (settings.save && isUnsaved) copy.#inherited = bytes
     if (isUnsaved) copy.changedAtMs = now - (history?.unsavedMs ?? 0) // mutant: carry-deadline
     return copy
   }
@@ -120,7 +123,7 @@ export class Copy {
     const snapshot = this.snapshot()
     if (this.#settings.save) this.base = snapshot
     this.#syncedAtMs = this.#settings.system.now()
-    this.changedAtMs = undefined
+    this.changedAtMs = this.#inherited = undefined
   }
 
   /** Keeps the first attempts, which a conditional save commits, and the last, which any other save leaves behind. */
@@ -130,11 +133,16 @@ export class Copy {
     this.attempts = [...this.attempts.toSpliced(MAX_SAVE_ATTEMPTS / 2, excess), [snapshot, isRefused]]
   }
 
+  /** The snapshots of this copy, other than the base, that the row may contain. */
+  get possibleWrites(): readonly Attempt[] {
+    return this.#inherited ? [[this.#inherited, false], ...this.attempts] : this.attempts
+  }
+
   known(): Known {
     return {
       current: decodeSnapshot(this.snapshot()),
       base: decodeSnapshot(this.base ?? this.snapshot()),
-      attempts: this.attempts.map(([bytes, isRefused]) => ({ value: decodeSnapshot(bytes), isRefused })),
+      attempts: this.possibleWrites.map(([bytes, isRefused]) => ({ value: decodeSnapshot(bytes), isRefused })),
     }
   }
 

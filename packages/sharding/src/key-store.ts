@@ -7,7 +7,15 @@ import type { Settings } from './options.ts'
 import type { PartitionWatch } from './partition-watch.ts'
 import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
-import { advancedByLoad, contains, findOwnWrite, type Mismatch, mismatchOf } from './row-comparison.ts'
+import {
+  applyUpdates,
+  changedByLoad,
+  contains,
+  type Difference,
+  findOwnWrite,
+  type Mismatch,
+  mismatchOf,
+} from './row-comparison.ts'
 import { decodeSnapshot, isOutline, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
 
@@ -197,8 +205,9 @@ export class KeyStore {
     if (mismatch) {
       const first = decodeSnapshot(row.base!)
       row = await this.#load()
-      copy.adopt(advancedByLoad(first, decodeSnapshot(row.base!), copy.known()))
-      mismatch = this.#compare(copy, row)
+      const { tokens, noise } = changedByLoad(first, decodeSnapshot(row.base!), copy.known())
+      copy.adopt(tokens)
+      mismatch = this.#compare(copy, row, noise)
     }
     copy.doubt = Doubt.none
     if (this.#isStale(copy, mismatch, doubt)) {
@@ -210,16 +219,17 @@ export class KeyStore {
   }
 
   /** Returns `undefined` if the row is one of the copy's own writes, which then becomes its base. */
-  #compare(copy: Copy, row: Copy): Mismatch | undefined {
+  #compare(copy: Copy, row: Copy, noise: readonly Difference[] = []): Mismatch | undefined {
     if (isSameBytes(row.base!, copy.base)) return undefined
     const known = copy.known()
     const value = decodeSnapshot(row.base!)
+    applyUpdates(value, noise)
     // Without a base, the row may just as well predate the copy's changes.
     if (copy.base === undefined) return contains(known.current, value) ? 'partial' : 'different'
     const own = findOwnWrite(value, known)
     const isContended = this.hasFailedMethod || copy.doubt > Doubt.none || this.#host.partitions.isSplit
     if (own === undefined) return mismatchOf(value, known, isContended)
-    copy.base = copy.attempts[own.attempt]?.[0] ?? copy.base
+    copy.base = copy.possibleWrites[own.attempt]?.[0] ?? copy.base
     copy.adopt(own.updates)
     if (own.updates.length > 0) this.#refusals = undefined
     return undefined
@@ -233,10 +243,12 @@ export class KeyStore {
     // An outline may not show the fields that differ.
     if (isOutline(snapshot) && (confirmedCount > 1 || (wasAbsent && !copy.isDirty(snapshot)))) return true
     if (mismatch === undefined || mismatch === 'newer') return mismatch === 'newer'
-    if (!copy.isDirty(snapshot)) return mismatch === 'different' || (wasAbsent && !this.isWatching)
-    if (mismatch === 'partial') return confirmedCount > 2 && lastAtMs - firstAtMs >= DELETED_AFTER_MS
-    const wasCutOff = this.isWatching && (doubt > Doubt.none || this.#host.partitions.isSplit)
-    return wasAbsent || confirmedCount > 1 || (wasCutOff && copy.base !== undefined)
+    // A client that returns `false` while its server is down may also return empty rows.
+    const isChanged = mismatch === 'different' || (mismatch === 'empty' && this.#refusals === undefined)
+    if (!copy.isDirty(snapshot)) return mismatch === 'different' || wasAbsent || (isChanged && doubt > Doubt.none)
+    const wasCutOff = this.isWatching && copy.base && (doubt > Doubt.none || this.#host.partitions.isSplit)
+    if (isChanged && (wasAbsent || wasCutOff)) return true
+    return confirmedCount > 1 && (isChanged || lastAtMs - firstAtMs >= DELETED_AFTER_MS)
   }
 
   /** Passes a copy to `onConflict`, or reports it, if it has changes that the kept copy may lack. */

@@ -196,6 +196,7 @@ export class Outgoing {
       }
     }
     await this.#deliver(transfer)
+    await packing.saved()
     return transfer.shards.length > 0 && !transfer.hasFailed
   }
 

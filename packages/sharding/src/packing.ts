@@ -1,5 +1,5 @@
 /** Decides how a key reaches the receiver of its shard: as a snapshot, through the database, or not at all. */
-import { backoff, pause } from '@hearsay/runtime/internal'
+import { backoff, pause, TimeLimit } from '@hearsay/runtime/internal'
 import type { Copy } from './copy.ts'
 import type { Entry } from './entry.ts'
 import { MAX_SNAPSHOT_BYTES } from './options.ts'
@@ -10,12 +10,15 @@ import { asPlainData, isOutline } from './snapshots.ts'
 /** Bounds of the exponential backoff before a failed `save` is retried. */
 const FIRST_RETRY_MS = 50
 const LAST_RETRY_MS = 2000
+/** Maximum time for which the saves of one offer delay the next. */
+const SAVES_WAIT_MS = 1000
 const CALLS_POLL_MS = 25
 /** How long a key waits for its own calls without progress. They may be waiting for this very handover. */
 const CALLS_STALL_MS = 1000
 
 export class Packing {
   readonly #shards: Shards
+  readonly #saves: Promise<void>[] = []
   /** Whether the receiver runs a release that reads only plain data, and ignores the history of a copy. */
   readonly isLegacy: boolean
 
@@ -43,8 +46,33 @@ export class Packing {
       send(copy)
     }
     const hasCalls = madeCalls !== undefined && madeCalls.toSelf + madeCalls.toOthers > 0
-    if (!hasCalls && this.#detach(entry, this.#preferredBytes) === undefined) return finish()
-    return (hasCalls ? this.#awaitCalls(madeCalls) : Promise.resolve()).then(() => this.#packOrSave(entry)).then(finish)
+    const savesFirst = this.#savesFirst(entry)
+    if (!hasCalls && !savesFirst && this.#detach(entry, this.#preferredBytes) === undefined) return finish()
+    const prepare = async (): Promise<void> => {
+      if (savesFirst) await store.checkpoint().catch((error: unknown) => this.#shards.checkpoints.failed(entry, error))
+      if (hasCalls) await this.#awaitCalls(madeCalls)
+      await this.#packOrSave(entry)
+      finish()
+    }
+    const packed = prepare()
+    if (!hasCalls) this.#saves.push(packed)
+    return packed
+  }
+
+  /** Waits for the saves of this offer, so that the next one does not block more keys than the database can take. */
+  async saved(): Promise<void> {
+    if (this.#saves.length === 0) return
+    await new TimeLimit(this.#shards.settings.system, SAVES_WAIT_MS).allows(Promise.all(this.#saves))
+  }
+
+  /**
+   * No member saves a copy in transit, and a receiver that has just started may crash. So changes are saved first,
+   * unless the database is failing, or this process is about to end.
+   */
+  #savesFirst({ store }: Entry): boolean {
+    const { settings, isLeaving, checkpoints, savedAtMs } = this.#shards
+    const isFailing = checkpoints.lastFailure !== undefined && checkpoints.lastFailure.atMs > savedAtMs
+    return settings.save !== undefined && store.copy?.changedAtMs !== undefined && !isLeaving && !isFailing
   }
 
   get #preferredBytes(): number {

@@ -52,7 +52,7 @@ export class PartitionWatch {
     const gapMs = Math.max(now - this.#polledAtMs, wallNow - this.#polledAtWallMs)
     this.#polledAtMs = now
     this.#polledAtWallMs = wallNow
-    if (gapMs > PAUSE_MS) this.wasAbsent(false) // mutant: notice-pause
+    if (gapMs > PAUSE_MS && this.#placement.hasHadPeers) this.wasAbsent(false) // mutant: notice-pause
   }
 
   wasAbsent(wasDead: boolean): void {

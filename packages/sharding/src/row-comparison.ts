@@ -24,9 +24,10 @@ export interface Difference {
 /**
  * - `newer`: the row has a higher version, or more data. Only another writer causes that.
  * - `different`: it has other data, which could also be the defaults of a missing row.
- * - `partial`: it only lacks data, so it could also be a missing row, or the part of the state that is saved.
+ * - `empty`: it has lost whole fields and kept no collection, so it could also be a missing row.
+ * - `partial`: it could be the part of the state that is saved, or a write that a method has made itself.
  */
-export type Mismatch = 'newer' | 'different' | 'partial'
+export type Mismatch = 'newer' | 'different' | 'empty' | 'partial'
 
 /** Numbers from this value on count as timestamps rather than versions. */
 const FIRST_TIMESTAMP = 1e9
@@ -55,12 +56,23 @@ export function findOwnWrite(row: unknown, known: Known): { attempt: number; upd
   return undefined
 }
 
-/** Returns the fields that `load` itself advances, given two consecutive results. */
-export function advancedByLoad(first: unknown, second: unknown, { base, current }: Known): Difference[] {
+/**
+ * Finds the fields that `load` itself changes, given two consecutive results. `tokens` have their new values. Random
+ * defaults are `noise`, and have the values of the base.
+ */
+export function changedByLoad(
+  first: unknown,
+  second: unknown,
+  { base, current }: Known,
+): { tokens: Difference[]; noise: Difference[] } {
   const found = differences(first, second)
-  const isToken = ({ path, known, row }: Difference): boolean =>
-    path.length > 0 && numberOf(row) > numberOf(known) && isEqual(at(base, path), at(current, path))
-  return found.every(isToken) ? found : []
+  const isOfLoad = ({ path, row }: Difference): boolean =>
+    path.length > 0 && isScalar(row) && isEqual(at(base, path), at(current, path))
+  const isToken = ({ known, row }: Difference): boolean =>
+    Number.isInteger(numberOf(row)) && numberOf(row) > numberOf(known)
+  if (!found.every(isOfLoad)) return { tokens: [], noise: [] }
+  const noise = found.flatMap((each) => (isToken(each) ? [] : [{ ...each, row: at(base, each.path) }]))
+  return { tokens: found.filter(isToken), noise }
 }
 
 /** Classifies a row that has none of the copy's writes. With `trustsCounters`, any counter can serve as a version. */
@@ -78,7 +90,12 @@ export function mismatchOf(row: unknown, known: Known, trustsCounters: boolean):
     return isHighest && (trustsCounters || isEmpty(each.known) || isUntouched(each, known))
   }
   if (foreign.some(hasGrown)) return 'newer'
-  return foreign.length > 0 && !found.some((each) => isEmpty(each.row)) ? 'different' : 'partial'
+  const hasShrunk = (each: Difference): boolean => !isScalar(each.row) && !contains(each.row, each.known)
+  if (!found.some((each) => isEmpty(each.row)))
+    return foreign.length > 0 || found.some(hasShrunk) ? 'different' : 'partial'
+  const isIntact = ([name, value]: [string, unknown]): boolean =>
+    !isScalar(value) && !isEmpty(value) && isEqual(value, at(base, [name]))
+  return isRecord(row) && Object.entries(row).some(isIntact) ? 'partial' : 'empty'
 }
 
 /** Sets the row's values in `value`. */
