@@ -1,27 +1,24 @@
-/**
- * Compile-time checks that state, arguments and results can be sent. They constrain the name parameter, because on the
- * options they would disturb the inference of parameter types.
- */
+/** Compile-time checks that state, arguments and results can be sent. */
 import type { PlainData } from '@hearsay/encoding/plain-data'
 
 /** No actual type gets the verdict `generic`, but the compiler considers it while `T` has type parameters. */
-type Verdict<T> = unknown extends PlainData<T> ? 'plain' : unknown extends PlainData<T> ? 'generic' : 'other'
-
-/**
- * `Otherwise` unless `T` is plain data. A conditional type would reject all generic code. A lookup with an undecided
- * key requires the intersection of the properties instead, which is `any`.
- */
-// biome-ignore lint/suspicious/noExplicitAny: only `any` absorbs the other properties in an intersection
-type Unless<T, Otherwise> = { plain: unknown; other: Otherwise; generic: any }[Verdict<T>]
+type Verdict<T, Plain, Other> = unknown extends PlainData<T> ? Plain : unknown extends PlainData<T> ? 'generic' : Other
 
 type Sent<M> = {
   [Name in keyof M]: M[Name] extends (state: never, ...args: infer A) => infer R ? [A, Awaited<R>] : never
 }
 
-/** A state that is not plain data needs another way to move. `Given` are the names of the options. */
-export type PlainState<State, Given> = Unless<
-  [Given & ('snapshot' | 'save' | 'host')] extends [never] ? State : null,
-  { readonly 'a state that is not plain data needs snapshot and restore': never }
->
+/** The state, unless it has another way to move or the member holds none. `Given` are the names of the options. */
+type Moved<State, Given> = [Given & ('snapshot' | 'save' | 'host')] extends [never] ? State : null
 
-export type PlainMethods<M> = Unless<Sent<M>, { readonly 'arguments and results of methods must be plain data': never }>
+/**
+ * `string`, unless something is not plain data. The check is on the name, because on the options it would disturb the
+ * inference of parameter types. It is a lookup, because a conditional type would reject all generic code.
+ */
+export type CheckedName<State, M, Given> = {
+  plain: string
+  state: { readonly 'a state that is not plain data needs snapshot and restore': never }
+  methods: { readonly 'arguments and results of methods must be plain data': never }
+  // biome-ignore lint/suspicious/noExplicitAny: an undecided key requires the intersection of all properties
+  generic: any
+}[Verdict<Sent<M>, Verdict<Moved<State, Given>, 'plain', 'state'>, 'methods'>]

@@ -14,7 +14,7 @@ import {
   settingsOf,
 } from './options.ts'
 import { Placement } from './placement.ts'
-import type { PlainMethods, PlainState } from './plain-types.ts'
+import type { CheckedName } from './plain-types.ts'
 import type { Problem } from './problems.ts'
 import { MAX_KEY_LENGTH, UNLOAD } from './protocol.ts'
 
@@ -81,7 +81,7 @@ export function shardedState<
   Given extends keyof ShardedStateOptions<object> = 'save',
 >(
   node: HearsayNode,
-  name: string & PlainState<State, Given> & PlainMethods<M>,
+  name: CheckedName<State, M, Given>,
   options: ShardedStateOptions<State, M & Methods<State>, Snapshot> & { readonly [Name in Given]?: unknown },
 ): Promise<ShardedState<M>>
 export async function shardedState(node: HearsayNode, name: string, options: object): Promise<ShardedState<object>> {
