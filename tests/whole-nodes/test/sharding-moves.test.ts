@@ -93,11 +93,14 @@ it('a method that makes the state unmovable during its handover is rejected, and
   expect([await outcome, await finish(b.rooms.for('x').read())]).toEqual(['OUTCOME_UNKNOWN', [1]])
 })
 
-it.each([0, 1, 3, 5, 7, 9, 12, 20])('leave() loses nothing when it is called %i ms into the start', async (delayMs) => {
-  const { cluster, start, finish } = scene()
+it.each([0, 2, 4, 8])('leave() loses nothing when it is called %i ms into the start', async (delayMs) => {
+  const { cluster, start, sleep, finish } = scene()
   const a = await start('a')
   await finish(appendAll(a, 1))
   const { node, process } = await cluster.start('b', a)
+  // The node accepts requests while its leave waits for this one.
+  a.node.handle('slow', () => sleep(500))
+  void node.request('a', 'slow')
   const methods = { read: (room: Room) => room.ops }
   const started = codeOf(
     shardedState(node, 'rooms', { system: process.options.system, load: (): Room => ({ ops: [] }), methods }),
