@@ -23,6 +23,8 @@ export class Frame {
   readonly #id = ++lastFrameId
   isFinished = false
   isDiscarding = false
+  /** For a `save`, the invocations whose calls are queued behind it. */
+  blocked: readonly string[] = []
 
   constructor(source: CallSource, invocation: Frame['invocation']) {
     this.source = source
@@ -35,7 +37,7 @@ export class Frame {
 
   /** This invocation, and those that are known to await it. */
   get chain(): readonly string[] {
-    return [...(this.invocation?.chain ?? []), this.link].slice(-MAX_CHAIN_LENGTH)
+    return [...(this.invocation?.chain ?? this.blocked), this.link].slice(-MAX_CHAIN_LENGTH)
   }
 }
 

@@ -67,6 +67,7 @@ export class CallHandler {
     const [entry, invocation] = this.#nested.get(`${id} ${from}`) ?? []
     if (invocation) invocation.chain = chain
     if (entry?.waitsFor(chain)) invocation?.cancel?.(cycleError())
+    else if (invocation?.cancel) entry!.blocks(chain)
   }
 
   forget(member: string): void {

@@ -3,9 +3,10 @@ import { createHash } from 'node:crypto'
 import { encodeData } from '@hearsay/encoding/plain-data'
 import { shown } from '@hearsay/runtime'
 import { detached, isThenable } from '@hearsay/runtime/internal'
+import { applyDifferences, at, type Difference, differences } from './differences.ts'
 import type { Settings } from './options.ts'
 import { type Attempt, type DeliveredKey, Doubt, type History, type Lineage, MAX_SAVE_ATTEMPTS } from './protocol.ts'
-import { applyUpdates, type Difference, type Known } from './row-comparison.ts'
+import type { Known } from './row-comparison.ts'
 import { decodeSnapshot, encodeOutline, encodeSnapshot, isOutline, isSameBytes } from './snapshots.ts'
 
 const NO_ATTEMPTS: readonly Attempt[] = []
@@ -41,6 +42,8 @@ export class Copy {
   doubt: number = Doubt.none
   /** Whether the copy was saved during a partition, so that the other side may have overwritten its changes. */
   isContested = false
+  /** Whether the last save left the state as it was, so that the row may have a later version. */
+  isVersionBehind = false
 
   private constructor([origin, ageMs, callCount]: Lineage, settings: Settings) {
     this.#settings = settings
@@ -65,6 +68,7 @@ export class Copy {
     copy.#revision = history?.revision ?? copy.callCount
     copy.#isLoadedAlone = history?.isLoadedAlone === true
     copy.isContested = history?.isContested === true
+    copy.isVersionBehind = history?.isVersionBehind === true
     copy.doubt = history?.doubt ?? Doubt.none // mutant: carry-doubt
     copy.attempts = history?.attempts ?? NO_ATTEMPTS
     const isUnsaved = history === undefined || history.unsavedMs !== undefined
@@ -88,6 +92,7 @@ export class Copy {
       attempts: this.attempts.length > 0 ? this.attempts : undefined,
       doubt: this.doubt || undefined,
       isContested: this.isContested || undefined,
+      isVersionBehind: this.isVersionBehind || undefined,
       isLoadedAlone: this.#isLoadedAlone || undefined,
     }
     return [key, this.#bytes!, lineage, history]
@@ -142,6 +147,7 @@ export class Copy {
     return {
       current: decodeSnapshot(this.snapshot()),
       base: decodeSnapshot(this.base ?? this.snapshot()),
+      isVersionBehind: this.isVersionBehind,
       attempts: this.possibleWrites.map(([bytes, isRefused]) => ({ value: decodeSnapshot(bytes), isRefused })),
     }
   }
@@ -151,11 +157,11 @@ export class Copy {
     if (updates.length === 0) return
     const updated = (bytes: Uint8Array): Uint8Array => {
       const value = decodeSnapshot(bytes)
-      applyUpdates(value, updates)
+      applyDifferences(value, updates)
       return isOutline(bytes) ? encodeOutline(value as object) : encodeSnapshot(value)
     }
     this.base &&= updated(this.base)
-    if (!this.detach(updated(this.snapshot()))) applyUpdates(this.state, updates)
+    if (!this.detach(updated(this.snapshot()))) applyDifferences(this.state, updates)
   }
 
   /**
@@ -191,6 +197,16 @@ export class Copy {
     const snapshot = this.snapshot()
     if (isSaved) this.base = snapshot
     return this.state
+  }
+
+  /** Undoes the changes since a snapshot. With an outline, only numbers can be reset. */
+  revert(snapshot: Uint8Array): void {
+    if (this.detach(snapshot)) return
+    const found = differences(decodeSnapshot(this.snapshot()), decodeSnapshot(snapshot))
+    applyDifferences(
+      this.state,
+      found.filter(({ path, after }) => typeof after === 'number' && typeof at(this.state, path) === 'number'),
+    )
   }
 
   /** Replaces the application's object by a snapshot. Returns false, and keeps the object, for an outline. */

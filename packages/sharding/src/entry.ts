@@ -13,7 +13,6 @@ import { inTime, TimeoutError } from './time-limit.ts'
 
 export interface EntryHost extends StoreHost {
   readonly checkpoints: Checkpoints
-  readonly isDraining: boolean
   /** Number of unsettled calls that callbacks have made. */
   nestedCallCount: number
 }
@@ -120,6 +119,11 @@ export class Entry implements CallSource {
     const prefix = prefixOf(this)
     if (this.#awaitedCopies > 0 && chain.some((link) => link.startsWith(prefix))) return true
     return this.#frame !== undefined && chain.includes(this.#frame.link)
+  }
+
+  /** Records who waits for this key. In a deadlock with a `save`, that save's call then fails, and it is retried. */
+  blocks(chain: readonly string[]): void {
+    if (this.#frame) this.#frame.blocked = chain
   }
 
   trackCall(isToSelf: boolean): () => void {
@@ -271,6 +275,7 @@ export class Entry implements CallSource {
     this.#frame = frame
     if (method === undefined) {
       await this.#saveFirst()
+      if (this.store.isNeeded) throw notSaved('a late commit or an unreachable host may still overwrite the row')
       this.store.copy = undefined
       return resolve([])
     }

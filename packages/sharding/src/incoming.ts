@@ -59,12 +59,15 @@ export class Incoming {
     const known = this.#unfinished.get(id) ?? this.#finished.get(id) // mutant: remember-offer
     if (known) return known.accepted
     const { all, placement, partitions, isHosting, isLeaving } = this.#shards
+    const { epoch } = partitions
     const accepted: number[] = []
     const awaited = new Map<string, Entry>()
     for (const [index, isHeld, keys] of isHosting && !isLeaving ? shards : []) {
       const shard = all[index]!
       if (shard.isFrozen || !placement.isOwner(index) || !placement.isLive(from)) continue
       accepted.push(index)
+      // Either holder may have saved keys that it no longer has.
+      if (shard.isHeld && isHeld) partitions.epoch++
       for (const key of keys) {
         if (awaited.has(key)) continue
         const entry = shard.entry(key)
@@ -78,7 +81,7 @@ export class Incoming {
       from,
       accepted,
       awaited,
-      epoch: partitions.epoch,
+      epoch,
       pieces: [],
       nextPiece: 0,
       lastActivityMs: this.#settings.system.now(),

@@ -2,32 +2,33 @@
  * Loads, saves and checks the copy of one key, and decides when a copy may be discarded. The key's entry runs these
  * operations one at a time.
  */
+import { pause } from '@hearsay/runtime/internal'
 import { Copy } from './copy.ts'
+import { applyDifferences, type Difference, differences } from './differences.ts'
 import type { Settings } from './options.ts'
 import type { PartitionWatch } from './partition-watch.ts'
 import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
-import {
-  applyUpdates,
-  changedByLoad,
-  contains,
-  type Difference,
-  findOwnWrite,
-  type Mismatch,
-  mismatchOf,
-} from './row-comparison.ts'
+import { changedByLoad, type RowComparison } from './row-comparison.ts'
 import { decodeSnapshot, isOutline, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
 
-/** How long a save that has failed or timed out is assumed to be able to commit. */
+/** How long a save that has failed is assumed to be able to commit, and how long one that hangs blocks the next. */
 const LATE_COMMIT_MS = 60_000
-/** How long a working database must refuse a copy before a row that lacks data counts as deleted by another writer. */
-const DELETED_AFTER_MS = 60_000
+/** How long a hanging save blocks the next one on a host that has to stop. */
+const LAST_WAIT_MS = 10_000
+/** Number of refusals, each after a successful save of another key, that rule out a failing database. */
+const CONCLUSIVE_REFUSALS = 7
+
+/** Whether a row is the copy's `own` write, proves a `newer` one, or just `differs`. */
+type Verdict = 'own' | 'newer' | 'differs'
 
 export interface StoreHost {
   readonly settings: Settings
   readonly reports: Reports
   readonly partitions: PartitionWatch
+  readonly rows: RowComparison
+  readonly isDraining: boolean
   readonly placement: { readonly hasHadPeers: boolean }
   /** When the latest successful save of any key started, which shows that the database worked after that time. */
   savedAtMs: number
@@ -51,11 +52,13 @@ export class KeyStore {
   copy: Copy | undefined
   /** The epoch of the partition watch that the copy's doubt accounts for. */
   #epoch = 0
-  /** Until when a `load` or `save` that has timed out and is still running prevents further ones. */
-  #blockedUntilMs = 0
+  /** When a `load` or `save` timed out that is still running. */
+  #hungAtMs = Number.NEGATIVE_INFINITY
   #watchedUntilMs = 0
-  /** The current series of refused saves. `confirmedCount` counts those that followed a save of another key. */
-  #refusals: { readonly firstAtMs: number; lastAtMs: number; confirmedCount: number } | undefined
+  /** Whether the last checkpoint has thrown or timed out, rather than being refused. */
+  #wasUnreachable = false
+  /** The current series of refused saves. `count` counts those that each followed a save of another key. */
+  #refusals: { readonly lastAtMs: number; readonly count: number } | undefined
   /** Whether an asynchronous method has failed since the last checkpoint, as its own conditional write would. */
   hasFailedMethod = false
 
@@ -70,9 +73,15 @@ export class KeyStore {
     return settings.save === undefined || (this.#epoch === partitions.epoch && this.copy!.doubt < Doubt.partition)
   }
 
-  /** Whether a late commit could still overwrite the row, so that the copy is needed to repair it. */
+  /** Whether the row is checked periodically, because an unsuccessful save could still commit. */
   get isWatching(): boolean {
     return this.copy !== undefined && this.copy.attempts.length > 0
+  }
+
+  /** Whether a saved copy may yet be needed to repair its row. */
+  get isNeeded(): boolean {
+    if (this.copy?.isContested && this.#host.partitions.isMinority) return true
+    return this.copy?.attempts.some(([, isRefused]) => !isRefused) === true
   }
 
   /** Updates the copy's doubt, and returns it. */
@@ -94,35 +103,31 @@ export class KeyStore {
   /** Ensures that there is a copy on which methods may run. Rejects if `load` fails. */
   async open(): Promise<void> {
     const { settings, partitions } = this.#host
+    // A durable copy has nothing to lose. No save would expose a stale one on which a call changes nothing.
+    if (settings.durable && this.copy && (this.doubt() > Doubt.none || partitions.isSplit) && !this.copy.isDirty())
+      this.copy = undefined
     const { epoch } = partitions
     if (this.copy === undefined) this.install(await this.#load(), epoch)
-    // No save would expose a stale copy on which a durable call changes nothing.
-    else if (settings.durable && partitions.isSplit) this.doubt(Doubt.partition)
     if (settings.save && this.doubt() >= Doubt.partition) await this.#check() // mutant: check-before-serving
   }
 
   /** Saves the copy if it has changed. Rejects, and keeps the copy, unless the database has all of it afterwards. */
   async checkpoint(): Promise<void> {
-    const { settings, partitions } = this.#host
+    const { settings, partitions, isDraining } = this.#host
     if (this.copy === undefined || settings.save === undefined) return
     const now = settings.system.now()
-    if (now < this.#blockedUntilMs) throw new Error('a load() or save() has timed out and is still running')
-    let snapshot = this.copy.snapshot()
-    const isDoubtful = this.copy.isDirty(snapshot)
-      ? this.doubt() > Doubt.none || partitions.isSplit
-      : this.hasFailedMethod
+    if (now < this.#hungAtMs + (isDraining ? LAST_WAIT_MS : LATE_COMMIT_MS))
+      throw new Error('a load() or save() has timed out and is still running')
+    partitions.poll()
+    if (now < partitions.verdictAtMs) await pause(settings.system, partitions.verdictAtMs - now)
     try {
-      // mutant: check-before-saving
-      if (isDoubtful || this.isWatching) {
-        await this.#check()
-        snapshot = this.copy.snapshot()
-      }
-      if (this.copy.isDirty(snapshot)) await this.#save(snapshot).catch((error) => this.#saveFailed(error))
+      await this.#synchronize()
     } catch (error) {
+      this.#wasUnreachable = !(error instanceof RefusedError)
       if (error instanceof TimeoutError) this.#blockUntil(error.finished)
       throw error
     }
-    this.hasFailedMethod = false
+    this.hasFailedMethod = this.#wasUnreachable = false
     this.copy.changedAtMs = undefined
     if (this.isWatching && now >= this.#watchedUntilMs) this.copy.attempts = []
   }
@@ -146,7 +151,7 @@ export class KeyStore {
     const own = this.copy!
     const isReplaced = arrived.supersedes(own)
     if (isReplaced) this.install(arrived, epoch)
-    this.doubt(Doubt.absence)
+    this.doubt(arrived.isDuplicateOf(own) ? Doubt.partition : Doubt.absence)
     if (!arrived.isDuplicateOf(own)) await this.#discard(isReplaced ? own : arrived)
   }
 
@@ -162,6 +167,41 @@ export class KeyStore {
     return Copy.loaded(await this.#entry.callBack(() => load(this.#entry.key)), !placement.hasHadPeers, settings)
   }
 
+  async #synchronize(): Promise<void> {
+    let snapshot = this.copy!.snapshot()
+    const isDirty = this.copy!.isDirty(snapshot)
+    const isContended = isDirty && (this.doubt() > Doubt.none || this.#host.partitions.isSplit)
+    let unexplained: Copy | undefined
+    // mutant: check-before-saving
+    if (isContended || this.isWatching || (this.hasFailedMethod && !isDirty)) {
+      unexplained = await this.#check()
+      snapshot = this.copy!.snapshot()
+    }
+    if (!this.copy!.isDirty(snapshot)) return
+    const isSaved = await this.#saveFully(snapshot).then(
+      () => true,
+      (error: unknown) => this.#saveFailed(error),
+    )
+    // The row was another holder's, and not a partial one, if `load` now returns what has just been saved.
+    if (!isSaved || !isContended || !unexplained || (await this.#check())) return
+    unexplained.isContested = true
+    await this.#discard(unexplained)
+    if (this.copy!.isDirty()) await this.#saveFully(this.copy!.snapshot())
+  }
+
+  /** Saves once more if unawaited work may have changed the state meanwhile. What changes again is set by `save`. */
+  async #saveFully(snapshot: Uint8Array): Promise<void> {
+    const { rows } = this.#host
+    const copy = this.copy!
+    const changesSince = (before: Uint8Array): Difference[] =>
+      copy.isVersionBehind ? [] : differences(decodeSnapshot(before), decodeSnapshot(copy.base!))
+    await this.#save(snapshot)
+    if (changesSince(snapshot).every(rows.isMetadata)) return
+    const saved = copy.base!
+    await this.#save(saved)
+    rows.learn(changesSince(saved))
+  }
+
   async #save(snapshot: Uint8Array): Promise<void> {
     const host = this.#host
     const { save, system, durable } = host.settings
@@ -175,10 +215,11 @@ export class KeyStore {
       copy.addAttempt(snapshot, error instanceof RefusedError) // mutant: remember-attempt
       this.#watch()
       // Undoes what the save has changed, and keeps later changes from a save that is still running.
-      if (error instanceof TimeoutError || !isSameBytes(snapshot, copy.snapshot())) copy.detach(snapshot)
+      if (error instanceof TimeoutError || !isSameBytes(snapshot, copy.snapshot())) copy.revert(snapshot)
       throw error
     }
     copy.markSaved()
+    copy.isVersionBehind = isSameBytes(snapshot, copy.base)
     copy.isContested ||= !durable && host.partitions.isSplit
     host.savedAtMs = Math.max(host.savedAtMs, startMs)
     this.#refusals = undefined
@@ -188,78 +229,86 @@ export class KeyStore {
   async #saveFailed(error: unknown): Promise<void> {
     if (!(error instanceof RefusedError)) throw error
     const now = this.#host.settings.system.now()
-    this.#refusals ??= { firstAtMs: now, lastAtMs: now, confirmedCount: 0 }
-    if (this.#host.savedAtMs > this.#refusals.lastAtMs) this.#refusals.confirmedCount++
-    this.#refusals.lastAtMs = now
+    const { lastAtMs = now, count = 0 } = this.#refusals ?? {}
+    this.#refusals = { lastAtMs: now, count: this.#host.savedAtMs > lastAtMs ? count + 1 : count }
     await this.#check()
-    if (this.copy!.isDirty()) throw error
+    if (!this.copy!.isDirty()) return
+    if (this.#refusals) throw error
+    // The copy has got a new version, or has been merged into the row. So the refusal was not a failure.
+    this.copy!.attempts = this.copy!.attempts.filter(([, isRefused]) => !isRefused)
+    await this.#saveFully(this.copy!.snapshot())
   }
 
-  /** Loads the row again, and replaces the copy if another writer has changed it. */
-  async #check(): Promise<void> {
+  /** Loads the row again, and replaces the copy if it is stale. Returns a row that differs, but proves nothing. */
+  async #check(): Promise<Copy | undefined> {
     const copy = this.copy!
     const doubt = this.doubt()
     const epoch = this.#epoch
     let row = await this.#load()
-    let mismatch = this.#compare(copy, row)
-    if (mismatch) {
+    let verdict = this.#compare(copy, row)
+    if (verdict !== 'own') {
       const first = decodeSnapshot(row.base!)
       row = await this.#load()
-      const { tokens, noise } = changedByLoad(first, decodeSnapshot(row.base!), copy.known())
-      copy.adopt(tokens)
-      mismatch = this.#compare(copy, row, noise)
+      const { tokens, reverted, isUninterrupted } = changedByLoad(first, decodeSnapshot(row.base!), copy.known())
+      verdict = this.#compare(copy, row, reverted)
+      // These loads have fenced the copy off. It may have the new token only if nobody else has written.
+      if (tokens.length > 0 && verdict === 'differs') verdict = isUninterrupted ? 'own' : 'newer'
+      if (verdict === 'own') this.#adopt(copy, tokens)
     }
+    const isStale = this.#isStale(copy, verdict)
     copy.doubt = Doubt.none
-    if (this.#isStale(copy, mismatch, doubt)) {
+    if (isStale) {
       this.install(row, epoch)
       await this.#discard(copy)
     } else if (copy.isDirty()) copy.changedAtMs ??= this.#host.settings.system.now()
     // The process may have been paused during the check.
-    if (this.doubt() === Doubt.absence && doubt !== Doubt.absence) await this.#check()
+    if (this.doubt() === Doubt.absence && doubt !== Doubt.absence) return this.#check()
+    return isStale || verdict === 'own' ? undefined : row
   }
 
-  /** Returns `undefined` if the row is one of the copy's own writes, which then becomes its base. */
-  #compare(copy: Copy, row: Copy, noise: readonly Difference[] = []): Mismatch | undefined {
-    if (isSameBytes(row.base!, copy.base)) return undefined
+  /** If the row is one of the copy's own writes, that write becomes its base. */
+  #compare(copy: Copy, row: Copy, ignored: readonly Difference[] = []): Verdict {
+    if (isSameBytes(row.base!, copy.base)) return 'own'
+    const { rows, partitions } = this.#host
     const known = copy.known()
     const value = decodeSnapshot(row.base!)
-    applyUpdates(value, noise)
-    // Without a base, the row may just as well predate the copy's changes.
-    if (copy.base === undefined) return contains(known.current, value) ? 'partial' : 'different'
-    const own = findOwnWrite(value, known)
-    const isContended = this.hasFailedMethod || copy.doubt > Doubt.none || this.#host.partitions.isSplit
-    if (own === undefined) return mismatchOf(value, known, isContended)
+    applyDifferences(value, ignored)
+    const mayHaveRival = copy.doubt === Doubt.absence || partitions.isMinority
+    // An outline may hide what another holder has changed.
+    const isComparable = !isOutline(row.base!) || (copy.doubt === Doubt.none && !partitions.isSplit)
+    const own = isComparable && rows.findOwnWrite(value, known, mayHaveRival)
+    if (!own) return rows.isNewer(value, known) ? 'newer' : 'differs'
     copy.base = copy.possibleWrites[own.attempt]?.[0] ?? copy.base
-    copy.adopt(own.updates)
-    if (own.updates.length > 0) this.#refusals = undefined
-    return undefined
+    this.#adopt(copy, own.updates)
+    return 'own'
   }
 
-  /** The weaker the evidence of the row, the more other evidence it takes to give up unsaved changes. */
-  #isStale(copy: Copy, mismatch: Mismatch | undefined, doubt: number): boolean {
-    const { firstAtMs = 0, lastAtMs = 0, confirmedCount = 0 } = this.#refusals ?? {}
+  #adopt(copy: Copy, updates: readonly Difference[]): void {
+    if (updates.length === 0) return
+    copy.adopt(updates)
+    copy.isVersionBehind = false
+    this.#refusals = undefined
+  }
+
+  /** A row that merely differs costs unsaved changes only together with evidence of another writer. */
+  #isStale(copy: Copy, verdict: Verdict): boolean {
     const snapshot = copy.snapshot()
-    const wasAbsent = doubt === Doubt.absence
-    // An outline may not show the fields that differ.
-    if (isOutline(snapshot) && (confirmedCount > 1 || (wasAbsent && !copy.isDirty(snapshot)))) return true
-    if (mismatch === undefined || mismatch === 'newer') return mismatch === 'newer'
-    // A client that returns `false` while its server is down may also return empty rows.
-    const isChanged = mismatch === 'different' || (mismatch === 'empty' && this.#refusals === undefined)
-    if (!copy.isDirty(snapshot)) return mismatch === 'different' || wasAbsent || (isChanged && doubt > Doubt.none)
-    const wasCutOff = this.isWatching && copy.base && (doubt > Doubt.none || this.#host.partitions.isSplit)
-    if (isChanged && (wasAbsent || wasCutOff)) return true
-    return confirmedCount > 1 && (isChanged || lastAtMs - firstAtMs >= DELETED_AFTER_MS)
+    if (verdict === 'newer' || (verdict === 'own' && !isOutline(snapshot))) return verdict === 'newer'
+    if (!copy.isDirty(snapshot)) return copy.doubt > Doubt.none
+    if (this.#refusals && this.#refusals.count >= CONCLUSIVE_REFUSALS) return true
+    // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.
+    const wasCutOff = this.#wasUnreachable && this.#host.partitions.isMinority
+    return verdict === 'differs' && (copy.doubt === Doubt.absence || wasCutOff)
   }
 
   /** Passes a copy to `onConflict`, or reports it, if it has changes that the kept copy may lack. */
   async #discard(discarded: Copy): Promise<void> {
-    const { settings, reports } = this.#host
+    const { settings, reports, rows } = this.#host
     const { onConflict } = settings
     const { key } = this.#entry
     const kept = this.copy!
-    const mayBeOverwritten = discarded.isContested || discarded.attempts.length > 0
-    const isKept = (): boolean => contains(decodeSnapshot(kept.snapshot()), decodeSnapshot(discarded.snapshot()))
-    if (!discarded.isDirty() && (!mayBeOverwritten || isKept())) return
+    const isKept = (): boolean => rows.covers(decodeSnapshot(kept.snapshot()), decodeSnapshot(discarded.snapshot()))
+    if (!discarded.isDirty() && (!discarded.isContested || isKept())) return
     if (onConflict === undefined) return reports.conflict(key)
     try {
       kept.changedAtMs ??= settings.system.now()
@@ -277,11 +326,11 @@ export class KeyStore {
   }
 
   #blockUntil(finished: Promise<void>): void {
-    const untilMs = this.#host.settings.system.now() + LATE_COMMIT_MS
-    this.#blockedUntilMs = untilMs
-    this.#watchedUntilMs = Number.POSITIVE_INFINITY
+    const now = this.#host.settings.system.now()
+    this.#hungAtMs = now
+    this.#watchedUntilMs = now + 5 * LATE_COMMIT_MS
     void finished.then(() => {
-      if (this.#blockedUntilMs === untilMs) this.#blockedUntilMs = 0
+      if (this.#hungAtMs === now) this.#hungAtMs = Number.NEGATIVE_INFINITY
       this.#watch()
     })
   }

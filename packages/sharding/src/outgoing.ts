@@ -273,7 +273,7 @@ export class Outgoing {
     const entry = this.#shards.of(key).entry(key)
     entry.expectCopy()
     // The receiver may have got the copy, and changed and saved it.
-    if (copy) copy.doubt = Doubt.absence
+    if (copy) copy.doubt ||= Doubt.partition
     entry.receiveCopy(copy, this.#shards.partitions.epoch)
   }
 

@@ -6,6 +6,10 @@ import type { System } from './system.ts'
 
 /** Time without a poll that counts as a pause. Declaring a member dead takes longer. */
 const PAUSE_MS = 3000
+/** A pause after which this member assumes that it was declared dead, since its peers may have forgotten it. */
+const ABSENCE_MS = 15_000
+/** Time after a shorter pause within which this member learns whether it was declared dead. */
+const VERDICT_MS = 1000
 /** How long a majority assumes that a failed host may still be running. A minority assumes it indefinitely. */
 const FAILED_HOST_MS = 300_000
 /** Maximum number of failed hosts that a sharded state remembers. */
@@ -21,6 +25,8 @@ export class PartitionWatch {
   #absenceEpoch = 0
   /** Increases with each event that puts all copies in doubt. */
   epoch = 0
+  /** Until this time, saves wait to learn whether this member was declared dead. */
+  verdictAtMs = 0
 
   /** `returned` is called when other hosts may have acquired this member's shards. */
   constructor(system: System, placement: Placement, returned: (wasDead: boolean) => void) {
@@ -31,10 +37,14 @@ export class PartitionWatch {
 
   /** Whether a host that this member cannot reach may be serving the same keys now. */
   get isSplit(): boolean {
-    const { hosts, hasSuspects } = this.#placement
-    for (const { atMs, hostCount } of this.#failed.values())
-      if (2 * hosts.length <= hostCount || this.#system.now() - atMs < FAILED_HOST_MS) return true
-    return hasSuspects
+    for (const { atMs } of this.#failed.values()) if (this.#system.now() - atMs < FAILED_HOST_MS) return true
+    return this.#placement.hasSuspects || this.isMinority
+  }
+
+  /** Whether at most half of the hosts are left since a failure. */
+  get isMinority(): boolean {
+    for (const { hostCount } of this.#failed.values()) if (2 * this.#placement.hosts.length <= hostCount) return true
+    return false
   }
 
   doubtSince(epoch: number): number {
@@ -52,12 +62,15 @@ export class PartitionWatch {
     const gapMs = Math.max(now - this.#polledAtMs, wallNow - this.#polledAtWallMs)
     this.#polledAtMs = now
     this.#polledAtWallMs = wallNow
-    if (gapMs > PAUSE_MS && this.#placement.hasHadPeers) this.wasAbsent(false) // mutant: notice-pause
+    if (gapMs <= PAUSE_MS || !this.#placement.hasHadPeers) return // mutant: notice-pause
+    if (gapMs > ABSENCE_MS) this.#absenceEpoch = ++this.epoch
+    else this.verdictAtMs = now + VERDICT_MS
+    this.#returned(false)
   }
 
-  wasAbsent(wasDead: boolean): void {
+  declaredDead(): void {
     this.#absenceEpoch = ++this.epoch
-    this.#returned(wasDead)
+    this.#returned(true)
   }
 
   /** Call it before the placement is refreshed. */

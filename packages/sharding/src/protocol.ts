@@ -96,9 +96,9 @@ export type Lineage = readonly [origin: number, ageMs: number, callCount: number
 /** Why a copy has to be checked against the database, by increasing likelihood that it is stale. */
 export const Doubt = {
   none: 0,
-  /** A failed host has returned, and may have been serving the key. */
+  /** Another host may have served the key: it has returned after a failure, or did not acknowledge a handover. */
   partition: 1,
-  /** The copy's member was paused or declared dead, or the key had a second copy. */
+  /** The copy's member was declared dead or paused for long enough, or the key had a second copy. */
   absence: 2,
 } as const
 
@@ -114,6 +114,7 @@ export interface History {
   readonly attempts?: readonly Attempt[] | undefined
   readonly doubt?: number | undefined
   readonly isContested?: boolean | undefined
+  readonly isVersionBehind?: boolean | undefined
   readonly isLoadedAlone?: boolean | undefined
 }
 

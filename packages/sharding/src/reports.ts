@@ -37,7 +37,7 @@ export class Reports {
     const { logger, name } = this.#settings
     const fields = { state: name, key, error: stackOf(error), code: 'HEARSAY_SHARDING_STATE_LOST' } as const
     this.discardedCount++
-    logger.warn('the state of a key could be neither handed over nor saved, so its unsaved changes are lost', fields)
+    logger.warn('a key was dropped without being handed over or saved, so its unsaved changes are lost', fields)
   }
 
   /** Reports the changed keys with which a host without `save` stops. */

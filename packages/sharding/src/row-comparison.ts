@@ -1,176 +1,127 @@
 /**
- * Decides whether another writer has changed a row, which is what `load` returns. Equality is not enough: databases
- * reorder properties and convert types, `save` omits fields and raises versions, `load` raises fencing tokens, and some
- * clients return an empty row while their server is down.
+ * Interprets a row, which is what `load` returns. That it differs from what was saved proves nothing by itself: `save`
+ * may omit fields, a replica may lag, and some clients report a missing row while their server is down.
  */
-import { define } from './snapshots.ts'
+import { at, type Difference, differences, includesAll, isEqual, isScalar, numberOf } from './differences.ts'
 
 /** The decoded snapshots that a copy knows of its key. */
 export interface Known {
   readonly current: unknown
   /** What the copy last loaded or saved. */
   readonly base: unknown
+  /** Whether the base is from a save that did not write a new version back into the state. */
+  readonly isVersionBehind: boolean
   /** What its unsuccessful saves were writing. */
   readonly attempts: readonly { readonly value: unknown; readonly isRefused: boolean }[]
 }
 
-/** A place where the row differs from a known snapshot. */
-export interface Difference {
-  readonly path: readonly string[]
-  readonly known: unknown
-  readonly row: unknown
-}
-
-/**
- * - `newer`: the row has a higher version, or more data. Only another writer causes that.
- * - `different`: it has other data, which could also be the defaults of a missing row.
- * - `empty`: it has lost whole fields and kept no collection, so it could also be a missing row.
- * - `partial`: it could be the part of the state that is saved, or a write that a method has made itself.
- */
-export type Mismatch = 'newer' | 'different' | 'empty' | 'partial'
-
-/** Numbers from this value on count as timestamps rather than versions. */
+const VERSION_NAME = /^_*(v|rev|revision|e_?tag|cas|(lock|row|resource)?_?version)$/i
+const TIMESTAMP_NAME = /^_*(last_?)?(updated|modified|saved)/i
+/** Numbers from this value on are timestamps rather than counters. */
 const FIRST_TIMESTAMP = 1e9
-/** Depth below which values are not compared. */
-const COMPARED_DEPTH = 32
+/** Maximum number of fields that a sharded state remembers as being set by `save`. */
+export const MAX_SAVE_FIELDS = 16
 
-/**
- * Finds the copy's own write that the row contains: an attempt, or the base (-1). `updates` are the versions, tokens
- * and timestamps that the copy has to adopt.
- */
-export function findOwnWrite(row: unknown, known: Known): { attempt: number; updates: Difference[] } | undefined {
-  const { base, current, attempts } = known
-  const fromBase = differences(base, row)
-  if (fromBase.every((each) => isMetadata(each, known))) return { attempt: -1, updates: fromBase }
-  for (const [attempt, { value, isRefused }] of Array.from(attempts.entries()).reverse()) {
-    const found = differences(value, row)
-    if (found.length === 0) return { attempt, updates: [] }
-    // A refused save has not raised the version, so another writer has made the same change.
-    if (isRefused || !fromBase.some((each) => !isEmpty(each.row) && isEqual(each.row, at(value, each.path)))) continue
-    const updates = found.filter((each) => !isEmpty(each.row))
-    const isOfSave = (each: Difference): boolean =>
-      isScalar(each.row) &&
-      (isUntouched(each, known) || isMetadata(each, known) || isEqual(each.row, at(current, each.path)))
-    if (updates.every(isOfSave)) return { attempt, updates }
+export class RowComparison {
+  readonly #setBySave = new Set<string>()
+
+  /** Records fields that `save` is known to set, so that versions of any name are recognized. */
+  learn(found: readonly Difference[]): void {
+    for (const { path } of found) if (this.#setBySave.size < MAX_SAVE_FIELDS) this.#setBySave.add(path.join('.'))
   }
-  return undefined
+
+  /** Whether a difference is a version or a modification time that has advanced. */
+  readonly isMetadata = ({ path, before, after }: Difference): boolean => {
+    const name = path.at(-1) ?? ''
+    const isKnown = VERSION_NAME.test(name) || TIMESTAMP_NAME.test(name) || this.#setBySave.has(path.join('.'))
+    return isKnown && isScalar(after) && Boolean(after) && !(numberOf(after) < numberOf(before))
+  }
+
+  /**
+   * Finds the copy's own write in the row: an attempt, or the base (-1). `updates` is the metadata that the copy has to
+   * adopt. If `mayHaveRival`, all other data must be equal, since the new version would let a stale copy overwrite it.
+   */
+  findOwnWrite(
+    row: unknown,
+    known: Known,
+    mayHaveRival: boolean,
+  ): { attempt: number; updates: Difference[] } | undefined {
+    const { base, current, attempts, isVersionBehind } = known
+    const isUntouched = ({ path, before }: Difference): boolean => isEqual(before, at(current, path))
+    const isAdoptable = (each: Difference): boolean =>
+      this.isMetadata(each) && (isUntouched(each) || !this.#isVersion(each))
+    const fromBase = differences(base, row)
+    if (fromBase.every(isAdoptable)) return { attempt: -1, updates: fromBase.filter(isUntouched) }
+    for (const [attempt, { value, isRefused }] of Array.from(attempts.entries()).reverse()) {
+      const found = differences(value, row)
+      const written = fromBase.filter(({ path, after }) => isEqual(after, at(value, path)))
+      // Another holder may well have reached the same count.
+      if (mayHaveRival && written.every(({ after }) => typeof after === 'number')) continue
+      if (found.length === 0) return { attempt, updates: [] }
+      // A refused save has not raised the version, so another writer has made the same change.
+      if (isRefused || written.length === 0) continue
+      const updates = found.filter(
+        (each) => this.isMetadata(each) || (isStep(each) && isEqual(each.before, at(base, each.path))),
+      )
+      if (updates.length === found.length || (!mayHaveRival && updates.some(isStep) && !found.some(hasGrown)))
+        return { attempt, updates: updates.filter(isUntouched) }
+    }
+    if (!isVersionBehind || mayHaveRival || fromBase.some(hasGrown) || isEqual(base, current)) return undefined
+    const updates = fromBase.filter((each) => this.#isVersion(each) && isUntouched(each))
+    const isOfOwnSave = (each: Difference): boolean => isStep(each) || Number.isNaN(numberOf(each.after))
+    return updates.some(isOfOwnSave) ? { attempt: -1, updates } : undefined
+  }
+
+  /** Whether a row proves another writer: it has a later version, or other additions to a list than the copy has. */
+  isNewer(row: unknown, { base, current, attempts }: Known): boolean {
+    return differences(base, row).some((each) => {
+      const { path, before, after } = each
+      const own = at(current, path)
+      // The methods may write the row, and its version, themselves.
+      if (this.#isVersion(each)) return !isEqual(after, own) && !(numberOf(after) < numberOf(own))
+      const isOwn = includesAll(own, after) || attempts.some(({ value }) => includesAll(at(value, path), after))
+      return hasGrown(each) && !isOwn && includesAll(own, before) && !isEqual(own, before)
+    })
+  }
+
+  /** Whether `kept` has all data of `other`. */
+  covers(kept: unknown, other: unknown): boolean {
+    return differences(other, kept).every(
+      (each) => this.isMetadata(each) || each.before === undefined || hasGrown(each),
+    )
+  }
+
+  #isVersion(difference: Difference): boolean {
+    const name = difference.path.at(-1) ?? ''
+    const isCounter = !TIMESTAMP_NAME.test(name) && numberOf(difference.after) < FIRST_TIMESTAMP
+    return this.isMetadata(difference) && (VERSION_NAME.test(name) || isCounter)
+  }
 }
 
 /**
- * Finds the fields that `load` itself changes, given two consecutive results. `tokens` have their new values. Random
- * defaults are `noise`, and have the values of the base.
+ * Finds the fields that `load` itself changes, given two consecutive results: fencing tokens and random defaults.
+ * `isUninterrupted` means that a token shows that nobody else has loaded the key since the copy did.
  */
 export function changedByLoad(
   first: unknown,
   second: unknown,
   { base, current }: Known,
-): { tokens: Difference[]; noise: Difference[] } {
-  const found = differences(first, second)
-  const isOfLoad = ({ path, row }: Difference): boolean =>
-    path.length > 0 && isScalar(row) && isEqual(at(base, path), at(current, path))
-  const isToken = ({ known, row }: Difference): boolean =>
-    Number.isInteger(numberOf(row)) && numberOf(row) > numberOf(known)
-  if (!found.every(isOfLoad)) return { tokens: [], noise: [] }
-  const noise = found.flatMap((each) => (isToken(each) ? [] : [{ ...each, row: at(base, each.path) }]))
-  return { tokens: found.filter(isToken), noise }
-}
-
-/** Classifies a row that has none of the copy's writes. With `trustsCounters`, any counter can serve as a version. */
-export function mismatchOf(row: unknown, known: Known, trustsCounters: boolean): Mismatch {
-  const { base, current, attempts } = known
-  const found = differences(base, row)
-  const own = [base, current, ...attempts.map(({ value }) => value)]
-  const foreign = found.filter(
-    (each) => !isLaterTime(each, known) && !own.some((value) => contains(at(value, each.path), each.row)),
-  )
-  const hasGrown = (each: Difference): boolean => {
-    const count = numberOf(each.row)
-    if (Number.isNaN(count)) return sizeOf(each.row) > sizeOf(each.known)
-    const isHighest = own.every((value) => !(count <= numberOf(at(value, each.path))))
-    return isHighest && (trustsCounters || isEmpty(each.known) || isUntouched(each, known))
-  }
-  if (foreign.some(hasGrown)) return 'newer'
-  const hasShrunk = (each: Difference): boolean => !isScalar(each.row) && !contains(each.row, each.known)
-  if (!found.some((each) => isEmpty(each.row)))
-    return foreign.length > 0 || found.some(hasShrunk) ? 'different' : 'partial'
-  const isIntact = ([name, value]: [string, unknown]): boolean =>
-    !isScalar(value) && !isEmpty(value) && isEqual(value, at(base, [name]))
-  return isRecord(row) && Object.entries(row).some(isIntact) ? 'partial' : 'empty'
-}
-
-/** Sets the row's values in `value`. */
-export function applyUpdates(value: unknown, updates: readonly Difference[]): void {
-  for (const { path, row } of updates) {
-    const parent = at(value, path.slice(0, -1))
-    if (path.length > 0 && isRecord(parent)) define(parent, path.at(-1)!, row)
+): { tokens: Difference[]; reverted: Difference[]; isUninterrupted: boolean } {
+  const all = differences(first, second)
+  const isOfLoad = ({ path, after }: Difference): boolean =>
+    path.length > 0 && isScalar(after) && isEqual(at(base, path), at(current, path))
+  const found = all.every(isOfLoad) ? all : []
+  const isCounter = ({ before, after }: Difference): boolean =>
+    Number.isInteger(numberOf(after)) && numberOf(after) > numberOf(before) && numberOf(after) < FIRST_TIMESTAMP
+  const tokens = found.filter((each) => isCounter(each) || /fenc|owner|lease/i.test(each.path.at(-1)!))
+  return {
+    tokens,
+    reverted: found.map((each) => ({ ...each, after: at(base, each.path) })),
+    isUninterrupted:
+      tokens.length === 1 &&
+      tokens.every((each) => isStep(each) && numberOf(each.before) === numberOf(at(base, each.path)) + 1),
   }
 }
 
-/** Whether all data of `part` is also in `whole`. */
-export function contains(whole: unknown, part: unknown, depth = 0): boolean {
-  if (isEmpty(part) || depth > COMPARED_DEPTH) return true
-  if (isRecord(part)) return Object.keys(part).every((name) => contains(at(whole, [name]), part[name], depth + 1))
-  const [all, wanted] = [listOf(whole), listOf(part)]
-  if (all === undefined || wanted === undefined) return isEqual(whole, part)
-  let count = 0
-  for (const item of all) if (count < wanted.length && isEqual(item, wanted[count])) count++
-  return count === wanted.length
-}
-
-function differences(known: unknown, row: unknown, path: string[] = [], seen = new Set<object>()): Difference[] {
-  if (!isRecord(known) || !isRecord(row)) return isEqual(known, row) ? [] : [{ path, known, row }]
-  if (path.length > COMPARED_DEPTH || seen.size === seen.add(row).size) return []
-  return namesOf(known, row).flatMap((name) => differences(at(known, [name]), at(row, [name]), [...path, name], seen))
-}
-
-/** Compares values as a database would store them. `seen` ends cycles. */
-function isEqual(a: unknown, b: unknown, seen?: Set<unknown>): boolean {
-  if (a === b || (isEmpty(a) && isEmpty(b))) return true
-  if (isScalar(a) || isScalar(b)) return isScalar(a) && isScalar(b) && textOf(a) === textOf(b)
-  if (a instanceof Uint8Array) return b instanceof Uint8Array && Buffer.compare(a, b) === 0
-  const visited = seen ?? new Set()
-  if (visited.size === visited.add(a).size) return true
-  if (isRecord(a) && isRecord(b)) return namesOf(a, b).every((name) => isEqual(at(a, [name]), at(b, [name]), visited))
-  const [left, right] = [listOf(a), listOf(b)]
-  return (
-    left !== undefined && left.length === right?.length && left.every((each, i) => isEqual(each, right[i], visited))
-  )
-}
-
-const isUntouched = ({ path, known }: Difference, { base, current }: Known): boolean =>
-  path.length > 0 && isEqual(known, at(base, path)) && isEqual(known, at(current, path))
-
-const isLaterTime = ({ path, known, row }: Difference, { current }: Known): boolean =>
-  path.length > 0 &&
-  /^(updated|modified|saved|loaded|created|last)/i.test(path.at(-1)!) &&
-  numberOf(row) >= Math.max(FIRST_TIMESTAMP, numberOf(known) || 0, numberOf(at(current, path)) || 0)
-
-/** Whether a difference is a later timestamp, or a higher number that no method of this copy has changed. */
-const isMetadata = (each: Difference, known: Known): boolean =>
-  isLaterTime(each, known) || (numberOf(each.row) > numberOf(each.known) && isUntouched(each, known))
-
-function at(value: unknown, path: readonly string[]): unknown {
-  return path.reduce((each, name) => (isRecord(each) && Object.hasOwn(each, name) ? each[name] : undefined), value)
-}
-
-const namesOf = (a: object, b: object): string[] => [...new Set([...Object.keys(a), ...Object.keys(b)])]
-const isScalar = (value: unknown): boolean => typeof value !== 'object' || value === null || value instanceof Date
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  !isScalar(value) && !(Symbol.iterator in (value as object))
-const listOf = (value: unknown): readonly unknown[] | undefined =>
-  Array.isArray(value) ? value : value instanceof Map || value instanceof Set ? [...value] : undefined
-const textOf = (value: unknown): string => String(value instanceof Date ? value.toJSON() : value)
-const isEmpty = (value: unknown): boolean => sizeOf(value) === 0
-
-function sizeOf(value: unknown): number {
-  if (isScalar(value)) return value && value !== '0' ? 1 : 0
-  // An empty Yjs document is two zero bytes.
-  if (value instanceof Uint8Array) return value.some(Boolean) ? value.length : 0
-  return (listOf(value) ?? Object.keys(value as object)).length
-}
-
-/** Returns the value of a number or a time in any of their usual representations, and otherwise NaN. */
-function numberOf(value: unknown): number {
-  if (typeof value === 'string') return /^\d{4}-\d\d-\d\dT/.test(value) ? Date.parse(value) : Number(value || undefined)
-  return typeof value === 'number' || typeof value === 'bigint' || value instanceof Date ? Number(value) : Number.NaN
-}
+const isStep = ({ before, after }: Difference): boolean => numberOf(after) === numberOf(before ?? 0) + 1
+const hasGrown = ({ before, after }: Difference): boolean => includesAll(after, before)

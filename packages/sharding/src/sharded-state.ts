@@ -142,7 +142,7 @@ async function start(node: HearsayNode & NodeInternals, settings: Settings): Pro
     if (type === 'leave' || type === 'fail') for (const part of [host, caller]) part.forget(member.name)
     changed()
   }
-  const rejoined = (): void => shards.partitions.wasAbsent(true)
+  const rejoined = (): void => shards.partitions.declaredDead()
   const cleanups: (() => void)[] = [
     () => void node.off('member', memberChanged),
     () => void node.off('rejoin', rejoined),

@@ -6,6 +6,7 @@ import { PartitionWatch } from './partition-watch.ts'
 import type { Placement } from './placement.ts'
 import { type Refusal, SHARD_COUNT, shardOf } from './protocol.ts'
 import { Reports } from './reports.ts'
+import { RowComparison } from './row-comparison.ts'
 
 export class Shard implements EntryShard {
   readonly index: number
@@ -93,6 +94,7 @@ export class Shards implements EntryHost {
   readonly checkpoints: Checkpoints
   readonly partitions: PartitionWatch
   readonly all: readonly Shard[]
+  readonly rows: RowComparison = new RowComparison()
   keyCount = 0
   version = 0
   nestedCallCount = 0

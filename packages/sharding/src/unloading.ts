@@ -32,13 +32,15 @@ export class Unloading {
     if (this.#isRunning || (idleMs === Number.POSITIVE_INFINITY && !this.#isFull)) return
     const startMs = system.now()
     const excess = this.#isFull ? keyCount - Math.floor(LOW_WATER * maxKeys) : 0
-    const isIdle = ({ usedAtMs, store }: Entry): boolean => startMs - usedAtMs >= idleMs && !store.isWatching
+    const isIdle = ({ usedAtMs }: Entry): boolean => startMs - usedAtMs >= idleMs
+    const mayGo = (entry: Entry): boolean =>
+      !checkpoints.isFailing(entry) && (keyCount >= maxKeys || !entry.store.isNeeded)
     const candidates: Entry[] = []
     for (const { entries, isServing } of all)
       for (const entry of isServing ? entries.values() : [])
-        if (!entry.isBusy && (excess > 0 || isIdle(entry)) && !checkpoints.isFailing(entry)) candidates.push(entry)
+        if (!entry.isBusy && (excess > 0 || isIdle(entry)) && mayGo(entry)) candidates.push(entry)
     const chosen = candidates
-      .sort((a, b) => a.usedAtMs - b.usedAtMs)
+      .sort((a, b) => Number(a.store.isNeeded) - Number(b.store.isNeeded) || a.usedAtMs - b.usedAtMs)
       .filter((entry, at) => at < excess || isIdle(entry))
     const queue = chosen.values()
     const yieldIfBusy = timeSlices(system)
