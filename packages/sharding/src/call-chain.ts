@@ -37,7 +37,7 @@ export class Frame {
 
   /** This invocation, and those that are known to await it. */
   get chain(): readonly string[] {
-    return [...(this.invocation?.chain ?? this.blocked), this.link].slice(-MAX_CHAIN_LENGTH)
+    return [...(this.invocation ? (this.invocation.chain ?? []) : this.blocked), this.link].slice(-MAX_CHAIN_LENGTH)
   }
 }
 

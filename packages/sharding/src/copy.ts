@@ -7,7 +7,7 @@ import { applyDifferences, at, type Difference, differences } from './difference
 import type { Settings } from './options.ts'
 import { type Attempt, type DeliveredKey, Doubt, type History, type Lineage, MAX_SAVE_ATTEMPTS } from './protocol.ts'
 import type { Known } from './row-comparison.ts'
-import { decodeSnapshot, encodeOutline, encodeSnapshot, isOutline, isSameBytes } from './snapshots.ts'
+import { decodeSnapshot, encodeOutline, encodeSnapshot, isOutline, isPartial, isSameBytes } from './snapshots.ts'
 
 const NO_ATTEMPTS: readonly Attempt[] = []
 
@@ -117,9 +117,9 @@ export class Copy {
     return this.#settings.save ? this.#fingerprint! : bytes
   }
 
-  /** Whether the copy has changes that `load` would not return. Without a snapshot, every call counts as a change. */
+  /** Whether the copy has changes that `load` would not return. With a partial outline, every call counts as one. */
   isDirty(snapshot = this.snapshot()): boolean {
-    if (isOutline(snapshot) && this.changedAtMs !== undefined) return true
+    if (isPartial(snapshot) && this.changedAtMs !== undefined) return true
     return this.#settings.save ? !isSameBytes(snapshot, this.base) : this.#revision > 0 // mutant: detect-change
   }
 

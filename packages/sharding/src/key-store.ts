@@ -10,7 +10,7 @@ import type { PartitionWatch } from './partition-watch.ts'
 import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
 import { changedByLoad, type RowComparison } from './row-comparison.ts'
-import { decodeSnapshot, isOutline, isSameBytes } from './snapshots.ts'
+import { decodeSnapshot, isPartial, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
 
 /** How long a save that has failed is assumed to be able to commit, and how long one that hangs blocks the next. */
@@ -275,7 +275,7 @@ export class KeyStore {
     applyDifferences(value, ignored)
     const mayHaveRival = copy.doubt === Doubt.absence || partitions.isMinority
     // An outline may hide what another holder has changed.
-    const isComparable = !isOutline(row.base!) || (copy.doubt === Doubt.none && !partitions.isSplit)
+    const isComparable = !isPartial(row.base!) || (copy.doubt === Doubt.none && !partitions.isSplit)
     const own = isComparable && rows.findOwnWrite(value, known, mayHaveRival)
     if (!own) return rows.isNewer(value, known) ? 'newer' : 'differs'
     copy.base = copy.possibleWrites[own.attempt]?.[0] ?? copy.base
@@ -293,7 +293,7 @@ export class KeyStore {
   /** A row that merely differs costs unsaved changes only together with evidence of another writer. */
   #isStale(copy: Copy, verdict: Verdict): boolean {
     const snapshot = copy.snapshot()
-    if (verdict === 'newer' || (verdict === 'own' && !isOutline(snapshot))) return verdict === 'newer'
+    if (verdict === 'newer' || (verdict === 'own' && !isPartial(snapshot))) return verdict === 'newer'
     if (!copy.isDirty(snapshot)) return copy.doubt > Doubt.none
     if (this.#refusals && this.#refusals.count >= CONCLUSIVE_REFUSALS) return true
     // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.

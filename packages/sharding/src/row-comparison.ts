@@ -84,10 +84,10 @@ export class RowComparison {
     })
   }
 
-  /** Whether `kept` has all data of `other`. */
+  /** Whether `kept` has all data of `other`, apart from metadata and times. */
   covers(kept: unknown, other: unknown): boolean {
     return differences(other, kept).every(
-      (each) => this.isMetadata(each) || each.before === undefined || hasGrown(each),
+      (each) => this.isMetadata(each) || isTime(each) || each.before === undefined || hasGrown(each),
     )
   }
 
@@ -124,4 +124,6 @@ export function changedByLoad(
 }
 
 const isStep = ({ before, after }: Difference): boolean => numberOf(after) === numberOf(before ?? 0) + 1
+const isTime = ({ before, after }: Difference): boolean =>
+  [before, after].every((value) => numberOf(value) >= 1000 * FIRST_TIMESTAMP)
 const hasGrown = ({ before, after }: Difference): boolean => includesAll(after, before)

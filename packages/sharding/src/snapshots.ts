@@ -9,6 +9,7 @@ import { decodeData, encodeData, MAX_VALUE_DEPTH, wellFormed } from '@hearsay/en
 const EXTENDED = 0xc1
 const TABLE = 1
 const OUTLINE = 2
+const PARTIAL_OUTLINE = 3
 
 /** A JSON primitive, the index of an object in the table, or a primitive that JSON lacks. */
 type Cell = null | boolean | number | string | [index: number] | [type: string, text: string]
@@ -26,18 +27,31 @@ export function encodeSnapshot(value: unknown): Uint8Array {
   return withHeader(TABLE, JSON.stringify(tableOf(value)))
 }
 
-/** Encodes what JSON shows of a state that has no snapshot. An outline can be compared, but not restored. */
+/**
+ * Encodes what JSON shows of a state that has no snapshot. An outline can be compared, but not restored. It is partial
+ * unless every class instance converts to a string, as ids and decimals do.
+ */
 export function encodeOutline(state: object): Uint8Array {
-  const visible = (_: string, value: unknown): unknown =>
-    typeof value === 'bigint' ? String(value) : isMap(value) || isSet(value) ? [...value] : value
+  let format = OUTLINE
+  function visible(this: Record<string, unknown>, name: string, value: unknown): unknown {
+    const original = this[name]
+    const isData = [Object, Array, Map, Set, Buffer, Uint8Array].includes(Object(original).constructor)
+    if (Object(original) === original && !isData && (typeof value !== 'string' || original === state))
+      format = PARTIAL_OUTLINE
+    return typeof value === 'bigint' ? String(value) : isMap(value) || isSet(value) ? [...value] : value
+  }
   try {
-    return withHeader(OUTLINE, JSON.stringify(state, visible) ?? 'null')
+    const json = JSON.stringify(state, visible)
+    return withHeader(format, json)
   } catch {
-    return withHeader(OUTLINE, 'null')
+    return withHeader(PARTIAL_OUTLINE, 'null')
   }
 }
 
-export const isOutline = (bytes: Uint8Array): boolean => bytes[0] === EXTENDED && bytes[1] === OUTLINE
+export const isOutline = (bytes: Uint8Array): boolean => bytes[0] === EXTENDED && bytes[1] !== TABLE
+
+/** Whether a state may have changed although its outline has not. */
+export const isPartial = (bytes: Uint8Array): boolean => bytes[0] === EXTENDED && bytes[1] === PARTIAL_OUTLINE
 
 export function decodeSnapshot(bytes: Uint8Array): unknown {
   if (bytes[0] !== EXTENDED) return decodeData(bytes, invalid)

@@ -35,6 +35,18 @@ it('a key that is only read is never saved, whether it is idle, moves or is on t
   expect([...database]).toEqual([['0', { ops: ['corrected'] }]])
 })
 
+it.each([
+  ['an id', 0, new URL('urn:room:1')],
+  ['private fields', 1, new AbortController()],
+])('reading a state without a snapshot that has %s causes %i saves', async (_, expected, value) => {
+  const { cluster, start, finish } = scene()
+  let saveCount = 0
+  const { rooms } = await start('a', { load: () => ({ ops: [], value }), save: () => saveCount++ })
+  await finish(rooms.for('x').read())
+  await cluster.wait(20_000)
+  expect(saveCount).toBe(expected)
+})
+
 describe.each(['paused', 'isolated'])('a host that was %s until the others had unloaded its keys', (fault) => {
   it.each([0, 6000])('neither serves nor saves its copies, last changed %i ms before', async (quietMs) => {
     const { cluster, database, start, save, finish } = scene()
@@ -177,6 +189,92 @@ it.each([1, 3])('save can call another key while all of %i hosts leave', async (
   await finish(Promise.all(KEYS.map((key) => hosts[0]!.rooms.for(key).append(1))))
   await finish(Promise.all(hosts.map(({ node }) => node.leave())), 4000)
   expect([database.size, database.get('index')!.ops.toSorted()]).toEqual([KEYS.length + 1, KEYS.toSorted()])
+})
+
+describe.each(['a short pause', "another host's crash", 'an outage', 'a failed method'])(
+  'after %s, a copy is kept',
+  (fault) => {
+    const loads: Record<string, (row: Room | undefined, now: number) => object> = {
+      'a missing row has defaults': (row, now) => row ?? { ops: [], seats: 10, expiresAt: 1.8e12 + now },
+      'load returns only the last item': (row) => ({ ops: row?.ops.slice(-1) ?? [], seats: 10 }),
+    }
+    it.each(Object.keys(loads))('although %s', async (kind) => {
+      const { cluster, database, start, save, job, finish } = scene()
+      let isDown = false
+      const options = {
+        load: (key: string) => asJson(loads[kind]!(isDown ? undefined : database.get(key), cluster.world.now)),
+        save: (key: string, room: Room) => !isDown && save(key, room),
+      }
+      const [a, b] = [await start('a', options), await start('b', options)]
+      if (fault === "another host's crash") b.process.crash()
+      await cluster.wait(20_000)
+      const runAll = (body: number) => finish(Promise.all(KEYS.map((key) => codeOf(a.rooms.for(key).run(body)))))
+      for (const op of upTo(4)) {
+        await runAll(job((room) => Object.assign(room, { seats: 3 }).ops.push(op)))
+        isDown = fault === 'an outage' && op === 2
+        if (fault === 'a short pause' && op === 2) a.process.pause(3100)
+        await cluster.wait(6000)
+        if (fault === 'a failed method') await runAll(job(async () => fail()))
+      }
+      expect(KEYS.map((key) => database.get(key)!.ops)).toEqual(KEYS.map(() => upTo(4)))
+      expect(a.warnings).not.toContain('HEARSAY_SHARDING_CONFLICT')
+    })
+  },
+)
+
+describe.each([false, true])('with durable: %s, a stale copy does not overwrite a row', (durable) => {
+  it.each(['version', 'token'] as const)('that has a %s and a new falsy value', async (guard) => {
+    const { cluster, start, job, finish } = scene()
+    const rows = new Map(KEYS.map((key) => [key, { version: 0, token: 0 }]))
+    const options = {
+      durable,
+      load: (key: string) => ({ ...rows.get(key), token: guard === 'token' ? ++rows.get(key)!.token : 0 }),
+      save(key: string, state: { version: number; token: number }) {
+        if (rows.get(key)![guard] !== state[guard]) return false
+        if (guard === 'version') state.version++
+        return rows.set(key, { ...state })
+      },
+    }
+    const [a, b, c] = [await start('a', options), await start('b', options), await start('c', options)]
+    const vote = async ({ rooms }: typeof a, votes: object) => {
+      await finish(Promise.all(KEYS.map((key) => rooms.for(key).run(job((state) => Object.assign(state, votes))))))
+      await cluster.wait(6000)
+    }
+    await vote(a, { first: true })
+    cluster.isolate(c, [a, b])
+    await cluster.wait(30_000)
+    await vote(a, { second: false })
+    await vote(c, { third: true })
+    expect([...rows.values()]).toMatchObject(KEYS.map(() => ({ first: true, second: false })))
+  })
+})
+
+it('a save that checks a revision without writing the new one back keeps working', async () => {
+  const { cluster, start, finish } = scene()
+  let row = { ops: [], _rev: 'a' }
+  const save = (_: string, room: typeof row) => {
+    if (room._rev !== row._rev) return false
+    row = { ...asJson(room), _rev: `${row._rev}a` }
+    return true
+  }
+  const a = await start('a', { load: () => asJson(row), save })
+  for (const op of upTo(3)) {
+    await finish(a.rooms.for('x').append(op))
+    await cluster.wait(5000)
+  }
+  expect([row.ops, a.warnings]).toEqual([upTo(3), []])
+})
+
+it('a change that unawaited work makes during a save is saved too', async () => {
+  const { cluster, database, start, save, job, sleep, finish } = scene()
+  const slowSave = (key: string, room: Room) => {
+    save(key, room)
+    return sleep(3000)
+  }
+  const room = (await start('a', { save: slowSave })).rooms.for('x')
+  await finish(Promise.all([room.append(1), room.run(job(({ ops }) => void sleep(4500).then(() => ops.push(2))))]))
+  await cluster.wait(12_000)
+  expect(database.get('x')!.ops).toEqual([1, 2])
 })
 
 describe('durable calls', () => {
