@@ -876,6 +876,9 @@ importers:
       '@socket.io/redis-adapter':
         specifier: 'catalog:'
         version: 8.3.0(socket.io-adapter@2.5.9)
+      '@types/pg':
+        specifier: 'catalog:'
+        version: 8.23.1
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.2
@@ -891,6 +894,9 @@ importers:
       nats:
         specifier: 'catalog:'
         version: 2.29.3
+      pg:
+        specifier: 'catalog:'
+        version: 8.23.1
       socket.io:
         specifier: 'catalog:'
         version: 4.8.4
@@ -912,6 +918,12 @@ importers:
       '@hearsay/ring-stores':
         specifier: workspace:^
         version: link:../../packages/ring-stores
+      '@hearsay/sharding':
+        specifier: workspace:^
+        version: link:../../packages/sharding
+      '@hearsay/transport':
+        specifier: workspace:^
+        version: link:../../packages/transport
     devDependencies:
       '@opentelemetry/api':
         specifier: 'catalog:'
