@@ -26,7 +26,7 @@ export async function bundle(options) {
     format: 'esm',
     target: 'node20',
     conditions: ['@hearsay/source'],
-    external: ['nats', 'moleculer', 'undici', 'ioredis', 'socket.io', '@socket.io/redis-adapter', 'ws', 'yjs'],
+    external: ['nats', 'moleculer', 'undici', 'ioredis', 'pg', 'socket.io', '@socket.io/redis-adapter', 'ws', 'yjs'],
     banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
     logLevel: 'silent',
   })

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { withSourceModule } from '../../../interop/src/typescript.mjs'
 import { bundle } from '../messaging/build.mjs'
 import { startChild } from '../processes/child.mjs'
 
@@ -12,9 +13,9 @@ const SETTLE_TIMEOUT_MS = 60_000
 export const buildMember = () =>
   bundle({ entryPoints: [join(import.meta.dirname, 'processes', 'member.ts')], outdir: folder, splitting: true })
 
-/** Calls `use` with a settled cluster, and then ends its processes. */
-export async function withCluster({ hosts, stateBytes }, use) {
-  const cluster = new Cluster(stateBytes)
+/** Calls `use` with a settled cluster, and then ends its processes. With `databasePort`, the state is durable. */
+export async function withCluster({ hosts, stateBytes, databasePort = 0 }, use) {
+  const cluster = new Cluster(stateBytes, databasePort)
   try {
     await cluster.start(hosts)
     return await use(cluster)
@@ -27,9 +28,11 @@ class Cluster {
   hosts = []
   caller
   #stateBytes
+  #databasePort
   #children = []
 
-  constructor(stateBytes) {
+  constructor(stateBytes, databasePort) {
+    this.#databasePort = databasePort
     this.#stateBytes = stateBytes
   }
 
@@ -79,14 +82,28 @@ class Cluster {
     if (sum !== calls) throw new Error(`${system} counted ${sum} of ${calls} calls`)
   }
 
+  /** @returns {Promise<number>} The CPU time that the caller and the hosts have used. */
+  async cpuNs() {
+    const times = await Promise.all([this.caller, ...this.hosts].map((member) => member.ask('cpu')))
+    return times.reduce((a, b) => a + b)
+  }
+
   stop() {
     return Promise.all(this.#children.map((child) => child.stop()))
   }
 
   async #join(member, role, ...seeds) {
-    member.address = await member.ask('join', member.name, role, this.#stateBytes, ...seeds)
+    member.address = await member.ask('join', member.name, role, this.#stateBytes, this.#databasePort, ...seeds)
   }
 }
+
+/**
+ * Loads and runs `withPostgres` of postgres-server.ts.
+ *
+ * @type {typeof import('./postgres-server.ts').withPostgres}
+ */
+export const withPostgres = (use) =>
+  withSourceModule(join(import.meta.dirname, 'postgres-server.ts'), (module) => module.withPostgres(use))
 
 export async function until(what, isTrue) {
   for (const startMs = performance.now(); !(await isTrue()); await sleep(100))

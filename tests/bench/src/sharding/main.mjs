@@ -1,4 +1,4 @@
-// Sharded state beside plain ring requests and Redis, with real processes in one run.
+// Sharded state beside plain ring requests, Redis and PostgreSQL, with real processes in one run.
 
 import { writeFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
@@ -7,24 +7,40 @@ import { isNumber, linesOf } from '../messaging/page.mjs'
 import { installServers, versionOf } from '../messaging/servers.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
 import { buildMember } from './cluster.mjs'
-import { calls, deploy, firstCall, leave } from './measurements.mjs'
+import { calls, deploy, durable, firstCall, leave, unawaited } from './measurements.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'sharding-speed.md')
 
 /** The measurements, in table order. */
-const measurements = { calls, deploy, leave, 'first-call': firstCall }
+const measurements = { calls, deploy, leave, 'first-call': firstCall, durable, unawaited }
 
 /** `deployRate` is in calls per second. `slowRounds` is for the measurements that start processes in every round. */
 const fullSize = {
   keys: 10_000,
   deployRate: 2000,
   manyHosts: 30,
+  durableKeys: 1000,
+  poolSizes: [2, 10, 30, 64],
+  burst: 100_000,
+  cpuRoundMs: 5000,
   rounds: 9,
   slowRounds: 6,
   warmUpRounds: 3,
   roundMs: 500,
 }
-const quickSize = { keys: 500, deployRate: 200, manyHosts: 5, rounds: 2, slowRounds: 1, warmUpRounds: 1, roundMs: 50 }
+const quickSize = {
+  keys: 500,
+  deployRate: 200,
+  manyHosts: 5,
+  durableKeys: 100,
+  poolSizes: [2],
+  burst: 1000,
+  cpuRoundMs: 50,
+  rounds: 2,
+  slowRounds: 1,
+  warmUpRounds: 1,
+  roundMs: 50,
+}
 
 /** Runs all measurements, or those named in `only`, and prints or writes a table. */
 export async function sharding({ only, quick, json, write }) {

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { compare, takeTurns } from '../messaging/contest.mjs'
 import { startServer } from '../messaging/servers.mjs'
 import { median } from '../statistics.mjs'
-import { until, withCluster } from './cluster.mjs'
+import { until, withCluster, withPostgres } from './cluster.mjs'
 
 const HOSTS = 3
 
@@ -12,8 +12,8 @@ const column = (all, figure) => all.map((each) => each[figure])
 const total = (all) => all.reduce((sum, { calls }) => sum + calls, 0)
 const count = (number) => number.toLocaleString('en')
 
-/** Throughput and p99 beside `ring.request` on the same members, and beside Redis. */
-export async function calls({ keys, rounds, warmUpRounds, roundMs }) {
+/** Throughput and p99 beside `ring.request` on the same members, and beside Redis. Also the CPU time per call. */
+export async function calls({ keys, rounds, slowRounds, warmUpRounds, roundMs, cpuRoundMs }) {
   const redis = await startServer('redis-server')
   try {
     return await withCluster({ hosts: HOSTS, stateBytes: 2000 }, async (cluster) => {
@@ -37,11 +37,51 @@ export async function calls({ keys, rounds, warmUpRounds, roundMs }) {
           compare({ what: `${what}, p99`, other, unit: 'ns' }, ...both('p99')),
         ]
       }
-      return [...beside('ring', 'ring.request', 0.8), ...beside('redis', 'Redis, WATCH', 5)]
+      return [
+        ...beside('ring', 'ring.request', 0.8),
+        ...beside('redis', 'Redis, WATCH', 5),
+        ...(await besideAtomic(cluster, keys, slowRounds, cpuRoundMs)),
+      ]
     })
   } finally {
     await redis.stop()
   }
+}
+
+/**
+ * The CPU time per call of all processes involved, and the throughput, beside Redis's `HINCRBY`.
+ *
+ * @param {object} cluster A cluster whose caller is connected to Redis.
+ * @param {number} keys
+ * @param {number} rounds
+ * @param {number} roundMs
+ */
+async function besideAtomic(cluster, keys, rounds, roundMs) {
+  const { caller, hosts } = cluster
+  const counted = await caller.ask('sum', 'sharding', keys)
+  const warmUp = await caller.ask('saturate', 'atomic', keys, roundMs / 5)
+  const hostsNs = async () => (await Promise.all(hosts.map((host) => host.ask('cpu')))).reduce((a, b) => a + b)
+  const round = async (system, ms) => {
+    const before = await caller.ask('cpu', system)
+    const figures = await caller.ask('saturate', system, keys, ms)
+    return { ...figures, cpuNs: (await caller.ask('cpu', system)) - before }
+  }
+  const [ours, theirs] = [[], []]
+  while (ours.length < rounds) {
+    const before = await hostsNs()
+    ours.push(await round('sharding', roundMs))
+    theirs.push(await round('atomic', roundMs / 5))
+    // The hosts are charged for both turns, because periodic saves follow their calls with a delay.
+    ours.at(-1).cpuNs += (await hostsNs()) - before
+  }
+  await cluster.assertCounted('sharding', keys, counted + total(ours))
+  await cluster.assertCounted('atomic', keys, warmUp.calls + total(theirs))
+  const perCall = (all) => all.map(({ cpuNs, calls }) => cpuNs / calls)
+  const other = 'Redis, HINCRBY'
+  return [
+    compare({ what: 'calls, 64 in flight', other, unit: '/s' }, column(ours, 'rate'), column(theirs, 'rate')),
+    compare({ what: 'CPU per call, all processes', other, unit: 'ns' }, perCall(ours), perCall(theirs)),
+  ]
 }
 
 /** Latency at a fixed rate while each host is replaced, beside the same cluster at rest. */
@@ -127,3 +167,74 @@ export const firstCall = ({ keys, rounds, warmUpRounds, manyHosts }) =>
       })
     }),
   )
+
+/**
+ * Durable calls beside a transaction per call, on one PostgreSQL server.
+ *
+ * @param {{ durableKeys: number, poolSizes: number[], rounds: number, warmUpRounds: number, roundMs: number }} size
+ */
+export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs }) =>
+  withPostgres((port, version) =>
+    withCluster({ hosts: HOSTS, stateBytes: 1000, databasePort: port }, async (cluster) => {
+      const { caller } = cluster
+      const pools = Object.fromEntries(poolSizes.map((size) => [`pool_${size}`, size]))
+      // Each system has a table with its name.
+      const systems = { sharding: undefined, ...pools }
+      const made = {}
+      for (const [system, size] of Object.entries(systems)) {
+        await caller.ask('table', system, durableKeys)
+        if (size) await caller.ask('transactions', system, system, size)
+        await caller.ask('fill', system, 0, durableKeys)
+        made[system] = durableKeys
+      }
+      const measure = async (what, keys, least) => {
+        const round = async (_, system) => {
+          const figures = await caller.ask('saturate', system, keys, roundMs)
+          made[system] += figures.calls
+          return figures
+        }
+        await takeTurns(systems, warmUpRounds, round)
+        const found = await takeTurns(systems, rounds, round)
+        const rateOf = (system) => median(column(found[system], 'rate'))
+        const [best] = Object.keys(pools).sort((a, b) => rateOf(b) - rateOf(a))
+        const other = `PostgreSQL ${version}, FOR UPDATE, pool of ${pools[best]}`
+        const both = (figure) => [column(found.sharding, figure), column(found[best], figure)]
+        return [
+          compare({ what, other, unit: '/s', aim: { least } }, ...both('rate')),
+          compare({ what: `${what}, p99`, other, unit: 'ns' }, ...both('p99')),
+        ]
+      }
+      const rows = [
+        ...(await measure('durable calls to one key', 1, 5)),
+        ...(await measure(`durable calls to ${count(durableKeys)} keys`, durableKeys, 1)),
+      ]
+      // The calls must be in the table, not only in the memory of the hosts.
+      await caller.ask('transactions', 'saved', 'sharding', 1)
+      for (const [system, calls] of Object.entries({ saved: made.sharding, ...made }))
+        await cluster.assertCounted(system, durableKeys, calls)
+      return rows
+    }),
+  )
+
+/**
+ * The CPU time of a burst of unawaited calls, beside a burst of half the size.
+ *
+ * @param {{ keys: number, burst: number, slowRounds: number }} size
+ */
+export const unawaited = ({ keys, burst, slowRounds }) =>
+  withCluster({ hosts: HOSTS, stateBytes: 1000 }, async (cluster) => {
+    let made = 0
+    const round = async (calls) => {
+      const before = await cluster.cpuNs()
+      await cluster.caller.ask('burst', keys / 10, calls)
+      made += calls
+      return (await cluster.cpuNs()) - before
+    }
+    await round(burst)
+    const found = await takeTurns({ single: burst, double: 2 * burst }, slowRounds, round)
+    await cluster.assertCounted('sharding', keys / 10, made)
+    const what = `${count(2 * burst)} unawaited calls, CPU`
+    return [
+      compare({ what, other: `${count(burst)} calls`, unit: 'ns', aim: { most: 2.5 } }, found.double, found.single),
+    ]
+  })

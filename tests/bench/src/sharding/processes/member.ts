@@ -2,24 +2,56 @@
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { type ShardingMetrics, shardedState } from '@hearsay/sharding'
 import { answerLines } from '../../processes/lines.ts'
-import { atRate, type Figures, forEachKey, type Increment, inSequence, newState, type State, saturate } from './load.ts'
+import {
+  atRate,
+  type Figures,
+  forEachKey,
+  type Increment,
+  inSequence,
+  keyOf,
+  newState,
+  type State,
+  saturate,
+} from './load.ts'
 
 export interface Counters {
   readonly increment: Increment
   read(key: string): Promise<number>
+  /** The CPU time that the system's server has used. */
+  serverCpuNs?(): Promise<number>
 }
+
+/** The default pool size of `pg`. */
+const CONNECTIONS_PER_HOST = 10
 
 const systems: Record<string, Counters> = {}
 let node: HearsayNode
 let isHost: boolean
 let stateBytes: number
+/** The port of PostgreSQL if the state is durable, otherwise 0. */
+let databasePort: number
 let metrics: () => ShardingMetrics
 let background: { readonly stop: AbortController; readonly figures: Promise<Figures> }
+
+interface Storage {
+  load(key: string): State | Promise<State>
+  save(key: string, state: State): unknown
+  readonly durable?: boolean
+}
+
+async function storage(): Promise<Storage> {
+  if (databasePort) {
+    const { database } = await import('./postgres.ts')
+    return { ...database(databasePort, 'sharding', CONNECTIONS_PER_HOST), durable: true }
+  }
+  // Serializes as a driver would, but stores nothing, so a key that is reloaded instead of handed over fails the run.
+  return { load: (key) => newState(key, stateBytes), save: async (_key, state) => JSON.stringify(state) }
+}
 
 async function shardedCounters(): Promise<Counters> {
   const counters = await shardedState(node, 'counters', {
     host: isHost,
-    load: (key) => newState(key, stateBytes),
+    ...(await storage()),
     methods: { increment: (state: State) => ++state.count, read: (state: State) => state.count },
   })
   metrics = counters.metrics
@@ -39,7 +71,8 @@ async function ringCounters(): Promise<Counters> {
 
 const commands: Record<string, (...words: string[]) => unknown> = {
   ready: () => true,
-  async join(name, role, bytes, ...join) {
+  async join(name, role, bytes, port, ...join) {
+    databasePort = Number(port)
     isHost = role === 'host'
     stateBytes = Number(bytes)
     node = await createNode({ name, join, requireJoin: join.length > 0, bindAddress: '127.0.0.1', bindPort: 0 })
@@ -50,7 +83,25 @@ const commands: Record<string, (...words: string[]) => unknown> = {
     systems.ring = await ringCounters()
   },
   async redis(address) {
-    systems.redis = (await import('./redis.ts')).redisCounters(address, stateBytes)
+    const { atomicCounters, redisCounters } = await import('./redis.ts')
+    systems.redis = redisCounters(address, stateBytes)
+    systems.atomic = atomicCounters(address)
+  },
+  async table(table, keyCount) {
+    const keys = Array.from({ length: Number(keyCount) }, (_, index) => keyOf(index))
+    await (await import('./postgres.ts')).createTable(databasePort, table, keys, stateBytes)
+  },
+  async transactions(system, table, connections) {
+    systems[system] = (await import('./postgres.ts')).transactionCounters(databasePort, table, Number(connections))
+  },
+  /** The CPU time of this process in nanoseconds, plus that of the named system's server. */
+  async cpu(name) {
+    const { user, system } = process.cpuUsage()
+    return (user + system) * 1000 + ((await systems[name]?.serverCpuNs?.()) ?? 0)
+  },
+  async burst(keys, calls) {
+    const { increment } = systems.sharding!
+    await Promise.all(Array.from({ length: Number(calls) }, (_, index) => increment(keyOf(index % Number(keys)), 0)))
   },
   status: () => ({ ...metrics(), ringSize: systems.ring && node.ring('plain').working().length }),
   fill: (system, first, end) => forEachKey(Number(first), Number(end), systems[system]!.increment),

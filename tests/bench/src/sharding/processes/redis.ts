@@ -21,3 +21,16 @@ export function redisCounters(address: string, stateBytes: number): Counters {
     read: async (key) => parse(key, await connections[0]!.get(key)).count,
   }
 }
+
+/** Counters changed by `HINCRBY` on one connection. Commands are pipelined, as hearsay batches its requests. */
+export function atomicCounters(address: string): Counters {
+  const redis = new Redis(`redis://${address}`, { enableAutoPipelining: true, keyPrefix: 'hash:' })
+  return {
+    increment: (key) => redis.hincrby(key, 'count', 1),
+    read: async (key) => Number(await redis.hget(key, 'count')),
+    async serverCpuNs() {
+      const times = (await redis.info('cpu')).matchAll(/^used_cpu_(?:sys|user):([\d.]+)/gm)
+      return [...times].reduce((sum, [, seconds]) => sum + Number(seconds) * 1e9, 0)
+    },
+  }
+}
