@@ -1,5 +1,5 @@
 // examples/rooms on the packed packages: real processes under load, through a rolling deploy, a scale-down, a full
-// restart and a crash.
+// restart, crashes and a restart of the seed.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -8,6 +8,8 @@ import { cpSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
+import { Database } from '../../examples/rooms/src/database.js'
+import { freePort } from '../../scripts/free-port.mjs'
 import { root } from '../../scripts/lock.mjs'
 import { check } from './check.mjs'
 
@@ -85,6 +87,35 @@ const steps = {
     const isLost = ({ room, op }) => !rooms.get(room).includes(op)
     assert.ok(clients.acknowledged.some(isLost), 'no room came back from the database')
   },
+
+  async 'a restart of the first process of the README loses no append'(service, clients) {
+    await Promise.all([...service.servers].map((server) => service.stop(server)))
+    clients.acknowledged = []
+    clients.failed = []
+    const port = await freePort()
+    const startFirst = () => service.startWith('a', ['--gossip', `${port}`])
+    const first = await startFirst()
+    await service.startWith('b', ['--gossip', `${await freePort()}`, '--join', `127.0.0.1:${port}`])
+    await clients.during(async () => {
+      await service.stop(first)
+      await clients.progress()
+      await startFirst()
+    })
+    assert.deepEqual(clients.failed, [])
+    assertContains(await clients.readAll(), clients.acknowledged)
+  },
+
+  async 'busy rooms are saved periodically, and survive kill -9 of every process'(service, clients) {
+    const earlier = [...clients.acknowledged]
+    const rooms = await clients.readAll()
+    await clients.during(async () => {
+      for (const [room, { length }] of rooms)
+        await until(async () => (await service.database.load(room)).ops.length >= length, `a save of ${room}`)
+    })
+    await Promise.all([...service.servers].map((server) => service.stop(server, 'SIGKILL')))
+    await service.start()
+    assertContains(await clients.readAll(), earlier)
+  },
 }
 
 async function assertHandedOver(service, clients) {
@@ -107,7 +138,7 @@ function assertContains(rooms, appends) {
 }
 
 async function until(isTrue, what) {
-  for (const startMs = performance.now(); !isTrue(); await pause(5))
+  for (const startMs = performance.now(); !(await isTrue()); await pause(5))
     assert.ok(performance.now() - startMs < TIMEOUT_MS, `timed out waiting for ${what}`)
 }
 
@@ -117,18 +148,29 @@ class Service {
   servers = []
   /** The standard error of all processes. */
   log = ''
+  /** @type {Database} */
+  database
   #folder
   #children = []
   #requests = 0
 
   constructor(folder) {
     this.#folder = folder
+    this.database = new Database(join(folder, 'data'))
   }
 
-  async start() {
-    const name = `server-${this.#children.length}`
+  /** Starts a process whose periodic saves are too rare to hide a failed handover. */
+  start() {
     const seeds = this.servers.flatMap(({ gossip }) => ['--join', gossip])
-    const child = spawn(process.execPath, ['src/server.js', '--name', name, ...seeds], { cwd: this.#folder })
+    return this.startWith(`server-${this.#children.length}`, [...seeds, '--save-ms', '86400000'])
+  }
+
+  /**
+   * @param {string} name
+   * @param {string[]} flags
+   */
+  async startWith(name, flags) {
+    const child = spawn(process.execPath, ['src/server.js', '--name', name, ...flags], { cwd: this.#folder })
     this.#children.push(child)
     child.stderr.on('data', (data) => (this.log += `${name}: ${data}`))
     let ready
@@ -136,6 +178,7 @@ class Service {
     await until(() => ready || hasExited(child), `${name} to start`)
     assert.ok(ready, `${name} did not start`)
     this.servers.push({ ...ready, child, inFlight: 0 })
+    return this.servers.at(-1)
   }
 
   async stop(server, signal = 'SIGTERM') {

@@ -16,19 +16,25 @@ const { values } = parseArgs({
     gossip: { type: 'string', default: '0' },
     join: { type: 'string', multiple: true, default: [] },
     data: { type: 'string', default: 'data' },
+    'save-ms': { type: 'string', default: '5000' },
     help: { type: 'boolean', default: false },
   },
 })
 if (values.help) {
-  console.log('server [--name NAME] [--http PORT] [--gossip PORT] [--join HOST:PORT]… [--data DIRECTORY]')
+  console.log(
+    'server [--name NAME] [--http PORT] [--gossip PORT] [--join HOST:PORT]… [--data DIRECTORY] [--save-ms MS]',
+  )
   process.exit(0)
 }
 
+// Without seeds, a restarted process would serve old rooms before the others have found it. With a seed, even its own
+// address, it waits for them.
+const ownAddress = values.gossip === '0' ? [] : [`127.0.0.1:${values.gossip}`]
 const node = await createNode({
   name: values.name,
   bindAddress: '127.0.0.1',
   bindPort: Number(values.gossip),
-  join: values.join,
+  join: values.join.length > 0 ? values.join : ownAddress,
   // A process that served rooms before it had joined would load second copies of them.
   requireJoin: values.join.length > 0,
 })
@@ -37,6 +43,7 @@ const database = new Database(values.data)
 const rooms = await shardedState(node, 'rooms', {
   load: (id) => database.load(id),
   save: (id, room) => database.save(id, room),
+  saveIntervalMs: Number(values['save-ms']),
   // Methods run on the process that holds the room, one at a time.
   methods: {
     append: (room, op) => ({ position: room.ops.push(op) - 1, heldBy: node.name }),
