@@ -13,9 +13,9 @@ const SETTLE_TIMEOUT_MS = 60_000
 export const buildMember = () =>
   bundle({ entryPoints: [join(import.meta.dirname, 'processes', 'member.ts')], outdir: folder, splitting: true })
 
-/** Calls `use` with a settled cluster, and then ends its processes. With `databasePort`, the state is durable. */
-export async function withCluster({ hosts, stateBytes, databasePort = 0 }, use) {
-  const cluster = new Cluster(stateBytes, databasePort)
+/** Calls `use` with a settled cluster, and then ends its processes. */
+export async function withCluster({ hosts, ...settings }, use) {
+  const cluster = new Cluster(settings)
   try {
     await cluster.start(hosts)
     return await use(cluster)
@@ -27,13 +27,12 @@ export async function withCluster({ hosts, stateBytes, databasePort = 0 }, use) 
 class Cluster {
   hosts = []
   caller
-  #stateBytes
-  #databasePort
+  /** @type {import('./processes/member.ts').Settings} */
+  #settings
   #children = []
 
-  constructor(stateBytes, databasePort) {
-    this.#databasePort = databasePort
-    this.#stateBytes = stateBytes
+  constructor(settings) {
+    this.#settings = settings
   }
 
   async start(hosts) {
@@ -93,7 +92,7 @@ class Cluster {
   }
 
   async #join(member, role, ...seeds) {
-    member.address = await member.ask('join', member.name, role, this.#stateBytes, this.#databasePort, ...seeds)
+    member.address = await member.ask('join', member.name, role, JSON.stringify(this.#settings), ...seeds)
   }
 }
 

@@ -7,6 +7,8 @@ import { median } from '../statistics.mjs'
 import { until, withCluster, withPostgres } from './cluster.mjs'
 
 const HOSTS = 3
+/** A burst blocks the caller's event loop. On a busy machine, it would be declared dead, or its calls time out. */
+const BURST_SETTINGS = { tuning: { probe: { intervalMs: 0 } }, callTimeoutMs: 300_000 }
 
 const column = (all, figure) => all.map((each) => each[figure])
 const total = (all) => all.reduce((sum, { calls }) => sum + calls, 0)
@@ -219,10 +221,10 @@ export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs 
 /**
  * The CPU time of a burst of unawaited calls, beside a burst of half the size.
  *
- * @param {{ keys: number, burst: number, slowRounds: number }} size
+ * @param {{ keys: number, burst: number, burstRounds: number }} size
  */
-export const unawaited = ({ keys, burst, slowRounds }) =>
-  withCluster({ hosts: HOSTS, stateBytes: 1000 }, async (cluster) => {
+export const unawaited = ({ keys, burst, burstRounds }) =>
+  withCluster({ hosts: HOSTS, stateBytes: 1000, ...BURST_SETTINGS }, async (cluster) => {
     let made = 0
     const round = async (calls) => {
       const before = await cluster.cpuNs()
@@ -231,7 +233,7 @@ export const unawaited = ({ keys, burst, slowRounds }) =>
       return (await cluster.cpuNs()) - before
     }
     await round(burst)
-    const found = await takeTurns({ single: burst, double: 2 * burst }, slowRounds, round)
+    const found = await takeTurns({ single: burst, double: 2 * burst }, burstRounds, round)
     await cluster.assertCounted('sharding', keys / 10, made)
     const what = `${count(2 * burst)} unawaited calls, CPU`
     return [

@@ -1,5 +1,5 @@
 /** A member that holds counters, or calls them. It answers each line with JSON. A call that fails ends the process. */
-import { createNode, type HearsayNode } from '@hearsay/node'
+import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { type ShardingMetrics, shardedState } from '@hearsay/sharding'
 import { answerLines } from '../../processes/lines.ts'
 import {
@@ -19,6 +19,14 @@ export interface Counters {
   read(key: string): Promise<number>
   /** The CPU time that the system's server has used. */
   serverCpuNs?(): Promise<number>
+}
+
+export interface Settings {
+  readonly stateBytes: number
+  /** The port of PostgreSQL, which makes the state durable. */
+  readonly databasePort?: number
+  readonly tuning?: NodeOptions['tuning']
+  readonly callTimeoutMs?: number
 }
 
 /** The default pool size of `pg`. */
@@ -48,9 +56,10 @@ async function storage(): Promise<Storage> {
   return { load: (key) => newState(key, stateBytes), save: async (_key, state) => JSON.stringify(state) }
 }
 
-async function shardedCounters(): Promise<Counters> {
+async function shardedCounters({ callTimeoutMs }: Settings): Promise<Counters> {
   const counters = await shardedState(node, 'counters', {
     host: isHost,
+    callTimeoutMs,
     ...(await storage()),
     methods: { increment: (state: State) => ++state.count, read: (state: State) => state.count },
   })
@@ -71,12 +80,20 @@ async function ringCounters(): Promise<Counters> {
 
 const commands: Record<string, (...words: string[]) => unknown> = {
   ready: () => true,
-  async join(name, role, bytes, port, ...join) {
-    databasePort = Number(port)
+  async join(name, role, json, ...join) {
+    const settings = JSON.parse(json) as Settings
+    databasePort = settings.databasePort ?? 0
     isHost = role === 'host'
-    stateBytes = Number(bytes)
-    node = await createNode({ name, join, requireJoin: join.length > 0, bindAddress: '127.0.0.1', bindPort: 0 })
-    systems.sharding = await shardedCounters()
+    stateBytes = settings.stateBytes
+    node = await createNode({
+      name,
+      join,
+      requireJoin: join.length > 0,
+      bindAddress: '127.0.0.1',
+      bindPort: 0,
+      tuning: settings.tuning,
+    })
+    systems.sharding = await shardedCounters(settings)
     return node.address
   },
   async ring() {
