@@ -186,16 +186,21 @@ export const durable = ({ durableKeys, poolSizes, rounds, warmUpRounds, roundMs 
       for (const [system, size] of Object.entries(systems)) {
         await caller.ask('table', system, durableKeys)
         if (size) await caller.ask('transactions', system, system, size)
-        await caller.ask('fill', system, 0, durableKeys)
-        made[system] = durableKeys
+        made[system] = 0
       }
+      // The pools share their code, so hearsay needs as many calls as all of them to be equally optimized.
+      for (let pass = 0; pass < 2 * warmUpRounds; pass++)
+        for (const system of Object.keys(pools).flatMap((pool) => [pool, 'sharding'])) {
+          await caller.ask('fill', system, 0, durableKeys)
+          made[system] += durableKeys
+        }
       const measure = async (what, keys, least) => {
         const round = async (_, system) => {
           const figures = await caller.ask('saturate', system, keys, roundMs)
           made[system] += figures.calls
           return figures
         }
-        await takeTurns(systems, warmUpRounds, round)
+        await takeTurns(systems, 1, round)
         const found = await takeTurns(systems, rounds, round)
         const rateOf = (system) => median(column(found[system], 'rate'))
         const [best] = Object.keys(pools).sort((a, b) => rateOf(b) - rateOf(a))
