@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, readdirSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -17,12 +17,24 @@ const ROOMS = Array.from({ length: 60 }, (_, index) => `room-${index}`)
 const WRITERS = 16
 /** Timeout for every wait. Only a failing run reaches it. */
 const TIMEOUT_MS = 90_000
+/** A module that each process preloads. It appends to the file `reloads` whenever `load` returns a saved room. */
+const RECORD_RELOADS = `
+import { appendFileSync } from 'node:fs'
+import { Database } from './src/database.js'
+const { load } = Database.prototype
+Database.prototype.load = async function (id) {
+  const room = await load.call(this, id)
+  if (room.version > 0) appendFileSync('reloads', id + ' ')
+  return room
+}`
 
 /** `installInto` installs a packed package in a folder. */
 export async function checkRooms(folder, installInto) {
   for (const name of ['@hearsay/node', '@hearsay/sharding']) installInto(folder, name)
   for (const file of ['package.json', 'src'])
     cpSync(join(root, 'examples', 'rooms', file), join(folder, file), { recursive: true })
+  writeFileSync(join(folder, 'record-reloads.js'), RECORD_RELOADS)
+  writeFileSync(join(folder, 'reloads'), '')
   const service = new Service(folder)
   const clients = new Clients(service)
   let hasFailed = false
@@ -69,6 +81,7 @@ const steps = {
     await Promise.all([...service.servers].map((server) => service.stop(server)))
     for (let count = 0; count < 3; count++) await service.start()
     assertContains(await clients.readAll(), clients.acknowledged)
+    assert.notEqual(service.reloads(), '', 'no reload was recorded')
   },
 
   async 'kill -9 loses only the unsaved appends of the victim'(service, clients) {
@@ -123,7 +136,8 @@ async function assertHandedOver(service, clients) {
   const rooms = await clients.readAll()
   assertContains(rooms, clients.acknowledged)
   assert.equal([...rooms.values()].flat().length, clients.acknowledged.length)
-  assert.deepEqual(service.savedFiles(), [], 'rooms moved through the database')
+  // A room is saved before it moves to a new host, but the receiver must not need that copy.
+  assert.equal(service.reloads(), '', 'rooms moved through the database')
 }
 
 /** Each append must be at the position that its response gave, and no operation may occur twice. */
@@ -170,7 +184,11 @@ class Service {
    * @param {string[]} flags
    */
   async startWith(name, flags) {
-    const child = spawn(process.execPath, ['src/server.js', '--name', name, ...flags], { cwd: this.#folder })
+    const child = spawn(
+      process.execPath,
+      ['--import', './record-reloads.js', 'src/server.js', '--name', name, ...flags],
+      { cwd: this.#folder },
+    )
     this.#children.push(child)
     child.stderr.on('data', (data) => (this.log += `${name}: ${data}`))
     let ready
@@ -207,8 +225,9 @@ class Service {
     }
   }
 
-  savedFiles() {
-    return readdirSync(join(this.#folder, 'data'), { recursive: true }).filter((file) => file.endsWith('.json'))
+  /** @returns {string} The saved rooms that have been loaded. */
+  reloads() {
+    return readFileSync(join(this.#folder, 'reloads'), 'utf8')
   }
 
   async close() {
