@@ -1,5 +1,6 @@
 /** The invariants of each key, checked from outside the members at every method call. */
-import type { Violation, World } from '@hearsay/simulator'
+import type { World } from '@hearsay/simulator'
+import { Journal } from './journal.ts'
 
 export interface Room {
   readonly ops: number[]
@@ -28,41 +29,18 @@ interface Truth {
   readonly lastOps: Map<Replica, number>
 }
 
-export class Model {
+export class Model extends Journal {
   readonly mode: Mode
-  readonly violations: Violation[] = []
-  readonly trace: string[] = []
-  readonly counts: Record<string, number> = {}
   /** The result of each operation that has run. */
   readonly results = new Map<number, number>()
   /** The operations of each key whose calls have resolved. */
   readonly acknowledged = new Map<string, number[]>()
   readonly #callers = new Map<number, Replica | undefined>()
   readonly #truths = new Map<string, Truth>()
-  readonly #world: World
 
   constructor(world: World, mode: Mode) {
-    this.#world = world
+    super(world)
     this.mode = mode
-  }
-
-  get now(): number {
-    return this.#world.now
-  }
-
-  note(text: string): void {
-    this.trace.push(`${this.#world.now.toFixed(1).padStart(9)}  ${text}`)
-  }
-
-  count(name: string): void {
-    this.counts[name] = (this.counts[name] ?? 0) + 1
-  }
-
-  /** Records the first violation of each invariant. */
-  require(isTrue: boolean, checker: string, what: () => string): void {
-    if (isTrue || this.violations.some((each) => each.checker === checker)) return
-    this.violations.push({ checker, atMs: this.#world.now, node: undefined, what: what() })
-    this.note(`VIOLATED ${checker}: ${what()}`)
   }
 
   /** Numbers an operation. A nested call has no `caller`, since it is ordered only within its method. */

@@ -1,11 +1,10 @@
 /**
  * One run: a seed determines the mode, the network and a few cluster changes, which happen while clients make calls.
  */
-import { createHash } from 'node:crypto'
-import { inspect } from 'node:util'
-import { Host, type Violation, World } from '@hearsay/simulator'
+import { Host, World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
 import { advance, finish, runUntil } from '../nodes/time.ts'
+import type { TrialResult } from './journal.ts'
 import { type Mode, Model } from './model.ts'
 import { type Environment, KEYS, Service } from './service.ts'
 
@@ -20,15 +19,8 @@ const DETECTION_MS = 40_000
 /** Time limit for a leave, far below the 30 s after which a leaving member saves instead of handing over. */
 const MAX_LEAVE_MS = 15_000
 
-export interface ShardingResult {
-  readonly violations: readonly Violation[]
-  readonly trace: readonly string[]
-  readonly digest: string
-  readonly counts: Readonly<Record<string, number>>
-}
-
 /** Runs one seed. Runs must not overlap, because each attributes every unhandled rejection in the process to itself. */
-export const shardingTrial = (seed: number): Promise<ShardingResult> => new Trial(seed).run()
+export const shardingTrial = (seed: number): Promise<TrialResult> => new Trial(seed).run()
 
 class Trial {
   readonly #world: World
@@ -61,11 +53,9 @@ class Trial {
     }
   }
 
-  async run(): Promise<ShardingResult> {
+  run(): Promise<TrialResult> {
     const model = this.#model
-    const fail = (error: unknown): void => model.require(false, 'no-exception', () => inspect(error))
-    process.on('unhandledRejection', fail)
-    try {
+    return model.record(async () => {
       model.count(`runs with ${model.mode}`)
       await this.#all('the start', this.#starts(model.mode === 'splits' ? 5 : 2 + this.#below(4)))
       if (this.#random() < 0.5) await this.#all('a client', [this.#start(undefined, false)])
@@ -73,13 +63,7 @@ class Trial {
       if (model.mode === 'splits') await this.#split()
       else for (let step = 0; step < 3; step++) await (model.mode === 'crashes' ? this.#crash() : this.#deploy())
       await this.#verify()
-    } catch (error) {
-      fail(error)
-    } finally {
-      process.off('unhandledRejection', fail)
-    }
-    const { violations, trace, counts } = model
-    return { violations, trace, counts, digest: createHash('sha256').update(trace.join()).digest('hex').slice(0, 16) }
+    })
   }
 
   /** Any number of hosts join and leave at about the same time. At least one stays. */
