@@ -120,6 +120,7 @@ const nightly = [
     simulate('simulated delivery', 'delivery --seeds 1000'),
     simulate('simulated outages', 'outages --seeds 1000'),
     simulate('simulated sharded state', 'sharding --seeds 1000'),
+    simulate('simulated durability of sharded state', 'durability --seeds 1000'),
     simulate('simulated wrong clocks', 'clocks --seeds 1000'),
     simulate('simulated ticks of a scheduled job', 'ticks --seeds 120'),
     simulate('a simulated month', 'month --seed 1'),

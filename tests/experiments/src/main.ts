@@ -19,6 +19,7 @@ const summaries: Readonly<Record<string, string>> = {
   delivery: 'the messaging of whole nodes under broken links, partitions, pauses and slow listeners',
   outages: 'whole nodes while the proxy or network of one member fails, behind a load balancer, and on slow links',
   sharding: 'sharded state through simultaneous joins and leaves, crashes, pauses and partitions',
+  durability: 'what sharded state loses at each level of durability, with a database that fails and commits late',
   clocks: 'the store of whole nodes under wrong clocks, deletions, expiry and restored values',
   month: 'a rate limiter and a ban list on whole nodes, through a month of daily deploys',
   sample: 'a few seeds of each simulation above, and every seed that has ever failed',

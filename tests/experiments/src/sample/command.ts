@@ -5,6 +5,7 @@ import { Tally } from '../command-line/tally.ts'
 import { UsageError } from '../command-line/usage-error.ts'
 import { run as delivery } from '../delivery/command.ts'
 import { run as dissemination } from '../dissemination/command.ts'
+import { run as durability } from '../durability/command.ts'
 import { run as kv } from '../kv/command.ts'
 import { run as leases } from '../leases/command.ts'
 import type { Command } from '../main.ts'
@@ -25,6 +26,7 @@ const commands = {
   clocks,
   delivery,
   dissemination,
+  durability,
   kv,
   leases,
   messaging,
@@ -49,6 +51,7 @@ const samples = [
   'delivery --seeds 4',
   'outages --from 40 --seeds 16',
   'sharding --seeds 6',
+  'durability --seeds 5',
   'clocks --from 8 --seeds 4',
   'month --days 1 --hit-seconds 120',
 ]

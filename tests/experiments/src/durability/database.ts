@@ -1,0 +1,88 @@
+/** A database with one row per key, which fails, stalls and commits late. It outlives its clients. */
+import type { World } from '@hearsay/simulator'
+import type { Ledger, Write } from './ledger.ts'
+import type { Room } from './setup.ts'
+
+export const DATABASE_FAULTS = [
+  'down',
+  'failing writes',
+  'locked table',
+  'locked rows',
+  'lost responses',
+  'late commits',
+] as const
+export type DatabaseFault = (typeof DATABASE_FAULTS)[number]
+
+const MAX_LATENCY_MS = 20
+
+export class Database {
+  readonly #world: World
+  readonly #ledger: Ledger
+  readonly #random: () => number
+  readonly #rows = new Map<string, Room>()
+  /** Commit time of each row's last write. */
+  readonly #lastWriteMs = new Map<string, number>()
+  #fault: DatabaseFault | undefined
+  #recoversAtMs = 0
+
+  constructor(world: World, ledger: Ledger) {
+    this.#world = world
+    this.#ledger = ledger
+    this.#random = world.random('database')
+  }
+
+  /** Remaining duration of the current fault. */
+  get faultMs(): number {
+    return Math.max(0, this.#recoversAtMs - this.#world.now)
+  }
+
+  fail(fault: DatabaseFault, durationMs: number): void {
+    this.#fault = fault
+    this.#recoversAtMs = this.#world.now + durationMs
+    this.#ledger.note(`database: ${fault} for ${durationMs} ms`)
+    this.#ledger.count(`database: ${fault}`)
+    this.#ledger.outage(durationMs)
+  }
+
+  row(key: string): Room {
+    const { version = 0, ops = [] } = this.#rows.get(key) ?? {}
+    return { version, ops: [...ops] }
+  }
+
+  async read(key: string): Promise<Room | 'error'> {
+    await this.#sleep(this.#latency() + (this.#has('locked table') ? this.faultMs : 0))
+    return this.#has('down') ? 'error' : this.row(key)
+  }
+
+  /** Writes a row. With a `version`, the write is refused unless the row has that version. */
+  async write(write: Write, version: number | undefined): Promise<'committed' | 'refused' | 'error'> {
+    if (this.#has('down', 'failing writes')) return 'error'
+    const { key, ops } = write
+    const isLate = this.#has('late commits')
+    const isResponseLost = this.#has('lost responses')
+    const stalledShare = this.#has('locked table', 'locked rows') ? 1 : isLate ? this.#random() : 0
+    let atMs = this.#world.now + this.#latency() + stalledShare * this.faultMs
+    // Unconditional writes queue for the row lock. No client could defend against their reordering.
+    if (version === undefined) atMs = Math.max(atMs, (this.#lastWriteMs.get(key) ?? 0) + 0.01)
+    this.#lastWriteMs.set(key, atMs)
+    const outcome = this.#sleep(atMs - this.#world.now).then(() => {
+      if (version !== undefined && version !== this.row(key).version) return 'refused'
+      this.#ledger.committed(write, this.row(key).ops)
+      this.#rows.set(key, { version: version === undefined ? 0 : version + 1, ops: [...ops] })
+      return isResponseLost ? 'error' : 'committed'
+    })
+    return isLate ? 'error' : outcome
+  }
+
+  #has(...faults: DatabaseFault[]): boolean {
+    return this.faultMs > 0 && faults.includes(this.#fault!)
+  }
+
+  #latency(): number {
+    return this.#random() * MAX_LATENCY_MS
+  }
+
+  #sleep(durationMs: number): Promise<void> {
+    return new Promise((resolve) => this.#world.schedule(durationMs, resolve))
+  }
+}

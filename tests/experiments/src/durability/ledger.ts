@@ -1,0 +1,311 @@
+/** The record of every call, kept outside the members, and the invariants of the three levels of durability. */
+import type { World } from '@hearsay/simulator'
+import { Journal } from '../sharding/journal.ts'
+import type { Setup } from './setup.ts'
+
+const DEFAULT_SAVE_INTERVAL_MS = 5000
+/** Allowance for the round trips of a handover, a load and a save. */
+const LATENCY_MS = 250
+/** Time for which the last host must retry a failing save, less the longest acceptable pause between attempts. */
+const MIN_RETRY_MS = 25_000
+const NEVER = Number.POSITIVE_INFINITY
+
+export interface Process {
+  readonly label: string
+  readonly crashedAtMs: number | undefined
+}
+
+export interface Write {
+  readonly key: string
+  readonly ops: readonly number[]
+  readonly by: Process
+  readonly sentAtMs: number
+}
+
+/** A period in which one process, or all of them, could not save. */
+interface Outage {
+  readonly fromMs: number
+  readonly toMs: number
+  readonly of: Process | undefined
+}
+
+/** An append that has run. Times of events that have not happened are {@link NEVER}. */
+interface Op {
+  readonly id: number
+  readonly key: string
+  readonly ranOn: Process
+  /** The state that its method saw. */
+  readonly predecessors: readonly number[]
+  /** The processes whose copy contains it. */
+  readonly holders: Set<Process>
+  /** All processes whose copy has ever contained it. */
+  readonly pastHolders: Set<Process>
+  /** When it ran, or was last merged into another copy. */
+  appliedAtMs: number
+  committedAtMs: number
+  /** When the discard of a copy of its key was first logged. */
+  reportedAtMs: number
+  overwrittenBy: Write | undefined
+}
+
+export class Ledger extends Journal {
+  readonly #setup: Setup
+  /** The operations that no audit has found missing. */
+  readonly #ops = new Map<number, Op>()
+  readonly #ran = new Set<number>()
+  readonly #acknowledged = new Set<number>()
+  readonly #rejections = new Map<number, string>()
+  readonly #outages: Outage[] = []
+  /** The contents of every committed write. */
+  readonly #committed = new Set<string>()
+  #lastId = 0
+  #wasSplit = false
+  #seedless: Process | undefined
+  #stoppedAtMs = NEVER
+  #hadFault = false
+
+  constructor(world: World, setup: Setup) {
+    super(world)
+    this.#setup = setup
+  }
+
+  /** Time within which a change must reach a working database. */
+  get saveDeadlineMs(): number {
+    return (this.#setup.saveIntervalMs ?? DEFAULT_SAVE_INTERVAL_MS) + LATENCY_MS
+  }
+
+  /** Begins an episode. The partition or full stop of an earlier one no longer permits a loss. */
+  beginEpisode(name: string): void {
+    this.note(`episode: ${name}`)
+    this.count(`episodes: ${name}`)
+    this.#wasSplit = false
+    this.#seedless = undefined
+    this.#stoppedAtMs = NEVER
+  }
+
+  split(): void {
+    this.#wasSplit = this.#hadFault = true
+  }
+
+  /** Records the restart of a member without seeds, which is a cluster of its own until the others find it. */
+  startedAlone(process: Process): void {
+    this.split()
+    this.#seedless = process
+  }
+
+  crashed({ label }: Process): void {
+    this.note(`${label} crashes`)
+    this.#hadFault = true
+  }
+
+  fullStop(): void {
+    this.#stoppedAtMs = this.now
+  }
+
+  outage(durationMs: number, of?: Process): void {
+    this.#outages.push({ fromMs: this.now, toMs: this.now + durationMs, of })
+    this.#hadFault = true
+  }
+
+  newOp(): number {
+    return ++this.#lastId
+  }
+
+  ran(key: string, id: number, predecessors: readonly number[], on: Process): void {
+    this.note(`${on.label} appends ${id} to ${key} ${summary(predecessors)}`)
+    this.require(!this.#ran.has(id), 'at-most-once', () => `operation ${id} of ${key} ran twice`)
+    this.#ran.add(id)
+    this.#ops.set(id, {
+      id,
+      key,
+      ranOn: on,
+      predecessors: [...predecessors],
+      holders: new Set([on]),
+      pastHolders: new Set([on]),
+      appliedAtMs: this.now,
+      committedAtMs: NEVER,
+      reportedAtMs: NEVER,
+      overwrittenBy: undefined,
+    })
+    for (const op of this.#known(predecessors)) hold(op, on)
+  }
+
+  merged(ids: readonly number[], on: Process): void {
+    for (const op of this.#known(ids)) {
+      op.appliedAtMs = this.now
+      hold(op, on)
+    }
+  }
+
+  /** Records that a copy is being sent. Call the result with whether the receiver acknowledged it. */
+  moving(key: string, from: Process, to: Process): (isAcknowledged: boolean) => void {
+    const ops = this.#opsOf(key).filter(({ holders }) => holders.has(from))
+    for (const op of ops) hold(op, to)
+    return (isAcknowledged) => {
+      this.note(`${from.label} ${isAcknowledged ? 'has moved' : 'failed to move'} ${key} to ${to.label}`)
+      for (const { holders } of ops) holders.delete(isAcknowledged ? from : to)
+    }
+  }
+
+  /** Checks a call of `save`. `stored` is what the same process last loaded or saved. */
+  saving({ key, ops, by }: Write, stored: readonly number[] | undefined): void {
+    // After a fault, a process may not know what another one has saved.
+    const isUnchanged =
+      ops.length === 0 || `${ops}` === `${stored}` || (!this.#hadFault && this.#committed.has(`${ops}`))
+    this.require(!isUnchanged, 'unchanged-not-saved', () => `${by.label} saves ${key} ${summary(ops)}`)
+  }
+
+  committed(write: Write, previous: readonly number[]): void {
+    this.note(`database commits ${write.key} ${summary(write.ops)} of ${write.by.label}`)
+    this.#committed.add(`${write.ops}`)
+    for (const op of this.#known(previous)) op.overwrittenBy = write
+    for (const op of this.#known(write.ops)) {
+      op.committedAtMs = Math.min(op.committedAtMs, this.now)
+      op.overwrittenBy = undefined
+    }
+  }
+
+  /** Records a logged discard. Only the last host without `save` may log one for all keys. */
+  reported(key: string | undefined): void {
+    this.require(this.#hadFault || this.#isMemoryErased, 'no-false-alarm', () => `a discard of ${key} was logged`)
+    for (const op of this.#ops.values())
+      if (op.key === key || this.#isMemoryErased) op.reportedAtMs = Math.min(op.reportedAtMs, this.now)
+  }
+
+  acknowledged(key: string, id: number): void {
+    this.#acknowledged.add(id)
+    this.count('appends that resolved')
+    this.require(this.#ran.has(id), 'nothing-lost', () => `operation ${id} of ${key} resolved without running`)
+    this.replied(key, [id])
+  }
+
+  /** Checks the operations that a reply has shown to its caller. */
+  replied(key: string, ids: readonly number[]): void {
+    if (this.#setup.level !== 'durable') return
+    for (const { id, committedAtMs } of this.#known(ids))
+      this.require(committedAtMs < NEVER, 'saved-before-reply', () => `operation ${id} of ${key} is not saved`)
+  }
+
+  rejected(key: string, id: number, code: string): void {
+    const what = `call ${id} of ${key} rejected with ${code}`
+    this.note(what)
+    this.count(`rejected: ${code}`)
+    this.#rejections.set(id, code)
+    this.require(this.#hadFault, 'no-failure', () => what)
+  }
+
+  /** Compares the state of a key with the ledger, once all faults have healed and all calls have settled. */
+  audit(key: string, state: readonly number[]): void {
+    this.note(`audit of ${key} ${summary(state)}`)
+    const present = new Set(state)
+    this.require(present.size === state.length, 'at-most-once', () => `${key} has duplicates: ${state}`)
+    const ops = this.#opsOf(key)
+    for (const op of ops) {
+      if (!this.#acknowledged.has(op.id)) this.#checkRejection(op, present.has(op.id))
+      else if (this.#setup.level === 'saved') this.#checkDeadline(op)
+      if (this.#acknowledged.has(op.id) && !present.has(op.id)) this.#checkLoss(op)
+    }
+    for (const op of ops) {
+      if (!present.has(op.id)) this.#ops.delete(op.id)
+      // A crash or a discard that an operation has survived cannot explain its later loss.
+      if (this.#setup.level === 'memory') op.reportedAtMs = NEVER
+      for (const holder of op.holders) if (holder.crashedAtMs !== undefined) op.holders.delete(holder)
+      op.appliedAtMs = Math.max(op.appliedAtMs, op.committedAtMs < NEVER ? op.committedAtMs : 0)
+    }
+  }
+
+  get #isMemoryErased(): boolean {
+    return this.#setup.level === 'memory' && this.#stoppedAtMs < NEVER
+  }
+
+  #checkRejection({ id, key, committedAtMs }: Op, isPresent: boolean): void {
+    const code = this.#rejections.get(id)
+    if (code === undefined || code === 'OUTCOME_UNKNOWN') return
+    const isUndone = code === 'NOT_SAVED' && !isPresent && committedAtMs === NEVER
+    this.require(isUndone, 'honest-error', () => `operation ${id} of ${key} took effect despite ${code}`)
+  }
+
+  /** A holder can crash at any time, so an overdue change is a violation even if it was saved in the end. */
+  #checkDeadline(op: Op): void {
+    const endMs = Math.min(op.committedAtMs, op.reportedAtMs, crashOf(op), this.now)
+    const unsavedMs = this.#longestUptime(op, op.appliedAtMs, endMs)
+    const what = (): string => `operation ${op.id} of ${op.key} was unsaved for ${Math.round(unsavedMs)} ms of uptime`
+    this.require(unsavedMs <= this.saveDeadlineMs, 'saved-in-time', what)
+  }
+
+  #checkLoss(op: Op): void {
+    const cause = this.#permittedCause(op)
+    const what = (): string => `${op.key} lacks operation ${op.id}`
+    this.count(`lost: ${cause ?? 'without cause'}`)
+    this.require(cause !== undefined, 'nothing-lost', what)
+    if (cause === 'conflict' || cause === 'full stop') this.require(op.reportedAtMs < NEVER, 'loss-reported', what)
+  }
+
+  #permittedCause(op: Op): 'crash' | 'conflict' | 'full stop' | 'blind write' | undefined {
+    const { level, merges } = this.#setup
+    if (level === 'durable') return undefined
+    if (crashOf(op) < op.committedAtMs) return 'crash'
+    if (op.committedAtMs < NEVER && op.overwrittenBy && this.#isBlind(op.overwrittenBy, op)) return 'blind write'
+    if (this.#isMemoryErased || this.#couldNotBeSavedAtStop(op)) return 'full stop'
+    if (op.committedAtMs < NEVER || merges) return undefined
+    // No database decides here, so the copies of a member that restarted empty must not win.
+    if (level === 'memory' && this.#seedless && op.ranOn !== this.#seedless) return undefined
+    // A save that commits after its process has ended competes with the next holder, like the other side of a
+    // partition.
+    const isOrphan = (rival: Op): boolean => rival.committedAtMs < NEVER && crashOf(rival) < rival.committedAtMs
+    return this.#rivalsOf(op).some((rival) => this.#wasSplit || isOrphan(rival)) ? 'conflict' : undefined
+  }
+
+  #couldNotBeSavedAtStop(op: Op): boolean {
+    const fromMs = this.#stoppedAtMs
+    const toMs = fromMs + MIN_RETRY_MS
+    return op.committedAtMs > toMs && this.#longestUptime(op, fromMs, toMs) === 0
+  }
+
+  /**
+   * Whether an unconditional write replaced the changes of the other side of a partition with its own, and could not
+   * have known. A process that was absent when the row changed has to check it first.
+   */
+  #isBlind({ by, sentAtMs, ops }: Write, op: Op): boolean {
+    const wasAbsent = this.#outages.some(({ of, toMs }) => of === by && op.committedAtMs < toMs && toMs <= sentAtMs)
+    const hasChanges = this.#rivalsOf(op).some(({ id }) => ops.includes(id))
+    return this.#setup.versioning === 'none' && this.#wasSplit && hasChanges && !wasAbsent
+  }
+
+  /** The operations that ran on another copy: neither saw the other. */
+  #rivalsOf({ id, key, predecessors }: Op): Op[] {
+    return this.#opsOf(key).filter(
+      (other) => other.id !== id && !other.predecessors.includes(id) && !predecessors.includes(other.id),
+    )
+  }
+
+  /** The longest part of a period in which the holders of an operation ran and had a working database. */
+  #longestUptime({ pastHolders }: Op, startMs: number, endMs: number): number {
+    let longestMs = 0
+    let upSinceMs = startMs
+    for (const { fromMs, toMs, of } of this.#outages) {
+      if (of !== undefined && !pastHolders.has(of)) continue
+      longestMs = Math.max(longestMs, Math.min(fromMs, endMs) - upSinceMs)
+      upSinceMs = Math.max(upSinceMs, toMs)
+    }
+    return Math.max(longestMs, endMs - upSinceMs)
+  }
+
+  #known(ids: readonly number[]): Op[] {
+    return ids.map((id) => this.#ops.get(id)).filter((op) => op !== undefined)
+  }
+
+  #opsOf(key: string): Op[] {
+    return Array.from(this.#ops.values()).filter((op) => op.key === key)
+  }
+}
+
+/** A state in the trace: its length and last operation. */
+export const summary = (ops: readonly number[]): string => `(${ops.length} ops, last ${ops.at(-1) ?? 'none'})`
+
+const crashOf = ({ holders }: Op): number => Math.min(...Array.from(holders, ({ crashedAtMs }) => crashedAtMs ?? NEVER))
+
+function hold({ holders, pastHolders }: Op, holder: Process): void {
+  holders.add(holder)
+  pastHolders.add(holder)
+}

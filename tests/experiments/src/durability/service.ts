@@ -1,0 +1,209 @@
+/** The application that every process runs: rooms with a log of operations, and a client that reads and appends. */
+import { createNode, type HearsayNode } from '@hearsay/node'
+import { type ShardedState, type ShardingError, shardedState } from '@hearsay/sharding'
+import type { Host, HostProcess } from '@hearsay/simulator'
+import { overriding } from '../sharding/confused-ring.ts'
+import type { Database } from './database.ts'
+import { type Ledger, type Process, summary } from './ledger.ts'
+import { KEYS, pick, type Room, type Setup, WRITTEN_KEYS } from './setup.ts'
+
+/** Mean interval between the bursts of calls in the whole cluster. */
+const BURST_INTERVAL_MS = 400
+const MAX_CALLS_IN_FLIGHT = 24
+const MAX_RESPONSE_MS = 10
+
+export interface Environment {
+  readonly setup: Setup
+  readonly ledger: Ledger
+  readonly database: Database
+  /** Returns the latest process with the given name. */
+  processOf(name: string): Process
+}
+
+interface RoomMethods {
+  append(room: Room, key: string, op: number): void
+  appendSlowly(room: Room, key: string, op: number): Promise<void>
+  read(room: Room): number[]
+}
+
+export class Service implements Process {
+  readonly name: string
+  readonly label: string
+  readonly host: Host
+  readonly process: HostProcess
+  readonly #environment: Environment
+  readonly #random: () => number
+  readonly #calls = new Set<Promise<unknown>>()
+  /** What this process last loaded or saved for each key. */
+  readonly #stored = new Map<string, readonly number[]>()
+  crashedAtMs: number | undefined
+  isStopping = false
+  reachesDatabase = true
+  traffic: 'writes' | 'reads' | 'none' = 'writes'
+  node!: HearsayNode
+  rooms!: ShardedState<RoomMethods>
+  #loggedDiscards = 0
+
+  constructor(environment: Environment, host: Host, name: string, label: string) {
+    this.#environment = environment
+    this.name = name
+    this.label = label
+    this.host = host
+    this.process = host.spawn()
+    this.#random = this.process.options.system.random
+  }
+
+  /** Starts the node, and makes the first calls at once. */
+  async start(join: string[]): Promise<void> {
+    const { ledger, setup } = this.#environment
+    const { level, idleMs, saveIntervalMs, maxSnapshotBytes } = setup
+    const append = (room: Room, key: string, op: number): void => {
+      ledger.ran(key, op, room.ops, this)
+      room.ops.push(op)
+    }
+    ledger.note(`${this.label} starts`)
+    this.node = await createNode({ ...this.process.options, name: this.name, join, logger: false })
+    this.node.on('member', ({ type, member }) => ledger.note(`${this.label} sees ${type} of ${member.name}`))
+    this.rooms = await shardedState<Room, RoomMethods>(this.#observed(), 'rooms', {
+      ...{ idleMs, maxSnapshotBytes, system: this.process.options.system },
+      ...(saveIntervalMs !== undefined && { saveIntervalMs }),
+      ...(level === 'durable' && { durable: true }),
+      logger: { warn: (message, fields) => this.#warn(message, fields) },
+      load: (key) => this.#load(key),
+      save: level === 'memory' ? undefined : (key, room) => this.#save(key, room),
+      onConflict: setup.merges ? (key, kept, discarded) => this.#merge(key, kept, discarded) : undefined,
+      methods: {
+        append,
+        appendSlowly: (room, key, op) => this.#sleep(30).then(() => append(room, key, op)),
+        read: (room) => room.ops,
+      },
+    })
+    void this.#makeCalls()
+  }
+
+  /** Resolves with whether the call was acknowledged. */
+  append(key: string): Promise<boolean> {
+    return this.#track(key, async (op) => {
+      await this.rooms.for(key)[this.#random() < 0.2 ? 'appendSlowly' : 'append'](key, op)
+      this.#environment.ledger.acknowledged(key, op)
+    })
+  }
+
+  /** Stops making calls, and resolves when the pending ones have settled. */
+  async drain(): Promise<void> {
+    this.traffic = 'none'
+    await Promise.all(this.#calls)
+  }
+
+  async leave(): Promise<void> {
+    const { ledger } = this.#environment
+    this.isStopping = true
+    await this.drain()
+    ledger.note(`${this.label} begins to leave`)
+    await this.node.leave()
+    ledger.note(`${this.label} has left`)
+    const { discardedKeys } = this.rooms.metrics()
+    const what = (): string => `${this.label} logged ${this.#loggedDiscards} discards, and counted ${discardedKeys}`
+    ledger.require(!(discardedKeys < this.#loggedDiscards), 'loss-reported', what)
+    this.process.crash()
+  }
+
+  crash(): void {
+    const { ledger } = this.#environment
+    this.isStopping = true
+    this.crashedAtMs = ledger.now
+    ledger.crashed(this)
+    this.process.crash()
+  }
+
+  async #makeCalls(): Promise<void> {
+    const { ledger, setup } = this.#environment
+    while (!this.isStopping) {
+      const key = pick(this.#random, KEYS)
+      const mayWrite = this.traffic === 'writes' && WRITTEN_KEYS.includes(key)
+      const isSilent = this.traffic === 'none' || this.#calls.size >= MAX_CALLS_IN_FLIGHT
+      for (let count = isSilent ? 0 : pick(this.#random, [1, 1, 1, 3]); count > 0; count--)
+        if (mayWrite && this.#random() < 0.75) void this.append(key)
+        else void this.#track(key, async () => ledger.replied(key, await this.rooms.for(key).read()))
+      await this.#sleep(2 * BURST_INTERVAL_MS * setup.hostCount)
+    }
+  }
+
+  async #track(key: string, call: (op: number) => Promise<void>): Promise<boolean> {
+    const { ledger } = this.#environment
+    const op = ledger.newOp()
+    const outcome = call(op).then(
+      () => true,
+      ({ code }: ShardingError) => {
+        ledger.rejected(key, op, code)
+        return false
+      },
+    )
+    this.#calls.add(outcome)
+    return outcome.finally(() => this.#calls.delete(outcome))
+  }
+
+  async #load(key: string): Promise<Room> {
+    const { ledger, database } = this.#environment
+    const row = this.reachesDatabase ? await database.read(key) : 'error'
+    // The response passes through the event loop of this process, which may be paused or have crashed.
+    await this.#sleep(MAX_RESPONSE_MS)
+    ledger.note(`${this.label} loads ${key} ${row === 'error' ? row : `${summary(row.ops)} v${row.version}`}`)
+    if (row === 'error') throw new Error('database error')
+    this.#stored.set(key, [...row.ops])
+    return row
+  }
+
+  async #save(key: string, room: Room): Promise<boolean> {
+    const { ledger, database, setup } = this.#environment
+    const write = { key, ops: [...room.ops], by: this, sentAtMs: ledger.now }
+    const version = setup.versioning === 'none' ? undefined : room.version
+    ledger.note(`${this.label} saves ${key} ${summary(write.ops)} v${room.version}`)
+    ledger.saving(write, this.#stored.get(key))
+    if (setup.versioning === 'before the write') room.version++
+    const outcome = this.reachesDatabase ? await database.write(write, version) : 'error'
+    await this.#sleep(MAX_RESPONSE_MS)
+    ledger.note(`${this.label} ends its save of ${key}: ${outcome}`)
+    ledger.count(`saves: ${outcome}`)
+    if (outcome === 'error' && setup.onError === 'throw') throw new Error('database error')
+    if (outcome !== 'committed') return false
+    if (setup.versioning === 'after the write') room.version++
+    this.#stored.set(key, write.ops)
+    return true
+  }
+
+  #merge(key: string, kept: Room, discarded: Room): void {
+    const { ledger } = this.#environment
+    const missing = discarded.ops.filter((op) => !kept.ops.includes(op))
+    ledger.note(`${this.label} merges ${key} ${summary(discarded.ops)} into ${summary(kept.ops)}`)
+    ledger.count('merges')
+    ledger.merged(missing, this)
+    kept.ops.push(...missing)
+  }
+
+  #warn(message: string, { code, key }: Readonly<Record<string, unknown>> = {}): void {
+    const { ledger } = this.#environment
+    ledger.note(`${this.label} logs ${code} for ${key}: ${message}`)
+    if (code !== 'HEARSAY_SHARDING_CONFLICT' && code !== 'HEARSAY_SHARDING_STATE_LOST') return
+    this.#loggedDiscards++
+    ledger.reported(key as string | undefined)
+  }
+
+  /** Wraps the node to record handovers, so that the ledger knows whose crash can lose an operation. */
+  #observed(): HearsayNode {
+    const { ledger, processOf } = this.#environment
+    const request = (to: string, name: string, body: unknown, options: object): Promise<unknown> => {
+      const response = this.node.request(to, name, body, options)
+      for (const [key] of name.endsWith('/deliver') ? (body as { keys: [string][] }).keys : []) {
+        const settle = ledger.moving(key, this, processOf(to))
+        void response.catch(() => false).then((answer) => settle(answer === true))
+      }
+      return response
+    }
+    return overriding(this.node, { request })
+  }
+
+  #sleep(maxMs: number): Promise<void> {
+    return new Promise((resolve) => this.process.options.system.arm(this.#random() * maxMs, resolve))
+  }
+}
