@@ -1,11 +1,12 @@
 /** The processes, network and database of one run. */
 import { Host, World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
-import { advance, finish } from '../nodes/time.ts'
+import { advance, finish, runUntil } from '../nodes/time.ts'
 import { Database } from './database.ts'
 import { Ledger } from './ledger.ts'
 import { type Environment, Service } from './service.ts'
 import { type Level, pick, randomSetup, type Setup } from './setup.ts'
+import { type Shape, shapes } from './shapes.ts'
 
 const SHARD_COUNT = 1024
 const TIMEOUT_MS = 180_000
@@ -15,15 +16,18 @@ export class Cluster implements Environment {
   readonly setup: Setup
   readonly ledger: Ledger
   readonly database: Database
+  readonly shape: Shape
   readonly network: MemoryNetwork
   readonly random: () => number
   readonly #world: World
   readonly #services: Service[] = []
+  onDelivery: Environment['onDelivery']
 
   constructor(level: Level, seed: number) {
     this.#world = new World({ seed })
     this.random = this.#world.random(level)
     this.setup = randomSetup(level, this.random)
+    this.shape = shapes[this.setup.shape]()
     const maxDelayMs = this.pick([1, 5, 20])
     const delays = this.#world.random('delays')
     this.network = this.#world.network({ delayMs: () => 0.1 + delays() * maxDelayMs })
@@ -72,6 +76,17 @@ export class Cluster implements Environment {
 
   advance(durationMs: number): Promise<void> {
     return advance(this.#world, durationMs)
+  }
+
+  /** Advances time until keys are in transit. Resolves with their sender and receiver, or with none after a timeout. */
+  async nextDelivery(timeoutMs: number): Promise<Service[]> {
+    let parties: Service[] = []
+    this.onDelivery = (from, to) => {
+      parties = [from, to]
+    }
+    await runUntil(this.#world, () => parties.length > 0, timeoutMs)
+    this.onDelivery = undefined
+    return parties
   }
 
   /** Advances time until the promise settles. */

@@ -1,7 +1,11 @@
 /** A database with one row per key, which fails, stalls and commits late. It outlives its clients. */
 import type { World } from '@hearsay/simulator'
 import type { Ledger, Write } from './ledger.ts'
-import type { Room } from './setup.ts'
+
+export interface Row {
+  readonly version: number
+  readonly ops: readonly number[]
+}
 
 export const DATABASE_FAULTS = [
   'down',
@@ -19,7 +23,7 @@ export class Database {
   readonly #world: World
   readonly #ledger: Ledger
   readonly #random: () => number
-  readonly #rows = new Map<string, Room>()
+  readonly #rows = new Map<string, Row>()
   /** Commit time of each row's last write. */
   readonly #lastWriteMs = new Map<string, number>()
   #fault: DatabaseFault | undefined
@@ -44,12 +48,11 @@ export class Database {
     this.#ledger.outage(durationMs)
   }
 
-  row(key: string): Room {
-    const { version = 0, ops = [] } = this.#rows.get(key) ?? {}
-    return { version, ops: [...ops] }
+  row(key: string): Row {
+    return this.#rows.get(key) ?? { version: 0, ops: [] }
   }
 
-  async read(key: string): Promise<Room | 'error'> {
+  async read(key: string): Promise<Row | 'error'> {
     await this.#sleep(this.#latency() + (this.#has('locked table') ? this.faultMs : 0))
     return this.#has('down') ? 'error' : this.row(key)
   }

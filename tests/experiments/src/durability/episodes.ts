@@ -10,6 +10,7 @@ export const episodes: Readonly<Record<string, (cluster: Cluster) => Promise<voi
   'seed restart': restartSeed,
   pause,
   partition,
+  'interrupted handover': interruptHandover,
   'full stop': fullStop,
 }
 
@@ -29,8 +30,7 @@ async function deploy(cluster: Cluster): Promise<void> {
   await cluster.finish('a deploy', Promise.all([started, cluster.pick(old).leave()]))
 }
 
-async function crash(cluster: Cluster): Promise<void> {
-  const victim = cluster.pick(cluster.running)
+async function crash(cluster: Cluster, victim: Service = cluster.pick(cluster.running)): Promise<void> {
   victim.crash()
   await cluster.advance(cluster.pick([100, 2000, 12_000]))
   if (victim === cluster.seed || cluster.random() < 0.5) await cluster.finish('a restart', cluster.start(victim))
@@ -55,8 +55,7 @@ async function restartSeed(cluster: Cluster): Promise<void> {
   await cluster.finish('a restart', cluster.start(cluster.seed))
 }
 
-async function pause(cluster: Cluster): Promise<void> {
-  const victim = cluster.pick(cluster.running)
+async function pause(cluster: Cluster, victim: Service = cluster.pick(cluster.running)): Promise<void> {
   const durationMs = beginAbsence(cluster, [victim])
   cluster.ledger.note(`${victim.label} is paused for ${durationMs} ms`)
   cluster.ledger.outage(durationMs, victim)
@@ -64,10 +63,10 @@ async function pause(cluster: Cluster): Promise<void> {
   await awaitReturn(cluster, durationMs)
 }
 
-async function partition(cluster: Cluster): Promise<void> {
+async function partition(cluster: Cluster, victim?: Service): Promise<void> {
   await ensurePeer(cluster)
   const { running, ledger, network } = cluster
-  const isolated = running.length > 3 && cluster.random() < 0.5 ? running.slice(-2) : [cluster.pick(running)]
+  const isolated = running.length > 3 && cluster.random() < 0.5 ? running.slice(-2) : [victim ?? cluster.pick(running)]
   const reachesDatabase = cluster.setup.level === 'memory' || cluster.random() < 0.5
   const durationMs = beginAbsence(cluster, isolated)
   for (const service of isolated) {
@@ -82,6 +81,16 @@ async function partition(cluster: Cluster): Promise<void> {
   await awaitReturn(cluster, durationMs)
   network.heal()
   for (const service of isolated) service.reachesDatabase = true
+}
+
+/** The sender or receiver of a delivery crashes, pauses or is isolated. */
+async function interruptHandover(cluster: Cluster): Promise<void> {
+  await cluster.finish('a start', cluster.start())
+  const parties = await cluster.nextDelivery(4000)
+  if (parties.length === 0) return
+  cluster.ledger.count('interrupted deliveries')
+  await cluster.advance(cluster.random() * cluster.pick([0, 5]))
+  await cluster.pick([crash, pause, partition])(cluster, cluster.pick(parties))
 }
 
 async function fullStop(cluster: Cluster): Promise<void> {

@@ -1,11 +1,12 @@
-/** The application that every process runs: rooms with a log of operations, and a client that reads and appends. */
+/** The application that every process runs: rooms that record operations, and a client that reads and appends. */
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { type ShardedState, type ShardingError, shardedState } from '@hearsay/sharding'
 import type { Host, HostProcess } from '@hearsay/simulator'
 import { overriding } from '../sharding/confused-ring.ts'
 import type { Database } from './database.ts'
 import { type Ledger, type Process, summary } from './ledger.ts'
-import { KEYS, pick, type Room, type Setup, WRITTEN_KEYS } from './setup.ts'
+import { KEYS, pick, type Setup, WRITTEN_KEYS } from './setup.ts'
+import type { Data, Shape } from './shapes.ts'
 
 /** Mean interval between the bursts of calls in the whole cluster. */
 const BURST_INTERVAL_MS = 400
@@ -16,14 +17,22 @@ export interface Environment {
   readonly setup: Setup
   readonly ledger: Ledger
   readonly database: Database
+  readonly shape: Shape
+  /** Called after a delivery of keys has been sent. */
+  readonly onDelivery: ((from: Service, to: Service) => void) | undefined
   /** Returns the latest process with the given name. */
-  processOf(name: string): Process
+  processOf(name: string): Service
+}
+
+interface Room {
+  version: number
+  data: Data
 }
 
 interface RoomMethods {
   append(room: Room, key: string, op: number): void
   appendSlowly(room: Room, key: string, op: number): Promise<void>
-  read(room: Room): number[]
+  read(room: Room, key: string): number[]
 }
 
 export class Service implements Process {
@@ -55,11 +64,12 @@ export class Service implements Process {
 
   /** Starts the node, and makes the first calls at once. */
   async start(join: string[]): Promise<void> {
-    const { ledger, setup } = this.#environment
+    const { ledger, setup, shape } = this.#environment
     const { level, idleMs, saveIntervalMs, maxSnapshotBytes } = setup
     const append = (room: Room, key: string, op: number): void => {
-      ledger.ran(key, op, room.ops, this)
-      room.ops.push(op)
+      const ops = shape.decode(key, room.data)
+      ledger.ran(key, op, ops, this)
+      room.data = shape.encode(key, [...ops, op])
     }
     ledger.note(`${this.label} starts`)
     this.node = await createNode({ ...this.process.options, name: this.name, join, logger: false })
@@ -75,7 +85,7 @@ export class Service implements Process {
       methods: {
         append,
         appendSlowly: (room, key, op) => this.#sleep(30).then(() => append(room, key, op)),
-        read: (room) => room.ops,
+        read: (room, key) => [...shape.decode(key, room.data)],
       },
     })
     void this.#makeCalls()
@@ -104,7 +114,7 @@ export class Service implements Process {
     ledger.note(`${this.label} has left`)
     const { discardedKeys } = this.rooms.metrics()
     const what = (): string => `${this.label} logged ${this.#loggedDiscards} discards, and counted ${discardedKeys}`
-    ledger.require(!(discardedKeys < this.#loggedDiscards), 'loss-reported', what)
+    ledger.require(discardedKeys >= this.#loggedDiscards, 'loss-reported', what)
     this.process.crash()
   }
 
@@ -124,7 +134,7 @@ export class Service implements Process {
       const isSilent = this.traffic === 'none' || this.#calls.size >= MAX_CALLS_IN_FLIGHT
       for (let count = isSilent ? 0 : pick(this.#random, [1, 1, 1, 3]); count > 0; count--)
         if (mayWrite && this.#random() < 0.75) void this.append(key)
-        else void this.#track(key, async () => ledger.replied(key, await this.rooms.for(key).read()))
+        else void this.#track(key, async () => ledger.replied(key, await this.rooms.for(key).read(key)))
       await this.#sleep(2 * BURST_INTERVAL_MS * setup.hostCount)
     }
   }
@@ -144,19 +154,19 @@ export class Service implements Process {
   }
 
   async #load(key: string): Promise<Room> {
-    const { ledger, database } = this.#environment
+    const { ledger, database, shape } = this.#environment
     const row = this.reachesDatabase ? await database.read(key) : 'error'
     // The response passes through the event loop of this process, which may be paused or have crashed.
     await this.#sleep(MAX_RESPONSE_MS)
     ledger.note(`${this.label} loads ${key} ${row === 'error' ? row : `${summary(row.ops)} v${row.version}`}`)
     if (row === 'error') throw new Error('database error')
-    this.#stored.set(key, [...row.ops])
-    return row
+    this.#stored.set(key, row.ops)
+    return { version: row.version, data: shape.encode(key, row.ops) }
   }
 
   async #save(key: string, room: Room): Promise<boolean> {
-    const { ledger, database, setup } = this.#environment
-    const write = { key, ops: [...room.ops], by: this, sentAtMs: ledger.now }
+    const { ledger, database, setup, shape } = this.#environment
+    const write = { key, ops: shape.decode(key, room.data), by: this, sentAtMs: ledger.now }
     const version = setup.versioning === 'none' ? undefined : room.version
     ledger.note(`${this.label} saves ${key} ${summary(write.ops)} v${room.version}`)
     ledger.saving(write, this.#stored.get(key))
@@ -173,12 +183,14 @@ export class Service implements Process {
   }
 
   #merge(key: string, kept: Room, discarded: Room): void {
-    const { ledger } = this.#environment
-    const missing = discarded.ops.filter((op) => !kept.ops.includes(op))
-    ledger.note(`${this.label} merges ${key} ${summary(discarded.ops)} into ${summary(kept.ops)}`)
+    const { ledger, shape } = this.#environment
+    const keptOps = shape.decode(key, kept.data)
+    const discardedOps = shape.decode(key, discarded.data)
+    const missing = discardedOps.filter((op) => !keptOps.includes(op))
+    ledger.note(`${this.label} merges ${key} ${summary(discardedOps)} into ${summary(keptOps)}`)
     ledger.count('merges')
     ledger.merged(missing, this)
-    kept.ops.push(...missing)
+    kept.data = shape.encode(key, [...keptOps, ...missing])
   }
 
   #warn(message: string, { code, key }: Readonly<Record<string, unknown>> = {}): void {
@@ -197,6 +209,7 @@ export class Service implements Process {
       for (const [key] of name.endsWith('/deliver') ? (body as { keys: [string][] }).keys : []) {
         const settle = ledger.moving(key, this, processOf(to))
         void response.catch(() => false).then((answer) => settle(answer === true))
+        this.#environment.onDelivery?.(this, processOf(to))
       }
       return response
     }

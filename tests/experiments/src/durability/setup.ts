@@ -1,18 +1,15 @@
 /** The application and deployment of one run, which its seed determines. */
+import type { shapes } from './shapes.ts'
 
 export const LEVELS = ['memory', 'saved', 'durable'] as const
 export type Level = (typeof LEVELS)[number]
-
-export interface Room {
-  version: number
-  readonly ops: number[]
-}
 
 export const WRITTEN_KEYS: readonly string[] = ['a', 'b', 'c', 'd', 'e'].map((name) => `room-${name}`)
 export const KEYS: readonly string[] = [...WRITTEN_KEYS, 'read-only']
 
 export interface Setup {
   readonly level: Level
+  readonly shape: keyof typeof shapes
   readonly hostCount: number
   /** Whom members join: all addresses, the first one, or the first one while that member itself has no seeds. */
   readonly seeds: 'all' | 'first' | 'first, which has none'
@@ -43,5 +40,6 @@ export function randomSetup(level: Level, random: () => number): Setup {
     saveIntervalMs: level === 'saved' ? pick(random, [undefined, undefined, 1000]) : undefined,
     idleMs: level === 'memory' ? undefined : pick(random, [undefined, 2000, 8000]),
     maxSnapshotBytes: random() < 0.1 ? 24 : undefined,
+    shape: pick(random, ['log', 'balance', 'queue']),
   }
 }

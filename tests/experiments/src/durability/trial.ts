@@ -32,7 +32,7 @@ async function runEpisode(cluster: Cluster, name: string): Promise<void> {
   await cluster.drain()
   if (setup.level === 'saved') await cluster.advance(ledger.saveDeadlineMs + 1)
   for (const key of KEYS)
-    ledger.audit(key, await cluster.finish('a read', cluster.pick(cluster.running).rooms.for(key).read()))
+    ledger.audit(key, await cluster.finish('a read', cluster.pick(cluster.running).rooms.for(key).read(key)))
 }
 
 /** Appends to every key once more, stops the cluster, and audits the database. */
