@@ -20,6 +20,8 @@ export interface Write {
   readonly ops: readonly number[]
   readonly by: Process
   readonly sentAtMs: number
+  /** What the same process last loaded or saved. */
+  readonly stored: readonly number[] | undefined
 }
 
 /** A period in which one process, or all of them, could not save. */
@@ -147,8 +149,8 @@ export class Ledger extends Journal {
     }
   }
 
-  /** Checks a call of `save`. `stored` is what the same process last loaded or saved. */
-  saving({ key, ops, by }: Write, stored: readonly number[] | undefined): void {
+  /** Checks a call of `save`. */
+  saving({ key, ops, by, stored }: Write): void {
     // After a fault, a process may not know what another one has saved.
     const isUnchanged =
       ops.length === 0 || `${ops}` === `${stored}` || (!this.#hadFault && this.#committed.has(`${ops}`))
@@ -266,10 +268,10 @@ export class Ledger extends Journal {
    * Whether an unconditional write replaced the changes of the other side of a partition with its own, and could not
    * have known. A process that was absent when the row changed has to check it first.
    */
-  #isBlind({ by, sentAtMs, ops }: Write, op: Op): boolean {
+  #isBlind({ by, sentAtMs, ops, stored }: Write, op: Op): boolean {
     const wasAbsent = this.#outages.some(({ of, toMs }) => of === by && op.committedAtMs < toMs && toMs <= sentAtMs)
     const hasChanges = this.#rivalsOf(op).some(({ id }) => ops.includes(id))
-    return this.#setup.versioning === 'none' && this.#wasSplit && hasChanges && !wasAbsent
+    return this.#setup.versioning === 'none' && this.#wasSplit && hasChanges && !wasAbsent && !stored?.includes(op.id)
   }
 
   /** The operations that ran on another copy: neither saw the other. */

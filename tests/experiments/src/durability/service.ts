@@ -166,10 +166,16 @@ export class Service implements Process {
 
   async #save(key: string, room: Room): Promise<boolean> {
     const { ledger, database, setup, shape } = this.#environment
-    const write = { key, ops: shape.decode(key, room.data), by: this, sentAtMs: ledger.now }
+    const write = {
+      key,
+      ops: shape.decode(key, room.data),
+      by: this,
+      sentAtMs: ledger.now,
+      stored: this.#stored.get(key),
+    }
     const version = setup.versioning === 'none' ? undefined : room.version
     ledger.note(`${this.label} saves ${key} ${summary(write.ops)} v${room.version}`)
-    ledger.saving(write, this.#stored.get(key))
+    ledger.saving(write)
     if (setup.versioning === 'before the write') room.version++
     const outcome = this.reachesDatabase ? await database.write(write, version) : 'error'
     await this.#sleep(MAX_RESPONSE_MS)
