@@ -102,7 +102,7 @@ export const shardingMutants: readonly Mutant[] = [
     at: 'stop-callers',
     change: drop,
   },
-  { name: 'last host does not save', wrong: 'the last host drops its keys', at: 'save-last', change: drop },
+  { name: 'last host does not save', wrong: 'the last host drops its keys', at: 'save-last', change: code('0') },
   {
     name: 'conflict not reported',
     wrong: 'the second copy of a key is dropped silently',
