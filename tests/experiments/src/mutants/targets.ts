@@ -2,6 +2,7 @@
 import { clockMutants } from '../clocks/mutants.ts'
 import { deliveryMutants } from '../delivery/mutants.ts'
 import { disseminationMutants } from '../dissemination/mutants.ts'
+import { durabilityMutants } from '../durability/mutants.ts'
 import { storeMutants } from '../kv/mutants.ts'
 import { leaseMutants } from '../leases/mutants.ts'
 import { messagingMutants } from '../messaging/mutants.ts'
@@ -102,6 +103,13 @@ export const targets: Readonly<Record<string, Target>> = {
     search: 'sharding/mutant-search.ts',
     seeds: 300,
     maxNodes: 8,
+  },
+  durability: {
+    mutants: durabilityMutants,
+    sources: ['packages/sharding/src'],
+    search: 'durability/mutant-search.ts',
+    seeds: 600,
+    maxNodes: 5,
   },
   clocks: {
     mutants: clockMutants,
