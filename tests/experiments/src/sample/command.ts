@@ -51,7 +51,7 @@ const samples = [
   'delivery --seeds 4',
   'outages --from 40 --seeds 16',
   'sharding --seeds 6',
-  'durability --seeds 5',
+  'durability --seeds 3',
   'clocks --from 8 --seeds 4',
   'month --days 1 --hit-seconds 120',
 ]

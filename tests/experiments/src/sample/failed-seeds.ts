@@ -100,4 +100,14 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [914],
     reason: 'a deletion record that was not yet in effect on arrival was never applied',
   },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [49, 65, 140],
+    reason: 'a returning member saved its copy over a row that had shrunk',
+  },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [6, 28, 36, 59, 123],
+    reason: 'a changed key was not saved during its delivery to a crashed receiver',
+  },
 ]
