@@ -21,13 +21,20 @@ export async function disturbDatabase(cluster: Cluster): Promise<void> {
   await cluster.advance(cluster.random() * cluster.pick([500, 6000, 16_000]))
 }
 
-/** One member joins and another leaves, together or in turn. */
+/** One member joins and another leaves, together or in turn. In a larger cluster, a receiver may crash meanwhile. */
 async function deploy(cluster: Cluster): Promise<void> {
   const old = cluster.running.filter((service) => service !== cluster.seed)
   const started = cluster.start()
   if (old.length === 0) old.push(await cluster.finish('a start', started))
   await cluster.advance(cluster.pick([0, 100, 2000]))
-  await cluster.finish('a deploy', Promise.all([started, cluster.pick(old).leave()]))
+  const leaver = cluster.pick(old)
+  const left = leaver.leave()
+  await cluster.finish('a start', started)
+  if (cluster.running.length > 2) {
+    const [from, to] = await cluster.nextDelivery(1000)
+    if (from === leaver && cluster.random() < 0.5) await crash(cluster, to)
+  }
+  await cluster.finish('a leave', left)
 }
 
 async function crash(cluster: Cluster, victim: Service = cluster.pick(cluster.running)): Promise<void> {

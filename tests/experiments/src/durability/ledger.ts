@@ -8,10 +8,13 @@ const DEFAULT_SAVE_INTERVAL_MS = 5000
 const LATENCY_MS = 250
 /** Time for which the last host must retry a failing save, less the longest acceptable pause between attempts. */
 const MIN_RETRY_MS = 25_000
+/** Allowance for saving a copy after the last attempt to deliver it, including the pause between attempts. */
+const TAKE_BACK_MS = 500
 const NEVER = Number.POSITIVE_INFINITY
 
 export interface Process {
   readonly label: string
+  readonly isStopping: boolean
   readonly crashedAtMs: number | undefined
 }
 
@@ -47,6 +50,8 @@ interface Op {
   committedAtMs: number
   /** When the discard of a copy of its key was first logged. */
   reportedAtMs: number
+  /** When a leaving holder last failed to deliver it to a crashed receiver. */
+  undeliveredAtMs?: number
   overwrittenBy: Write | undefined
 }
 
@@ -146,6 +151,8 @@ export class Ledger extends Journal {
     return (isAcknowledged) => {
       this.note(`${from.label} ${isAcknowledged ? 'has moved' : 'failed to move'} ${key} to ${to.label}`)
       for (const { holders } of ops) holders.delete(isAcknowledged ? from : to)
+      if (!isAcknowledged && from.isStopping && to.crashedAtMs !== undefined)
+        for (const op of ops) op.undeliveredAtMs = this.now
     }
   }
 
@@ -230,6 +237,8 @@ export class Ledger extends Journal {
   /** A holder can crash at any time, so an overdue change is a violation even if it was saved in the end. */
   #checkDeadline(op: Op): void {
     const endMs = Math.min(op.committedAtMs, op.reportedAtMs, crashOf(op), this.now)
+    // A leaving member hands over without waiting for the database, and saves only once it gives up on the receiver.
+    if (op.undeliveredAtMs !== undefined && endMs <= op.undeliveredAtMs + TAKE_BACK_MS) return
     const unsavedMs = this.#longestUptime(op, op.appliedAtMs, endMs)
     const what = (): string => `operation ${op.id} of ${op.key} was unsaved for ${Math.round(unsavedMs)} ms of uptime`
     this.require(unsavedMs <= this.saveDeadlineMs, 'saved-in-time', what)
