@@ -110,4 +110,14 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [6, 28, 36, 59, 123],
     reason: 'a changed key was not saved during its delivery to a crashed receiver',
   },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [262],
+    reason: 'one side of a partition saved over a changed row that it had just loaded',
+  },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [242],
+    reason: 'a restarted member without seeds kept its stale copy after it had found the cluster',
+  },
 ]
