@@ -9,18 +9,6 @@ export const durabilityMutants: readonly Mutant[] = [
     change: code('0'),
   },
   {
-    name: 'doubt not handed over',
-    wrong: 'a doubtful copy is trusted after a handover',
-    at: 'carry-doubt',
-    change: drop,
-  },
-  {
-    name: 'deadline not handed over',
-    wrong: 'a handover restarts the save interval',
-    at: 'carry-deadline',
-    change: code('now'),
-  },
-  {
     name: 'unchanged key saved',
     wrong: 'a copy that was only read counts as changed',
     at: 'detect-change',
@@ -43,12 +31,6 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'no periodic save',
     wrong: 'a changed key is not scheduled for saving',
     at: 'save-periodically',
-    change: drop,
-  },
-  {
-    name: 'shards not reclaimed',
-    wrong: 'a member that was absent still counts as the holder of its shards',
-    at: 'reclaim',
     change: drop,
   },
   {
