@@ -72,7 +72,8 @@ export class Service implements Replica {
     // Waits, so that the first hosts claim their shards at the same time.
     await this.sleep(Math.max(0, FIRST_START_MS - model.now))
     const save = async (key: string, { ops }: Room): Promise<void> => {
-      await this.sleep(this.#random() * 30)
+      // The last saves are slow, so that a host has to wait for them.
+      await this.sleep(this.#random() * (this.isStopping ? 1500 : 30))
       model.count('saves')
       database!.set(key, [...ops])
     }
@@ -219,7 +220,8 @@ export class Service implements Replica {
     }
     const ring: HearsayNode['ring'] = (key, options) =>
       confusedRing(node.ring(key, options), this.process.options.system)
-    return overriding(node, { request, ...(this.#environment.isConfused && { ring }) })
+    // Without seeds, the first hosts do not wait before they claim shards, so their claims race.
+    return overriding(node, { request, seeds: () => [], ...(this.#environment.isConfused && { ring }) })
   }
 
   #random(): number {
