@@ -256,7 +256,11 @@ export class Ledger extends Journal {
     const { level, merges } = this.#setup
     if (level === 'durable') return undefined
     if (crashOf(op) < op.committedAtMs) return 'crash'
-    if (op.committedAtMs < NEVER && op.overwrittenBy && this.#isBlind(op.overwrittenBy, op)) return 'blind write'
+    if (op.committedAtMs < NEVER && op.overwrittenBy && this.#mayOverwrite(op.overwrittenBy, op)) {
+      if (!op.overwrittenBy.stored?.includes(op.id)) return 'blind write'
+      // A writer that has loaded the row must merge or report it.
+      if (!merges) return 'conflict'
+    }
     if (this.#isMemoryErased || this.#couldNotBeSavedAtStop(op)) return 'full stop'
     if (op.committedAtMs < NEVER || merges) return undefined
     // No database decides here, so the copies of a member that restarted empty must not win.
@@ -274,13 +278,13 @@ export class Ledger extends Journal {
   }
 
   /**
-   * Whether an unconditional write replaced the changes of the other side of a partition with its own, and could not
-   * have known. A process that was absent when the row changed has to check it first.
+   * Whether an unconditional write replaced the changes of the other side of a partition with its own.
+   * A process that was absent when the row changed has to check it first.
    */
-  #isBlind({ by, sentAtMs, ops, stored }: Write, op: Op): boolean {
+  #mayOverwrite({ by, sentAtMs, ops }: Write, op: Op): boolean {
     const wasAbsent = this.#outages.some(({ of, toMs }) => of === by && op.committedAtMs < toMs && toMs <= sentAtMs)
     const hasChanges = this.#rivalsOf(op).some(({ id }) => ops.includes(id))
-    return this.#setup.versioning === 'none' && this.#wasSplit && hasChanges && !wasAbsent && !stored?.includes(op.id)
+    return this.#setup.versioning === 'none' && this.#wasSplit && hasChanges && !wasAbsent
   }
 
   /** The operations that ran on another copy: neither saw the other. */
