@@ -69,12 +69,12 @@ export class Copy {
     copy.#isLoadedAlone = history?.isLoadedAlone === true
     copy.isContested = history?.isContested === true
     copy.isVersionBehind = history?.isVersionBehind === true
-    copy.doubt = history?.doubt ?? Doubt.none // mutant: carry-doubt
+    copy.doubt = history?.doubt ?? Doubt.none
     copy.attempts = history?.attempts ?? NO_ATTEMPTS
     const isUnsaved = history === undefined || history.unsavedMs !== undefined
     if (settings.save) copy.base = isUnsaved ? history?.base : bytes
     if (settings.save && isUnsaved) copy.#inherited = bytes
-    if (isUnsaved) copy.changedAtMs = now - (history?.unsavedMs ?? 0) // mutant: carry-deadline
+    if (isUnsaved) copy.changedAtMs = now - (history?.unsavedMs ?? 0)
     return copy
   }
 

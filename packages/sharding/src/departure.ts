@@ -35,7 +35,6 @@ export class Departure {
     while (!closed.aborted && !isEmpty()) {
       const isLast = !placement.hasOwners && (await this.#claims.isLastHost())
       if (isLast && this.#outgoing.isIdle) sinceMs = system.now()
-      // mutant: measure-progress
       shards.isHandoverStalled ||= system.now() - Math.max(sinceMs, this.#outgoing.progressAtMs) >= HANDOVER_TIMEOUT_MS
       if (isLast || shards.isHandoverStalled) this.#drain(isLast)
       else shards.admits = 'all'

@@ -56,7 +56,7 @@ export class RowComparison {
       const found = differences(value, row)
       const written = fromBase.filter(({ path, after }) => isEqual(after, at(value, path)))
       // Another holder may well have reached the same count.
-      if (mayHaveRival && written.every(({ after }) => typeof after === 'number')) continue
+      if (mayHaveRival && !isRefused && written.every(({ after }) => typeof after === 'number')) continue
       if (found.length === 0) return { attempt, updates: [] }
       // A refused save has not raised the version, so another writer has made the same change.
       if (isRefused || written.length === 0) continue

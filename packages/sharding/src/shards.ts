@@ -118,7 +118,7 @@ export class Shards implements EntryHost {
     this.partitions = new PartitionWatch(settings.system, placement, (wasDead) => {
       if (this.isDraining) return
       // The copies stay, but serve again only after any other holder has delivered its own.
-      for (const shard of this.all) if (shard.isHeld && (wasDead || !shard.isKept)) shard.setHeld(false) // mutant: reclaim
+      for (const shard of this.all) if (shard.isHeld && (wasDead || !shard.isKept)) shard.setHeld(false)
       released()
     })
   }
