@@ -108,7 +108,7 @@ export class Host {
         this.rebalance()
       }
       this.#incoming.review()
-      this.#outgoing.run()
+      if (this.shards.all.some(({ obstacle }) => obstacle)) this.#outgoing.run()
       this.shards.checkpoints.startWorkers()
       void this.#unloading.run()
       const problems = this.problems()

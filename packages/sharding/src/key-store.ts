@@ -59,6 +59,8 @@ export class KeyStore {
   #wasUnreachable = false
   /** The current series of refused saves. `count` counts those that each followed a save of another key. */
   #refusals: { readonly lastAtMs: number; readonly count: number } | undefined
+  /** A row that differed from `base` while another holder was possible, and that a save may have overwritten since. */
+  #unexplained: { readonly row: Copy; readonly base: Uint8Array | undefined } | undefined
   /** Whether an asynchronous method has failed since the last checkpoint, as its own conditional write would. */
   hasFailedMethod = false
 
@@ -96,7 +98,7 @@ export class KeyStore {
   install(copy: Copy, epoch: number): void {
     this.copy = copy
     this.#epoch = epoch
-    this.#refusals = undefined
+    this.#refusals = this.#unexplained = undefined
     if (this.isWatching) this.#watch()
   }
 
@@ -171,22 +173,26 @@ export class KeyStore {
     let snapshot = this.copy!.snapshot()
     const isDirty = this.copy!.isDirty(snapshot)
     const isContended = isDirty && (this.doubt() > Doubt.none || this.#host.partitions.isSplit)
-    let unexplained: Copy | undefined
     // mutant: check-before-saving
     if (isContended || this.isWatching || (this.hasFailedMethod && !isDirty)) {
-      unexplained = await this.#check()
+      const row = await this.#check()
+      if (row && isContended) this.#unexplained = { row, base: this.copy!.base }
       snapshot = this.copy!.snapshot()
     }
-    if (!this.copy!.isDirty(snapshot)) return
-    const isSaved = await this.#saveFully(snapshot).then(
-      () => true,
-      (error: unknown) => this.#saveFailed(error),
-    )
-    // The row was another holder's, and not a partial one, if `load` now returns what has just been saved.
-    if (!isSaved || !isContended || !unexplained || (await this.#check())) return
-    unexplained.isContested = true
-    await this.#discard(unexplained)
+    if (this.copy!.isDirty(snapshot)) await this.#saveFully(snapshot).catch((error) => this.#saveFailed(error))
+    if (this.#unexplained === undefined) return
+    await this.#check()
+    this.#unexplained = undefined
     if (this.copy!.isDirty()) await this.#saveFully(this.copy!.snapshot())
+  }
+
+  /** The unexplained row was another holder's, and not a partial one, if `load` has returned a later save intact. */
+  async #explain(): Promise<void> {
+    const { row, base } = this.#unexplained ?? {}
+    this.#unexplained = undefined
+    if (row === undefined || base === this.copy!.base) return
+    row.isContested = true
+    await this.#discard(row)
   }
 
   /** Saves once more if unawaited work may have changed the state meanwhile. What changes again is set by `save`. */
@@ -261,6 +267,7 @@ export class KeyStore {
       this.install(row, epoch)
       await this.#discard(copy)
     } else if (copy.isDirty()) copy.changedAtMs ??= this.#host.settings.system.now()
+    if (verdict === 'own') await this.#explain()
     // The process may have been paused during the check.
     if (this.doubt() === Doubt.absence && doubt !== Doubt.absence) return this.#check()
     return isStale || verdict === 'own' ? undefined : row

@@ -107,9 +107,16 @@ export class Outgoing {
   /** Returns the member to which a shard can be offered now. */
   #receiverOf(shard: Shard): string | undefined {
     const { placement, isLeaving, isHandoverStalled } = this.#shards
-    if (isHandoverStalled || this.#closed.aborted || shard.isFrozen || placement.isOwner(shard.index)) return undefined
+    if (
+      !shard.isPresent ||
+      isHandoverStalled ||
+      this.#closed.aborted ||
+      shard.isFrozen ||
+      placement.isOwner(shard.index)
+    )
+      return undefined
     if (shard.obstacle && !isLeaving && this.#settings.system.now() < shard.obstacle.atMs + KEPT_MS) return undefined
-    return shard.isPresent ? placement.owner(shard.index) : undefined
+    return placement.owner(shard.index)
   }
 
   async #offerAll(to: string): Promise<void> {

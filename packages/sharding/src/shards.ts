@@ -82,7 +82,7 @@ export class Shard implements EntryShard {
   }
 
   refuseWaiting(refusal: Refusal): void {
-    for (const entry of this.entries.values()) entry.refuseWaiting(refusal)
+    if (this.entries.size > 0) for (const entry of this.entries.values()) entry.refuseWaiting(refusal)
   }
 }
 

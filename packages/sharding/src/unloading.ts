@@ -36,8 +36,8 @@ export class Unloading {
     const mayGo = (entry: Entry): boolean =>
       !checkpoints.isFailing(entry) && (keyCount >= maxKeys || !entry.store.isNeeded)
     const candidates: Entry[] = []
-    for (const { entries, isServing } of all)
-      for (const entry of isServing ? entries.values() : [])
+    for (const { entries } of all.filter((shard) => shard.entries.size > 0 && shard.isServing))
+      for (const entry of entries.values())
         if (!entry.isBusy && (excess > 0 || isIdle(entry)) && mayGo(entry)) candidates.push(entry)
     const chosen = candidates
       .sort((a, b) => Number(a.store.isNeeded) - Number(b.store.isNeeded) || a.usedAtMs - b.usedAtMs)
