@@ -20,6 +20,8 @@ const SHARED_BY = 8
 const JITTER = 0.2
 /** Allowance for the time between a seed's failure and its being declared dead. */
 const UNNOTICED_MS = 60_000
+/** How long a seed may keep answering after it has announced its leave. */
+const LEAVING_MS = 10_000
 /** Seed addresses remembered for rejoining. */
 export const MAX_REJOIN_SEEDS = 256
 
@@ -125,9 +127,11 @@ export class MissingSeeds {
     seed.nextAt = now + pauseMs * (1 - JITTER * random())
     if (seed.isInFlight) return
     seed.isInFlight = true
+    // A seed still answers for a moment after it has announced its leave, and its successor must be found promptly.
+    const mayBeLeaving = seed.name !== undefined && now - seed.missingSinceMs! < LEAVING_MS
     const onEnd = (end: AttemptEnd): void => {
       seed.isInFlight = false
-      seed.hasAnswered = end === 'joined' || end === 'declined'
+      seed.hasAnswered = (end === 'joined' && !mayBeLeaving) || end === 'declined'
       seed.hasJoined ||= end === 'joined'
       seed.hasReachedSelf ||= end === 'self'
     }
