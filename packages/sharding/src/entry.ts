@@ -275,7 +275,7 @@ export class Entry implements CallSource {
     this.#frame = frame
     if (method === undefined) {
       await this.#saveFirst()
-      if (this.store.isNeeded) throw notSaved('a late commit or an unreachable host may still overwrite the row')
+      if (this.store.isNeeded) throw notSaved('a save that failed within the last minute may still overwrite the row')
       this.store.copy = undefined
       return resolve([])
     }
@@ -407,7 +407,7 @@ export class Entry implements CallSource {
       for (const { send } of replies) send()
     } catch (error) {
       const isRefused = error instanceof RefusedError
-      if (!isRefused) this.#host.checkpoints.failed(this, error)
+      this.#host.checkpoints.failed(this, error)
       const failure = isRefused ? notSaved(error) : holderError('OUTCOME_UNKNOWN', `save failed: ${messageOf(error)}`)
       for (const { reject } of replies) reject(failure)
     }

@@ -13,15 +13,17 @@ import { changedByLoad, type RowComparison } from './row-comparison.ts'
 import { decodeSnapshot, isPartial, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
 
-/** How long a save that has failed is assumed to be able to commit, and how long one that hangs blocks the next. */
+/** How long a save that has failed is assumed to be able to commit. */
 const LATE_COMMIT_MS = 60_000
-/** How long a hanging save blocks the next one on a host that has to stop. */
-const LAST_WAIT_MS = 10_000
+/** How long after its timeout a hanging save blocks the next one. */
+const HUNG_SAVE_MS = 15_000
+/** Minimum time between the saves of a host that are read back. */
+const READ_BACK_MS = 1000
 /** Number of refusals, each after a successful save of another key, that rule out a failing database. */
 const CONCLUSIVE_REFUSALS = 7
 
-/** Whether a row is the copy's `own` write, proves a `newer` one, or just `differs`. */
-type Verdict = 'own' | 'newer' | 'differs'
+/** Whether a row is the copy's `own` write, differs as `expected`, just `differs`, or proves a `newer` one. */
+type Verdict = 'own' | 'expected' | 'differs' | 'newer'
 
 export interface StoreHost {
   readonly settings: Settings
@@ -32,6 +34,8 @@ export interface StoreHost {
   readonly placement: { readonly hasHadPeers: boolean }
   /** When the latest successful save of any key started, which shows that the database worked after that time. */
   savedAtMs: number
+  refusedAtMs: number
+  readBackAtMs: number
 }
 
 interface StoreEntry {
@@ -82,7 +86,6 @@ export class KeyStore {
 
   /** Whether a saved copy may yet be needed to repair its row. */
   get isNeeded(): boolean {
-    if (this.copy?.isContested && this.#host.partitions.isMinority) return true
     return this.copy?.attempts.some(([, isRefused]) => !isRefused) === true
   }
 
@@ -115,11 +118,10 @@ export class KeyStore {
 
   /** Saves the copy if it has changed. Rejects, and keeps the copy, unless the database has all of it afterwards. */
   async checkpoint(): Promise<void> {
-    const { settings, partitions, isDraining } = this.#host
+    const { settings, partitions } = this.#host
     if (this.copy === undefined || settings.save === undefined) return
     const now = settings.system.now()
-    if (now < this.#hungAtMs + (isDraining ? LAST_WAIT_MS : LATE_COMMIT_MS))
-      throw new Error('a load() or save() has timed out and is still running')
+    if (now < this.#hungAtMs + HUNG_SAVE_MS) throw new Error('a load() or save() has timed out and is still running')
     partitions.poll()
     if (now < partitions.verdictAtMs) await pause(settings.system, partitions.verdictAtMs - now)
     try {
@@ -177,6 +179,14 @@ export class KeyStore {
     if (isContended || this.isWatching || (this.hasFailedMethod && !isDirty)) {
       const row = await this.#check()
       if (row && isContended) this.#unexplained = { row, base: this.copy!.base }
+      // That load may have renewed an ETag which the application keeps elsewhere, so a retry could overwrite the row.
+      if (
+        row &&
+        this.#refusals &&
+        this.copy!.base &&
+        !this.#host.rows.mayBeMissing(decodeSnapshot(row.base!), this.copy!.known().base)
+      )
+        return this.#saveFailed(new RefusedError())
       snapshot = this.copy!.snapshot()
     }
     if (this.copy!.isDirty(snapshot)) await this.#saveFully(snapshot).catch((error) => this.#saveFailed(error))
@@ -191,6 +201,7 @@ export class KeyStore {
     const { row, base } = this.#unexplained ?? {}
     this.#unexplained = undefined
     if (row === undefined || base === this.copy!.base) return
+    if (this.#host.rows.isExpected(decodeSnapshot(row.base!), { base: decodeSnapshot(base ?? row.base!) })) return
     row.isContested = true
     await this.#discard(row)
   }
@@ -201,11 +212,32 @@ export class KeyStore {
     const copy = this.copy!
     const changesSince = (before: Uint8Array): Difference[] =>
       copy.isVersionBehind ? [] : differences(decodeSnapshot(before), decodeSnapshot(copy.base!))
+    const previous = copy.base ?? snapshot
     await this.#save(snapshot)
-    if (changesSince(snapshot).every(rows.isMetadata)) return
+    if (copy.isVersionBehind) return this.#readBack(copy, previous)
+    const changes = changesSince(snapshot)
+    if (changes.every(rows.isMetadata)) return rows.learn(changes)
     const saved = copy.base!
     await this.#save(saved)
     rows.learn(changesSince(saved))
+  }
+
+  /**
+   * Without a version in the state, only a row's data shows another writer. So a sample of the saves is read back, to
+   * learn which fields differ even without one. A failure of this load is no failure of the save.
+   */
+  async #readBack(copy: Copy, previous: Uint8Array): Promise<void> {
+    const host = this.#host
+    const now = host.settings.system.now()
+    const { epoch } = host.partitions
+    if (now < host.readBackAtMs + READ_BACK_MS || host.isDraining || this.isNeeded) return
+    host.readBackAtMs = now
+    const row = await this.#load().catch(() => undefined)
+    if (row === undefined || host.partitions.doubtSince(epoch) > Doubt.none || isSameBytes(row.base!, copy.base)) return
+    this.#adopt(
+      copy,
+      host.rows.calibrate(decodeSnapshot(previous), decodeSnapshot(copy.base!), decodeSnapshot(row.base!)),
+    )
   }
 
   async #save(snapshot: Uint8Array): Promise<void> {
@@ -220,8 +252,15 @@ export class KeyStore {
     } catch (error) {
       copy.addAttempt(snapshot, error instanceof RefusedError) // mutant: remember-attempt
       this.#watch()
-      // Undoes what the save has changed, and keeps later changes from a save that is still running.
-      if (error instanceof TimeoutError || !isSameBytes(snapshot, copy.snapshot())) copy.revert(snapshot)
+      const now = copy.snapshot()
+      // A version that the save has raised in advance would make every retry fail.
+      if (
+        !isSameBytes(now, snapshot) &&
+        host.rows.isVersionChange(differences(decodeSnapshot(snapshot), decodeSnapshot(now)))
+      )
+        copy.revert(snapshot)
+      // Keeps later changes from a save that is still running.
+      if (error instanceof TimeoutError) copy.detach()
       throw error
     }
     copy.markSaved()
@@ -239,7 +278,10 @@ export class KeyStore {
     this.#refusals = { lastAtMs: now, count: this.#host.savedAtMs > lastAtMs ? count + 1 : count }
     await this.#check()
     if (!this.copy!.isDirty()) return
-    if (this.#refusals) throw error
+    if (this.#refusals) {
+      this.#host.refusedAtMs = now
+      throw error
+    }
     // The copy has got a new version, or has been merged into the row. So the refusal was not a failure.
     this.copy!.attempts = this.copy!.attempts.filter(([, isRefused]) => !isRefused)
     await this.#saveFully(this.copy!.snapshot())
@@ -258,19 +300,23 @@ export class KeyStore {
       const { tokens, reverted, isUninterrupted } = changedByLoad(first, decodeSnapshot(row.base!), copy.known())
       verdict = this.#compare(copy, row, reverted)
       // These loads have fenced the copy off. It may have the new token only if nobody else has written.
-      if (tokens.length > 0 && verdict === 'differs') verdict = isUninterrupted ? 'own' : 'newer'
+      const isSole =
+        isUninterrupted || (verdict === 'expected' && doubt === Doubt.none && !this.#host.partitions.isSplit)
+      if (tokens.length > 0 && verdict !== 'own') verdict = isSole && verdict !== 'newer' ? 'own' : 'newer'
       if (verdict === 'own') this.#adopt(copy, tokens)
     }
     const isStale = this.#isStale(copy, verdict)
     copy.doubt = Doubt.none
+    // Only a member that was declared dead has certainly shared its keys.
+    if (isStale && doubt < Doubt.absence) copy.isContested = false
     if (isStale) {
       this.install(row, epoch)
       await this.#discard(copy)
     } else if (copy.isDirty()) copy.changedAtMs ??= this.#host.settings.system.now()
-    if (verdict === 'own') await this.#explain()
+    if (verdict !== 'differs') await this.#explain()
     // The process may have been paused during the check.
     if (this.doubt() === Doubt.absence && doubt !== Doubt.absence) return this.#check()
-    return isStale || verdict === 'own' ? undefined : row
+    return !isStale && verdict === 'differs' ? row : undefined
   }
 
   /** If the row is one of the copy's own writes, that write becomes its base. */
@@ -280,11 +326,10 @@ export class KeyStore {
     const known = copy.known()
     const value = decodeSnapshot(row.base!)
     applyDifferences(value, ignored)
-    const mayHaveRival = copy.doubt === Doubt.absence || partitions.isMinority
     // An outline may hide what another holder has changed.
     const isComparable = !isPartial(row.base!) || (copy.doubt === Doubt.none && !partitions.isSplit)
-    const own = isComparable && rows.findOwnWrite(value, known, mayHaveRival)
-    if (!own) return rows.isNewer(value, known) ? 'newer' : 'differs'
+    const own = isComparable && rows.findOwnWrite(value, known, copy.doubt === Doubt.absence)
+    if (!own) return rows.isNewer(value, known) ? 'newer' : rows.isExpected(value, known) ? 'expected' : 'differs'
     copy.base = copy.possibleWrites[own.attempt]?.[0] ?? copy.base
     this.#adopt(copy, own.updates)
     return 'own'
@@ -301,7 +346,9 @@ export class KeyStore {
   #isStale(copy: Copy, verdict: Verdict): boolean {
     const snapshot = copy.snapshot()
     if (verdict === 'newer' || (verdict === 'own' && !isPartial(snapshot))) return verdict === 'newer'
-    if (!copy.isDirty(snapshot)) return copy.doubt > Doubt.none
+    // A client that returns `false` while its server is down may also report every row as missing.
+    const isReliable = verdict !== 'expected' && this.#host.refusedAtMs <= this.#host.savedAtMs
+    if (!copy.isDirty(snapshot)) return copy.doubt === Doubt.absence || (copy.doubt > Doubt.none && isReliable)
     if (this.#refusals && this.#refusals.count >= CONCLUSIVE_REFUSALS) return true
     // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.
     const wasCutOff = this.#wasUnreachable && this.#host.partitions.isMinority

@@ -5,7 +5,7 @@ import type { Entry } from './entry.ts'
 import { MAX_SNAPSHOT_BYTES } from './options.ts'
 import { Doubt, MAX_DELIVERY_BYTES } from './protocol.ts'
 import type { Shards } from './shards.ts'
-import { asPlainData, isOutline } from './snapshots.ts'
+import { asPlainData, encodeDegraded, isOutline } from './snapshots.ts'
 
 /** Bounds of the exponential backoff before a failed `save` is retried. */
 const FIRST_RETRY_MS = 50
@@ -31,7 +31,7 @@ export class Packing {
   assertMovable(entry: Entry): void {
     const { settings, checkpoints } = this.#shards
     const { copy } = entry.store
-    if (copy === undefined || (settings.save && !checkpoints.isFailing(entry))) return
+    if (copy === undefined || (settings.save && !checkpoints.isFailing(entry) && !entry.store.isNeeded)) return
     const snapshot = this.#snapshotOf(entry, copy)
     if (entry.isBusy && !settings.save) entry.offered = snapshot
   }
@@ -47,7 +47,7 @@ export class Packing {
     }
     const hasCalls = madeCalls !== undefined && madeCalls.toSelf + madeCalls.toOthers > 0
     const savesFirst = this.#savesFirst(entry)
-    if (!hasCalls && !savesFirst && this.#detach(entry, this.#preferredBytes) === undefined) return finish()
+    if (!hasCalls && !savesFirst && this.#detach(entry, this.#preferredBytes(entry)) === undefined) return finish()
     const prepare = async (): Promise<void> => {
       if (savesFirst) await store.checkpoint().catch((error: unknown) => this.#shards.checkpoints.failed(entry, error))
       if (hasCalls) await this.#awaitCalls(madeCalls)
@@ -75,9 +75,9 @@ export class Packing {
     return settings.save !== undefined && store.copy?.changedAtMs !== undefined && !isLeaving && !isFailing
   }
 
-  get #preferredBytes(): number {
+  #preferredBytes({ store }: Entry): number {
     const { save, maxSnapshotBytes } = this.#shards.settings
-    return save ? maxSnapshotBytes : Number.POSITIVE_INFINITY
+    return save && !store.isNeeded ? maxSnapshotBytes : Number.POSITIVE_INFINITY
   }
 
   /**
@@ -97,8 +97,15 @@ export class Packing {
     const shards = this.#shards
     const { save, system, snapshot } = shards.settings
     const nextDelayMs = backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())
-    let failure = this.#detach(entry, this.#preferredBytes)
+    let failure = this.#detach(entry, this.#preferredBytes(entry))
     if (failure && snapshot && entry.store.copy?.snapshotError) shards.reports.callback('snapshot', entry.key, failure)
+    const { copy } = entry.store
+    if (failure && !save && !snapshot && copy?.state) {
+      // The key can no longer stay, and the rest of its state is worth more than the types of these values.
+      shards.reports.degraded(entry.key, failure)
+      copy.detach(encodeDegraded(copy.state))
+      failure = this.#detach(entry, Number.POSITIVE_INFINITY)
+    }
     while (failure && save && !shards.closed.aborted) {
       try {
         await entry.store.checkpoint()
@@ -126,7 +133,8 @@ export class Packing {
   #snapshotOf({ store }: Entry, copy: Copy, maxBytes = Number.POSITIVE_INFINITY): Uint8Array {
     const snapshot = copy.snapshot()
     if (isOutline(snapshot)) throw copy.snapshotError
-    if (this.isLegacy && this.#shards.settings.save && (store.isWatching || store.doubt() > Doubt.none))
+    const isBehind = copy.isVersionBehind && this.#shards.rows.hasUnwrittenVersion
+    if (this.isLegacy && this.#shards.settings.save && (isBehind || store.isWatching || store.doubt() > Doubt.none))
       throw new Error('the copy has to be checked against the database, which the release of its next holder cannot do')
     const bytes = this.isLegacy ? asPlainData(snapshot) : snapshot
     const historyBytes = copy.attempts.reduce((sum, [{ length }]) => sum + length, copy.base?.length ?? 0)

@@ -1,5 +1,6 @@
 /** Tracks whether other hosts may have served this member's keys, during a partition or while it was paused. */
 import type { TaggedMemberEvent } from '@hearsay/node'
+import type { Settings } from './options.ts'
 import type { Placement } from './placement.ts'
 import { Doubt } from './protocol.ts'
 import type { System } from './system.ts'
@@ -10,16 +11,20 @@ const PAUSE_MS = 3000
 const ABSENCE_MS = 15_000
 /** Time after a shorter pause within which this member learns whether it was declared dead. */
 const VERDICT_MS = 1000
-/** How long a majority assumes that a failed host may still be running. A minority assumes it indefinitely. */
-const FAILED_HOST_MS = 300_000
+/** How long a failed host may still be serving, without and with a `minMembers` that stops a minority. */
+const FAILED_HOST_MS = 24 * 3_600_000
+const STOPPED_HOST_MS = 300_000
+/** An incarnation rises by one per refutation, and in a restart by the seconds since the previous start. */
+const RESTART_INCARNATIONS = 5
 /** Maximum number of failed hosts that a sharded state remembers. */
 export const MAX_FAILED_HOSTS = 1024
 
 export class PartitionWatch {
   readonly #system: System
+  readonly #minMembers: number
   readonly #placement: Placement
   readonly #returned: (wasDead: boolean) => void
-  readonly #failed = new Map<string, { readonly atMs: number; readonly hostCount: number }>()
+  readonly #failed = new Map<string, { readonly incarnation: number; untilMs: number; hostCount: number }>()
   #polledAtMs = Number.POSITIVE_INFINITY
   #polledAtWallMs = Number.POSITIVE_INFINITY
   #absenceEpoch = 0
@@ -29,16 +34,19 @@ export class PartitionWatch {
   verdictAtMs = 0
 
   /** `returned` is called when other hosts may have acquired this member's shards. */
-  constructor(system: System, placement: Placement, returned: (wasDead: boolean) => void) {
+  constructor({ system, minMembers }: Settings, placement: Placement, returned: (wasDead: boolean) => void) {
     this.#system = system
+    this.#minMembers = minMembers
     this.#placement = placement
     this.#returned = returned
   }
 
   /** Whether a host that this member cannot reach may be serving the same keys now. */
   get isSplit(): boolean {
-    for (const { atMs } of this.#failed.values()) if (this.#system.now() - atMs < FAILED_HOST_MS) return true
-    return this.#placement.hasSuspects || this.isMinority
+    for (const [name, { untilMs }] of this.#failed)
+      if (this.#system.now() < untilMs) return true
+      else this.#failed.delete(name)
+    return this.#placement.hasSuspects
   }
 
   /** Whether at most half of the hosts are left since a failure. */
@@ -74,16 +82,24 @@ export class PartitionWatch {
   }
 
   /** Call it before the placement is refreshed. */
-  memberChanged({ type, member: { name } }: TaggedMemberEvent): void {
+  memberChanged({ type, member: { name, incarnation } }: TaggedMemberEvent): void {
     const { hosts } = this.#placement
     const failure = this.#failed.get(name)
     if (type === 'fail' && this.#placement.isInRing(name)) {
-      this.#failed.set(name, { atMs: this.#system.now(), hostCount: new Set([...hosts, name]).size })
+      const hostCount = new Set([...hosts, name]).size
+      const untilMs =
+        this.#system.now() + (2 * this.#minMembers > hostCount + this.#failed.size ? STOPPED_HOST_MS : FAILED_HOST_MS)
+      this.#failed.set(name, { incarnation, untilMs, hostCount })
       if (this.#failed.size > MAX_FAILED_HOSTS) this.#failed.delete(this.#failed.keys().next().value!)
-    } else if (failure && (type === 'join' || type === 'leave')) {
+    } else if (failure && type === 'join' && incarnation - failure.incarnation >= RESTART_INCARNATIONS) {
+      // The process has ended, but it may have been cut off and saving before that.
+      failure.untilMs = Math.min(failure.untilMs, this.#system.now() + STOPPED_HOST_MS)
+      failure.hostCount = 0
+    } else if (failure?.hostCount && (type === 'join' || type === 'leave')) {
       this.#failed.delete(name)
       this.epoch++
       if (2 * hosts.filter((host) => host !== name).length <= failure.hostCount) this.#returned(false)
-    }
+    } else if (type === 'leave')
+      for (const each of this.#failed.values()) each.hostCount &&= Math.max(1, each.hostCount - 1)
   }
 }

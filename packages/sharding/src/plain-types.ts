@@ -4,8 +4,13 @@ import type { PlainData } from '@hearsay/encoding/plain-data'
 /** No actual type gets the verdict `generic`, but the compiler considers it while `T` has type parameters. */
 type Verdict<T, Plain, Other> = unknown extends PlainData<T> ? Plain : unknown extends PlainData<T> ? 'generic' : Other
 
+/** An `Iterable` may be an array. */
+type Unlisted<T> = T extends readonly unknown[] ? T : never[] extends T ? null : T
+
 type Sent<M> = {
-  [Name in keyof M]: M[Name] extends (state: never, ...args: infer A) => infer R ? [A, Awaited<R>] : never
+  [Name in keyof M]: M[Name] extends (state: never, ...args: infer A) => infer R
+    ? [Unlisted<A[number]>, Unlisted<Awaited<R>>]
+    : never
 }
 
 /** The state, unless it has another way to move or the member holds none. `Given` are the names of the options. */

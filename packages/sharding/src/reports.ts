@@ -40,6 +40,12 @@ export class Reports {
     logger.warn('a key was dropped without being handed over or saved, so its unsaved changes are lost', fields)
   }
 
+  degraded(key: string, error: unknown): void {
+    const { logger, name } = this.#settings
+    const fields = { state: name, key, error: stackOf(error), code: 'HEARSAY_SHARDING_STATE_LOST' } as const
+    logger.warn('a key is handed over without its functions, and with its class instances converted to JSON', fields)
+  }
+
   /** Reports the changed keys with which a host without `save` stops. */
   stoppedWith(keys: readonly string[]): void {
     const { logger, name } = this.#settings

@@ -15,61 +15,92 @@ export interface Known {
   readonly attempts: readonly { readonly value: unknown; readonly isRefused: boolean }[]
 }
 
-const VERSION_NAME = /^_*(v|rev|revision|e_?tag|cas|(lock|row|resource)?_?version)$/i
+const VERSION_NAME = /^_*(_v|rev|revision|e_?tag|cas|(lock|row|resource)?_?version)$/i
 const TIMESTAMP_NAME = /^_*(last_?)?(updated|modified|saved)/i
 /** Numbers from this value on are timestamps rather than counters. */
 const FIRST_TIMESTAMP = 1e9
-/** Maximum number of fields that a sharded state remembers as being set by `save`. */
-export const MAX_SAVE_FIELDS = 16
+/** Maximum number of fields that a sharded state remembers as being set by `save`, and as not being stored intact. */
+export const MAX_LEARNED_FIELDS = 64
 
 export class RowComparison {
   readonly #setBySave = new Set<string>()
+  /** The top-level fields that `load` has returned differently just after a save. */
+  readonly #lossy = new Set<string | undefined>()
+  /** Whether `save` has been seen to advance a version in the row only. */
+  hasUnwrittenVersion = false
 
   /** Records fields that `save` is known to set, so that versions of any name are recognized. */
   learn(found: readonly Difference[]): void {
-    for (const { path } of found) if (this.#setBySave.size < MAX_SAVE_FIELDS) this.#setBySave.add(path.join('.'))
+    for (const { path } of found) if (this.#setBySave.size < MAX_LEARNED_FIELDS) this.#setBySave.add(path.join('.'))
+  }
+
+  /** Learns from a row that was read back after a save of `saved` over `previous`. Returns the metadata to adopt. */
+  calibrate(previous: unknown, saved: unknown, row: unknown): Difference[] {
+    const found = differences(saved, row)
+    const isOfDatabase = (each: Difference): boolean =>
+      each.path.length > 0 && (isStep(each) || this.isMetadata(each)) && isEqual(each.before, at(previous, each.path))
+    const updates = found.filter(isOfDatabase)
+    this.learn(updates)
+    this.hasUnwrittenVersion ||= updates.length > 0
+    for (const each of found)
+      if (!isOfDatabase(each) && this.#lossy.size < MAX_LEARNED_FIELDS) this.#lossy.add(each.path[0])
+    return updates
   }
 
   /** Whether a difference is a version or a modification time that has advanced. */
   readonly isMetadata = ({ path, before, after }: Difference): boolean => {
     const name = path.at(-1) ?? ''
-    const isKnown = VERSION_NAME.test(name) || TIMESTAMP_NAME.test(name) || this.#setBySave.has(path.join('.'))
+    const isTimestamp = TIMESTAMP_NAME.test(name) && numberOf(after) >= FIRST_TIMESTAMP
+    const isKnown = VERSION_NAME.test(name) || isTimestamp || this.#setBySave.has(path.join('.'))
     return isKnown && isScalar(after) && Boolean(after) && !(numberOf(after) < numberOf(before))
+  }
+
+  /** Whether a save has changed nothing but its version, rather than recorded its progress. */
+  isVersionChange(found: readonly Difference[]): boolean {
+    return found.every(this.isMetadata) || (found.length === 1 && found.every(isStep))
   }
 
   /**
    * Finds the copy's own write in the row: an attempt, or the base (-1). `updates` is the metadata that the copy has to
-   * adopt. If `mayHaveRival`, all other data must be equal, since the new version would let a stale copy overwrite it.
+   * adopt. If `hadRival`, all other data must be equal, since the new version would let a stale copy overwrite it.
    */
-  findOwnWrite(
-    row: unknown,
-    known: Known,
-    mayHaveRival: boolean,
-  ): { attempt: number; updates: Difference[] } | undefined {
+  findOwnWrite(row: unknown, known: Known, hadRival: boolean): { attempt: number; updates: Difference[] } | undefined {
     const { base, current, attempts, isVersionBehind } = known
     const isUntouched = ({ path, before }: Difference): boolean => isEqual(before, at(current, path))
     const isAdoptable = (each: Difference): boolean =>
       this.isMetadata(each) && (isUntouched(each) || !this.#isVersion(each))
     const fromBase = differences(base, row)
+    const exact = fromBase.length > 0 ? attempts.findLastIndex(({ value }) => isEqual(value, row)) : -1
+    if (exact >= 0) return { attempt: exact, updates: [] }
     if (fromBase.every(isAdoptable)) return { attempt: -1, updates: fromBase.filter(isUntouched) }
     for (const [attempt, { value, isRefused }] of Array.from(attempts.entries()).reverse()) {
-      const found = differences(value, row)
-      const written = fromBase.filter(({ path, after }) => isEqual(after, at(value, path)))
-      // Another holder may well have reached the same count.
-      if (mayHaveRival && !isRefused && written.every(({ after }) => typeof after === 'number')) continue
-      if (found.length === 0) return { attempt, updates: [] }
       // A refused save has not raised the version, so another writer has made the same change.
-      if (isRefused || written.length === 0) continue
+      if (isRefused || !fromBase.some(({ path, after }) => isEqual(after, at(value, path)))) continue
+      const found = differences(value, row).filter((each) => !this.#isLossy(each))
       const updates = found.filter(
         (each) => this.isMetadata(each) || (isStep(each) && isEqual(each.before, at(base, each.path))),
       )
-      if (updates.length === found.length || (!mayHaveRival && updates.some(isStep) && !found.some(hasGrown)))
+      if (updates.length === found.length || (!hadRival && updates.some(isStep) && !found.some(hasGrown)))
         return { attempt, updates: updates.filter(isUntouched) }
     }
-    if (!isVersionBehind || mayHaveRival || fromBase.some(hasGrown) || isEqual(base, current)) return undefined
+    if (!isVersionBehind || !this.hasUnwrittenVersion || fromBase.some(hasGrown)) return undefined
     const updates = fromBase.filter((each) => this.#isVersion(each) && isUntouched(each))
-    const isOfOwnSave = (each: Difference): boolean => isStep(each) || Number.isNaN(numberOf(each.after))
+    const isOfOwnSave = (each: Difference): boolean => isStep(each) || (!hadRival && Number.isNaN(numberOf(each.after)))
     return updates.some(isOfOwnSave) ? { attempt: -1, updates } : undefined
+  }
+
+  /** Whether a row that differs from the base would do so without another writer too. */
+  isExpected(row: unknown, { base }: Pick<Known, 'base'>): boolean {
+    const found = differences(base, row)
+    const versions = Array.from(this.#setBySave, (path) => path.split('.')).filter(
+      (path) => numberOf(at(base, path)) >= 0,
+    )
+    if (
+      versions.length > 0 &&
+      versions.every((path) => numberOf(at(row, path)) <= numberOf(at(base, path)) && Boolean(at(row, path)))
+    )
+      return true
+    return found.every((each) => this.#isLossy(each) || isTime(each))
   }
 
   /** Whether a row proves another writer: it has a later version, or other additions to a list than the copy has. */
@@ -80,8 +111,15 @@ export class RowComparison {
       // The methods may write the row, and its version, themselves.
       if (this.#isVersion(each)) return !isEqual(after, own) && !(numberOf(after) < numberOf(own))
       const isOwn = includesAll(own, after) || attempts.some(({ value }) => includesAll(at(value, path), after))
-      return hasGrown(each) && !isOwn && includesAll(own, before) && !isEqual(own, before)
+      return hasGrown(each) && !this.#isLossy(each) && !isOwn && includesAll(own, before) && !isEqual(own, before)
     })
+  }
+
+  /** Whether a row has lost a whole field of the base, as a missing row would have. */
+  mayBeMissing(row: unknown, base: unknown): boolean {
+    return differences(base, row).some(
+      ({ after }) => !after || includesAll([], after) || (after instanceof Uint8Array && !after.some(Boolean)),
+    )
   }
 
   /** Whether `kept` has all data of `other`, apart from metadata and times. */
@@ -89,6 +127,10 @@ export class RowComparison {
     return differences(other, kept).every(
       (each) => this.isMetadata(each) || isTime(each) || each.before === undefined || hasGrown(each),
     )
+  }
+
+  #isLossy({ path }: Difference): boolean {
+    return this.#lossy.has(path[0])
   }
 
   #isVersion(difference: Difference): boolean {

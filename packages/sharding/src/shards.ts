@@ -99,6 +99,8 @@ export class Shards implements EntryHost {
   version = 0
   nestedCallCount = 0
   savedAtMs = Number.NEGATIVE_INFINITY
+  refusedAtMs = Number.NEGATIVE_INFINITY
+  readBackAtMs = Number.NEGATIVE_INFINITY
   /** Whether this member has joined the ring. Until then it takes no shards, as `leave()` would not hand them over. */
   isHosting = false
   isLeaving = false
@@ -115,7 +117,7 @@ export class Shards implements EntryHost {
     this.reports = new Reports(settings)
     this.checkpoints = new Checkpoints(settings, this.reports, closed)
     this.all = Array.from({ length: SHARD_COUNT }, (_, index) => new Shard(index, this))
-    this.partitions = new PartitionWatch(settings.system, placement, (wasDead) => {
+    this.partitions = new PartitionWatch(settings, placement, (wasDead) => {
       if (this.isDraining) return
       // The copies stay, but serve again only after any other holder has delivered its own.
       for (const shard of this.all) if (shard.isHeld && (wasDead || !shard.isKept)) shard.setHeld(false)

@@ -27,6 +27,20 @@ export function encodeSnapshot(value: unknown): Uint8Array {
   return withHeader(TABLE, JSON.stringify(tableOf(value)))
 }
 
+/** Encodes a state that has no snapshot, with each unsupported value as JSON shows it. */
+export function encodeDegraded(state: object): Uint8Array {
+  const degraded = (value: unknown): unknown => {
+    if (typeof value === 'function' || typeof value === 'symbol') return undefined
+    try {
+      if (typeof value === 'object' && value !== null) partsOf(value)
+      return value
+    } catch {
+      return decodeSnapshot(encodeOutline(value as object))
+    }
+  }
+  return withHeader(TABLE, JSON.stringify(tableOf(state, degraded)))
+}
+
 /**
  * Encodes what JSON shows of a state that has no snapshot. An outline can be compared, but not restored. It is partial
  * unless every class instance converts to a string, as ids and decimals do.
@@ -92,7 +106,7 @@ function isPreserved(value: unknown, depth: number, seen: Set<object>): boolean 
 }
 
 /** Lists each object once, so that shared references, cycles and any depth survive. Row 0 wraps the value. */
-function tableOf(root: unknown): Row[] {
+function tableOf(root: unknown, convert = (value: unknown): unknown => value): Row[] {
   const indexes = new Map<object, number>([[[root], 0]])
   const cellOf = (value: unknown): Cell => {
     if (value === null || typeof value === 'string' || typeof value === 'boolean') return value
@@ -102,7 +116,7 @@ function tableOf(root: unknown): Row[] {
     if (!indexes.has(value)) indexes.set(value, indexes.size)
     return [indexes.get(value)!]
   }
-  return Array.from(indexes.keys(), (object) => partsOf(object).map(cellOf) as Row)
+  return Array.from(indexes.keys(), (object) => partsOf(object).map((part) => cellOf(convert(part))) as Row)
 }
 
 function partsOf(object: object): unknown[] {

@@ -33,14 +33,13 @@ export class Unloading {
     const startMs = system.now()
     const excess = this.#isFull ? keyCount - Math.floor(LOW_WATER * maxKeys) : 0
     const isIdle = ({ usedAtMs }: Entry): boolean => startMs - usedAtMs >= idleMs
-    const mayGo = (entry: Entry): boolean =>
-      !checkpoints.isFailing(entry) && (keyCount >= maxKeys || !entry.store.isNeeded)
+    const mayGo = (entry: Entry): boolean => !checkpoints.isFailing(entry) && !entry.store.isNeeded
     const candidates: Entry[] = []
     for (const { entries } of all.filter((shard) => shard.entries.size > 0 && shard.isServing))
       for (const entry of entries.values())
         if (!entry.isBusy && (excess > 0 || isIdle(entry)) && mayGo(entry)) candidates.push(entry)
     const chosen = candidates
-      .sort((a, b) => Number(a.store.isNeeded) - Number(b.store.isNeeded) || a.usedAtMs - b.usedAtMs)
+      .sort((a, b) => a.usedAtMs - b.usedAtMs)
       .filter((entry, at) => at < excess || isIdle(entry))
     const queue = chosen.values()
     const yieldIfBusy = timeSlices(system)

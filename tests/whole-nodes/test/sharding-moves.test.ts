@@ -82,6 +82,18 @@ it('a key without a snapshot stays callable on its holder, is reported, and move
   expect([b.rooms.metrics().keys > 0, codesOf(a), await finish(appendAll(b, 3))]).toEqual([true, [], [3]])
 })
 
+it('a leaving host hands over a state with class instances as JSON shows them, and warns', async () => {
+  const { start, job, finish } = scene()
+  const a = await start('a')
+  await finish(a.rooms.for('x').run(job(({ ops }) => ops.push(1, new URL('urn:room:1')))))
+  const b = await start('b')
+  await finish(a.node.leave())
+  expect([await finish(b.rooms.for('x').read()), a.warnings]).toEqual([
+    [1, 'urn:room:1'],
+    ['HEARSAY_SHARDING_STATE_LOST'],
+  ])
+})
+
 it('a method that makes the state unmovable during its handover is rejected, and earlier calls are kept', async () => {
   const { cluster, start, job, sleep, finish } = scene()
   const a = await start('a')

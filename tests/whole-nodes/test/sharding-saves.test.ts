@@ -191,7 +191,7 @@ it.each([1, 3])('save can call another key while all of %i hosts leave', async (
   expect([database.size, database.get('index')!.ops.toSorted()]).toEqual([KEYS.length + 1, KEYS.toSorted()])
 })
 
-describe.each(['a short pause', "another host's crash", 'an outage', 'a failed method'])(
+describe.each(['a short pause', 'a long pause', "another host's crash", 'an outage', 'a failed method'])(
   'after %s, a copy is kept',
   (fault) => {
     const loads: Record<string, (row: Room | undefined, now: number) => object> = {
@@ -213,6 +213,8 @@ describe.each(['a short pause', "another host's crash", 'an outage', 'a failed m
         await runAll(job((room) => Object.assign(room, { seats: 3 }).ops.push(op)))
         isDown = fault === 'an outage' && op === 2
         if (fault === 'a short pause' && op === 2) a.process.pause(3100)
+        if (fault === 'a long pause' && op === 2) a.process.pause(16_000)
+        if (fault === 'a long pause') await cluster.wait(20_000)
         await cluster.wait(6000)
         if (fault === 'a failed method') await runAll(job(async () => fail()))
       }
@@ -263,6 +265,33 @@ it('a save that checks a revision without writing the new one back keeps working
     await cluster.wait(5000)
   }
   expect([row.ops, a.warnings]).toEqual([upTo(3), []])
+})
+
+it('a save that advances a counter of any name in the row only keeps working', async () => {
+  const { cluster, database, start, save, finish } = scene()
+  type Row = Room & { seq?: number }
+  const seqOf = (row: Row | undefined) => row?.seq ?? 0
+  const a = await start('a', {
+    save: (key: string, room: Row) =>
+      seqOf(room) === seqOf(database.get(key)) && save(key, { ...room, seq: seqOf(room) + 1 } as Row),
+  })
+  for (const op of upTo(3)) {
+    await finish(Promise.all(KEYS.map((key) => a.rooms.for(key).append(op))))
+    await cluster.wait(5000)
+  }
+  expect([KEYS.map((key) => database.get(key)!.ops), a.warnings]).toEqual([KEYS.map(() => upTo(3)), []])
+})
+
+it('a save that fails midway keeps the progress that it has recorded in the state', async () => {
+  const { cluster, start, finish } = scene()
+  const written: unknown[] = []
+  const save = (_: string, { ops }: Room) => {
+    while (ops.length > 0) if (written.push(ops.shift()) === 1) fail()
+  }
+  const room = (await start('a', { save })).rooms.for('x')
+  await finish(Promise.all([room.append(1), room.append(2)]))
+  await cluster.wait(6000)
+  expect(written).toEqual([1, 2])
 })
 
 it('a change that unawaited work makes during a save is saved too', async () => {

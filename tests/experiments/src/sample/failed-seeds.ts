@@ -120,4 +120,14 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [242],
     reason: 'a restarted member without seeds kept its stale copy after it had found the cluster',
   },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [284, 306, 430],
+    reason: 'a row was attributed to the wrong writer after a failed save',
+  },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [351],
+    reason: 'a seed that had answered while leaving was found late after its restart',
+  },
 ]
