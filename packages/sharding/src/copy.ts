@@ -158,7 +158,7 @@ export class Copy {
     const updated = (bytes: Uint8Array): Uint8Array => {
       const value = decodeSnapshot(bytes)
       applyDifferences(value, updates)
-      return isOutline(bytes) ? encodeOutline(value as object) : encodeSnapshot(value)
+      return isOutline(bytes) ? encodeOutline(value as object, isPartial(bytes)) : encodeSnapshot(value)
     }
     this.base &&= updated(this.base)
     if (!this.detach(updated(this.snapshot()))) applyDifferences(this.state, updates)

@@ -17,8 +17,9 @@ import { TimeoutError } from './time-limit.ts'
 const LATE_COMMIT_MS = 60_000
 /** How long after its timeout a hanging save blocks the next one. */
 const HUNG_SAVE_MS = 15_000
-/** Minimum time between the saves of a host that are read back. */
-const READ_BACK_MS = 1000
+/** Bounds of the growing interval between the saves of a host that are read back. */
+const FIRST_READ_BACK_MS = 1000
+const LAST_READ_BACK_MS = 60_000
 /** Number of refusals, each after a successful save of another key, that rule out a failing database. */
 const CONCLUSIVE_REFUSALS = 7
 
@@ -35,7 +36,9 @@ export interface StoreHost {
   /** When the latest successful save of any key started, which shows that the database worked after that time. */
   savedAtMs: number
   refusedAtMs: number
-  readBackAtMs: number
+  readBack: { readonly nextAtMs: number; readonly count: number }
+  /** Until when a durable save with an unknown outcome may commit, and so outdate a copy that was loaded meanwhile. */
+  unsettledUntilMs: number
 }
 
 interface StoreEntry {
@@ -114,6 +117,7 @@ export class KeyStore {
     const { epoch } = partitions
     if (this.copy === undefined) this.install(await this.#load(), epoch)
     if (settings.save && this.doubt() >= Doubt.partition) await this.#check() // mutant: check-before-serving
+    if (settings.system.now() < this.#host.unsettledUntilMs) this.doubt(Doubt.partition)
   }
 
   /** Saves the copy if it has changed. Rejects, and keeps the copy, unless the database has all of it afterwards. */
@@ -146,6 +150,8 @@ export class KeyStore {
       copy.changedAtMs = undefined
     } catch (error) {
       this.copy = undefined // mutant: reset-durable
+      if (!(error instanceof RefusedError))
+        this.#host.unsettledUntilMs = this.#host.settings.system.now() + 5 * LATE_COMMIT_MS
       throw error
     }
   }
@@ -175,14 +181,17 @@ export class KeyStore {
     let snapshot = this.copy!.snapshot()
     const isDirty = this.copy!.isDirty(snapshot)
     const isContended = isDirty && (this.doubt() > Doubt.none || this.#host.partitions.isSplit)
+    // A load may renew a token that a partial outline hides, so such a copy is checked only with good reason.
+    const isCheckable = !isPartial(snapshot) || this.isNeeded || this.copy!.doubt > Doubt.none
     // mutant: check-before-saving
-    if (isContended || this.isWatching || (this.hasFailedMethod && !isDirty)) {
+    if (isCheckable && (isContended || this.isWatching || (this.hasFailedMethod && !isDirty))) {
       const row = await this.#check()
       if (row && isContended) this.#unexplained = { row, base: this.copy!.base }
       // That load may have renewed an ETag which the application keeps elsewhere, so a retry could overwrite the row.
       if (
         row &&
         this.#refusals &&
+        !isContended &&
         this.copy!.base &&
         !this.#host.rows.mayBeMissing(decodeSnapshot(row.base!), this.copy!.known().base)
       )
@@ -212,9 +221,8 @@ export class KeyStore {
     const copy = this.copy!
     const changesSince = (before: Uint8Array): Difference[] =>
       copy.isVersionBehind ? [] : differences(decodeSnapshot(before), decodeSnapshot(copy.base!))
-    const previous = copy.base ?? snapshot
     await this.#save(snapshot)
-    if (copy.isVersionBehind) return this.#readBack(copy, previous)
+    if (copy.isVersionBehind) return this.#readBack(copy)
     const changes = changesSince(snapshot)
     if (changes.every(rows.isMetadata)) return rows.learn(changes)
     const saved = copy.base!
@@ -226,18 +234,16 @@ export class KeyStore {
    * Without a version in the state, only a row's data shows another writer. So a sample of the saves is read back, to
    * learn which fields differ even without one. A failure of this load is no failure of the save.
    */
-  async #readBack(copy: Copy, previous: Uint8Array): Promise<void> {
+  async #readBack(copy: Copy): Promise<void> {
     const host = this.#host
     const now = host.settings.system.now()
     const { epoch } = host.partitions
-    if (now < host.readBackAtMs + READ_BACK_MS || host.isDraining || this.isNeeded) return
-    host.readBackAtMs = now
+    const { nextAtMs, count } = host.readBack
+    if (now < nextAtMs || host.isDraining || this.isNeeded || isPartial(copy.base!)) return
+    host.readBack = { nextAtMs: now + Math.min(FIRST_READ_BACK_MS * 2 ** count, LAST_READ_BACK_MS), count: count + 1 }
     const row = await this.#load().catch(() => undefined)
     if (row === undefined || host.partitions.doubtSince(epoch) > Doubt.none || isSameBytes(row.base!, copy.base)) return
-    this.#adopt(
-      copy,
-      host.rows.calibrate(decodeSnapshot(previous), decodeSnapshot(copy.base!), decodeSnapshot(row.base!)),
-    )
+    host.rows.calibrate(decodeSnapshot(copy.base!), decodeSnapshot(row.base!))
   }
 
   async #save(snapshot: Uint8Array): Promise<void> {
@@ -248,7 +254,10 @@ export class KeyStore {
     const state = copy.restore(key)
     const startMs = system.now()
     try {
-      if ((await this.#entry.callBack(() => save!(key, state))) === false) throw new RefusedError()
+      const result = await this.#entry.callBack(() => save!(key, state))
+      if (result === false) throw new RefusedError()
+      if (durable && result === 0)
+        throw new TypeError('save() returned 0. Return false if no row was written, and otherwise true')
     } catch (error) {
       copy.addAttempt(snapshot, error instanceof RefusedError) // mutant: remember-attempt
       this.#watch()
@@ -297,11 +306,15 @@ export class KeyStore {
     if (verdict !== 'own') {
       const first = decodeSnapshot(row.base!)
       row = await this.#load()
-      const { tokens, reverted, isUninterrupted } = changedByLoad(first, decodeSnapshot(row.base!), copy.known())
+      const { tokens, reverted, isUninterrupted } = changedByLoad(
+        first,
+        decodeSnapshot(row.base!),
+        copy.known(),
+        this.#host.rows.isLossy,
+      )
       verdict = this.#compare(copy, row, reverted)
       // These loads have fenced the copy off. It may have the new token only if nobody else has written.
-      const isSole =
-        isUninterrupted || (verdict === 'expected' && doubt === Doubt.none && !this.#host.partitions.isSplit)
+      const isSole = isUninterrupted || (verdict === 'expected' && doubt < Doubt.absence)
       if (tokens.length > 0 && verdict !== 'own') verdict = isSole && verdict !== 'newer' ? 'own' : 'newer'
       if (verdict === 'own') this.#adopt(copy, tokens)
     }

@@ -28,8 +28,8 @@ export interface ShardedStateOptions<
   Snapshot = unknown,
 > {
   /**
-   * Returns the state of a key that no member has in memory. Also called to check a doubtful copy. It must throw if the
-   * database is unavailable.
+   * Returns the state of a key that no member has in memory. Also called to check a doubtful copy, and after some
+   * saves. It must throw if the database is unavailable.
    */
   readonly load: (key: string) => State | Promise<State>
   /**

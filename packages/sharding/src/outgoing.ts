@@ -192,7 +192,7 @@ export class Outgoing {
     )
     this.#transfers.set(id, transfer)
     for (const shard of batch.keys()) shard.isFrozen = true
-    const reply = await this.#ask(to, 'offer', { id, shards })
+    const reply = await this.#ask(to, 'offer', { id, shards, lossy: this.#shards.rows.lossyFields() })
     const accepted = new Set(isShardList(reply) ? reply : [])
     for (const [shard, entries] of batch) {
       shard.isFrozen = false

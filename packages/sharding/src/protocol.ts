@@ -84,10 +84,15 @@ export interface ClaimReply {
 /** A shard in a handover offer. `isHeld` is false for copies that the sender has kept from a failed handover. */
 export type OfferedShard = readonly [index: number, isHeld: boolean, keys: readonly string[]]
 
+/** A field that `load` returns with less or with other data than was saved. */
+export type LossyField = readonly [name: string, kind: 'less' | 'other']
+
 /** A request that offers shards to their new owner. The reply lists the accepted shards. */
 export interface Offer {
   readonly id: string
   readonly shards: readonly OfferedShard[]
+  /** What the sender has learned about rows, without which the receiver would misjudge these copies. */
+  readonly lossy?: readonly LossyField[]
 }
 
 /** The id of a copy's load, the time since its last load or save, and the number of methods run since the load. */
@@ -160,13 +165,14 @@ export function parseClaim(body: unknown): Claim {
 }
 
 export function parseOffer(body: unknown): Offer {
-  const { id, shards } = Object(body) as Offer
+  const { id, shards, lossy = [] } = Object(body) as Offer
+  const hasFields = isListOf(lossy, (field) => isListOf(field, isString, 2))
   const isOffered = (shard: OfferedShard): boolean =>
     Array.isArray(shard) &&
     isShard(shard[0]) &&
     typeof shard[1] === 'boolean' &&
     isListOf(shard[2], (key) => isKey(key) && shardOf(key) === shard[0])
-  if (isKey(id) && isListOf(shards, isOffered, SHARD_COUNT)) return body as Offer
+  if (isKey(id) && hasFields && isListOf(shards, isOffered, SHARD_COUNT)) return body as Offer
   throw malformed('offer')
 }
 

@@ -3,6 +3,7 @@
  * may omit fields, a replica may lag, and some clients report a missing row while their server is down.
  */
 import { at, type Difference, differences, includesAll, isEqual, isScalar, numberOf } from './differences.ts'
+import type { LossyField } from './protocol.ts'
 
 /** The decoded snapshots that a copy knows of its key. */
 export interface Known {
@@ -24,27 +25,41 @@ export const MAX_LEARNED_FIELDS = 64
 
 export class RowComparison {
   readonly #setBySave = new Set<string>()
-  /** The top-level fields that `load` has returned differently just after a save. */
-  readonly #lossy = new Set<string | undefined>()
-  /** Whether `save` has been seen to advance a version in the row only. */
-  hasUnwrittenVersion = false
+  /**
+   * The top-level fields that `load` has returned differently just after a save: with less data, or with other data.
+   */
+  readonly #lossy = new Map<string, LossyField[1]>()
 
   /** Records fields that `save` is known to set, so that versions of any name are recognized. */
   learn(found: readonly Difference[]): void {
     for (const { path } of found) if (this.#setBySave.size < MAX_LEARNED_FIELDS) this.#setBySave.add(path.join('.'))
   }
 
-  /** Learns from a row that was read back after a save of `saved` over `previous`. Returns the metadata to adopt. */
-  calibrate(previous: unknown, saved: unknown, row: unknown): Difference[] {
-    const found = differences(saved, row)
-    const isOfDatabase = (each: Difference): boolean =>
-      each.path.length > 0 && (isStep(each) || this.isMetadata(each)) && isEqual(each.before, at(previous, each.path))
-    const updates = found.filter(isOfDatabase)
-    this.learn(updates)
-    this.hasUnwrittenVersion ||= updates.length > 0
-    for (const each of found)
-      if (!isOfDatabase(each) && this.#lossy.size < MAX_LEARNED_FIELDS) this.#lossy.add(each.path[0])
-    return updates
+  /** Learns from a row that was read back just after a save. */
+  calibrate(saved: unknown, row: unknown): void {
+    for (const each of differences(saved, row)) {
+      this.addLossy([[each.path[0] ?? '', isLess(each) ? 'less' : 'other']])
+    }
+  }
+
+  lossyFields(): LossyField[] {
+    return [...this.#lossy]
+  }
+
+  addLossy(fields: readonly LossyField[]): void {
+    for (const [name, kind] of fields)
+      if (this.#lossy.get(name) !== 'other' && this.#lossy.size < MAX_LEARNED_FIELDS) this.#lossy.set(name, kind)
+  }
+
+  /** Whether a field that is not stored intact could be a version. */
+  get hasUnwrittenVersion(): boolean {
+    return [...this.#lossy.values()].includes('other')
+  }
+
+  /** Whether a field has differed in this way without another writer. */
+  readonly isLossy = (difference: Difference): boolean => {
+    const kind = this.#lossy.get(difference.path[0] ?? '')
+    return kind === 'other' || (kind === 'less' && isLess(difference))
   }
 
   /** Whether a difference is a version or a modification time that has advanced. */
@@ -76,17 +91,20 @@ export class RowComparison {
     for (const [attempt, { value, isRefused }] of Array.from(attempts.entries()).reverse()) {
       // A refused save has not raised the version, so another writer has made the same change.
       if (isRefused || !fromBase.some(({ path, after }) => isEqual(after, at(value, path)))) continue
-      const found = differences(value, row).filter((each) => !this.#isLossy(each))
+      const found = differences(value, row).filter((each) => !this.isLossy(each) || this.isMetadata(each))
       const updates = found.filter(
         (each) => this.isMetadata(each) || (isStep(each) && isEqual(each.before, at(base, each.path))),
       )
       if (updates.length === found.length || (!hadRival && updates.some(isStep) && !found.some(hasGrown)))
         return { attempt, updates: updates.filter(isUntouched) }
     }
-    if (!isVersionBehind || !this.hasUnwrittenVersion || fromBase.some(hasGrown)) return undefined
-    const updates = fromBase.filter((each) => this.#isVersion(each) && isUntouched(each))
-    const isOfOwnSave = (each: Difference): boolean => isStep(each) || (!hadRival && Number.isNaN(numberOf(each.after)))
-    return updates.some(isOfOwnSave) ? { attempt: -1, updates } : undefined
+    if (!isVersionBehind || !fromBase.every((each) => this.isLossy(each) || isTime(each))) return undefined
+    // Only a refusal shows that a field of any other name is a version.
+    const wasRefused = attempts.at(-1)?.isRefused === true
+    const isOfOwnSave = (each: Difference): boolean =>
+      this.isLossy(each) && isUntouched(each) && (this.isMetadata(each) || (wasRefused && mayBeVersion(each)))
+    const updates = fromBase.filter(isOfOwnSave)
+    return updates.length > 0 ? { attempt: -1, updates } : undefined
   }
 
   /** Whether a row that differs from the base would do so without another writer too. */
@@ -100,7 +118,7 @@ export class RowComparison {
       versions.every((path) => numberOf(at(row, path)) <= numberOf(at(base, path)) && Boolean(at(row, path)))
     )
       return true
-    return found.every((each) => this.#isLossy(each) || isTime(each))
+    return found.every((each) => this.isLossy(each) || isTime(each))
   }
 
   /** Whether a row proves another writer: it has a later version, or other additions to a list than the copy has. */
@@ -111,7 +129,7 @@ export class RowComparison {
       // The methods may write the row, and its version, themselves.
       if (this.#isVersion(each)) return !isEqual(after, own) && !(numberOf(after) < numberOf(own))
       const isOwn = includesAll(own, after) || attempts.some(({ value }) => includesAll(at(value, path), after))
-      return hasGrown(each) && !this.#isLossy(each) && !isOwn && includesAll(own, before) && !isEqual(own, before)
+      return hasGrown(each) && !this.isLossy(each) && !isOwn && includesAll(own, before) && !isEqual(own, before)
     })
   }
 
@@ -129,10 +147,6 @@ export class RowComparison {
     )
   }
 
-  #isLossy({ path }: Difference): boolean {
-    return this.#lossy.has(path[0])
-  }
-
   #isVersion(difference: Difference): boolean {
     const name = difference.path.at(-1) ?? ''
     const isCounter = !TIMESTAMP_NAME.test(name) && numberOf(difference.after) < FIRST_TIMESTAMP
@@ -148,14 +162,17 @@ export function changedByLoad(
   first: unknown,
   second: unknown,
   { base, current }: Known,
+  isLossy: (difference: Difference) => boolean,
 ): { tokens: Difference[]; reverted: Difference[]; isUninterrupted: boolean } {
   const all = differences(first, second)
   const isOfLoad = ({ path, after }: Difference): boolean =>
     path.length > 0 && isScalar(after) && isEqual(at(base, path), at(current, path))
-  const found = all.every(isOfLoad) ? all : []
+  const found = all.every((each) => isOfLoad(each) || isTime(each)) ? all.filter(isOfLoad) : []
   const isCounter = ({ before, after }: Difference): boolean =>
     Number.isInteger(numberOf(after)) && numberOf(after) > numberOf(before) && numberOf(after) < FIRST_TIMESTAMP
-  const tokens = found.filter((each) => isCounter(each) || /fenc|owner|lease/i.test(each.path.at(-1)!))
+  const tokens = found.filter(
+    (each) => isCounter(each) || isLossy(each) || /fenc|owner|lease|^token$/i.test(each.path.at(-1)!),
+  )
   return {
     tokens,
     reverted: found.map((each) => ({ ...each, after: at(base, each.path) })),
@@ -168,4 +185,6 @@ export function changedByLoad(
 const isStep = ({ before, after }: Difference): boolean => numberOf(after) === numberOf(before ?? 0) + 1
 const isTime = ({ before, after }: Difference): boolean =>
   [before, after].every((value) => numberOf(value) >= 1000 * FIRST_TIMESTAMP)
+const isLess = ({ before, after }: Difference): boolean => !after || includesAll(before, after)
+const mayBeVersion = ({ path, after }: Difference): boolean => path.length > 0 && isScalar(after) && Boolean(after)
 const hasGrown = ({ before, after }: Difference): boolean => includesAll(after, before)

@@ -100,7 +100,8 @@ export class Shards implements EntryHost {
   nestedCallCount = 0
   savedAtMs = Number.NEGATIVE_INFINITY
   refusedAtMs = Number.NEGATIVE_INFINITY
-  readBackAtMs = Number.NEGATIVE_INFINITY
+  unsettledUntilMs = Number.NEGATIVE_INFINITY
+  readBack = { nextAtMs: Number.NEGATIVE_INFINITY, count: 0 }
   /** Whether this member has joined the ring. Until then it takes no shards, as `leave()` would not hand them over. */
   isHosting = false
   isLeaving = false

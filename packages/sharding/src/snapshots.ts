@@ -45,8 +45,8 @@ export function encodeDegraded(state: object): Uint8Array {
  * Encodes what JSON shows of a state that has no snapshot. An outline can be compared, but not restored. It is partial
  * unless every class instance converts to a string, as ids and decimals do.
  */
-export function encodeOutline(state: object): Uint8Array {
-  let format = OUTLINE
+export function encodeOutline(state: object, wasPartial = false): Uint8Array {
+  let format = wasPartial ? PARTIAL_OUTLINE : OUTLINE
   function visible(this: Record<string, unknown>, name: string, value: unknown): unknown {
     const original = this[name]
     const isData = [Object, Array, Map, Set, Buffer, Uint8Array].includes(Object(original).constructor)
