@@ -148,6 +148,7 @@ export class Copy {
       current: decodeSnapshot(this.snapshot()),
       base: decodeSnapshot(this.base ?? this.snapshot()),
       isVersionBehind: this.isVersionBehind,
+      ageMs: this.#settings.system.now() - this.#syncedAtMs,
       attempts: this.possibleWrites.map(([bytes, isRefused]) => ({ value: decodeSnapshot(bytes), isRefused })),
     }
   }

@@ -243,7 +243,7 @@ export class KeyStore {
     host.readBack = { nextAtMs: now + Math.min(FIRST_READ_BACK_MS * 2 ** count, LAST_READ_BACK_MS), count: count + 1 }
     const row = await this.#load().catch(() => undefined)
     if (row === undefined || host.partitions.doubtSince(epoch) > Doubt.none || isSameBytes(row.base!, copy.base)) return
-    host.rows.calibrate(decodeSnapshot(copy.base!), decodeSnapshot(row.base!))
+    copy.adopt(host.rows.calibrate(decodeSnapshot(copy.base!), decodeSnapshot(row.base!)))
   }
 
   async #save(snapshot: Uint8Array): Promise<void> {
@@ -342,8 +342,9 @@ export class KeyStore {
     // An outline may hide what another holder has changed.
     const isComparable = !isPartial(row.base!) || (copy.doubt === Doubt.none && !partitions.isSplit)
     const own = isComparable && rows.findOwnWrite(value, known, copy.doubt === Doubt.absence)
-    if (!own) return rows.isNewer(value, known) ? 'newer' : rows.isExpected(value, known) ? 'expected' : 'differs'
+    if (!own) return rows.isExpected(value, known) ? 'expected' : rows.isNewer(value, known) ? 'newer' : 'differs'
     copy.base = copy.possibleWrites[own.attempt]?.[0] ?? copy.base
+    copy.isVersionBehind ||= own.attempt >= 0
     this.#adopt(copy, own.updates)
     return 'own'
   }

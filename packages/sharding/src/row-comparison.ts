@@ -12,6 +12,8 @@ export interface Known {
   readonly base: unknown
   /** Whether the base is from a save that did not write a new version back into the state. */
   readonly isVersionBehind: boolean
+  /** Time since the base was loaded or saved. */
+  readonly ageMs: number
   /** What its unsuccessful saves were writing. */
   readonly attempts: readonly { readonly value: unknown; readonly isRefused: boolean }[]
 }
@@ -20,6 +22,9 @@ const VERSION_NAME = /^_*(_v|rev|revision|e_?tag|cas|(lock|row|resource)?_?versi
 const TIMESTAMP_NAME = /^_*(last_?)?(updated|modified|saved)/i
 /** Numbers from this value on are timestamps rather than counters. */
 const FIRST_TIMESTAMP = 1e9
+/** Time after which `load` is assumed to see a save. */
+const REPLICA_LAG_MS = 10_000
+const TOKEN_NAME = /fenc|owner|lease|^token$/i
 /** Maximum number of fields that a sharded state remembers as being set by `save`, and as not being stored intact. */
 export const MAX_LEARNED_FIELDS = 64
 
@@ -35,11 +40,13 @@ export class RowComparison {
     for (const { path } of found) if (this.#setBySave.size < MAX_LEARNED_FIELDS) this.#setBySave.add(path.join('.'))
   }
 
-  /** Learns from a row that was read back just after a save. */
-  calibrate(saved: unknown, row: unknown): void {
-    for (const each of differences(saved, row)) {
+  /** Learns from a row that was read back just after a save. Returns the fencing token that this load has raised. */
+  calibrate(saved: unknown, row: unknown): Difference[] {
+    const found = differences(saved, row)
+    for (const each of found) {
       this.addLossy([[each.path[0] ?? '', isLess(each) ? 'less' : 'other']])
     }
+    return found.filter((each) => isStep(each) && TOKEN_NAME.test(each.path.at(-1) ?? ''))
   }
 
   lossyFields(): LossyField[] {
@@ -95,31 +102,37 @@ export class RowComparison {
       const updates = found.filter(
         (each) => this.isMetadata(each) || (isStep(each) && isEqual(each.before, at(base, each.path))),
       )
-      if (updates.length === found.length || (!hadRival && updates.some(isStep) && !found.some(hasGrown)))
+      if (
+        updates.length === found.length ||
+        (!hadRival && updates.some((each) => isStep(each) || this.#isVersion(each)) && !found.some(hasGrown))
+      )
         return { attempt, updates: updates.filter(isUntouched) }
     }
-    if (!isVersionBehind || !fromBase.every((each) => this.isLossy(each) || isTime(each))) return undefined
-    // Only a refusal shows that a field of any other name is a version.
-    const wasRefused = attempts.at(-1)?.isRefused === true
+    if (!isVersionBehind) return undefined
+    // Only a failed save suggests that a field of any other name is a version. A replica may lag meanwhile.
+    const wasRefused = attempts.length > 0 && (attempts.at(-1)!.isRefused || known.ageMs > REPLICA_LAG_MS)
     const isOfOwnSave = (each: Difference): boolean =>
       this.isLossy(each) && isUntouched(each) && (this.isMetadata(each) || (wasRefused && mayBeVersion(each)))
     const updates = fromBase.filter(isOfOwnSave)
-    return updates.length > 0 ? { attempt: -1, updates } : undefined
+    // One step of the version leaves no room for another writer, whatever else differs.
+    const isOneSave = updates.some((each) => this.#isVersion(each) && isStep(each))
+    const isOwn = isOneSave || (updates.length > 0 && fromBase.every(this.#isHarmless))
+    return isOwn ? { attempt: -1, updates } : undefined
   }
 
   /** Whether a row that differs from the base would do so without another writer too. */
   isExpected(row: unknown, { base }: Pick<Known, 'base'>): boolean {
-    const found = differences(base, row)
     const versions = Array.from(this.#setBySave, (path) => path.split('.')).filter(
-      (path) => numberOf(at(base, path)) >= 0,
+      (path) => at(base, path) && isScalar(at(base, path)),
     )
-    if (
-      versions.length > 0 &&
-      versions.every((path) => numberOf(at(row, path)) <= numberOf(at(base, path)) && Boolean(at(row, path)))
-    )
-      return true
-    return found.every((each) => this.isLossy(each) || isTime(each))
+    const isNotLater = (path: string[]): boolean =>
+      isEqual(at(row, path), at(base, path)) ||
+      (Boolean(at(row, path)) && numberOf(at(row, path)) < numberOf(at(base, path)))
+    if (versions.length > 0 && versions.every(isNotLater)) return true
+    return differences(base, row).every((each) => this.#isHarmless(each) && !this.#isVersion(each))
   }
+
+  readonly #isHarmless = (each: Difference): boolean => this.isLossy(each) || isTime(each)
 
   /** Whether a row proves another writer: it has a later version, or other additions to a list than the copy has. */
   isNewer(row: unknown, { base, current, attempts }: Known): boolean {
@@ -170,9 +183,7 @@ export function changedByLoad(
   const found = all.every((each) => isOfLoad(each) || isTime(each)) ? all.filter(isOfLoad) : []
   const isCounter = ({ before, after }: Difference): boolean =>
     Number.isInteger(numberOf(after)) && numberOf(after) > numberOf(before) && numberOf(after) < FIRST_TIMESTAMP
-  const tokens = found.filter(
-    (each) => isCounter(each) || isLossy(each) || /fenc|owner|lease|^token$/i.test(each.path.at(-1)!),
-  )
+  const tokens = found.filter((each) => isCounter(each) || isLossy(each) || TOKEN_NAME.test(each.path.at(-1)!))
   return {
     tokens,
     reverted: found.map((each) => ({ ...each, after: at(base, each.path) })),
