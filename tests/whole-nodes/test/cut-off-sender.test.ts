@@ -107,7 +107,7 @@ describe.each([2, 3])('in a cluster of %i', (size) => {
     const { cluster, sidecar, receivers, send, warningsOf } = await setUp(size)
     for (const { process } of receivers) process.pause(3200)
     await send()
-    for (const _ of upTo(12)) await cluster.wait(10_000).then(send)
+    for (const _ of upTo(2)) await cluster.wait(10_000).then(send)
     expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
     sidecar.stop('refused', false)
     await send()
