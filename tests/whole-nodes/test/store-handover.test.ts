@@ -3,11 +3,11 @@
 import { randomBytes } from 'node:crypto'
 import { KvStore } from '@hearsay/kv'
 import { Memberlist } from '@hearsay/membership'
-import { type NodeOptions, register } from '@hearsay/node'
+import { lastWriterMap, type NodeOptions, register } from '@hearsay/node'
 import { Host } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
 import { Sidecar } from './sidecar.ts'
-import { Cluster, type Member, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
 
 const KEYS = 160
 const VALUE_BYTES = 10_000
@@ -545,4 +545,27 @@ it.each([300, undefined])('a leave with timeoutMs %s repairs a Go member that ha
   sidecar.start()
   await leave(timeoutMs)
   expect([peers[0]!.store.keys().length, old.warnings]).toEqual([1, []])
+})
+
+it.each([
+  ['a key that keeps changing on the peer', 0, (): string => 'busy'],
+  ['a store that takes several rounds to compare', 60_000, (at: number): string => `new-${at}`],
+])("a leaving member hands over a crashed writer's changes to %s", async (_, otherKeys, keyOf) => {
+  const { cluster, a, b, c } = await trio()
+  const put = ({ node }: Member, key: string, at: number, text = '') =>
+    node.kv.update(key, lastWriterMap, (map) => map.set(String(at), text))
+  await cluster.finish(Promise.all(upTo(otherKeys).map((at) => put(a, `old-${at}`, 0))))
+  const keepWriting = (): void => {
+    void put(b, 'busy', -1, String(cluster.world.now))
+    cluster.world.schedule(200, keepWriting)
+  }
+  keepWriting()
+  await cluster.wait(10_000)
+  cluster.isolate(c, [b])
+  await cluster.finish(Promise.all(upTo(300).map((at) => put(c, keyOf(at), at, 'x'.repeat(2000)))))
+  await cluster.wait(300)
+  c.process.crash()
+  await cluster.finish(a.node.leave())
+  expect(upTo(300).filter((at) => b.node.kv.get(keyOf(at), lastWriterMap)?.has(String(at)))).toHaveLength(300)
+  expect(a.warnings).not.toContain(LOSS)
 })

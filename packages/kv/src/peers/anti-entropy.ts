@@ -46,7 +46,7 @@ const MAX_NEW_MEMBERS = 2
 const MAX_QUESTIONS = 4096
 /** Maximum number of keys compared in one round. The next round continues with the rest. */
 export const MAX_COMPARED_KEYS = 16_384
-/** A round that reached the key limit still counts as complete with fewer differences, which are ordinary writes. */
+/** Except in a leave, a round that reached the key limit counts as complete with fewer differences than this. */
 const FEW_DIFFERENCES = MAX_COMPARED_KEYS / 100
 /** Time after which a leaving member repeats an unfinished comparison, since the member may have restarted. */
 const URGENT_ROUND_MS = 2000
@@ -120,6 +120,8 @@ interface Round {
   readonly endsAt: number
   /** Whether some differing buckets were deferred to the next comparison. */
   isCut: boolean
+  /** The buckets whose keys were sent during the leave, with the request to report even recent differences. */
+  asked?: readonly string[] | undefined
 }
 
 /** The whole values still to be sent to a member. */
@@ -148,6 +150,8 @@ export class AntiEntropy {
   #round: Round | undefined
   /** The comparisons of a leaving member, which run concurrently. */
   readonly #urgentRounds = new Map<string, Round>()
+  /** The buckets that consecutive rounds with each member have compared. Set once this member is leaving. */
+  #covered: Map<string, Set<string>> | undefined
   /**
    * The types whose totals are made to differ. A reply omits both equal and undeclared types, so only a difference
    * shows that a member, of any release, has the type.
@@ -201,6 +205,9 @@ export class AntiEntropy {
         this.#startOver()
         break
       case 'urgent':
+        // An earlier round may have skipped differences, so it proves too little for a leave.
+        if (this.#covered === undefined) for (const repair of this.#repairs.values()) repair.isLast = false
+        this.#covered ??= new Map()
         this.#probedCodecs = input.codecs
         for (const member of input.members) this.#compareNow(member)
         break
@@ -241,7 +248,7 @@ export class AntiEntropy {
     const now = new Set(names)
     this.#names = names
     for (const gone of [this.#due, this.#lossy]) for (const name of gone) if (!now.has(name)) gone.delete(name)
-    for (const gone of [this.#repairs, this.#disagreements, this.#urgentRounds])
+    for (const gone of [this.#repairs, this.#disagreements, this.#urgentRounds, this.#covered ?? new Map()])
       for (const name of gone.keys()) if (!now.has(name)) gone.delete(name)
     if (this.#round && !now.has(this.#round.member)) this.#endRound()
     const added = names.filter((name) => !before.has(name))
@@ -280,8 +287,8 @@ export class AntiEntropy {
     const isRunning = this.#now < (this.#urgentRounds.get(member)?.endsAt ?? 0)
     // A comparison during a repair would find the same differences again.
     if (isRunning || this.#repairs.has(member) || !this.#names.includes(member)) return
-    const isCut = this.#roundWith(member)?.isCut ?? false
-    this.#urgentRounds.set(member, { member, endsAt: this.#now + URGENT_ROUND_MS, isCut })
+    const { isCut = false, asked } = this.#roundWith(member) ?? {}
+    this.#urgentRounds.set(member, { member, endsAt: this.#now + URGENT_ROUND_MS, isCut, asked })
     this.#enqueue(member, undefined)
   }
 
@@ -342,7 +349,9 @@ export class AntiEntropy {
     const { isCut } = round
     this.#urgentRounds.delete(member)
     this.#effects.push({ kind: 'compared', member, differences })
-    if (!isCut || differences < FEW_DIFFERENCES) {
+    if (isCut) this.#covered?.set(member, new Set([...(this.#covered.get(member) ?? []), ...(round.asked ?? [])]))
+    else this.#covered?.delete(member)
+    if (!isCut || (differences < FEW_DIFFERENCES && this.#covered === undefined)) {
       const repair = this.#repairs.get(member)
       if (repair) repair.isLast = true
       else this.#effects.push({ kind: 'in-sync', member })
@@ -363,6 +372,7 @@ export class AntiEntropy {
       repair.payload = undefined
       if (kind === 'failed') {
         this.#repairs.delete(member)
+        this.#covered?.delete(member)
         this.#due.add(member)
         this.#compareSoon()
       } else this.#continueRepair(member, repair)
@@ -407,6 +417,8 @@ export class AntiEntropy {
       case 'differences': {
         const selected = yield* selectEntries(this.#store.entries(), (_, place) => request.places.has(place))
         this.#repair(member, this.#sendable(selected))
+        // A reply to a request from before the leave omits the keys that have changed recently.
+        if (this.#covered && this.#roundWith(member)?.asked === undefined) return
         return this.#compared(member, request.places.size)
       }
     }
@@ -430,7 +442,8 @@ export class AntiEntropy {
     const wanted: (BucketKeys & { readonly digests: Map<number, number> })[] = []
     for (const [codec, theirs] of types)
       for (const [bucket, sum] of (own.get(codec) ?? []).entries())
-        if (sum !== theirs[bucket]) wanted.push({ codec, bucket, digests: new Map() })
+        if (sum !== theirs[bucket] && !this.#covered?.get(member)?.has(`${codec} ${bucket}`))
+          wanted.push({ codec, bucket, digests: new Map() })
     if (wanted.length === 0) return this.#compared(member, 0)
     const bucketFor = this.#bucketFinder(wanted)
     const selected = yield* selectEntries(this.#store.entries(), (codecId, place) => !!bucketFor(codecId, place))
@@ -441,7 +454,7 @@ export class AntiEntropy {
     const buckets: BucketKeys[] = []
     let keyCount = 0
     // Start at a random bucket, so that the key limit does not always exclude the same ones.
-    const first = randomBelow(wanted.length, this.#random)
+    const first = this.#covered ? 0 : randomBelow(wanted.length, this.#random)
     for (const each of [...wanted.slice(first), ...wanted.slice(0, first)]) {
       if (buckets.length > 0 && keyCount + each.digests.size > MAX_COMPARED_KEYS) break
       keyCount += each.digests.size
@@ -449,7 +462,8 @@ export class AntiEntropy {
     }
     const round = this.#roundWith(member)
     if (round) round.isCut = buckets.length < wanted.length
-    this.#send(member, { kind: 'keys', isLossy: this.#lossy.delete(member), buckets })
+    if (round && this.#covered) round.asked = buckets.map(({ codec, bucket }) => `${codec} ${bucket}`)
+    this.#send(member, { kind: 'keys', isLossy: this.#lossy.delete(member) || this.#covered !== undefined, buckets })
   }
 
   *#answerKeys(member: string, { isLossy, buckets }: KeysMessage): Generator<void, void> {

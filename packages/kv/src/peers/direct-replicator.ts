@@ -204,6 +204,8 @@ export class DirectReplicator {
     this.requireTypes(codecIds)
     const payload = notice()
     for (const member of this.#links.connected()) this.#post(member, payload)
+    // Makes the comparisons strict from now on, even if no holder can be asked yet.
+    this.compareNow([])
     this.#askHolders()
   }
 
