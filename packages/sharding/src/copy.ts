@@ -17,7 +17,7 @@ export class Copy {
   readonly #origin: number
   /** When the state was last loaded or saved, by the local monotonic clock. */
   #syncedAtMs: number
-  /** Whether the state was loaded by a member that had never seen another one. */
+  /** Whether the state was loaded by a member that had not found the cluster. */
   #isLoadedAlone = false
   /** Number of snapshots that have differed from their predecessors. */
   #revision = 0

@@ -32,7 +32,6 @@ export interface StoreHost {
   readonly partitions: PartitionWatch
   readonly rows: RowComparison
   readonly isDraining: boolean
-  readonly placement: { readonly hasHadPeers: boolean }
   /** When the latest successful save of any key started, which shows that the database worked after that time. */
   savedAtMs: number
   refusedAtMs: number
@@ -172,9 +171,10 @@ export class KeyStore {
   }
 
   async #load(): Promise<Copy> {
-    const { settings, placement } = this.#host
+    const { settings } = this.#host
+    const { isAlone } = this.#host.partitions
     const { load } = settings
-    return Copy.loaded(await this.#entry.callBack(() => load(this.#entry.key)), !placement.hasHadPeers, settings)
+    return Copy.loaded(await this.#entry.callBack(() => load(this.#entry.key)), isAlone, settings)
   }
 
   async #synchronize(): Promise<void> {

@@ -11,6 +11,8 @@ const PAUSE_MS = 3000
 const ABSENCE_MS = 15_000
 /** Time after a shorter pause within which this member learns whether it was declared dead. */
 const VERDICT_MS = 1000
+/** Time after meeting its first peer within which a member gives up the shards that it acquired alone. */
+const MERGE_MS = 2000
 /** How long a failed host may still be serving, without and with a `minMembers` that stops a minority. */
 const FAILED_HOST_MS = 24 * 3_600_000
 const STOPPED_HOST_MS = 300_000
@@ -28,6 +30,7 @@ export class PartitionWatch {
   #polledAtMs = Number.POSITIVE_INFINITY
   #polledAtWallMs = Number.POSITIVE_INFINITY
   #absenceEpoch = 0
+  #aloneAtMs = Number.NEGATIVE_INFINITY
   /** Increases with each event that puts all copies in doubt. */
   epoch = 0
   /** Until this time, saves wait to learn whether this member was declared dead. */
@@ -55,6 +58,11 @@ export class PartitionWatch {
     return false
   }
 
+  /** Whether this member may hold shards only because it had not found the cluster. */
+  get isAlone(): boolean {
+    return !this.#placement.hasHadPeers || this.#system.now() - this.#aloneAtMs < MERGE_MS
+  }
+
   doubtSince(epoch: number): number {
     this.poll()
     return this.#absenceEpoch > epoch ? Doubt.absence : this.epoch > epoch ? Doubt.partition : Doubt.none
@@ -69,6 +77,7 @@ export class PartitionWatch {
     const wallNow = this.#system.wallNow?.() ?? now
     const gapMs = Math.max(now - this.#polledAtMs, wallNow - this.#polledAtWallMs)
     this.#polledAtMs = now
+    if (!this.#placement.hasHadPeers) this.#aloneAtMs = now
     this.#polledAtWallMs = wallNow
     if (gapMs <= PAUSE_MS || !this.#placement.hasHadPeers) return // mutant: notice-pause
     if (gapMs > ABSENCE_MS) this.#absenceEpoch = ++this.epoch

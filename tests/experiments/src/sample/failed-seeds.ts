@@ -130,4 +130,9 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [351],
     reason: 'a seed that had answered while leaving was found late after its restart',
   },
+  {
+    command: 'durability --level memory --seed SEED',
+    seeds: [507],
+    reason: 'an empty copy that was loaded just after a lone start won its conflict',
+  },
 ]
