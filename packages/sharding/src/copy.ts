@@ -7,7 +7,16 @@ import { applyDifferences, at, type Difference, differences } from './difference
 import type { Settings } from './options.ts'
 import { type Attempt, type DeliveredKey, Doubt, type History, type Lineage, MAX_SAVE_ATTEMPTS } from './protocol.ts'
 import type { Known } from './row-comparison.ts'
-import { decodeSnapshot, encodeOutline, encodeSnapshot, isOutline, isPartial, isSameBytes } from './snapshots.ts'
+import {
+  decodeSnapshot,
+  define,
+  encodeOutline,
+  encodeSnapshot,
+  isOutline,
+  isPartial,
+  isPlain,
+  isSameBytes,
+} from './snapshots.ts'
 
 const NO_ATTEMPTS: readonly Attempt[] = []
 
@@ -35,6 +44,8 @@ export class Copy {
   snapshotError: unknown
   /** The snapshot of what was last loaded or saved. Unknown for a copy from a host of an earlier release. */
   base: Uint8Array | undefined
+  /** The snapshot of the last row that showed no other writer. */
+  loaded: Uint8Array | undefined
   /** The recent saves that did not succeed, and may have committed or still commit. */
   attempts = NO_ATTEMPTS
   /** When the first method since the last checkpoint started. */
@@ -42,8 +53,8 @@ export class Copy {
   doubt: number = Doubt.none
   /** Whether the copy was saved during a partition, so that the other side may have overwritten its changes. */
   isContested = false
-  /** Whether the last save left the state as it was, so that the row may have a later version. */
-  isVersionBehind = false
+  /** Whether the copy has been saved since `loaded`, so that the exact row is unknown. */
+  hasUnreadSave = false
 
   private constructor([origin, ageMs, callCount]: Lineage, settings: Settings) {
     this.#settings = settings
@@ -58,6 +69,7 @@ export class Copy {
     if (settings.snapshot === undefined && settings.save === undefined) assertPlain(copy.state)
     copy.#isLoadedAlone = isAlone
     copy.markSaved()
+    copy.loaded = copy.base
     return copy
   }
 
@@ -68,11 +80,12 @@ export class Copy {
     copy.#revision = history?.revision ?? copy.callCount
     copy.#isLoadedAlone = history?.isLoadedAlone === true
     copy.isContested = history?.isContested === true
-    copy.isVersionBehind = history?.isVersionBehind === true
+    copy.hasUnreadSave = history?.hasUnreadSave === true
     copy.doubt = history?.doubt ?? Doubt.none
     copy.attempts = history?.attempts ?? NO_ATTEMPTS
     const isUnsaved = history === undefined || history.unsavedMs !== undefined
     if (settings.save) copy.base = isUnsaved ? history?.base : bytes
+    copy.loaded = history?.loaded ?? copy.base
     if (settings.save && isUnsaved) copy.#inherited = bytes
     if (isUnsaved) copy.changedAtMs = now - (history?.unsavedMs ?? 0)
     return copy
@@ -89,10 +102,11 @@ export class Copy {
       revision: this.#revision,
       unsavedMs: isDirty ? now - (this.changedAtMs ?? now) : undefined,
       base: isDirty ? this.base : undefined,
+      loaded: this.loaded === this.base ? undefined : this.loaded,
       attempts: this.attempts.length > 0 ? this.attempts : undefined,
       doubt: this.doubt || undefined,
       isContested: this.isContested || undefined,
-      isVersionBehind: this.isVersionBehind || undefined,
+      hasUnreadSave: this.hasUnreadSave || undefined,
       isLoadedAlone: this.#isLoadedAlone || undefined,
     }
     return [key, this.#bytes!, lineage, history]
@@ -138,6 +152,10 @@ export class Copy {
     this.attempts = [...this.attempts.toSpliced(MAX_SAVE_ATTEMPTS / 2, excess), [snapshot, isRefused]]
   }
 
+  forgetRefusals(): void {
+    this.attempts = this.attempts.filter(([, isRefused]) => !isRefused)
+  }
+
   /** The snapshots of this copy, other than the base, that the row may contain. */
   get possibleWrites(): readonly Attempt[] {
     return this.#inherited ? [[this.#inherited, false], ...this.attempts] : this.attempts
@@ -147,8 +165,8 @@ export class Copy {
     return {
       current: decodeSnapshot(this.snapshot()),
       base: decodeSnapshot(this.base ?? this.snapshot()),
-      isVersionBehind: this.isVersionBehind,
-      ageMs: this.#settings.system.now() - this.#syncedAtMs,
+      hasUnreadSave: this.hasUnreadSave,
+      loaded: decodeSnapshot(this.loaded ?? this.snapshot()),
       attempts: this.possibleWrites.map(([bytes, isRefused]) => ({ value: decodeSnapshot(bytes), isRefused })),
     }
   }
@@ -162,7 +180,18 @@ export class Copy {
       return isOutline(bytes) ? encodeOutline(value as object, isPartial(bytes)) : encodeSnapshot(value)
     }
     this.base &&= updated(this.base)
-    if (!this.detach(updated(this.snapshot()))) applyDifferences(this.state, updates)
+    this.attempts = this.attempts.map(([bytes, isRefused]) => [updated(bytes), isRefused])
+    const isInPlace = this.state !== undefined && this.#settings.snapshot === undefined
+    if (isInPlace || !this.detach(updated(this.snapshot()))) applyDifferences(this.state, updates)
+  }
+
+  /** Moves the data into the object of a later load, by whose identity the application may look up a token. */
+  moveInto({ state: target }: Copy, key: string): void {
+    if (this.#settings.snapshot || !isPlain(this.snapshot()) || !isExtensibleRecord(target)) return
+    const fields = Object.entries(this.restore(key))
+    for (const name of Object.keys(target)) Reflect.deleteProperty(target, name)
+    for (const [name, value] of fields) define(target, name, value)
+    this.state = target
   }
 
   /**
@@ -225,6 +254,9 @@ export class Copy {
  */
 const assertPlain = (state: object): void =>
   void encodeData(state, 'state', (message) => new TypeError(`${message}. Provide snapshot and restore`))
+
+const isExtensibleRecord = (value: object | undefined): value is object =>
+  Object.isExtensible(value) && Object.getPrototypeOf(value) === Object.prototype
 
 function asState(value: unknown, source: string): object {
   if (typeof value === 'object' && value !== null && !isThenable(value)) return value

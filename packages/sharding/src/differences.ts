@@ -50,12 +50,22 @@ export function isEqual(first: unknown, second: unknown): boolean {
 }
 
 /** Whether both values are lists, and `whole` has all items of `part` in their order. */
-export function includesAll(whole: unknown, part: unknown): boolean {
+export function includesAll(whole: unknown, part: unknown, matches = isEqual): boolean {
   const [all, wanted] = [listOf(whole), listOf(part)]
   if (all === undefined || wanted === undefined) return false
   let count = 0
-  for (const item of all) if (count < wanted.length && isEqual(item, wanted[count])) count++
+  for (const item of all) if (count < wanted.length && matches(wanted[count], item)) count++
   return count === wanted.length
+}
+
+/** Whether `part` is what remains of `whole` if some of its items and properties are not stored. */
+export function isPartOf(part: unknown, whole: unknown, depth = 0): boolean {
+  if (isEqual(part, whole)) return true
+  if (depth >= DETAILED_DEPTH) return false
+  const matches = (a: unknown, b: unknown): boolean => isPartOf(a, b, depth + 1)
+  if (isRecord(part) && isRecord(whole))
+    return Object.keys(part).every((name) => matches(part[name], field(whole, name)))
+  return Boolean(listOf(part)?.length) && includesAll(whole, part, matches)
 }
 
 export function applyDifferences(value: unknown, found: readonly Difference[]): void {
@@ -66,6 +76,8 @@ export function applyDifferences(value: unknown, found: readonly Difference[]): 
 }
 
 export const at = (value: unknown, path: readonly string[]): unknown => path.reduce(field, value)
+
+export const lengthOf = (value: unknown): number => listOf(value)?.length ?? 0
 
 export const isScalar = (value: unknown): boolean =>
   typeof value !== 'object' || value === null || value instanceof Date

@@ -55,8 +55,7 @@ export class Incoming {
    * only send them back.
    */
   offered(body: unknown, from: string): readonly number[] {
-    const { id, shards, lossy = [] } = parseOffer(body)
-    this.#shards.rows.addLossy(lossy)
+    const { id, shards } = parseOffer(body)
     const known = this.#unfinished.get(id) ?? this.#finished.get(id) // mutant: remember-offer
     if (known) return known.accepted
     const { all, placement, partitions, isHosting, isLeaving } = this.#shards

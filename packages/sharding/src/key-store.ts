@@ -4,12 +4,13 @@
  */
 import { pause } from '@hearsay/runtime/internal'
 import { Copy } from './copy.ts'
-import { applyDifferences, type Difference, differences } from './differences.ts'
+import { at, type Difference, differences, isEqual } from './differences.ts'
 import type { Settings } from './options.ts'
 import type { PartitionWatch } from './partition-watch.ts'
 import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
-import { changedByLoad, type RowComparison } from './row-comparison.ts'
+import { hasOtherData, isSameIn, isTime, type RowComparison } from './row-comparison.ts'
+import { type Reading, readRow } from './row-reading.ts'
 import { decodeSnapshot, isPartial, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
 
@@ -17,14 +18,10 @@ import { TimeoutError } from './time-limit.ts'
 const LATE_COMMIT_MS = 60_000
 /** How long after its timeout a hanging save blocks the next one. */
 const HUNG_SAVE_MS = 15_000
-/** Bounds of the growing interval between the saves of a host that are read back. */
-const FIRST_READ_BACK_MS = 1000
-const LAST_READ_BACK_MS = 60_000
 /** Number of refusals, each after a successful save of another key, that rule out a failing database. */
 const CONCLUSIVE_REFUSALS = 7
-
-/** Whether a row is the copy's `own` write, differs as `expected`, just `differs`, or proves a `newer` one. */
-type Verdict = 'own' | 'expected' | 'differs' | 'newer'
+/** Time for which a copy must be refused, while its row has other data, to be stale on an otherwise idle host. */
+const CONCLUSIVE_REFUSAL_MS = 300_000
 
 export interface StoreHost {
   readonly settings: Settings
@@ -35,7 +32,8 @@ export interface StoreHost {
   /** When the latest successful save of any key started, which shows that the database worked after that time. */
   savedAtMs: number
   refusedAtMs: number
-  readBack: { readonly nextAtMs: number; readonly count: number }
+  /** Whether a save sets a version in the row but not in the state. Unknown until a save has been read back. */
+  isVersionInRow: boolean | undefined
   /** Until when a durable save with an unknown outcome may commit, and so outdate a copy that was loaded meanwhile. */
   unsettledUntilMs: number
 }
@@ -64,9 +62,11 @@ export class KeyStore {
   /** Whether the last checkpoint has thrown or timed out, rather than being refused. */
   #wasUnreachable = false
   /** The current series of refused saves. `count` counts those that each followed a save of another key. */
-  #refusals: { readonly lastAtMs: number; readonly count: number } | undefined
-  /** A row that differed from `base` while another holder was possible, and that a save may have overwritten since. */
-  #unexplained: { readonly row: Copy; readonly base: Uint8Array | undefined } | undefined
+  #refusals: { readonly firstAtMs: number; readonly lastAtMs: number; readonly count: number } | undefined
+  /** A row that may be another writer's. Only reading back the next save can tell. */
+  #suspect: Reading | undefined
+  /** Values from the last check that may be a token, or the defaults of a missing row. They are tried if a save fails. */
+  #guesses: readonly Difference[] | undefined
   /** Whether an asynchronous method has failed since the last checkpoint, as its own conditional write would. */
   hasFailedMethod = false
 
@@ -91,6 +91,11 @@ export class KeyStore {
     return this.copy?.attempts.some(([, isRefused]) => !isRefused) === true
   }
 
+  /** Whether a check may have invalidated the copy's token. */
+  get mayBeFenced(): boolean {
+    return this.#guesses !== undefined
+  }
+
   /** Updates the copy's doubt, and returns it. */
   doubt(atLeast: number = Doubt.none): number {
     const { partitions } = this.#host
@@ -103,7 +108,7 @@ export class KeyStore {
   install(copy: Copy, epoch: number): void {
     this.copy = copy
     this.#epoch = epoch
-    this.#refusals = this.#unexplained = undefined
+    this.#refusals = this.#suspect = this.#guesses = undefined
     if (this.isWatching) this.#watch()
   }
 
@@ -185,65 +190,53 @@ export class KeyStore {
     const isCheckable = !isPartial(snapshot) || this.isNeeded || this.copy!.doubt > Doubt.none
     // mutant: check-before-saving
     if (isCheckable && (isContended || this.isWatching || (this.hasFailedMethod && !isDirty))) {
-      const row = await this.#check()
-      if (row && isContended) this.#unexplained = { row, base: this.copy!.base }
+      const reading = await this.#check()
       // That load may have renewed an ETag which the application keeps elsewhere, so a retry could overwrite the row.
-      if (
-        row &&
-        this.#refusals &&
-        !isContended &&
-        this.copy!.base &&
-        !this.#host.rows.mayBeMissing(decodeSnapshot(row.base!), this.copy!.known().base)
-      )
+      if (hasOtherData(reading) && this.#refusals && !isContended && this.copy!.base)
         return this.#saveFailed(new RefusedError())
       snapshot = this.copy!.snapshot()
     }
     if (this.copy!.isDirty(snapshot)) await this.#saveFully(snapshot).catch((error) => this.#saveFailed(error))
-    if (this.#unexplained === undefined) return
-    await this.#check()
-    this.#unexplained = undefined
-    if (this.copy!.isDirty()) await this.#saveFully(this.copy!.snapshot())
   }
 
-  /** The unexplained row was another holder's, and not a partial one, if `load` has returned a later save intact. */
-  async #explain(): Promise<void> {
-    const { row, base } = this.#unexplained ?? {}
-    this.#unexplained = undefined
-    if (row === undefined || base === this.copy!.base) return
-    if (this.#host.rows.isExpected(decodeSnapshot(row.base!), { base: decodeSnapshot(base ?? row.base!) })) return
-    row.isContested = true
-    await this.#discard(row)
-  }
-
-  /** Saves once more if unawaited work may have changed the state meanwhile. What changes again is set by `save`. */
   async #saveFully(snapshot: Uint8Array): Promise<void> {
-    const { rows } = this.#host
+    const { rows, isVersionInRow, isDraining } = this.#host
     const copy = this.copy!
     const changesSince = (before: Uint8Array): Difference[] =>
-      copy.isVersionBehind ? [] : differences(decodeSnapshot(before), decodeSnapshot(copy.base!))
+      isSameBytes(before, copy.base) ? [] : differences(decodeSnapshot(before), decodeSnapshot(copy.base!))
     await this.#save(snapshot)
-    if (copy.isVersionBehind) return this.#readBack(copy)
-    const changes = changesSince(snapshot)
-    if (changes.every(rows.isMetadata)) return rows.learn(changes)
-    const saved = copy.base!
-    await this.#save(saved)
-    rows.learn(changesSince(saved))
+    let changes = changesSince(snapshot)
+    // Unawaited work may have changed the state meanwhile. What changes again is set by `save`.
+    if (!changes.every((each) => rows.isVersion(each) || isTime(each))) {
+      const saved = copy.base!
+      await this.#save(saved)
+      changes = changesSince(saved)
+    }
+    rows.learn(changes.filter((each) => !isTime(each)))
+    const mayLackVersion = isVersionInRow !== false && !changes.some(rows.isVersion) && !isDraining
+    if (this.#suspect || (mayLackVersion && !isPartial(snapshot))) await this.#readBack(copy)
   }
 
-  /**
-   * Without a version in the state, only a row's data shows another writer. So a sample of the saves is read back, to
-   * learn which fields differ even without one. A failure of this load is no failure of the save.
-   */
+  /** Learns the exact row that a save has left. A failure of this load is no failure of the save. */
   async #readBack(copy: Copy): Promise<void> {
     const host = this.#host
-    const now = host.settings.system.now()
-    const { epoch } = host.partitions
-    const { nextAtMs, count } = host.readBack
-    if (now < nextAtMs || host.isDraining || this.isNeeded || isPartial(copy.base!)) return
-    host.readBack = { nextAtMs: now + Math.min(FIRST_READ_BACK_MS * 2 ** count, LAST_READ_BACK_MS), count: count + 1 }
-    const row = await this.#load().catch(() => undefined)
-    if (row === undefined || host.partitions.doubtSince(epoch) > Doubt.none || isSameBytes(row.base!, copy.base)) return
-    copy.adopt(host.rows.calibrate(decodeSnapshot(copy.base!), decodeSnapshot(row.base!)))
+    const reading = await readRow(copy, () => this.#load(), host.rows, false).catch(() => undefined)
+    if (reading === undefined || reading.isNewer || reading.attempt >= 0 || this.doubt() > Doubt.none) return
+    host.rows.learnStored(decodeSnapshot(reading.row.base!), copy.known())
+    const isDisputed = reading.unexplained.length > 0 && (host.partitions.isSplit || this.isNeeded)
+    if (!isDisputed) this.#accept(copy, reading)
+    host.isVersionInRow ??= false
+    const suspect = this.#suspect
+    this.#suspect = undefined
+    if (suspect === undefined) return
+    // A field that is stored intact can only have differed because of another writer.
+    const [saved, row] = [copy.base!, reading.row.base!].map(decodeSnapshot)
+    const isOverwritten = ({ path, after }: Difference): boolean =>
+      isEqual(at(row, path), at(saved, path)) && !isEqual(at(row, path), after)
+    if (![...suspect.ambiguous, ...suspect.unexplained].some(isOverwritten)) return
+    suspect.row.isContested = true
+    await this.#discard(suspect.row)
+    if (copy.isDirty()) await this.#saveFully(copy.snapshot())
   }
 
   async #save(snapshot: Uint8Array): Promise<void> {
@@ -273,18 +266,20 @@ export class KeyStore {
       throw error
     }
     copy.markSaved()
-    copy.isVersionBehind = isSameBytes(snapshot, copy.base)
+    copy.hasUnreadSave = true
+    if (durable) copy.loaded = copy.base
     copy.isContested ||= !durable && host.partitions.isSplit
     host.savedAtMs = Math.max(host.savedAtMs, startMs)
-    this.#refusals = undefined
+    this.#refusals = this.#guesses = undefined
   }
 
   /** `false` may mean a stale copy or a failing database, so the row decides. Rethrows if changes remain unsaved. */
   async #saveFailed(error: unknown): Promise<void> {
+    if (!(error instanceof TimeoutError) && (await this.#tryGuesses())) return
     if (!(error instanceof RefusedError)) throw error
     const now = this.#host.settings.system.now()
-    const { lastAtMs = now, count = 0 } = this.#refusals ?? {}
-    this.#refusals = { lastAtMs: now, count: this.#host.savedAtMs > lastAtMs ? count + 1 : count }
+    const { firstAtMs = now, lastAtMs = now, count = 0 } = this.#refusals ?? {}
+    this.#refusals = { firstAtMs, lastAtMs: now, count: this.#host.savedAtMs > lastAtMs ? count + 1 : count }
     await this.#check()
     if (!this.copy!.isDirty()) return
     if (this.#refusals) {
@@ -292,81 +287,101 @@ export class KeyStore {
       throw error
     }
     // The copy has got a new version, or has been merged into the row. So the refusal was not a failure.
-    this.copy!.attempts = this.copy!.attempts.filter(([, isRefused]) => !isRefused)
+    this.copy!.forgetRefusals()
     await this.#saveFully(this.copy!.snapshot())
   }
 
-  /** Loads the row again, and replaces the copy if it is stale. Returns a row that differs, but proves nothing. */
-  async #check(): Promise<Copy | undefined> {
+  /** Lets the database judge the values from the last check. Returns whether the copy was saved with them. */
+  async #tryGuesses(): Promise<boolean> {
+    const copy = this.copy!
+    const current = this.#guesses && decodeSnapshot(copy.snapshot())
+    const guesses = this.#guesses?.filter((each) => isSameIn(current, each)) ?? []
+    this.#guesses = undefined
+    if (guesses.length === 0) return false
+    copy.adopt(guesses)
+    try {
+      await this.#saveFully(copy.snapshot())
+    } catch (error) {
+      copy.adopt(guesses.map((each) => ({ ...each, after: each.before })))
+      if (error instanceof RefusedError) return false
+      throw error
+    }
+    copy.forgetRefusals()
+    return true
+  }
+
+  /** Loads the row again, and replaces the copy if it is stale. */
+  async #check(): Promise<Reading> {
+    const { settings, partitions, reports, rows } = this.#host
     const copy = this.copy!
     const doubt = this.doubt()
     const epoch = this.#epoch
-    let row = await this.#load()
-    let verdict = this.#compare(copy, row)
-    if (verdict !== 'own') {
-      const first = decodeSnapshot(row.base!)
-      row = await this.#load()
-      const { tokens, reverted, isUninterrupted } = changedByLoad(
-        first,
-        decodeSnapshot(row.base!),
-        copy.known(),
-        this.#host.rows.isLossy,
-      )
-      verdict = this.#compare(copy, row, reverted)
-      // These loads have fenced the copy off. It may have the new token only if nobody else has written.
-      const isSole = isUninterrupted || (verdict === 'expected' && doubt < Doubt.absence)
-      if (tokens.length > 0 && verdict !== 'own') verdict = isSole && verdict !== 'newer' ? 'own' : 'newer'
-      if (verdict === 'own') this.#adopt(copy, tokens)
-    }
-    const isStale = this.#isStale(copy, verdict)
-    copy.doubt = Doubt.none
-    // Only a member that was declared dead has certainly shared its keys.
-    if (isStale && doubt < Doubt.absence) copy.isContested = false
-    if (isStale) {
+    const isContended = doubt > Doubt.none || partitions.isSplit
+    // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.
+    const hadRival = doubt === Doubt.absence || (this.#wasUnreachable && partitions.isMinority)
+    const reading = await readRow(copy, () => this.#load(), rows, hadRival)
+    const { row, ambiguous, unexplained } = reading
+    const hasFailed = this.#refusals !== undefined || this.#wasUnreachable
+    if (this.#isStale(copy, reading, hadRival)) {
+      // Only a member that was declared dead has certainly shared its keys.
+      if (doubt < Doubt.absence) copy.isContested = false
       this.install(row, epoch)
       await this.#discard(copy)
-    } else if (copy.isDirty()) copy.changedAtMs ??= this.#host.settings.system.now()
-    if (verdict !== 'differs') await this.#explain()
+    } else {
+      if (hadRival && rows.mayBeCoincidence(decodeSnapshot(row.base!), copy.known()))
+        reports.possibleConflict(this.#entry.key)
+      const isInexact = ambiguous.length + unexplained.length > 0
+      if (unexplained.length === 0) this.#accept(copy, reading)
+      if (isInexact && isContended && copy.base) this.#suspect = reading
+      else if (unexplained.length === 0 && hasFailed) copy.moveInto(row, this.#entry.key)
+      if (copy.isDirty()) copy.changedAtMs ??= settings.system.now()
+      copy.doubt = Doubt.none
+    }
     // The process may have been paused during the check.
-    if (this.doubt() === Doubt.absence && doubt !== Doubt.absence) return this.#check()
-    return !isStale && verdict === 'differs' ? row : undefined
+    return this.doubt() === Doubt.absence && doubt !== Doubt.absence ? this.#check() : reading
   }
 
-  /** If the row is one of the copy's own writes, that write becomes its base. */
-  #compare(copy: Copy, row: Copy, ignored: readonly Difference[] = []): Verdict {
-    if (isSameBytes(row.base!, copy.base)) return 'own'
-    const { rows, partitions } = this.#host
-    const known = copy.known()
-    const value = decodeSnapshot(row.base!)
-    applyDifferences(value, ignored)
-    // An outline may hide what another holder has changed.
-    const isComparable = !isPartial(row.base!) || (copy.doubt === Doubt.none && !partitions.isSplit)
-    const own = isComparable && rows.findOwnWrite(value, known, copy.doubt === Doubt.absence)
-    if (!own) return rows.isExpected(value, known) ? 'expected' : rows.isNewer(value, known) ? 'newer' : 'differs'
-    copy.base = copy.possibleWrites[own.attempt]?.[0] ?? copy.base
-    copy.isVersionBehind ||= own.attempt >= 0
-    this.#adopt(copy, own.updates)
-    return 'own'
-  }
-
-  #adopt(copy: Copy, updates: readonly Difference[]): void {
-    if (updates.length === 0) return
-    copy.adopt(updates)
-    copy.isVersionBehind = false
-    this.#refusals = undefined
+  /** Takes a row as the result of the copy's own write, and adopts its version and token. */
+  #accept(copy: Copy, { row, attempt, showsWrite, updates, ambiguous, tokens, volatile }: Reading): void {
+    const { rows } = this.#host
+    const written = copy.possibleWrites[attempt]?.[0]
+    // Only an exact match may make the copy count as saved.
+    if (written && (ambiguous.length === 0 || !isSameBytes(written, copy.snapshot()))) copy.base = written
+    const hadRival = copy.doubt === Doubt.absence
+    const exists = showsWrite || hadRival || tokens.length > 0 || updates.some(rows.isVersion)
+    // What the other holder may have reverted is taken from the row, as after a reload.
+    const current = hadRival && attempt < 0 ? decodeSnapshot(copy.snapshot()) : undefined
+    const reverted = current ? ambiguous.filter((each) => isSameIn(current, each)) : []
+    const guesses = exists ? volatile : [...updates, ...volatile]
+    this.#guesses = guesses.length > 0 ? guesses : undefined
+    if (!exists) return
+    const isVersion = (each: Difference): boolean => !isTime(each) || this.#refusals !== undefined
+    if (attempt < 0 && !hadRival && copy.hasUnreadSave && updates.some(isVersion)) this.#host.isVersionInRow = true
+    if (updates.length + tokens.length > 0) this.#refusals = undefined
+    copy.adopt([...updates, ...tokens, ...reverted])
+    copy.loaded = row.base
+    copy.hasUnreadSave = false
   }
 
   /** A row that merely differs costs unsaved changes only together with evidence of another writer. */
-  #isStale(copy: Copy, verdict: Verdict): boolean {
+  #isStale(copy: Copy, reading: Reading, hadRival: boolean): boolean {
+    const { refusedAtMs, savedAtMs, isVersionInRow } = this.#host
+    const { attempt, updates, ambiguous, unexplained, tokens } = reading
     const snapshot = copy.snapshot()
-    if (verdict === 'newer' || (verdict === 'own' && !isPartial(snapshot))) return verdict === 'newer'
+    // A partial outline may hide what another holder has changed.
+    const isHidden = isPartial(snapshot)
+    if (reading.isNewer || (isHidden && copy.doubt > Doubt.none && updates.length + tokens.length > 0)) return true
+    const differs = unexplained.length > 0
+    if (!differs && !isHidden && (attempt >= 0 || ambiguous.length === 0)) return false
     // A client that returns `false` while its server is down may also report every row as missing.
-    const isReliable = verdict !== 'expected' && this.#host.refusedAtMs <= this.#host.savedAtMs
-    if (!copy.isDirty(snapshot)) return copy.doubt === Doubt.absence || (copy.doubt > Doubt.none && isReliable)
-    if (this.#refusals && this.#refusals.count >= CONCLUSIVE_REFUSALS) return true
-    // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.
-    const wasCutOff = this.#wasUnreachable && this.#host.partitions.isMinority
-    return verdict === 'differs' && (copy.doubt === Doubt.absence || wasCutOff)
+    const isReliable = refusedAtMs <= savedAtMs
+    if (!copy.isDirty(snapshot))
+      return copy.doubt === Doubt.absence || (copy.doubt > Doubt.none && isReliable && (differs || isHidden))
+    const isConclusive = (this.#refusals?.count ?? 0) >= CONCLUSIVE_REFUSALS
+    if (!differs) return isHidden && isConclusive
+    const refusedMs = this.#refusals ? this.#refusals.lastAtMs - this.#refusals.firstAtMs : -1
+    const isRejected = hasOtherData(reading) && refusedMs >= (isVersionInRow ? 0 : CONCLUSIVE_REFUSAL_MS)
+    return isConclusive || isRejected || hadRival
   }
 
   /** Passes a copy to `onConflict`, or reports it, if it has changes that the kept copy may lack. */

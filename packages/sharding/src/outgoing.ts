@@ -192,7 +192,7 @@ export class Outgoing {
     )
     this.#transfers.set(id, transfer)
     for (const shard of batch.keys()) shard.isFrozen = true
-    const reply = await this.#ask(to, 'offer', { id, shards, lossy: this.#shards.rows.lossyFields() })
+    const reply = await this.#ask(to, 'offer', { id, shards })
     const accepted = new Set(isShardList(reply) ? reply : [])
     for (const [shard, entries] of batch) {
       shard.isFrozen = false
@@ -314,5 +314,7 @@ function withdraw(entries: readonly Entry[]): void {
 
 function sizeOf([key, snapshot, , history]: DeliveredKey): number {
   const attemptBytes = history?.attempts?.reduce((sum, [{ length }]) => sum + length, 0) ?? 0
-  return key.length + (snapshot?.length ?? 0) + (history?.base?.length ?? 0) + attemptBytes
+  return (
+    key.length + (snapshot?.length ?? 0) + (history?.base?.length ?? 0) + (history?.loaded?.length ?? 0) + attemptBytes
+  )
 }

@@ -133,11 +133,18 @@ export class Packing {
   #snapshotOf({ store }: Entry, copy: Copy, maxBytes = Number.POSITIVE_INFINITY): Uint8Array {
     const snapshot = copy.snapshot()
     if (isOutline(snapshot)) throw copy.snapshotError
-    const isBehind = copy.isVersionBehind && this.#shards.rows.hasUnwrittenVersion
-    if (this.isLegacy && this.#shards.settings.save && (isBehind || store.isWatching || store.doubt() > Doubt.none))
+    const isBehind = copy.hasUnreadSave && this.#shards.isVersionInRow === true
+    if (
+      this.isLegacy &&
+      this.#shards.settings.save &&
+      (isBehind || store.mayBeFenced || store.isWatching || store.doubt() > Doubt.none)
+    )
       throw new Error('the copy has to be checked against the database, which the release of its next holder cannot do')
     const bytes = this.isLegacy ? asPlainData(snapshot) : snapshot
-    const historyBytes = copy.attempts.reduce((sum, [{ length }]) => sum + length, copy.base?.length ?? 0)
+    const historyBytes = copy.attempts.reduce(
+      (sum, [{ length }]) => sum + length,
+      (copy.base?.length ?? 0) + (copy.loaded?.length ?? 0),
+    )
     const limit = Math.min(maxBytes, this.isLegacy ? MAX_SNAPSHOT_BYTES : MAX_DELIVERY_BYTES / 2 - historyBytes)
     if (bytes.length > limit) throw new RangeError(`the snapshot has ${bytes.length} bytes, and the limit is ${limit}`)
     return bytes

@@ -84,15 +84,10 @@ export interface ClaimReply {
 /** A shard in a handover offer. `isHeld` is false for copies that the sender has kept from a failed handover. */
 export type OfferedShard = readonly [index: number, isHeld: boolean, keys: readonly string[]]
 
-/** A field that `load` returns with less or with other data than was saved. */
-export type LossyField = readonly [name: string, kind: 'less' | 'other']
-
 /** A request that offers shards to their new owner. The reply lists the accepted shards. */
 export interface Offer {
   readonly id: string
   readonly shards: readonly OfferedShard[]
-  /** What the sender has learned about rows, without which the receiver would misjudge these copies. */
-  readonly lossy?: readonly LossyField[]
 }
 
 /** The id of a copy's load, the time since its last load or save, and the number of methods run since the load. */
@@ -116,10 +111,12 @@ export interface History {
   /** The age of the oldest unsaved change. Absent if there is none. */
   readonly unsavedMs?: number | undefined
   readonly base?: Uint8Array | undefined
+  /** Absent if it equals the base. */
+  readonly loaded?: Uint8Array | undefined
   readonly attempts?: readonly Attempt[] | undefined
   readonly doubt?: number | undefined
   readonly isContested?: boolean | undefined
-  readonly isVersionBehind?: boolean | undefined
+  readonly hasUnreadSave?: boolean | undefined
   readonly isLoadedAlone?: boolean | undefined
 }
 
@@ -165,14 +162,13 @@ export function parseClaim(body: unknown): Claim {
 }
 
 export function parseOffer(body: unknown): Offer {
-  const { id, shards, lossy = [] } = Object(body) as Offer
-  const hasFields = isListOf(lossy, (field) => isListOf(field, isString, 2))
+  const { id, shards } = Object(body) as Offer
   const isOffered = (shard: OfferedShard): boolean =>
     Array.isArray(shard) &&
     isShard(shard[0]) &&
     typeof shard[1] === 'boolean' &&
     isListOf(shard[2], (key) => isKey(key) && shardOf(key) === shard[0])
-  if (isKey(id) && hasFields && isListOf(shards, isOffered, SHARD_COUNT)) return body as Offer
+  if (isKey(id) && isListOf(shards, isOffered, SHARD_COUNT)) return body as Offer
   throw malformed('offer')
 }
 
@@ -189,10 +185,11 @@ export function parseDelivery(body: unknown): Delivery {
 }
 
 function isHistory(value: unknown): boolean {
-  const { revision, unsavedMs = 0, doubt = 0, base, attempts = [] } = Object(value) as History
+  const { revision, unsavedMs = 0, doubt = 0, base, loaded, attempts = [] } = Object(value) as History
   const isAttempt = (attempt: Attempt): boolean => Array.isArray(attempt) && attempt[0] instanceof Uint8Array
   const hasSnapshots =
-    (base === undefined || base instanceof Uint8Array) && isListOf(attempts, isAttempt, MAX_SAVE_ATTEMPTS)
+    [base, loaded].every((bytes) => bytes === undefined || bytes instanceof Uint8Array) &&
+    isListOf(attempts, isAttempt, MAX_SAVE_ATTEMPTS)
   return hasSnapshots && [revision, unsavedMs, doubt].every(Number.isFinite)
 }
 

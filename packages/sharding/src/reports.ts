@@ -33,6 +33,15 @@ export class Reports {
     )
   }
 
+  possibleConflict(key: string): void {
+    const { logger, name } = this.#settings
+    const fields = { state: name, key, code: 'HEARSAY_SHARDING_CONFLICT' } as const
+    logger.warn(
+      'another holder may have made the same change to a key, which then counts only once; set durable',
+      fields,
+    )
+  }
+
   loss(key: string, error: unknown): void {
     const { logger, name } = this.#settings
     const fields = { state: name, key, error: stackOf(error), code: 'HEARSAY_SHARDING_STATE_LOST' } as const

@@ -101,7 +101,7 @@ export class Shards implements EntryHost {
   savedAtMs = Number.NEGATIVE_INFINITY
   refusedAtMs = Number.NEGATIVE_INFINITY
   unsettledUntilMs = Number.NEGATIVE_INFINITY
-  readBack = { nextAtMs: Number.NEGATIVE_INFINITY, count: 0 }
+  isVersionInRow: boolean | undefined
   /** Whether this member has joined the ring. Until then it takes no shards, as `leave()` would not hand them over. */
   isHosting = false
   isLeaving = false

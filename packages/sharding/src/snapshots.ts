@@ -62,6 +62,9 @@ export function encodeOutline(state: object, wasPartial = false): Uint8Array {
   }
 }
 
+/** Whether a snapshot has neither shared references nor extended types. */
+export const isPlain = (bytes: Uint8Array): boolean => bytes[0] !== EXTENDED
+
 export const isOutline = (bytes: Uint8Array): boolean => bytes[0] === EXTENDED && bytes[1] !== TABLE
 
 /** Whether a state may have changed although its outline has not. */

@@ -287,6 +287,85 @@ it('a save that sets a version of any name in the row only keeps working, also o
   expect(hosts.flatMap(({ warnings }) => warnings)).toEqual([])
 })
 
+it('a fencing token that is kept outside the state keeps working', async () => {
+  const { cluster, database, start, save, finish } = scene()
+  const tokens = new WeakMap<Room, number>()
+  let token = 0
+  const a = await start('a', {
+    load(key: string) {
+      const room = asJson(database.get(key) ?? { ops: [] })
+      tokens.set(room, ++token)
+      return room
+    },
+    save: (key: string, room: Room) => tokens.get(room) === token && save(key, room),
+  })
+  for (const op of upTo(3)) {
+    await finish(a.rooms.for('x').append(op))
+    await cluster.wait(5000)
+  }
+  expect(database.get('x')!.ops).toEqual(upTo(3))
+})
+
+it('a copy that is refused because of an ETag outside the state is replaced in the end', async () => {
+  const { cluster, start, job, finish } = scene()
+  let row = { count: 0, etag: 0 }
+  let etag = 0
+  const a = await start('a', {
+    load() {
+      etag = row.etag
+      return { count: row.count }
+    },
+    save: (_: string, { count }: typeof row) => etag === row.etag && Object.assign(row, { count, etag: ++etag }),
+  })
+  const increment = () => finish(a.rooms.for('x').run(job((state) => ++(state.count as number))))
+  await increment()
+  row = { count: 500, etag: 1 }
+  await cluster.wait(310_000)
+  expect([await increment(), a.rooms.metrics().discardedKeys]).toEqual([501, 1])
+})
+
+describe('after a long pause', () => {
+  type State = { count: number; cursor?: string }
+  async function pausedWithChanges(change: (state: State) => unknown, meanwhile: (row: State) => unknown, downMs = 0) {
+    const { cluster, start, job, finish } = scene()
+    const row = { count: 0 }
+    let isDown = false
+    const a = await start('a', {
+      load: () => ({ ...row }),
+      save: (_: string, { count }: State) => (isDown ? fail() : Object.assign(row, { count })),
+    })
+    await start('b', { host: false })
+    for (const body of [...upTo(8).map(() => increment), change, change]) {
+      await cluster.wait(5000)
+      await finish(a.rooms.for('x').run(job(body as never)))
+    }
+    isDown = true
+    await cluster.wait(downMs)
+    isDown = false
+    a.process.pause(20_000)
+    meanwhile(row)
+    await cluster.wait(30_000)
+    return [row.count, a.warnings.includes('HEARSAY_SHARDING_CONFLICT')]
+  }
+  const increment = (state: State) => state.count++
+
+  it('a field that save omits, and that the first save lacked, is no conflict', async () => {
+    const change = (state: State) => Object.assign(state, { cursor: `at ${++state.count}` })
+    expect(await pausedWithChanges(change, () => {})).toEqual([10, false])
+  })
+
+  it('a row that was reset to an earlier value is not overwritten', async () => {
+    expect(await pausedWithChanges(increment, (row) => Object.assign(row, { count: 1 }))).toEqual([1, true])
+  })
+
+  it.each([0, 5000])(
+    'the same increment in the row and in the copy is reported, after an outage of %i ms',
+    async (downMs) => {
+      expect(await pausedWithChanges(increment, increment, downMs)).toEqual([10, true])
+    },
+  )
+})
+
 it('a save that fails midway keeps the progress that it has recorded in the state', async () => {
   const { cluster, start, finish } = scene()
   const written: unknown[] = []
