@@ -337,3 +337,84 @@ describe('a receiver behind a proxy', () => {
     })
   })
 })
+
+describe('a subscription that the publisher cannot learn of', () => {
+  it.each([
+    { who: 'a member', ms: 0 },
+    { who: 'a joiner', ms: 0 },
+    { who: 'a joiner', ms: 20_000 },
+  ])('causes warnings if $who makes it $ms ms into the outage', async ({ who, ms }) => {
+    const { cluster, sidecar, a, sender, stop, warningsOf } = await setUp(3)
+    // The second call caches the recipients.
+    for (const body of upTo(2)) await cluster.publish(sender, 'other', body)
+    sidecar.stop('refused', false)
+    await cluster.wait(ms)
+    await cluster.listen(who === 'a member' ? a : await cluster.start('joiner', a), 'other')
+    const published = sender.node.topic('other').publish('lost')
+    expect(await cluster.finish(published.then(() => warningsOf(UNACKNOWLEDGED)))).toHaveLength(1)
+    await stop('leaves')
+    expect(warningsOf(UNDELIVERED)).toMatchObject([{ members: 'a (1), b (1)' }])
+  })
+
+  it('gets a gap once the outage ends, after which the publisher leaves silently', async () => {
+    const { cluster, sidecar, a, sender, stop, warningsOf } = await setUp(3)
+    sidecar.stop('refused', false)
+    const heard = await cluster.listen(a, 'other')
+    await cluster.publish(sender, 'other', 'lost')
+    sidecar.start()
+    await cluster.wait(2000)
+    await stop('leaves')
+    expect([heard, warningsOf(UNDELIVERED)]).toEqual([['gap of sender'], []])
+  })
+
+  it('is not assumed of a crashed member while the publisher has a majority', async () => {
+    const { cluster, a, sender, stop, warningsOf } = await setUp(3)
+    a.process.crash()
+    await cluster.wait(100)
+    await cluster.publish(sender, 'other', 1)
+    await stop('leaves')
+    expect([warningsOf(UNACKNOWLEDGED), warningsOf(UNDELIVERED)]).toEqual([[], []])
+  })
+})
+
+describe('a receiver that keeps a neighbor', () => {
+  async function sides(size: number, farCount: number) {
+    const cluster = new Cluster()
+    const sidecars = upTo(size).map(() => new Sidecar())
+    const members: Member[] = []
+    for (const sidecar of sidecars) members.push(await cluster.start(`m${members.length}`, members[0], { sidecar }))
+    const [far, near] = [members.slice(0, farCount), members.slice(farCount)]
+    const heard = await cluster.listen(near[0]!, 'news')
+    await cluster.wait(3000)
+    await cluster.publish(far[0]!, 'news', 'before')
+    return { cluster, sidecars, far, near, heard }
+  }
+
+  it.each([
+    { size: 5, farCount: 3, ms: 500, successor: undefined },
+    { size: 5, farCount: 3, ms: 150_000, successor: 'new' },
+    { size: 11, farCount: 6, ms: 500, successor: 'm0' },
+  ])(
+    'gets a gap if $farCount of $size members are refused for $ms ms and then crash (successor: $successor)',
+    async ({ size, farCount, ms, successor }) => {
+      const { cluster, sidecars, far, near, heard } = await sides(size, farCount)
+      for (const [index, sidecar] of sidecars.entries())
+        sidecar.refuse((index < farCount ? near : far).map(({ node }) => node.address))
+      await cluster.wait(ms)
+      heard.length = 0
+      await cluster.publish(far[0]!, 'news', 'lost')
+      for (const { process } of far) process.crash()
+      for (const sidecar of sidecars) sidecar.start()
+      if (successor) await cluster.start(successor, near[0])
+      await cluster.wait(successor ? 12_000 : 140_000)
+      expect(heard).toContain('gap of m0')
+    },
+  )
+
+  it('gets no gap if a minority crashes at once', async () => {
+    const { cluster, far, heard } = await sides(5, 2)
+    for (const { process } of far) process.crash()
+    await cluster.wait(140_000)
+    expect(heard).toEqual(['before'])
+  })
+})

@@ -37,6 +37,10 @@ const CLOSE_TOLERANCE_MS = 1000
 const LAST_PACKETS_MS = 100
 /** Members that are pinged to test the local network when no connection is left. */
 const PINGED_WITNESSES = 8
+/** Connections that close within this time may have fallen to the same partition. */
+const PARTITION_ONSET_MS = 10_000
+/** Members without a connection that are pinged to find out which side of a partition is the larger one. */
+const PINGED_VOTERS = 32
 
 /** How long a report of unacknowledged messages counts. A sender repeats it about twice a second. */
 const BACKLOG_VALID_MS = 5000
@@ -88,8 +92,12 @@ export class Continuity {
   readonly #doubtedCloses = new Map<string, number>()
   /** For each member, the time of a connection loss after which no witness could be reached either. */
   readonly #cutOffCloses = new Map<string, number>()
+  /** For each member, the time of a connection loss that left this member in a minority. */
+  readonly #majorityCloses = new Map<string, number>()
   /** Whether all other members were declared dead, as happens on the minority side of a partition. */
   #isIsolated = false
+  /** The pings of {@link #checkMajority} that are in flight, which the closes of one partition share. */
+  readonly #votes = new Map<string, Promise<boolean>>()
   readonly #closed = new AbortController()
 
   constructor(host: ContinuityHost) {
@@ -121,6 +129,7 @@ export class Continuity {
     this.witness.connected(member)
     const close = this.#closes.get(member)
     this.#closes.delete(member)
+    if (close?.run === run) this.#majorityCloses.delete(member)
     if (close?.run === run) this.#resumed(close)
     if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
     if (this.#endings.delete(keyOf(member, run))) this.witness.retract(member, run)
@@ -146,6 +155,7 @@ export class Continuity {
     if (!this.#wasPausedAt(closedAtMs)) {
       if (!this.#isLive(member) || this.#hasLeft) return
       void this.#checkOwnNetwork(member, closedAtMs)
+      void this.#checkMajority(closedAtMs)
       if (!(await this.#answersPing([member]))) return
       // Connects, because a restarted process may have answered.
       messaging.open(member)
@@ -166,6 +176,41 @@ export class Continuity {
     const unbroken = witnesses.filter((member) => messaging.process(member)?.closedAtMs === undefined)
     const isAnswered = await this.#answersPing(unbroken.slice(0, PINGED_WITNESSES))
     if (isAnswered && this.#cutOffCloses.get(sender) === closedAtMs) this.#cutOffCloses.delete(sender)
+  }
+
+  /**
+   * A sender in the majority does not warn, and all of its witnesses may stop before the partition heals. So closes are
+   * no evidence of a crash on the smaller side, even if it has witnesses of its own.
+   */
+  async #checkMajority(closedAtMs: number): Promise<void> {
+    const { memberlist, messaging } = this.#host
+    const closes = new Map(
+      Array.from(this.#closes).filter(
+        ([member, { atMs }]) => closedAtMs - atMs <= PARTITION_ONSET_MS && memberlist.member(member)?.status !== 'left',
+      ),
+    )
+    if (closes.size < 2) return
+    const others = this.#liveMembers().filter((member) => !closes.has(member))
+    const unknown = others.filter((member) => !messaging.isConnected(member))
+    const shortfall = (closes.size + others.length + 1) / 2 - (others.length - unknown.length + 1)
+    if (shortfall <= 0) return
+    const step = Math.ceil(unknown.length / PINGED_VOTERS)
+    const voters = unknown.filter((_, index) => index % step === 0)
+    const answers = await Promise.all(voters.map((member) => this.#vote(member)))
+    if (step * answers.filter(Boolean).length >= shortfall) return
+    for (const [member, close] of closes) {
+      if (close.isResumed) continue
+      remember(this.#majorityCloses, member, close.atMs)
+      // The process may have been replaced or declared dead during the pings.
+      const hasEnded = this.#endings.get(keyOf(member, close.run))?.hasCrashed && !this.#silent.has(member)
+      if (hasEnded) this.senderGone(member, close.run)
+    }
+  }
+
+  #vote(member: string): Promise<boolean> {
+    const vote = this.#votes.get(member) ?? this.#answersPing([member]).finally(() => this.#votes.delete(member))
+    this.#votes.set(member, vote)
+    return vote
   }
 
   /** Resolves with whether any of the members answers a ping. */
@@ -264,8 +309,10 @@ export class Continuity {
     else if (this.#silent.has(member)) messaging.open(member)
     this.witness.joined(member, Array.from(this.#silent.values()))
     // Assumes that this member is rejoining, because no member that declared it dead may remain to report that.
-    if (this.#silent.size > 0 && this.#liveMembers().length === 1)
-      this.returned(Array.from(this.#silent.values()).filter((each) => this.#isIsolated || each.isPresumedStopped))
+    const wasAlone = this.#silent.size > 0 && this.#liveMembers().length === 1
+    const isDue = ({ member, isPresumedStopped }: Silent): boolean =>
+      isPresumedStopped ? wasAlone || this.#majorityCloses.has(member) : wasAlone && this.#isIsolated
+    this.returned(Array.from(this.#silent.values()).filter(isDue))
     this.#isIsolated = false
   }
 
@@ -322,7 +369,7 @@ export class Continuity {
 
   /** Whether the connection of a crashed process closed while the local network worked. */
   #sawEnd({ member, cause, atMs }: Departure): boolean {
-    return cause === 'closed' && this.#cutOffCloses.get(member) !== atMs
+    return cause === 'closed' && this.#cutOffCloses.get(member) !== atMs && this.#majorityCloses.get(member) !== atMs
   }
 
   /** Whether the process may have sent messages that were lost before or after its connection closed. */

@@ -136,8 +136,8 @@ export class MessagingFacade {
       onGap: (member) => gap(member, true),
       onDeclaredDead: declaredDead,
       onConnected: (member, isConnected) => {
+        this.#undelivered.connectionChanged(member, isConnected)
         if (!isConnected) return void this.continuity.disconnected(member)
-        this.#undelivered.connected()
         this.continuity.connected(member)
         this.presences.connected(member)
       },

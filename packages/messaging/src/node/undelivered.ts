@@ -36,6 +36,13 @@ export class Undelivered {
   readonly #missing = new Set<string>()
   /** The members for which calls have stopped waiting, until they have acknowledged their backlog. */
   readonly #released = new Set<string>()
+  /**
+   * For each member, the messages that were addressed while this one was cut off from it. They count whatever its
+   * subscription table says, because subscriptions and joins on the other side are not seen here.
+   */
+  readonly #addressedWhileCutOff = new Map<string, number>()
+  /** The result of {@link #findCutOff}, until a connection or a member changes. */
+  #cutOffFrom: readonly string[] | undefined
   /** Whether the missing members are at least half of the cluster. */
   #isOutnumbered = false
   readonly #closed = new AbortController()
@@ -59,9 +66,22 @@ export class Undelivered {
     this.#checkWitnesses()
   }
 
-  /** Called when the recipients of a message are chosen. No call waits for a member that has long been dead. */
+  /** Called for each broadcast and topic message, even if no call waits for it. */
   addressed(): void {
-    if (this.#isOutnumbered) this.#checkMajority()
+    this.#cutOffFrom ??= this.#findCutOff()
+    if (this.#cutOffFrom.length === 0) return
+    const counts = this.#addressedWhileCutOff
+    for (const member of this.#cutOffFrom) remember(counts, member, (counts.get(member) ?? 0) + 1)
+    this.#checkMajority()
+  }
+
+  /** Returns the members with which contact was lost, unless this member and its connected peers outnumber them. */
+  #findCutOff(): string[] {
+    const { messaging } = this.#host
+    const live = this.#liveMembers()
+    this.#forgetExpired(live.length)
+    const lost = [...this.#missing, ...live.filter((member) => messaging.process(member)?.closedAtMs !== undefined)]
+    return lost.length > live.filter((member) => messaging.isConnected(member)).length ? lost.sort() : []
   }
 
   /** Runs in a microtask: after the message has been queued, and before its caller can end the process. */
@@ -70,7 +90,7 @@ export class Undelivered {
     this.#isCountDue = true
     void Promise.resolve().then(() => {
       this.#isCountDue = false
-      if (!this.#mayHaveMajority()) this.#warnOnce()
+      if (this.#cutOffFrom?.length || !this.#mayHaveMajority()) this.#warnOnce()
     })
   }
 
@@ -113,7 +133,7 @@ export class Undelivered {
     this.#isWatching = true
     while (!signal.aborted) {
       // Only the names matter here, so the frames are not parsed.
-      const lacking = this.#counts(() => 1)
+      const lacking = this.#backlogs(() => 1)
       const live = Array.from(lacking.keys()).filter((member) => isLive(memberlist.member(member)?.status))
       for (const member of this.#released) if (!lacking.has(member)) this.#released.delete(member)
       // An acknowledged backlog ends the outage.
@@ -149,8 +169,11 @@ export class Undelivered {
     if (this.#hasWarned) this.#host.reports.unacknowledged(counts)
   }
 
-  /** Called when a connection opens, which ends an outage. */
-  connected(): void {
+  /** A connection that opens ends an outage. The member then updates its subscriptions, and learns what it missed. */
+  connectionChanged(member: string, isConnected: boolean): void {
+    this.#cutOffFrom = undefined
+    if (!isConnected) return
+    this.#addressedWhileCutOff.delete(member)
     this.#warnedOf = []
   }
 
@@ -162,8 +185,17 @@ export class Undelivered {
     return Array.from(counts.keys())
   }
 
+  /** Returns the number of messages that each member may lack. */
+  #counts(): Map<string, number> {
+    const counts = this.#backlogs(countMessages)
+    for (const [member, count] of this.#addressedWhileCutOff)
+      if (this.#missing.has(member) || isLive(this.#host.memberlist.member(member)?.status))
+        counts.set(member, Math.max(count, counts.get(member) ?? 0))
+    return counts
+  }
+
   /** Returns the number of messages that each member lacks. Messages that were already discarded count as one. */
-  #counts(countOf: (frames: Uint8Array) => number = countMessages): Map<string, number> {
+  #backlogs(countOf: (frames: Uint8Array) => number): Map<string, number> {
     const { messaging, topics } = this.#host
     const live = new Set(this.#liveMembers())
     const owed = new Set(messaging.owed())
@@ -185,6 +217,8 @@ export class Undelivered {
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
     const { memberlist, messaging, topics } = this.#host
     if (isSelf || (type !== 'join' && type !== 'fail' && type !== 'leave')) return
+    this.#cutOffFrom = undefined
+    if (type === 'leave') this.#addressedWhileCutOff.delete(name)
     if (type !== 'fail') this.#dead.delete(name)
     else if (messaging.process(name)) {
       remember(this.#dead, name, topics.publishedCount)

@@ -32,7 +32,7 @@ export interface TopicsHost {
   send(member: string, frame: Uint8Array, call: RetainedCall): void
   /** Called when `publish` stops waiting for a member whose subscriptions are unknown. */
   released(member: string): void
-  /** Called when the recipients of a topic are chosen. */
+  /** Called for each published message, even if it has no recipients. */
   addressed(): void
 }
 

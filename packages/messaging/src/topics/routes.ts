@@ -133,7 +133,6 @@ export class Routes {
   /** Returns the routes of the members that subscribe to a topic, or whose subscriptions are not known yet. */
   recipients(topic: string): readonly Route[] {
     if (!this.#isPublishing) this.#beginPublishing()
-    this.#host.addressed()
     const recipients: Route[] = []
     for (const route of this.#routes.values())
       if (route.table !== 'complete' || route.admits(topic)) recipients.push(route)
