@@ -105,7 +105,10 @@ export class Drain {
       const isAnswered = remote === 0 && local <= this.#blocked.handler
       // Messages that were waiting for schema validation may reach the local listeners only at this stage.
       if (hasListenersBeyond(topics(), this.#blocked.listener)) return true
-      return !isAnswered || topics()?.isFlushed === false || connections.unacknowledged().length > 0
+      // The store's handover decides which members are worth waiting for.
+      return (
+        !isAnswered || topics()?.isFlushed === false || connections.unacknowledged({ ignoresStore: true }).length > 0
+      )
     }, signal)
   }
 

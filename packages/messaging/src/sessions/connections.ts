@@ -223,11 +223,13 @@ export class Connections<Call> {
   }
 
   /** Members with unacknowledged frames, not counting frames that are retained while the member is unreachable. */
-  unacknowledged(): string[] {
+  unacknowledged({ ignoresStore = false } = {}): string[] {
+    const isPending = (session: Peer<Call>['session']): boolean =>
+      session.hasPendingData && (!ignoresStore || session.has(({ traffic }) => traffic !== 'store'))
     const isWaiting = ({ session, open, attempt, retries }: Peer<Call>): boolean =>
       open.size > 0
-        ? Array.from(open).some((connection) => connection.session.hasPendingData)
-        : session.hasPendingData && attempt !== undefined && retries === 0
+        ? Array.from(open).some((connection) => isPending(connection.session))
+        : isPending(session) && attempt !== undefined && retries === 0
     return Array.from(this.#peers.active()).flatMap((peer) => (isWaiting(peer) ? [peer.name] : []))
   }
 
