@@ -553,6 +553,13 @@ export class KvStore {
     return [...inUse].filter((codecId) => this.#options.maySend?.(codecId) ?? true)
   }
 
+  /** @internal Whether the store has anything that other members need: a value, a tombstone or a logged deletion. */
+  hasReplicatedData(): boolean {
+    const { maySend = () => true } = this.#options
+    for (const { type, isExpired } of this.#machine.entries()) if (!isExpired && maySend(type.codecId)) return true
+    return !this.#machine.staleData.log.isEmpty && maySend(register.codecId)
+  }
+
   /** @internal Rejects further writes, so that a leaving member can deliver all that have resolved. */
   rejectWrites(): void {
     this.#writing.abort(new KvError('STOPPED', 'the store is closing, because its member has left the cluster'))

@@ -6,11 +6,14 @@
 import type { ProblemLogger } from '@hearsay/runtime'
 import { pause, type TimeLimit } from '@hearsay/runtime/internal'
 import type { KvStore } from './kv-store.ts'
+import type { StoreCopies } from './peers/direct-replicator.ts'
 
 /** Time without progress after which the handover is abandoned. */
 const STALL_MS = 10_000
-/** Time after which a silent transfer or a failed connection is not awaited, if another member has the store. */
+/** Time after which a silent transfer is not awaited, if another member has the store. */
 const QUIET_MS = 2000
+/** Time into the leave after which an unreachable peer is left to the members that stay and have the store. */
+const UNREACHABLE_MS = 500
 /** Minimum time for a comparison of stores, even if the flush before it has already waited without progress. */
 const MIN_COMPARISON_MS = 1000
 /** How many times the size of the store may be sent before further messages no longer count as progress. */
@@ -60,7 +63,7 @@ export class StoreHandover {
     store.replicator?.beginHandover(codecIds, suspects)
     // The flush may use up a short timeout.
     const copies = store.replicator?.copies()
-    if (copies && (codecIds.length > 0 || !copies.isDelivered)) this.#exchange(copies.gossipOnly)
+    if (copies && (store.hasReplicatedData() || !copies.isDelivered)) this.#exchange(copies.gossipOnly)
   }
 
   /** Waits, before the leave is announced, until transfers have finished and the peers have the store. */
@@ -81,13 +84,14 @@ export class StoreHandover {
   report(logger: Pick<ProblemLogger, 'warn'>, unreachedSeeds: readonly string[]): void {
     const { replicator, closing } = this.#store
     if (replicator === undefined || closing.aborted) return
-    const { isDelivered, holders, gossipOnly, staying } = replicator.copies()
+    const copies = replicator.copies()
+    const { isDelivered, holders, staying } = copies
     const peers = [...staying, ...replicator.departures.missing, ...unreachedSeeds]
-    const hasNothing = isDelivered && this.#store.replicatedCodecIds().length === 0
-    if (hasNothing || this.#isHeldBy(holders, gossipOnly) || peers.length === 0) return
+    const hasNothing = isDelivered && !this.#store.hasReplicatedData()
+    if (hasNothing || this.#isHeldBy(holders, copies) || peers.length === 0) return
     const keys = this.#store.keys().length
     logger.warn(
-      'this member is leaving before its store has been transferred, so keys that only it has are lost; allow leave() more time, check the link and the value types and kvTraffic of the peers, or use dataDir',
+      'this member is leaving before its store has been transferred, so keys and deletions that only it has are lost; allow leave() more time, check the link and the clocks, limits, value types and kvTraffic of the peers, or use dataDir',
       { peers: peers.slice(0, MAX_LOGGED_PEERS).join(', '), keys, code: 'HEARSAY_STORE_NOT_TRANSFERRED' },
     )
   }
@@ -96,8 +100,9 @@ export class StoreHandover {
     const { timers } = this.#limit
     const { replicator, stateBytes } = this.#store
     if (replicator === undefined) return
-    const codecIds = this.#store.replicatedCodecIds()
-    replicator.requireTypes(codecIds)
+    const hasData = this.#store.hasReplicatedData()
+    replicator.requireTypes(this.#store.replicatedCodecIds())
+    replicator.confirmLatestEdits()
     const startedAtMs = timers.now()
     let dueAtMs = Math.max(isAnnounced ? 0 : this.#startedAtMs + STALL_MS, startedAtMs + MIN_COMPARISON_MS)
     // The first comparison waits too, because a joiner may be about to request the state, which would travel twice.
@@ -106,14 +111,15 @@ export class StoreHandover {
     const maxBulkBytes = replicator.bulkBytes + MAX_STATE_COPIES * stateBytes
     await this.#while(() => {
       const now = timers.now()
-      const { isDelivered, holders, lacking, trailing, unreachable, gossipOnly } = replicator.copies()
-      const hasNothing = codecIds.length === 0 && isDelivered
+      const copies = replicator.copies()
+      const { isDelivered, holders, lacking, trailing, unreachable, gossipOnly } = copies
+      const hasNothing = !hasData && isDelivered
       // Until writes are rejected, some may always be in flight.
       const [having, missing] = isAnnounced
         ? [holders, [...lacking, ...trailing]]
         : [[...holders, ...trailing], lacking]
       const alive = having.filter((name) => this.#isAlive(name))
-      const isHeld = hasNothing || this.#isHeldBy(alive, gossipOnly)
+      const isHeld = hasNothing || this.#isHeldBy(alive, copies)
       const transfers = this.#transfers(startedAtMs)
       const isMoving = transfers.some(({ progressAtMs }) => now - progressAtMs < QUIET_MS)
       const isTransferring = isMoving || (!isHeld && transfers.length > 0)
@@ -121,10 +127,11 @@ export class StoreHandover {
       const isSending = bulkBytes > this.#bulkBytes
       this.#bulkBytes = bulkBytes
       if (isTransferring || isSending) dueAtMs = now + STALL_MS
+      else if (!isHeld && trailing.length > 0) dueAtMs = Math.max(dueAtMs, startedAtMs + STALL_MS)
       // A comparison during a transfer would send the same data again.
       if (isMoving) comparedAtMs = now
       const isResponsive = (name: string): boolean =>
-        this.#isAlive(name) && (now - startedAtMs < QUIET_MS || !unreachable.includes(name))
+        this.#isAlive(name) && (now - this.#startedAtMs < UNREACHABLE_MS || !unreachable.includes(name))
       const awaited = hasNothing ? [] : missing.filter((name) => !isHeld || isResponsive(name))
       // What is still in flight then is most likely a repeated push/pull.
       if (isAnnounced && isHeld && awaited.length === 0) return false
@@ -142,8 +149,10 @@ export class StoreHandover {
   }
 
   /** Whether the holders together have the store, or Go members stay and one has received it. */
-  #isHeldBy(holders: readonly string[], gossipOnly: readonly string[]): boolean {
+  #isHeldBy(holders: readonly string[], { gossipOnly, rejecting }: StoreCopies): boolean {
     if (this.#store.replicator!.haveTypes(holders)) return true
+    // A Go member does not report what it rejects, so it cannot vouch for a value that another member has rejected.
+    if (rejecting.length > 0) return false
     const answered = this.#exchanges.find(({ isAnswered }) => isAnswered)
     return gossipOnly.length > 0 && answered !== undefined && this.#members.member(answered.member)?.status !== 'dead'
   }

@@ -569,3 +569,69 @@ it.each([
   expect(upTo(300).filter((at) => b.node.kv.get(keyOf(at), lastWriterMap)?.has(String(at)))).toHaveLength(300)
   expect(a.warnings).not.toContain(LOSS)
 })
+
+it('a member reports the values that its successor rejects because their clocks are two hours apart', async () => {
+  const { cluster, old, leave, keyCount } = await setUp()
+  cluster.hostOf(old).jumpClock(7_200_000)
+  await writeOne(cluster, old)
+  const successor = await cluster.start('new', old)
+  await cluster.wait(5000)
+  expect(await leave()).toBeLessThan(3000)
+  expect([await keyCount(successor), old.warnings.includes(LOSS)]).toEqual([0, true])
+})
+
+it('a member reports a write that its peer rejects after it has confirmed the store', async () => {
+  const { cluster, old, leave } = await setUp({ values: [red] })
+  let problem: string | undefined
+  await writeOne(cluster, old, red)
+  await cluster.start('strict', old, { values: [{ ...red, tooLarge: () => problem }] })
+  await cluster.wait(5000)
+  void old.node.leave()
+  await cluster.wait(100)
+  problem = 'over the limit'
+  await cluster.finish(old.node.kv.update('late', red, (held) => held.set(new Uint8Array(1))))
+  await leave()
+  expect(old.warnings).toContain(LOSS)
+})
+
+it.each([false, true])(
+  'a member whose peer rejects a value is silent only if another has it (%s)',
+  async (hasOther) => {
+    const { cluster, old, leave } = await setUp({ values: [red] })
+    await writeOne(cluster, old, red)
+    await cluster.start('strict', old, { values: [{ ...red, tooLarge: () => 'over the limit' }] })
+    if (hasOther) await cluster.start('other', old, { values: [red] })
+    expect(await leave()).toBeLessThan(3000)
+    expect(old.warnings.includes(LOSS)).toBe(!hasOther)
+  },
+)
+
+it('a member reports a deletion that its peer rejects, even after the tombstone has been purged', async () => {
+  const { cluster, old, leave, keyCount } = await setUp({ values: [red] })
+  let problem: string | undefined
+  await writeOne(cluster, old, red)
+  const strict = await cluster.start('strict', old, { values: [{ ...red, tooLarge: () => problem }] })
+  await cluster.wait(1000)
+  problem = 'over the limit'
+  await cluster.finish(old.node.kv.delete('red'))
+  await cluster.wait(400_000)
+  await leave()
+  expect([await keyCount(strict), old.warnings.includes(LOSS)]).toEqual([1, true])
+})
+
+it.each([500, 400_000])('the last holder reports the deletion of the only key, %i ms ago', async (ms) => {
+  const { cluster, sidecars, olds, first, leave, losses } = await replicas(3, 1)
+  sidecars[2]!.stop('refused', false)
+  await cluster.finish(first.node.kv.delete('key-0'))
+  await cluster.wait(ms)
+  await leave([first])
+  await leave([olds[1]!])
+  expect(losses()).toEqual(['old-1'])
+})
+
+it.each([3, 5])('one of %i members leaves quickly and quietly right after another has vanished', async (count) => {
+  const { cluster, olds, first, leave, losses } = await replicas(count, 1)
+  cluster.isolate(olds.at(-1)!, olds.slice(0, -1))
+  expect(await leave([first])).toBeLessThan(2500)
+  expect(losses()).toEqual([])
+})

@@ -25,9 +25,11 @@ import {
   type DifferencesMessage,
   encodeBatch,
   encodeStoreMessage,
+  FIRST_REPAIR_RECEIPT,
   type KeysMessage,
   MAX_COMPARED_TYPES,
   MAX_PAIR_BYTES,
+  type ReceiptMessage,
   type TotalsMessage,
 } from './messages.ts'
 
@@ -95,6 +97,7 @@ export type ComparisonInput =
   /** This member is leaving, and needs to compare with all of `members` now, and learn which of `codecs` they have. */
   | { readonly kind: 'urgent'; readonly members: readonly string[]; readonly codecs: readonly number[] }
   | { readonly kind: 'message'; readonly member: string; readonly message: ComparisonMessage }
+  | { readonly kind: 'receipt'; readonly member: string; readonly message: ReceiptMessage }
   | { readonly kind: 'confirmed'; readonly member: string; readonly payload: Uint8Array }
   | { readonly kind: 'failed'; readonly member: string; readonly payload: Uint8Array }
   /** Performs one step of the pending work; see {@link AntiEntropy.isWorking}. */
@@ -107,7 +110,14 @@ export type ComparisonEffect =
    * A locally started comparison has finished. `differences` counts the keys that differed, excluding disagreements.
    */
   | { readonly kind: 'compared'; readonly member: string; readonly differences: number }
-  /** A locally started comparison has covered the whole store, and the member has acknowledged its repairs. */
+  /** A comparison has started locally. It covers at least the changes so far. */
+  | { readonly kind: 'started'; readonly member: string }
+  /** The comparisons of a leave have covered the whole store, but a value was rejected or could not be sent. */
+  | { readonly kind: 'incomplete'; readonly member: string }
+  /**
+   * A locally started comparison has covered the whole store, and the member has acknowledged its repairs. During a
+   * leave, it has also confirmed that it has merged them.
+   */
   | { readonly kind: 'in-sync'; readonly member: string }
   /** Whole values were sent to repair a member. */
   | { readonly kind: 'repaired'; readonly member: string; readonly count: number }
@@ -131,6 +141,10 @@ interface Repair {
   payload: Uint8Array | undefined
   /** Whether the member has the whole store once it has acknowledged these values. */
   isLast?: boolean
+  /** The id of the receipt that ends the message in flight, or 0 if the acknowledgement does. */
+  receipt?: number
+  /** When the receipt of an acknowledged message counts as lost. */
+  receiptDueAt?: number | undefined
 }
 
 interface Options {
@@ -157,6 +171,9 @@ export class AntiEntropy {
    * shows that a member, of any release, has the type.
    */
   #probedCodecs: readonly number[] = []
+  /** The members that lack a value despite the repairs of the current pass over the store. */
+  readonly #incomplete = new Set<string>()
+  #nextReceipt = FIRST_REPAIR_RECEIPT
   #nextAt: number | undefined
   #gapMs = FIRST_GAP_MS
   /**
@@ -214,6 +231,9 @@ export class AntiEntropy {
       case 'message':
         this.#enqueue(input.member, input.message)
         break
+      case 'receipt':
+        this.#merged(input.member, input.message)
+        break
       case 'confirmed':
       case 'failed':
         this.#sent(input)
@@ -247,7 +267,8 @@ export class AntiEntropy {
     const before = new Set(this.#names)
     const now = new Set(names)
     this.#names = names
-    for (const gone of [this.#due, this.#lossy]) for (const name of gone) if (!now.has(name)) gone.delete(name)
+    for (const gone of [this.#due, this.#lossy, this.#incomplete])
+      for (const name of gone) if (!now.has(name)) gone.delete(name)
     for (const gone of [this.#repairs, this.#disagreements, this.#urgentRounds, this.#covered ?? new Map()])
       for (const name of gone.keys()) if (!now.has(name)) gone.delete(name)
     if (this.#round && !now.has(this.#round.member)) this.#endRound()
@@ -284,6 +305,7 @@ export class AntiEntropy {
   }
 
   #compareNow(member: string): void {
+    if (this.#now >= (this.#repairs.get(member)?.receiptDueAt ?? Infinity)) this.#failRepair(member)
     const isRunning = this.#now < (this.#urgentRounds.get(member)?.endsAt ?? 0)
     // A comparison during a repair would find the same differences again.
     if (isRunning || this.#repairs.has(member) || !this.#names.includes(member)) return
@@ -354,7 +376,7 @@ export class AntiEntropy {
     if (!isCut || (differences < FEW_DIFFERENCES && this.#covered === undefined)) {
       const repair = this.#repairs.get(member)
       if (repair) repair.isLast = true
-      else this.#effects.push({ kind: 'in-sync', member })
+      else this.#endPass(member)
     }
     if (this.#round?.member !== member) return
     if (differences === 0 && !isCut) this.#gapMs = FIRST_GAP_MS
@@ -369,14 +391,28 @@ export class AntiEntropy {
   #sent({ kind, member, payload }: Extract<ComparisonInput, { readonly kind: 'confirmed' | 'failed' }>): void {
     const repair = this.#repairs.get(member)
     if (repair?.payload === payload) {
-      repair.payload = undefined
-      if (kind === 'failed') {
-        this.#repairs.delete(member)
-        this.#covered?.delete(member)
-        this.#due.add(member)
-        this.#compareSoon()
-      } else this.#continueRepair(member, repair)
+      if (kind === 'failed') this.#failRepair(member)
+      else if (repair.receipt) repair.receiptDueAt = this.#now + URGENT_ROUND_MS
+      else this.#continueRepair(member, repair)
     } else if (kind === 'failed' && this.#round?.member === member) this.#failRound()
+  }
+
+  #merged(member: string, { receipt, refused }: ReceiptMessage): void {
+    const repair = this.#repairs.get(member)
+    if (repair?.receipt !== receipt) return
+    if (refused.length > 0) this.#incomplete.add(member)
+    this.#continueRepair(member, repair)
+  }
+
+  #failRepair(member: string): void {
+    this.#repairs.delete(member)
+    this.#covered?.delete(member)
+    this.#due.add(member)
+    this.#compareSoon()
+  }
+
+  #endPass(member: string): void {
+    this.#effects.push({ kind: this.#incomplete.delete(member) ? 'incomplete' : 'in-sync', member })
   }
 
   #doWork(): void {
@@ -394,6 +430,7 @@ export class AntiEntropy {
   *#answer(member: string, request: ComparisonMessage | undefined): Generator<void, void> {
     switch (request?.kind) {
       case undefined: {
+        this.#effects.push({ kind: 'started', member })
         const totals = new Map<number, number>()
         for (const [codec, sums] of yield* this.#sums())
           totals.set(codec, addDigests(totalOf(sums), this.#probedCodecs.includes(codec) ? 1 : 0))
@@ -577,12 +614,15 @@ export class AntiEntropy {
       }
     }
     repair.entries.splice(0, count)
+    if (this.#covered && pairs.length < count) this.#incomplete.add(member)
     if (pairs.length === 0) {
       if (repair.entries.length > 0) return this.#continueRepair(member, repair)
-      if (repair.isLast) this.#effects.push({ kind: 'in-sync', member })
+      if (repair.isLast) this.#endPass(member)
       return void this.#repairs.delete(member)
     }
-    repair.payload = encodeBatch(encodeFullState(pairs), { isWhole: true, isRouted: false, receipt: 0 })
+    repair.receipt = this.#covered ? this.#nextReceipt++ : 0
+    repair.receiptDueAt = undefined
+    repair.payload = encodeBatch(encodeFullState(pairs), { isWhole: true, isRouted: false, receipt: repair.receipt })
     this.#effects.push({ kind: 'repaired', member, count: pairs.length })
     this.#effects.push({ kind: 'send', member, payload: repair.payload })
   }

@@ -4,7 +4,7 @@
  * and every name has a responsible relay even if membership views differ. A relay reports when it has covered its
  * range; otherwise the sender reassigns the range.
  */
-import { encodeBatch, type ReceiptMessage } from './messages.ts'
+import { encodeBatch, FIRST_REPAIR_RECEIPT, type ReceiptMessage } from './messages.ts'
 import { hopsFor, type NameRange, type Overlay, type Span } from './overlay.ts'
 import type { PeerLinks } from './peer-links.ts'
 
@@ -174,7 +174,7 @@ export class BroadcastTree {
     const { range, relayHops, onOverdue } = options
     const { pairs, isRouted, onReceipt } = broadcast.batch
     const wantsReceipt = relayHops > 0 || onReceipt !== undefined || pairs.length >= LARGE_BATCH_BYTES
-    if (wantsReceipt) this.#lastReceipt = (this.#lastReceipt % 0xffff_fffe) + 1
+    if (wantsReceipt) this.#lastReceipt = (this.#lastReceipt % (FIRST_REPAIR_RECEIPT - 1)) + 1
     const receipt = wantsReceipt ? this.#lastReceipt : 0
     // Do not wait for a member that is known to be slow, because that would delay this relay's receipt to the upstream
     // sender.

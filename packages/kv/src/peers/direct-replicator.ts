@@ -9,7 +9,6 @@ import type { Counters } from '../metrics.ts'
 import { digestOf } from '../replication/digests.ts'
 import type { KvBroadcast } from '../replication/inputs-effects.ts'
 import type { Disarm, KvSystem } from '../system.ts'
-import { builtInTypes } from '../values/built-in-types.ts'
 import {
   AntiEntropy,
   COMPARE_INTERVAL_MS,
@@ -24,6 +23,7 @@ import {
   type BucketsMessage,
   decodeStoreMessage,
   encodeStoreMessage,
+  FIRST_REPAIR_RECEIPT,
   type LogBucketsMessage,
   MAX_PAIR_BYTES,
   type PairsMessage,
@@ -49,6 +49,9 @@ const NO_STORE_AFTER_MS = 2000
 
 /** Number of replies after which a member is known to lack a type. The first may answer an earlier comparison. */
 const REPLIES_WITHOUT_TYPE = 3
+
+/** Number of incomplete repairs after which a leave gives up on a member. The first may be due to a full queue. */
+const INCOMPLETE_REPAIRS = 2
 
 /** An encoded key-value pair that members are asked to merge and acknowledge. */
 export interface PairToConfirm {
@@ -83,14 +86,19 @@ export interface DirectReplicatorOptions {
 /** The state of a leave. */
 interface Handover {
   readonly notice: () => Uint8Array
-  /** The members that have responded since the leave began, and those that have confirmed the whole store since. */
+  /** The members that have responded since the leave began. */
   readonly responded: Set<string>
-  readonly confirmed: Set<string>
+  /** The members that have confirmed the whole store since, with the number of local edits that it had by then. */
+  readonly confirmed: Map<string, number>
+  /** The number of consecutive repairs after which each member still lacked a value. */
+  readonly incomplete: Map<string, number>
+  /** The members that have rejected the deletion of data that they still have. */
+  readonly stale: Set<string>
   /** The earlier holders that have yet to be asked to confirm again. */
   readonly unasked: Set<string>
   /** The number of comparisons that each member has answered. */
   readonly replies: Map<string, number>
-  /** The digests of the codec ids in use that a member may not have declared. */
+  /** The digests of the codec ids in use. */
   codecs: readonly number[]
 }
 
@@ -106,8 +114,10 @@ export interface StoreCopies {
   readonly gossipOnly: readonly string[]
   /** The peers that could be given the store, and have not confirmed during the leave that they have it. */
   readonly lacking: readonly string[]
-  /** The other peers that have yet to acknowledge the latest local changes. */
+  /** The other peers that have yet to confirm the latest local changes. */
   readonly trailing: readonly string[]
+  /** The peers that have rejected a part of the store. */
+  readonly rejecting: readonly string[]
   /** The peers whose connection has failed, or has been silent throughout the leave. */
   readonly unreachable: readonly string[]
 }
@@ -125,6 +135,10 @@ export class DirectReplicator {
   readonly #behind = new Set<string>()
   /** The members that are known to have received the whole store, with their incarnation at that time. */
   readonly #holders = new Map<string, number | undefined>()
+  /** For each member, the number of local edits at the start of its oldest unfinished comparison. */
+  readonly #comparedEdits = new Map<string, number>()
+  /** The transfers of the deletion log that have not been acknowledged in full. */
+  readonly #logTransfers = new Set<{ readonly member: string }>()
   #handover: Handover | undefined
   readonly #whenSent = new Set<() => void>()
   /**
@@ -180,17 +194,38 @@ export class DirectReplicator {
   /** Called when the result of `KvPeers.names` has changed. */
   membersChanged(): void {
     this.#links.membersChanged()
-    if (this.#holders.size === 0) return
+    if (this.#holders.size + this.#comparedEdits.size === 0) return
     const names = new Set(this.#options.peers.names())
-    for (const member of this.#holders.keys()) if (!names.has(member)) this.#holders.delete(member)
+    for (const table of [this.#holders, this.#comparedEdits])
+      for (const member of table.keys()) if (!names.has(member)) table.delete(member)
   }
 
-  /** Records that a member has received the whole store. */
+  /** Records that a member has received the whole store, which does not prove that it has accepted it. */
   holdsStore(member: string): void {
+    if (!this.#hadStore(member)) this.#handover?.confirmed.delete(member)
     this.#holders.set(member, this.#options.host.incarnationOf?.(member))
     this.#handover?.responded.add(member)
-    this.#handover?.confirmed.add(member)
     this.dissemination.markDelivered()
+  }
+
+  #hadStore(member: string): boolean {
+    // A new incarnation may be a new process.
+    return this.#holders.has(member) && this.#holders.get(member) === this.#options.host.incarnationOf?.(member)
+  }
+
+  /** Records the result of a comparison of the whole store. Nothing else confirms a handover. */
+  #storeCompared(member: string, isInSync: boolean): void {
+    const editCount = this.#comparedEdits.get(member) ?? -1
+    const { confirmed, incomplete } = this.#handover ?? {}
+    this.#comparedEdits.delete(member)
+    if (isInSync) {
+      this.holdsStore(member)
+      confirmed?.set(member, Math.max(editCount, confirmed.get(member) ?? -1))
+      incomplete?.delete(member)
+    } else {
+      confirmed?.delete(member)
+      incomplete?.set(member, (incomplete.get(member) ?? 0) + 1)
+    }
   }
 
   /**
@@ -200,12 +235,27 @@ export class DirectReplicator {
   beginHandover(codecIds: readonly string[], suspects: () => readonly string[]): void {
     const notice = () => encodeStoreMessage({ kind: 'leaving', missing: [...this.departures.missing, ...suspects()] })
     const unasked = new Set(this.#holders.keys())
-    this.#handover = { notice, unasked, responded: new Set(), confirmed: new Set(), replies: new Map(), codecs: [] }
+    this.#handover = {
+      notice,
+      unasked,
+      responded: new Set(),
+      confirmed: new Map(),
+      incomplete: new Map(),
+      stale: new Set(),
+      replies: new Map(),
+      codecs: [],
+    }
     this.requireTypes(codecIds)
     const payload = notice()
     for (const member of this.#links.connected()) this.#post(member, payload)
     // Makes the comparisons strict from now on, even if no holder can be asked yet.
     this.compareNow([])
+    this.#askHolders()
+  }
+
+  /** Asks the peers whose confirmation predates a local edit to confirm again, because they may have rejected it. */
+  confirmLatestEdits(): void {
+    for (const member of this.copies().trailing) this.#handover?.unasked.add(member)
     this.#askHolders()
   }
 
@@ -221,7 +271,7 @@ export class DirectReplicator {
   /** Sets the value types that the holders must have declared. */
   requireTypes(codecIds: readonly string[]): void {
     const handover = this.#handover!
-    const codecs = codecIds.flatMap((id) => (builtInTypes.some(({ codecId }) => codecId === id) ? [] : [digestOf(id)]))
+    const codecs = codecIds.map(digestOf)
     if (codecs.some((codec) => !handover.codecs.includes(codec))) handover.replies.clear()
     handover.codecs = codecs
   }
@@ -235,12 +285,14 @@ export class DirectReplicator {
   copies(): StoreCopies {
     const { host, system } = this.#options
     const { overlay, hasGossipOnlyMember } = this.#links
-    const { responded, confirmed, replies } = this.#handover ?? {}
+    const { responded, confirmed, incomplete, stale, replies } = this.#handover ?? {}
     const isDelivered = this.dissemination.hasDelivered(this.dissemination.localCount)
-    // A new incarnation may be a new process.
-    const hadStore = (name: string): boolean =>
-      this.#holders.has(name) && this.#holders.get(name) === host.incarnationOf?.(name)
-    const isHolder = (name: string): boolean => hadStore(name) && !!confirmed?.has(name) && !this.#isSendingTo(name)
+    const isRejecting = (name: string): boolean =>
+      stale?.has(name) || (incomplete?.get(name) ?? 0) >= INCOMPLETE_REPAIRS
+    const hasConfirmed = (name: string): boolean =>
+      this.#hadStore(name) && !!confirmed?.has(name) && !isRejecting(name) && !this.#isSendingLogTo(name)
+    const isHolder = (name: string): boolean =>
+      hasConfirmed(name) && confirmed?.get(name) === this.dissemination.editCount
     const mayHaveStore = (name: string): boolean => {
       const link = this.#links.find(name)
       return link?.firstUpAt === undefined || link.hasStore || system.now() - link.firstUpAt < NO_STORE_AFTER_MS
@@ -251,16 +303,15 @@ export class DirectReplicator {
       const mayBeGo = link?.status === 'down' && link.firstUpAt === undefined && hasGossipOnlyMember
       return !overlay.has(name) || link?.status === 'unsupported' || mayBeGo
     }
-    const isUnreachable = (name: string): boolean => {
-      const status = this.#links.find(name)?.status
-      return status === 'down' || (status === 'up' && !responded?.has(name))
-    }
+    const isUnreachable = (name: string): boolean => this.#links.find(name)?.status === 'down' || !responded?.has(name)
     const areTypesKnown = (name: string): boolean =>
       this.haveTypes([name]) || (replies?.get(name) ?? 0) >= REPLIES_WITHOUT_TYPE
     const isStaying = (name: string): boolean => !this.departures.isLeaving(name)
     const staying = (host.memberNames?.() ?? overlay.members).filter(isStaying)
-    const peers = overlay.peerNames().filter((name) => isStaying(name) && mayHaveStore(name) && !isGossipOnly(name))
-    const lacking = peers.filter((name) => !hadStore(name) || !confirmed?.has(name) || !areTypesKnown(name))
+    const peers = overlay
+      .peerNames()
+      .filter((name) => isStaying(name) && mayHaveStore(name) && !isGossipOnly(name) && !isRejecting(name))
+    const lacking = peers.filter((name) => !hasConfirmed(name) || !areTypesKnown(name))
     return {
       isDelivered,
       staying,
@@ -268,12 +319,15 @@ export class DirectReplicator {
       gossipOnly: staying.filter(isGossipOnly),
       lacking,
       trailing: peers.filter((name) => !lacking.includes(name) && !isHolder(name)),
+      rejecting: staying.filter(isRejecting),
       unreachable: peers.filter(isUnreachable),
     }
   }
 
   /** Starts comparisons, which repair the other stores and show that they are complete. */
-  compareNow(members: readonly string[]): void {
+  compareNow(names: readonly string[]): void {
+    // A comparison would send the deletion log a second time.
+    const members = names.filter((name) => !this.#isSendingLogTo(name))
     this.#comparisonDriver.input({ kind: 'urgent', members, codecs: this.#handover?.codecs ?? [] })
   }
 
@@ -329,6 +383,8 @@ export class DirectReplicator {
     else if (message.kind === 'leaving') this.departures.noticeArrived(member, message.missing)
     else if ('receipt' in message) {
       this.#links.receiptArrived(member, message)
+      if (this.#handover && message.receipt >= FIRST_REPAIR_RECEIPT)
+        this.#comparisonDriver.input({ kind: 'receipt', member, message })
       this.#askHolders()
     } else if (message.kind === 'log-records') this.#options.mergeLog(message.records)
     else if (message.kind === 'log-buckets') this.#sendLog(member, message)
@@ -346,7 +402,9 @@ export class DirectReplicator {
    */
   correct(member: string | undefined, codecId: string, item: KvBroadcast): void {
     if (member !== undefined && this.isReplicatedDirectly(member))
-      this.requestConfirmation([member], { key: item.key, codecId, payload: item.payload }, () => {})
+      this.requestConfirmation([member], { key: item.key, codecId, payload: item.payload }, (_, isAccepted) => {
+        if (isAccepted === false) this.#handover?.stale.add(member)
+      })
     else if (member !== undefined || this.#links.hasGossipOnlyMember) this.#options.gossip(item)
   }
 
@@ -397,6 +455,10 @@ export class DirectReplicator {
     return !dissemination.hasSent(count) && (this.#links.find(member)?.isBusy ?? true)
   }
 
+  #isSendingLogTo(member: string): boolean {
+    return [...this.#logTransfers].some((transfer) => transfer.member === member)
+  }
+
   #recordTypes(member: string, message: TotalsMessage | BucketsMessage): void {
     const link = this.#links.find(member)
     if (link === undefined) return
@@ -434,10 +496,17 @@ export class DirectReplicator {
     const { store, system, idle } = this.#options
     if (store.log === undefined) return
     const answers = answerLogBuckets(store.log, message)
+    const transfer = { member }
+    const sent: Promise<'confirmed' | 'failed'>[] = []
+    const finish = async (): Promise<void> => {
+      if ((await Promise.all(sent)).includes('failed')) this.#holders.delete(member)
+      this.#logTransfers.delete(transfer)
+    }
+    if (this.#handover) this.#logTransfers.add(transfer)
     const sendNext = (): void => {
       const answer = answers.next().value
-      if (!answer || this.#isClosed) return
-      this.#post(member, encodeStoreMessage(answer))
+      if (!answer || this.#isClosed) return void finish()
+      sent.push(new Promise((resolve) => this.#post(member, encodeStoreMessage(answer), resolve)))
       system.afterIo(sendNext)
     }
     void idle().then(sendNext)
@@ -516,8 +585,13 @@ export class DirectReplicator {
         if (effect.differences === 0) this.#behind.delete(effect.member)
         else if (this.#behind.has(effect.member)) this.#comparisonDriver.input({ kind: 'lost', member: effect.member })
         return
+      case 'started':
+        if (!this.#comparedEdits.has(effect.member))
+          this.#comparedEdits.set(effect.member, this.dissemination.editCount)
+        return
       case 'in-sync':
-        return this.holdsStore(effect.member)
+      case 'incomplete':
+        return this.#storeCompared(effect.member, effect.kind === 'in-sync')
       case 'repaired':
         counters.repairedPairs += effect.count
         return

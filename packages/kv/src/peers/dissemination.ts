@@ -96,6 +96,8 @@ export class Dissemination {
   isFlushing = false
   /** Whether a value is too large for a direct message, so that members also need push/pulls. */
   hasOversizedValue = false
+  /** The number of local changes on any route, including those that are too large for a batch. */
+  editCount = 0
 
   constructor(options: DisseminationOptions) {
     this.#options = options
@@ -111,6 +113,7 @@ export class Dissemination {
     const { gossip, scheduleAntiEntropy, system } = this.#options
     const isOversized = change.payload.length > MAX_PAIR_BYTES
     this.hasOversizedValue ||= isOversized
+    if (source === 'local') this.editCount++
     if (source === 'repair') {
       // Our peers may have missed the change too. Anti-entropy detects that without sending the whole value to each of
       // them.

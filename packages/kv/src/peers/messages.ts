@@ -32,6 +32,9 @@ export const MAX_RANGE_BOUND_BYTES = 512
 /** Maximum number of value types in one comparison. */
 export const MAX_COMPARED_TYPES = 256
 
+/** The receipt ids of repairs start here. Lower ones belong to broadcasts. */
+export const FIRST_REPAIR_RECEIPT = 0x8000_0000
+
 /** A batch of changes or whole values. */
 export interface PairsMessage {
   readonly kind: 'pairs'
