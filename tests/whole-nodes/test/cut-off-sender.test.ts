@@ -1,6 +1,7 @@
 // Goal: a message whose call resolved is delivered, or its receiver gets a gap, or its sender a warning. Method: whole
 // nodes on virtual time, with a proxy in front of the sender.
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { Sidecar } from './sidecar.ts'
 import { Cluster, type Member, upTo } from './topic-cluster.ts'
 
@@ -191,18 +192,21 @@ describe('a sender in a cluster of four', () => {
   }
 
   describe.each(['publish', 'broadcast'])('that is cut off with a neighbor and calls %s', (call) => {
-    it.each([200, 30_000, 100_000])('after %i ms is warned at once, and when it leaves last', async (ms) => {
-      const { cluster, sender, neighbor, split } = await four()
-      const { node, warnings } = sender
-      split()
-      await cluster.wait(ms)
-      const sent = call === 'publish' ? node.topic('news').publish(1) : node.broadcast(1, { to: 'all' })
-      expect(await cluster.finish(sent.then(() => [...warnings]))).toContain(UNACKNOWLEDGED)
-      await cluster.wait(100_000)
-      await cluster.finish(neighbor.node.leave())
-      await cluster.finish(node.leave())
-      expect(warnings).toContain(UNDELIVERED)
-    })
+    it.each([200, 100_000, 30_000].slice(0, runs(3, 2)))(
+      'after %i ms is warned at once, and when it leaves last',
+      async (ms) => {
+        const { cluster, sender, neighbor, split } = await four()
+        const { node, warnings } = sender
+        split()
+        await cluster.wait(ms)
+        const sent = call === 'publish' ? node.topic('news').publish(1) : node.broadcast(1, { to: 'all' })
+        expect(await cluster.finish(sent.then(() => [...warnings]))).toContain(UNACKNOWLEDGED)
+        await cluster.wait(100_000)
+        await cluster.finish(neighbor.node.leave())
+        await cluster.finish(node.leave())
+        expect(warnings).toContain(UNDELIVERED)
+      },
+    )
   })
 
   it('is not warned if two members crash one after the other', async () => {
@@ -393,7 +397,7 @@ describe('a receiver that keeps a neighbor', () => {
   it.each([
     { size: 5, farCount: 3, ms: 500, successor: undefined },
     { size: 5, farCount: 3, ms: 150_000, successor: 'new' },
-    { size: 11, farCount: 6, ms: 500, successor: 'm0' },
+    { size: runs(11, 7), farCount: runs(6, 4), ms: 500, successor: 'm0' },
   ])(
     'gets a gap if $farCount of $size members are refused for $ms ms and then crash (successor: $successor)',
     async ({ size, farCount, ms, successor }) => {

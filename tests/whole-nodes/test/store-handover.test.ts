@@ -6,6 +6,9 @@ import { Memberlist } from '@hearsay/membership'
 import { lastWriterMap, type NodeOptions, register } from '@hearsay/node'
 import { Host } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
+import { MAX_COMPARED_KEYS } from '../../../packages/kv/src/peers/anti-entropy.ts'
+import { bucketOf, placeOf } from '../../../packages/kv/src/replication/digests.ts'
+import { runs } from '../../../vitest.runs.ts'
 import { Sidecar } from './sidecar.ts'
 import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
 
@@ -224,7 +227,7 @@ async function replicas(count: number, keys: number, valueBytes = VALUE_BYTES) {
   return { cluster, sidecars, olds, first, write, throttle, leave, losses }
 }
 
-it.each([2, 3, 5].flatMap((count) => [0, 8000, 90_000].map((ms) => ({ count, ms }))))(
+it.each([2, 3, 5].slice(0, runs(3, 2)).flatMap((count) => [0, 8000, 90_000].map((ms) => ({ count, ms }))))(
   'one of $count members that has been cut off for $ms ms reports the writes that nobody has acknowledged',
   async ({ count, ms }) => {
     const { cluster, olds, first, write, leave, losses } = await replicas(count, 1)
@@ -300,26 +303,29 @@ it.each([2, 3])('one of %i members that is cut off during its leave reports the 
   expect(losses()).toEqual(['old-0'])
 })
 
-it.each([2, 3, 4])('one of %i distant members delivers every write that resolves during its leave', async (count) => {
-  const cluster = new Cluster(count, 40)
-  const first = await cluster.start('first')
-  const others: Member[] = []
-  for (const index of upTo(count - 1)) others.push(await cluster.start(`other-${index}`, first))
-  await cluster.wait(11_000)
-  const written: string[] = []
-  const keepWriting = (): void => {
-    const key = `key-${cluster.world.now}`
-    const update = first.node.kv.update(key, register, (held) => held.set(new Uint8Array(1)))
-    update.then(() => written.push(key)).catch(() => {})
-    first.process.options.system.arm(7, keepWriting)
-  }
-  keepWriting()
-  await cluster.wait(200)
-  await cluster.finish(first.node.leave(), 15_000)
-  first.process.crash()
-  await cluster.wait(1000)
-  expect([others[0]!.node.kv.keys().length, first.warnings]).toEqual([written.length, []])
-})
+it.each([2, 3, 4].slice(0, runs(3, 2)))(
+  'one of %i distant members delivers every write that resolves during its leave',
+  async (count) => {
+    const cluster = new Cluster(count, 40)
+    const first = await cluster.start('first')
+    const others: Member[] = []
+    for (const index of upTo(count - 1)) others.push(await cluster.start(`other-${index}`, first))
+    await cluster.wait(11_000)
+    const written: string[] = []
+    const keepWriting = (): void => {
+      const key = `key-${cluster.world.now}`
+      const update = first.node.kv.update(key, register, (held) => held.set(new Uint8Array(1)))
+      update.then(() => written.push(key)).catch(() => {})
+      first.process.options.system.arm(7, keepWriting)
+    }
+    keepWriting()
+    await cluster.wait(200)
+    await cluster.finish(first.node.leave(), 15_000)
+    first.process.crash()
+    await cluster.wait(1000)
+    expect([others[0]!.node.kv.keys().length, first.warnings]).toEqual([written.length, []])
+  },
+)
 
 it.each([2, 3])('%i replicas that leave together repair a joiner whose transfer was reset', async (count) => {
   const { cluster, olds, first, throttle, leave, losses } = await replicas(count, KEYS)
@@ -364,8 +370,8 @@ it('a joiner whose host vanishes does not hold up its seed while other members h
   expect(losses()).toEqual([])
 })
 
-it('members of a cluster of 20 leave quickly and quietly, alone or all at once', async () => {
-  const { olds, first, leave, losses } = await replicas(20, 5, 100)
+it.each([runs(20, 12)])('members of a cluster of %i leave quickly and quietly, alone or all at once', async (count) => {
+  const { olds, first, leave, losses } = await replicas(count, 5, 100)
   expect(await leave([first])).toBeLessThan(2000)
   expect(await leave(olds.slice(1))).toBeLessThan(5000)
   expect(losses()).toEqual([])
@@ -547,14 +553,23 @@ it.each([300, undefined])('a leave with timeoutMs %s repairs a Go member that ha
   expect([peers[0]!.store.keys().length, old.warnings]).toEqual([1, []])
 })
 
+/** Returns a key in one of four buckets, so that few differences make a comparison exceed its key limit. */
+function crowded(name: string): string {
+  for (let suffix = 0; ; suffix++) if (bucketOf(placeOf(`${name}-${suffix}`)) < 4) return `${name}-${suffix}`
+}
+
 it.each([
   ['a key that keeps changing on the peer', 0, (): string => 'busy'],
-  ['a store that takes several rounds to compare', 60_000, (at: number): string => `new-${at}`],
+  [
+    'a store that takes several rounds to compare',
+    runs(60_000, MAX_COMPARED_KEYS),
+    (at: number): string => crowded(`new-${at}`),
+  ],
 ])("a leaving member hands over a crashed writer's changes to %s", async (_, otherKeys, keyOf) => {
   const { cluster, a, b, c } = await trio()
   const put = ({ node }: Member, key: string, at: number, text = '') =>
     node.kv.update(key, lastWriterMap, (map) => map.set(String(at), text))
-  await cluster.finish(Promise.all(upTo(otherKeys).map((at) => put(a, `old-${at}`, 0))))
+  await cluster.finish(Promise.all(upTo(otherKeys).map((at) => put(a, crowded(`old-${at}`), 0))))
   const keepWriting = (): void => {
     void put(b, 'busy', -1, String(cluster.world.now))
     cluster.world.schedule(200, keepWriting)
@@ -562,11 +577,11 @@ it.each([
   keepWriting()
   await cluster.wait(10_000)
   cluster.isolate(c, [b])
-  await cluster.finish(Promise.all(upTo(300).map((at) => put(c, keyOf(at), at, 'x'.repeat(2000)))))
+  await cluster.finish(Promise.all(upTo(150).map((at) => put(c, keyOf(at), at, 'x'.repeat(4000)))))
   await cluster.wait(300)
   c.process.crash()
   await cluster.finish(a.node.leave())
-  expect(upTo(300).filter((at) => b.node.kv.get(keyOf(at), lastWriterMap)?.has(String(at)))).toHaveLength(300)
+  expect(upTo(150).filter((at) => b.node.kv.get(keyOf(at), lastWriterMap)?.has(String(at)))).toHaveLength(150)
   expect(a.warnings).not.toContain(LOSS)
 })
 
