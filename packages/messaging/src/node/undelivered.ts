@@ -77,11 +77,16 @@ export class Undelivered {
 
   /** Returns the members with which contact was lost, unless this member and its connected peers outnumber them. */
   #findCutOff(): string[] {
-    const { messaging } = this.#host
+    const { memberlist, messaging } = this.#host
     const live = this.#liveMembers()
     this.#forgetExpired(live.length)
-    const lost = [...this.#missing, ...live.filter((member) => messaging.process(member)?.closedAtMs !== undefined)]
-    return lost.length > live.filter((member) => messaging.isConnected(member)).length ? lost.sort() : []
+    // Members close their connections to one that has left.
+    const leftAtMs = memberlist.self.status === 'left' ? memberlist.self.statusSinceMs : Infinity
+    const isBroken = (member: string): boolean => (messaging.process(member)?.closedAtMs ?? Infinity) < leftAtMs
+    const isReached = (member: string): boolean =>
+      messaging.isConnected(member) || (messaging.process(member)?.closedAtMs ?? -Infinity) >= leftAtMs
+    const lost = [...this.#missing, ...live.filter(isBroken)]
+    return lost.length > live.filter(isReached).length ? lost.sort() : []
   }
 
   /** Runs in a microtask: after the message has been queued, and before its caller can end the process. */
