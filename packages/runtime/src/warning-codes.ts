@@ -536,8 +536,8 @@ export type WarningCode =
   | 'HEARSAY_SOCKET_IO_CALLBACK_FAILED'
   /**
    * `leave()` ended before a member that stays had confirmed the store: the transfer stalled, a timeout expired, or
-   * `peers` are cut off, have failed, lack a value type or have `kvTraffic: false`. Keys that no other member has are
-   * lost. Fix: allow `leave()` more time, check the link and those options, or keep the store in a `dataDir`.
+   * `peers` are cut off, have failed, reject a value or have `kvTraffic: false`. Changes that no other member has are
+   * lost. Fix: allow `leave()` more time, check the link and the peers' logs, or keep the store in a `dataDir`.
    */
   | 'HEARSAY_STORE_NOT_TRANSFERRED'
   /**
