@@ -453,6 +453,10 @@ export type WarningCode =
    */
   | 'HEARSAY_SHARDING_CONFLICT'
   /**
+   * Two holders may have added the same amount to a key, which then counts once. Fix: Check the key, or set `durable`.
+   */
+  | 'HEARSAY_SHARDING_SAME_CHANGE'
+  /**
    * A key of a sharded state has no snapshot and stays on its host, or a handover makes no progress. Fix: see the
    * message.
    */

@@ -19,6 +19,11 @@ import {
 } from './snapshots.ts'
 
 const NO_ATTEMPTS: readonly Attempt[] = []
+/** Number of attempts that are always remembered. Further ones must have timed out, and fit into the size below. */
+const FEW_ATTEMPTS = 8
+const ATTEMPTS_BYTES = 4 * 1024 * 1024
+/** A save that takes this long to fail has presumably timed out, and is still queued in the database. */
+const TIMED_OUT_MS = 500
 
 export class Copy {
   readonly #settings: Settings
@@ -55,6 +60,8 @@ export class Copy {
   isContested = false
   /** Whether the copy has been saved since `loaded`, so that the exact row is unknown. */
   hasUnreadSave = false
+  /** Whether a check has ended without a result. Its loads may have raised the fencing token. */
+  hasUnfinishedCheck = false
 
   private constructor([origin, ageMs, callCount]: Lineage, settings: Settings) {
     this.#settings = settings
@@ -146,10 +153,12 @@ export class Copy {
   }
 
   /** Keeps the first attempts, which a conditional save commits, and the last, which any other save leaves behind. */
-  addAttempt(snapshot: Uint8Array, isRefused: boolean): void {
+  addAttempt(snapshot: Uint8Array, isRefused: boolean, durationMs: number): void {
     if (this.attempts.some(([bytes, was]) => was === isRefused && isSameBytes(snapshot, bytes))) return
-    const excess = this.attempts.length + 1 - MAX_SAVE_ATTEMPTS
-    this.attempts = [...this.attempts.toSpliced(MAX_SAVE_ATTEMPTS / 2, excess), [snapshot, isRefused]]
+    const { length } = this.attempts
+    const limit = durationMs < TIMED_OUT_MS ? 0 : Math.min(MAX_SAVE_ATTEMPTS, ATTEMPTS_BYTES / snapshot.length)
+    const excess = length < Math.max(FEW_ATTEMPTS, limit) ? 0 : 1
+    this.attempts = [...this.attempts.toSpliced(-FEW_ATTEMPTS / 2, excess), [snapshot, isRefused]]
   }
 
   forgetRefusals(): void {
@@ -166,6 +175,7 @@ export class Copy {
       current: decodeSnapshot(this.snapshot()),
       base: decodeSnapshot(this.base ?? this.snapshot()),
       hasUnreadSave: this.hasUnreadSave,
+      isPartial: isPartial(this.snapshot()),
       loaded: decodeSnapshot(this.loaded ?? this.snapshot()),
       attempts: this.possibleWrites.map(([bytes, isRefused]) => ({ value: decodeSnapshot(bytes), isRefused })),
     }

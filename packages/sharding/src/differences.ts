@@ -58,14 +58,31 @@ export function includesAll(whole: unknown, part: unknown, matches = isEqual): b
   return count === wanted.length
 }
 
-/** Whether `part` is what remains of `whole` if some of its items and properties are not stored. */
+/** Maximum length of a list that is compared without regard to order, which takes quadratic time. */
+const UNORDERED_ITEMS = 1000
+
+/** Whether `part` is what remains of `whole` if items, properties, decimal places or the order are not stored. */
 export function isPartOf(part: unknown, whole: unknown, depth = 0): boolean {
-  if (isEqual(part, whole)) return true
+  if (isEqual(part, whole) || isRounded(part, whole)) return true
   if (depth >= DETAILED_DEPTH) return false
   const matches = (a: unknown, b: unknown): boolean => isPartOf(a, b, depth + 1)
   if (isRecord(part) && isRecord(whole))
     return Object.keys(part).every((name) => matches(part[name], field(whole, name)))
-  return Boolean(listOf(part)?.length) && includesAll(whole, part, matches)
+  const [items = [], all = []] = [listOf(part), listOf(whole)]
+  if (items.length === 0) return false
+  if (includesAll(all, items, matches)) return true
+  if (items.length !== all.length || all.length > UNORDERED_ITEMS) return false
+  const rest = [...all]
+  return items.every((item) => {
+    const index = rest.findIndex((each) => matches(item, each))
+    return index >= 0 && rest.splice(index, 1).length > 0
+  })
+}
+
+function isRounded(rounded: unknown, exact: unknown): boolean {
+  if (typeof exact !== 'number' || Number.isInteger(exact) || !isScalar(rounded)) return false
+  const places = String(rounded).split('.')[1]?.length ?? 0
+  return Math.abs(numberOf(rounded) - exact) <= 0.501 / 10 ** places
 }
 
 export function applyDifferences(value: unknown, found: readonly Difference[]): void {

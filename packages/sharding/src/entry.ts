@@ -13,6 +13,8 @@ import { inTime, TimeoutError } from './time-limit.ts'
 
 export interface EntryHost extends StoreHost {
   readonly checkpoints: Checkpoints
+  /** The duration of each method whose latest call was long enough to delay a save beyond its deadline. */
+  readonly slowMethods: Map<unknown, number>
   /** Number of unsettled calls that callbacks have made. */
   nestedCallCount: number
 }
@@ -56,6 +58,8 @@ interface Batch {
 const BATCH_MS = 20
 /** Minimum time between the checkpoints that failed methods cause. */
 const FAILED_METHOD_MS = 1000
+/** The part of `saveIntervalMs` for which a method may delay a save. */
+const SLOW_SHARE = 0.1
 
 const stuckError = (): Error => holderError('KEY_BUSY', 'a method of the key has timed out and is still running')
 const notSaved = (cause: unknown): Error => holderError('NOT_SAVED', `the call had no effect: ${messageOf(cause)}`)
@@ -140,7 +144,8 @@ export class Entry implements CallSource {
     if (this.#isStuck) throw stuckError()
     const state = this.store.copy?.state
     const isIdle = !this.isBusy && this.waitingCount === 0 && this.#shard.isServing
-    if (state && isIdle && invocation.method && this.store.isTrusted && !this.#host.settings.durable)
+    const isDirect = !this.#host.settings.durable && !this.#wouldDelaySave(invocation)
+    if (state && isIdle && invocation.method && this.store.isTrusted && isDirect)
       return this.#callNow(state, invocation)
     return new Promise((resolve, reject) => {
       const run = (): void => void this.#exclusively(() => this.#callLater(call).catch(reject))
@@ -258,7 +263,7 @@ export class Entry implements CallSource {
     try {
       result = frames.run(frame, invocation.method!, state, ...invocation.args)
       if (isThenable(result))
-        return this.#exclusively(() => this.#replyOf(result).finally(() => this.#end(frame, hadChanges)))
+        return this.#exclusively(() => this.#replyOf(result, invocation).finally(() => this.#end(frame, hadChanges)))
       return result === undefined ? [] : [result]
     } finally {
       if (!isThenable(result)) {
@@ -279,11 +284,13 @@ export class Entry implements CallSource {
       this.store.copy = undefined
       return resolve([])
     }
+    if (this.#wouldDelaySave(invocation))
+      await this.store.checkpoint().catch((error: unknown) => this.#host.checkpoints.failed(this, error))
     const state = await this.#open()
     const hadChanges = this.#begin(frame)
     let send: () => void
     try {
-      const reply = await this.#replyOf(frames.run(frame, method, state, ...args))
+      const reply = await this.#replyOf(frames.run(frame, method, state, ...args), invocation)
       send = () => resolve(reply)
     } catch (error) {
       send = () => reject(error)
@@ -294,6 +301,15 @@ export class Entry implements CallSource {
     this.#batch.replies.push({ send, reject })
     // The next method could await the key that is waiting for this reply.
     if (chain) this.#batch.closesAtMs = Number.NEGATIVE_INFINITY
+  }
+
+  /** No save runs during a method, so a slow one lets the earlier changes be saved first. */
+  #wouldDelaySave({ method }: Invocation): boolean {
+    const { slowMethods, settings, checkpoints } = this.#host
+    const durationMs = slowMethods.get(method)
+    const changedAtMs = this.store.copy?.changedAtMs
+    if (durationMs === undefined || changedAtMs === undefined || checkpoints.isFailing(this)) return false
+    return settings.system.now() + durationMs > changedAtMs + (1 - SLOW_SHARE) * settings.saveIntervalMs
   }
 
   /** Returns the state for a method. The calls of one batch must all run on the same copy. */
@@ -346,13 +362,20 @@ export class Entry implements CallSource {
     this.store.copy = this.#batch = undefined
   }
 
-  async #replyOf(pending: unknown): Promise<CallReply> {
+  async #replyOf(pending: unknown, { method }: Invocation): Promise<CallReply> {
+    const { settings, slowMethods } = this.#host
+    const startMs = settings.system.now()
     let result = pending
     try {
-      if (isThenable(pending)) result = await inTime(pending, this.#host.settings)
+      if (isThenable(pending)) result = await inTime(pending, settings)
     } catch (error) {
       this.#keepMovable()
       throw this.#methodFailed(error)
+    } finally {
+      const durationMs = settings.system.now() - startMs
+      if (settings.save && !settings.durable && durationMs > SLOW_SHARE * settings.saveIntervalMs)
+        slowMethods.set(method, durationMs)
+      else slowMethods.delete(method)
     }
     this.#keepMovable()
     if (typeof result !== 'object' || result === null) return result === undefined ? [] : [result]

@@ -100,6 +100,7 @@ export class Host {
     let sweepCounts = new Map<string, number>()
     for (;;) {
       this.shards.partitions.poll()
+      this.shards.reports.flush(this.shards.partitions.epoch)
       await pause(this.#settings.system, SWEEP_MS, this.#closed, false)
       if (this.#closed.aborted) return
       // Polls the join state, because no event reports that the only seed turned out to be this member.

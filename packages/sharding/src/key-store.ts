@@ -34,6 +34,8 @@ export interface StoreHost {
   refusedAtMs: number
   /** Whether a save sets a version in the row but not in the state. Unknown until a save has been read back. */
   isVersionInRow: boolean | undefined
+  /** Whether a save was read back with other data, so that only reading back shows what a save leaves in the row. */
+  isRowConverted: boolean
   /** Until when a durable save with an unknown outcome may commit, and so outdate a copy that was loaded meanwhile. */
   unsettledUntilMs: number
 }
@@ -65,7 +67,9 @@ export class KeyStore {
   #refusals: { readonly firstAtMs: number; readonly lastAtMs: number; readonly count: number } | undefined
   /** A row that may be another writer's. Only reading back the next save can tell. */
   #suspect: Reading | undefined
-  /** Values from the last check that may be a token, or the defaults of a missing row. They are tried if a save fails. */
+  /**
+   * Values from the last check that may be a token, or the defaults of a missing row. They are tried if a save fails.
+   */
   #guesses: readonly Difference[] | undefined
   /** Whether an asynchronous method has failed since the last checkpoint, as its own conditional write would. */
   hasFailedMethod = false
@@ -190,17 +194,25 @@ export class KeyStore {
     const isCheckable = !isPartial(snapshot) || this.isNeeded || this.copy!.doubt > Doubt.none
     // mutant: check-before-saving
     if (isCheckable && (isContended || this.isWatching || (this.hasFailedMethod && !isDirty))) {
-      const reading = await this.#check()
+      const reading = await this.#check().catch((error: unknown) => this.#checkFailed(error, isDirty))
       // That load may have renewed an ETag which the application keeps elsewhere, so a retry could overwrite the row.
-      if (hasOtherData(reading) && this.#refusals && !isContended && this.copy!.base)
+      if (reading && hasOtherData(reading) && this.#refusals && !isContended && this.copy!.base)
         return this.#saveFailed(new RefusedError())
       snapshot = this.copy!.snapshot()
     }
     if (this.copy!.isDirty(snapshot)) await this.#saveFully(snapshot).catch((error) => this.#saveFailed(error))
   }
 
+  /** `load` may depend on more than the database. So changes are saved unchecked, unless the copy is likely stale. */
+  #checkFailed(error: unknown, isDirty: boolean): undefined {
+    const { partitions, rows, isDraining } = this.#host
+    const isLikelyStale = this.doubt() > Doubt.none || (partitions.isMinority && !isDraining)
+    if (!isDirty || this.#refusals || (isLikelyStale && !rows.isVersioned)) throw error
+    if (error instanceof TimeoutError) throw error
+  }
+
   async #saveFully(snapshot: Uint8Array): Promise<void> {
-    const { rows, isVersionInRow, isDraining } = this.#host
+    const { rows, isVersionInRow, isRowConverted, isDraining } = this.#host
     const copy = this.copy!
     const changesSince = (before: Uint8Array): Difference[] =>
       isSameBytes(before, copy.base) ? [] : differences(decodeSnapshot(before), decodeSnapshot(copy.base!))
@@ -212,9 +224,9 @@ export class KeyStore {
       await this.#save(saved)
       changes = changesSince(saved)
     }
-    rows.learn(changes.filter((each) => !isTime(each)))
-    const mayLackVersion = isVersionInRow !== false && !changes.some(rows.isVersion) && !isDraining
-    if (this.#suspect || (mayLackVersion && !isPartial(snapshot))) await this.#readBack(copy)
+    rows.learn(changes)
+    const isUnknown = isVersionInRow !== false || (isRowConverted && !rows.isVersioned)
+    if (this.#suspect || (isUnknown && !isDraining && !isPartial(snapshot))) await this.#readBack(copy)
   }
 
   /** Learns the exact row that a save has left. A failure of this load is no failure of the save. */
@@ -224,7 +236,9 @@ export class KeyStore {
     if (reading === undefined || reading.isNewer || reading.attempt >= 0 || this.doubt() > Doubt.none) return
     host.rows.learnStored(decodeSnapshot(reading.row.base!), copy.known())
     const isDisputed = reading.unexplained.length > 0 && (host.partitions.isSplit || this.isNeeded)
-    if (!isDisputed) this.#accept(copy, reading)
+    const isConverted = !isDisputed && hasOtherData(reading)
+    if (!isDisputed) this.#accept(copy, isConverted ? { ...reading, showsWrite: true } : reading)
+    host.isRowConverted ||= isConverted
     host.isVersionInRow ??= false
     const suspect = this.#suspect
     this.#suspect = undefined
@@ -252,7 +266,7 @@ export class KeyStore {
       if (durable && result === 0)
         throw new TypeError('save() returned 0. Return false if no row was written, and otherwise true')
     } catch (error) {
-      copy.addAttempt(snapshot, error instanceof RefusedError) // mutant: remember-attempt
+      copy.addAttempt(snapshot, error instanceof RefusedError, system.now() - startMs) // mutant: remember-attempt
       this.#watch()
       const now = copy.snapshot()
       // A version that the save has raised in advance would make every retry fail.
@@ -328,11 +342,15 @@ export class KeyStore {
       this.install(row, epoch)
       await this.#discard(copy)
     } else {
-      if (hadRival && rows.mayBeCoincidence(decodeSnapshot(row.base!), copy.known()))
-        reports.possibleConflict(this.#entry.key)
+      if (
+        isContended &&
+        !isSameBytes(row.base!, copy.base) &&
+        rows.mayBeCoincidence(decodeSnapshot(row.base!), copy.known())
+      )
+        reports.possibleConflict(this.#entry.key, doubt > Doubt.none ? -1 : epoch)
       const isInexact = ambiguous.length + unexplained.length > 0
       if (unexplained.length === 0) this.#accept(copy, reading)
-      if (isInexact && isContended && copy.base) this.#suspect = reading
+      if (isInexact && (isContended || reading.updates.some(rows.isVersion)) && copy.base) this.#suspect = reading
       else if (unexplained.length === 0 && hasFailed) copy.moveInto(row, this.#entry.key)
       if (copy.isDirty()) copy.changedAtMs ??= settings.system.now()
       copy.doubt = Doubt.none
@@ -360,17 +378,17 @@ export class KeyStore {
     if (updates.length + tokens.length > 0) this.#refusals = undefined
     copy.adopt([...updates, ...tokens, ...reverted])
     copy.loaded = row.base
-    copy.hasUnreadSave = false
+    copy.hasUnreadSave = copy.hasUnfinishedCheck = false
   }
 
   /** A row that merely differs costs unsaved changes only together with evidence of another writer. */
   #isStale(copy: Copy, reading: Reading, hadRival: boolean): boolean {
     const { refusedAtMs, savedAtMs, isVersionInRow } = this.#host
-    const { attempt, updates, ambiguous, unexplained, tokens } = reading
+    const { attempt, ambiguous, unexplained } = reading
     const snapshot = copy.snapshot()
     // A partial outline may hide what another holder has changed.
     const isHidden = isPartial(snapshot)
-    if (reading.isNewer || (isHidden && copy.doubt > Doubt.none && updates.length + tokens.length > 0)) return true
+    if (reading.isNewer) return true
     const differs = unexplained.length > 0
     if (!differs && !isHidden && (attempt >= 0 || ambiguous.length === 0)) return false
     // A client that returns `false` while its server is down may also report every row as missing.
@@ -380,7 +398,8 @@ export class KeyStore {
     const isConclusive = (this.#refusals?.count ?? 0) >= CONCLUSIVE_REFUSALS
     if (!differs) return isHidden && isConclusive
     const refusedMs = this.#refusals ? this.#refusals.lastAtMs - this.#refusals.firstAtMs : -1
-    const isRejected = hasOtherData(reading) && refusedMs >= (isVersionInRow ? 0 : CONCLUSIVE_REFUSAL_MS)
+    const isRejected =
+      hasOtherData(reading) && refusedMs >= (isVersionInRow || copy.doubt > Doubt.none ? 0 : CONCLUSIVE_REFUSAL_MS)
     return isConclusive || isRejected || hadRival
   }
 

@@ -11,7 +11,7 @@ export const MAX_ARGUMENTS = 64
 /** Maximum size of one delivery of a handover, which is sent in pieces. The snapshots of one key may take half. */
 export const MAX_DELIVERY_BYTES = 1024 * 1024 * 1024
 /** Maximum number of unsuccessful saves that a key remembers, in order to recognize one that commits late. */
-export const MAX_SAVE_ATTEMPTS = 8
+export const MAX_SAVE_ATTEMPTS = 64
 
 /** Time without progress after which a leaving host gives up on a handover, or on its saves. */
 export const HANDOVER_TIMEOUT_MS = 30_000

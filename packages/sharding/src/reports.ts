@@ -7,6 +7,8 @@ export const MAX_LOGGED_KEYS = 1000
 
 export class Reports {
   readonly #settings: Settings
+  readonly #possibleConflicts = new Set<string>()
+  #conflictEpoch = Number.POSITIVE_INFINITY
   /** Number of copies that were discarded with unsaved changes, and not merged by `onConflict`. */
   discardedCount = 0
 
@@ -33,13 +35,20 @@ export class Reports {
     )
   }
 
-  possibleConflict(key: string): void {
+  /** Defers a warning until the epoch has ended, since a missing host that never returns has presumably crashed. */
+  possibleConflict(key: string, epoch: number): void {
+    if (this.#possibleConflicts.size < this.#settings.maxKeys) this.#possibleConflicts.add(key)
+    this.#conflictEpoch = Math.min(this.#conflictEpoch, epoch)
+  }
+
+  flush(epoch: number): void {
+    if (epoch <= this.#conflictEpoch) return
     const { logger, name } = this.#settings
-    const fields = { state: name, key, code: 'HEARSAY_SHARDING_CONFLICT' } as const
-    logger.warn(
-      'another holder may have made the same change to a key, which then counts only once; set durable',
-      fields,
-    )
+    const message = 'another holder may have made the same change to a key, which then counts only once; set durable'
+    for (const key of this.#possibleConflicts)
+      logger.warn(message, { state: name, key, code: 'HEARSAY_SHARDING_SAME_CHANGE' })
+    this.#possibleConflicts.clear()
+    this.#conflictEpoch = Number.POSITIVE_INFINITY
   }
 
   loss(key: string, error: unknown): void {

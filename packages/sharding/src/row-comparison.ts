@@ -24,6 +24,8 @@ export interface Known {
   readonly loaded: unknown
   /** Whether the copy has been saved since that row was loaded. */
   readonly hasUnreadSave: boolean
+  /** Whether these are partial outlines, which may hide what another writer has changed. */
+  readonly isPartial: boolean
   /** What its unsuccessful saves were writing. */
   readonly attempts: readonly { readonly value: unknown; readonly isRefused: boolean }[]
 }
@@ -49,12 +51,20 @@ export const MAX_LEARNED_FIELDS = 64
 
 export class RowComparison {
   readonly #setBySave = new Set<string>()
+  /** A time counts as a version only after a refusal, because the database may replace it with its own. */
+  readonly #timesSetBySave = new Set<string>()
   /** The fields that `load` has returned as they were saved, each with the length of its longest list. */
   readonly #stored = new Map<string, number>()
+  /** Whether `save` has set a version in a state, and so is presumably conditional. */
+  isVersioned = false
 
   /** Records fields that `save` is known to set, so that versions of any name are recognized. */
   learn(found: readonly Difference[]): void {
-    for (const { path } of found) if (this.#setBySave.size < MAX_LEARNED_FIELDS) this.#setBySave.add(path.join('.'))
+    for (const each of found) {
+      const names = isTime(each) ? this.#timesSetBySave : this.#setBySave
+      if (names.size < MAX_LEARNED_FIELDS) names.add(each.path.join('.'))
+      this.isVersioned ||= this.isVersion(each)
+    }
   }
 
   /** Learns from a row that was read back just after a save. */
@@ -79,17 +89,18 @@ export class RowComparison {
   compare(row: unknown, known: Known, hadRival: boolean): Comparison {
     const fromBase = differences(known.base, row)
     let closest = this.#compareWith(-1, row, known, hadRival)
-    for (const [attempt, { value, isRefused }] of fromBase.length > 0 ? known.attempts.entries() : []) {
-      if (isEqual(value, row)) return { attempt, showsWrite: true, updates: [], ambiguous: [], unexplained: [] }
+    let distance = fromBase.length
+    for (const [attempt, { value, isRefused }] of distance > 0 ? known.attempts.entries() : []) {
+      const { length } = differences(value, row)
+      if (length === 0) return { attempt, showsWrite: true, updates: [], ambiguous: [], unexplained: [] }
       const isFromAttempt = ({ path, before, after }: Difference): boolean =>
         isEqual(after, at(value, path)) || (isPartOf(after, at(value, path)) && !isPartOf(after, before))
       // A refused save has not raised the version, so another writer has made the same change.
       if (isRefused || !fromBase.some(isFromAttempt)) continue
       const next = this.#compareWith(attempt, row, known, hadRival)
-      if (
-        (next.unexplained.length - closest.unexplained.length || next.ambiguous.length - closest.ambiguous.length) < 0
-      )
-        closest = next
+      if (next.unexplained.length > 0 || (closest.unexplained.length === 0 && length >= distance)) continue
+      closest = next
+      distance = length
     }
     return closest
   }
@@ -98,28 +109,32 @@ export class RowComparison {
     const { current, base, loaded, attempts } = known
     const [written, previous] = attempt < 0 ? [base, loaded] : [attempts[attempt]!.value, base]
     const isUnread = attempt >= 0 || known.hasUnreadSave
-    const [updates, ambiguous, unexplained]: [Difference[], Difference[], Difference[]] = [[], [], []]
-    for (const each of differences(written, row)) {
+    const found = differences(written, row)
+    const isRewritten = hadRival || found.some(this.isVersion)
+    const kindOf = (each: Difference): 'updates' | 'ambiguous' | 'unexplained' | 'unstored' => {
       const { path, after } = each
-      const mayBeCounted = hadRival && typeof after === 'number' && !this.isVersion(each)
       if (isEqual(after, at(loaded, path))) {
-        const isReverted = hadRival && this.#stored.has(path.join('.'))
-        if (isUnread) (isReverted ? unexplained : ambiguous).push(each)
-      } else if (isUnread && hasAdvanced(each) && isSameIn(current, each) && isSameIn(previous, each))
-        updates.push(each)
-      else if (isUnread && !this.isVersion(each) && (isTime(each) || this.#mayBeTruncated(each, loaded)))
-        ambiguous.push(each)
+        if (!isUnread) return 'unstored'
+        return isRewritten && this.#stored.has(path.join('.')) ? 'unexplained' : 'ambiguous'
+      }
+      const isVersion = this.isVersion(each)
+      const mayHideRival = known.isPartial && hadRival && isVersion && !isStep(each)
+      const isUntouched = isSameIn(current, each) && isSameIn(previous, each)
+      if (isUnread && hasAdvanced(each) && isUntouched && !mayHideRival) return 'updates'
+      if (isUnread && !isVersion && (isTime(each) || this.#mayBeTruncated(each, loaded))) return 'ambiguous'
       // The methods may write the row themselves.
-      else if (isEqual(after, at(current, path)) && attempts.length === 0 && !mayBeCounted) ambiguous.push(each)
-      else unexplained.push(each)
+      const mayBeCounted = hadRival && typeof after === 'number' && !isVersion
+      return isEqual(after, at(current, path)) && attempts.length === 0 && !mayBeCounted ? 'ambiguous' : 'unexplained'
     }
+    const kinds = found.map(kindOf)
+    const ofKind = (kind: (typeof kinds)[number]): Difference[] => found.filter((_, index) => kinds[index] === kind)
+    const [updates, ambiguous, unexplained] = [ofKind('updates'), ofKind('ambiguous'), ofKind('unexplained')]
+    // A new version with the same data is harmless. It may be that of a save whose changes are not visible in the row.
     const mayHaveCommitted = !hadRival && attempts.some(({ isRefused }) => !isRefused)
     const isSameData = unexplained.every((each) => isSameIn(current, each) && (this.isVersion(each) || isTime(each)))
-    if (isSameData && (ambiguous.length === 0 || mayHaveCommitted)) updates.push(...unexplained.splice(0))
-    // A version that is unchanged, or has taken one step, leaves no room for another holder's save.
-    const isOneSave = !hadRival && updates.some((each) => this.isVersion(each) && isStep(each))
-    if (this.#hasSameVersion(row, base) || (isOneSave && !unexplained.some(hasGrown)))
-      ambiguous.push(...unexplained.splice(0))
+    if (isSameData && (mayHaveCommitted || (ambiguous.length === 0 && !known.isPartial)))
+      updates.push(...unexplained.splice(0))
+    if (this.#hasSameVersion(row, base)) ambiguous.push(...unexplained.splice(0))
     const showsWrite = differences(previous, row).some(
       ({ path, after }) => isUnread && !isEmpty(after) && isPartOf(after, at(written, path)),
     )
@@ -129,7 +144,7 @@ export class RowComparison {
   /** A limit on a list cannot be lower than a length that `load` has returned before. */
   #mayBeTruncated({ path, before, after }: Difference, loaded: unknown): boolean {
     const longest = Math.max(lengthOf(at(loaded, path)), this.#stored.get(path.join('.')) ?? 0)
-    return lengthOf(after) >= longest && isPartOf(after, before)
+    return lengthOf(after) >= longest && !isEqual(before, at(loaded, path)) && isPartOf(after, before)
   }
 
   #hasSameVersion(row: unknown, base: unknown): boolean {
@@ -142,7 +157,11 @@ export class RowComparison {
   }
 
   /** Whether a row proves another writer: it has a later version, or other additions to a list than the copy has. */
-  isNewer({ unexplained }: Comparison, { current, attempts }: Known): boolean {
+  isNewer(comparison: Comparison, { current, attempts }: Known): boolean {
+    const { ambiguous, unexplained } = comparison
+    const isLater = (each: Difference): boolean => hasAdvanced(each) && this.#timesSetBySave.has(each.path.join('.'))
+    if (attempts.at(-1)?.isRefused && hasOtherData(comparison) && [...ambiguous, ...unexplained].some(isLater))
+      return true
     return unexplained.some((each) => {
       const { path, before, after } = each
       const own = at(current, path)
@@ -152,16 +171,13 @@ export class RowComparison {
     })
   }
 
-  /** Whether a row matches an unsuccessful save, but only in numbers, which another holder may have counted too. */
-  mayBeCoincidence(row: unknown, { base, loaded, attempts }: Known): boolean {
-    const shared = differences(base, row).filter(
-      ({ path, after }) =>
-        !isEqual(after, at(loaded, path)) && attempts.some(({ value }) => isEqual(after, at(value, path))),
-    )
-    return (
-      shared.length > 0 &&
-      shared.every((each) => typeof each.after === 'number' && !isTime(each) && !this.isVersion(each))
-    )
+  /** Whether a row has the copy's unsaved changes, but only in numbers, which another holder may have counted too. */
+  mayBeCoincidence(row: unknown, { base, loaded, current, attempts }: Known): boolean {
+    const unsaved = [current, ...attempts.map(({ value }) => value)]
+    const isShared = ({ path, after }: Difference): boolean =>
+      !isEqual(after, at(loaded, path)) && unsaved.some((state) => isEqual(after, at(state, path)))
+    const shared = differences(base, row).filter((each) => isShared(each) && !this.isVersion(each))
+    return shared.length > 0 && shared.every((each) => typeof each.after === 'number' && !isTime(each))
   }
 
   /** Whether `kept` has all data of `other`, apart from versions and times. */

@@ -31,6 +31,8 @@ export async function readRow(
   rows: RowComparison,
   hadRival: boolean,
 ): Promise<Reading> {
+  const mayHaveFencedItself = copy.hasUnfinishedCheck && !hadRival
+  copy.hasUnfinishedCheck = true
   let row = await load()
   if (isSameBytes(row.base!, copy.base)) return { ...UNCHANGED, row }
   const known = copy.known()
@@ -56,7 +58,8 @@ export async function readRow(
   // Another holder would have taken a token too.
   const isSoleHolder = tokens.some(({ path, before }) => numberOf(before) === numberOf(at(known.base, path)) + 1)
   const { ambiguous, unexplained } = comparison
-  const isNewer = rows.isNewer(comparison, known) || (tokens.length > 0 && !isSoleHolder && unexplained.length > 0)
+  const isFenced = tokens.length > 0 ? !isSoleHolder && !mayHaveFencedItself : hadRival && !renewed.every(isTime)
+  const isNewer = rows.isNewer(comparison, known) || (isFenced && (unexplained.length > 0 || known.isPartial))
   return {
     ...comparison,
     ...(isSoleHolder && !isNewer && { ambiguous: [...ambiguous, ...unexplained], unexplained: [] }),

@@ -102,6 +102,8 @@ export class Shards implements EntryHost {
   refusedAtMs = Number.NEGATIVE_INFINITY
   unsettledUntilMs = Number.NEGATIVE_INFINITY
   isVersionInRow: boolean | undefined
+  isRowConverted = false
+  readonly slowMethods = new Map<unknown, number>()
   /** Whether this member has joined the ring. Until then it takes no shards, as `leave()` would not hand them over. */
   isHosting = false
   isLeaving = false

@@ -345,7 +345,7 @@ describe('after a long pause', () => {
     a.process.pause(20_000)
     meanwhile(row)
     await cluster.wait(30_000)
-    return [row.count, a.warnings.includes('HEARSAY_SHARDING_CONFLICT')]
+    return [row.count, a.warnings.some((code) => /CONFLICT|SAME_CHANGE/.test(code))]
   }
   const increment = (state: State) => state.count++
 

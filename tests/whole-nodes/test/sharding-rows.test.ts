@@ -1,0 +1,101 @@
+// Goal: a copy tells its own writes from those of others, however the database stores them. Method: whole nodes on
+// virtual time, with rows that differ from what was saved.
+import { expect, it } from 'vitest'
+import { fail, type Room, scene } from './sharding-scene.ts'
+import { upTo } from './topic-cluster.ts'
+
+const KEYS = upTo(12).map(String)
+
+it('a newer row is not overwritten because it shares a field with a failed save', async () => {
+  const { cluster, database, start, saveIfCurrent, job, finish } = scene()
+  const theirs = { ops: [], total: 500, status: 'active', version: 1 }
+  const save = (key: string, room: Room) =>
+    database.has(key) ? saveIfCurrent(key, room) : database.set(key, { ...theirs }) && fail()
+  const { rooms } = await start('a', { save })
+  await finish(rooms.for('x').run(job((room) => Object.assign(room, { total: 10, status: 'active' }))))
+  await cluster.wait(10_000)
+  expect([database.get('x'), rooms.metrics().discardedKeys]).toEqual([theirs, 1])
+})
+
+class Entity {
+  ops: number[] = []
+}
+
+it.each<[string, (room: Room, now: number) => object, object?]>([
+  ['a modification time', (room, now) => ({ ...room, updatedAt: 1.8e12 + now }), Entity.prototype],
+  ['rounded numbers', ({ ops }) => ({ ops: ops.map((op) => Number(Number(op).toFixed(2))) })],
+  ['another order', ({ ops }) => ({ ops: ops.toReversed() })],
+  ['converted items', ({ ops }) => ({ ops: ops.map((op) => Math.abs(Number(op))) })],
+])('a pause loses no change if the row has %s', async (_, stored, prototype = Object.prototype) => {
+  const { cluster, database, start, save, finish } = scene()
+  const a = await start('a', {
+    load: (key: string) => Object.setPrototypeOf(structuredClone(database.get(key) ?? { ops: [] }), prototype),
+    save: (key: string, room: Room) => save(key, stored(room, cluster.world.now) as Room),
+  })
+  await start('b', { host: false })
+  for (const op of [-1, -2.004, -3.004, -4]) {
+    await cluster.wait(5000)
+    await finish(a.rooms.for('x').append(op))
+  }
+  a.process.pause(20_000)
+  await cluster.wait(30_000)
+  expect([database.get('x')!.ops.length, a.rooms.metrics().discardedKeys]).toEqual([4, 0])
+})
+
+it('changes are saved while a host is missing and load fails', async () => {
+  const { cluster, database, start, saveIfCurrent, finish } = scene()
+  const options = { load: () => (database.size > 0 ? fail() : { ops: [] }), save: saveIfCurrent }
+  const [a, b] = [await start('a', options), await start('b', options)]
+  await cluster.wait(2000)
+  b.process.crash()
+  await cluster.wait(20_000)
+  for (const op of upTo(2)) {
+    await finish(a.rooms.for('x').append(op))
+    await cluster.wait(5000)
+  }
+  expect(database.get('x')!.ops).toEqual([0, 1])
+})
+
+it('the same increment on both sides of a partition is reported for each key', async () => {
+  const { cluster, start, save, job, finish } = scene()
+  const hosts = [await start('a', { save }), await start('b', { save })]
+  await cluster.wait(2000)
+  cluster.isolate(hosts[0]!, hosts.slice(1))
+  await cluster.wait(20_000)
+  const increment = job((room) => Object.assign(room, { count: Number(room.count ?? 0) + 1 }))
+  await finish(Promise.all(hosts.flatMap(({ rooms }) => KEYS.map((key) => rooms.for(key).run(increment)))))
+  await cluster.wait(6000)
+  cluster.network.heal()
+  await cluster.wait(40_000)
+  const conflicts = hosts.flatMap(({ warnings }) => warnings.filter((code) => code === 'HEARSAY_SHARDING_SAME_CHANGE'))
+  expect(conflicts).toHaveLength(KEYS.length)
+})
+
+it.each([0, 6])('attempt %i of many that time out is repaired if it commits late', async (late) => {
+  const { cluster, database, start, save, job, sleep, finish } = scene()
+  const write = (room: Room) => save('x', { ...room, updatedAt: 1.8e12 + cluster.world.now } as Room)
+  const queued: Room[] = []
+  const { rooms } = await start('a', {
+    save: (_: string, room: Room) => (queued.push({ ...room }) > 14 ? write(room) : sleep(1000).then(fail)),
+  })
+  let dueAt = 1.9e12
+  const postpone = job((room) => Object.assign(room, { dueAt: ++dueAt }))
+  while (queued.length <= 15) {
+    await finish(rooms.for('x').run(postpone))
+    await cluster.wait(500)
+  }
+  await cluster.wait(6000)
+  write(queued[late]!)
+  await cluster.wait(6000)
+  expect(database.get('x')).toMatchObject({ dueAt })
+})
+
+it('a method that was slow before does not delay the save of earlier changes', async () => {
+  const { cluster, database, start, save, finish } = scene()
+  const { rooms } = await start('a', { save })
+  await finish(rooms.for('y').late(9000))
+  await finish(rooms.for('x').append(1))
+  void rooms.for('x').late(9000)
+  await cluster.wait(5000)
+  expect(database.get('x')?.ops).toEqual([1])
+})
