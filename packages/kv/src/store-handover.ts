@@ -88,7 +88,8 @@ export class StoreHandover {
     const { isDelivered, holders, staying } = copies
     const peers = [...staying, ...replicator.departures.missing, ...unreachedSeeds]
     const hasNothing = isDelivered && !this.#store.hasReplicatedData()
-    if (hasNothing || this.#isHeldBy(holders, copies) || peers.length === 0) return
+    const alive = holders.filter((name) => this.#isAlive(name))
+    if (hasNothing || this.#isHeldBy(alive, copies) || peers.length === 0) return
     const keys = this.#store.keys().length
     logger.warn(
       'this member is leaving before its store has been transferred, so keys and deletions that only it has are lost; allow leave() more time, check the link and the clocks, limits, value types and kvTraffic of the peers, or use dataDir',

@@ -650,3 +650,16 @@ it.each([3, 5])('one of %i members leaves quickly and quietly right after anothe
   expect(await leave([first])).toBeLessThan(2500)
   expect(losses()).toEqual([])
 })
+
+it('a replica warns if the successor that has confirmed its store is suspect by the end of the leave', async () => {
+  const { cluster, old, leave } = await setUp()
+  await cluster.finish(old.node.kv.update('key', register, (held) => held.set(1)))
+  await cluster.start('new', old)
+  await cluster.wait(12_000)
+  old.node.handle('slow', () => new Promise<void>((resolve) => cluster.world.schedule(4000, resolve)))
+  void old.node.request('old', 'slow')
+  await cluster.wait(5)
+  cluster.world.schedule(100, () => cluster.crash('new'))
+  await leave()
+  expect(old.warnings).toContain(LOSS)
+})
