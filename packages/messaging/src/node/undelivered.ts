@@ -11,6 +11,7 @@ import type { Topics } from '../topics/topics.ts'
 import { TopicReader } from '../topics/wire.ts'
 import { readFrames } from '../wire/frames.ts'
 import { remember } from './departures.ts'
+import { Reachability } from './reachability.ts'
 import type { Reports } from './reports.ts'
 
 /** Members that are asked whether they can still be reached, and how long they have to answer. */
@@ -46,6 +47,9 @@ export class Undelivered {
   /** Whether the missing members are at least half of the cluster. */
   #isOutnumbered = false
   readonly #closed = new AbortController()
+  readonly #reachability: Reachability
+  /** Only senders test their reachability. */
+  #hasAddressed = false
   #isCountDue = false
   #isCheckDue = false
   #isWatching = false
@@ -56,7 +60,28 @@ export class Undelivered {
 
   constructor(host: UndeliveredHost) {
     this.#host = host
-    host.memberlist.on('member', (event) => this.#memberChanged(event))
+    const { memberlist, messaging, system, isResponsive } = host
+    this.#reachability = new Reachability({
+      system,
+      closed: this.#closed.signal,
+      // A request also passes where only UDP is blocked, but would reset the connection to a paused member.
+      answers: (member, signal) =>
+        messaging.isConnected(member) && memberlist.member(member)?.status === 'alive'
+          ? isResponsive(member, signal)
+          : memberlist.ping(member, { signal }).then(
+              () => true,
+              () => false,
+            ),
+      members: () => ({
+        live: memberlist.self.status === 'left' ? [] : this.#liveMembers(),
+        missingCount: this.#missing.size,
+      }),
+      changed: (reached) => {
+        for (const member of reached) if (!this.#missing.has(member)) this.#addressedWhileCutOff.delete(member)
+        this.#cutOffFrom = undefined
+      },
+    })
+    memberlist.on('member', (event) => this.#memberChanged(event))
   }
 
   /** Called when a call stops waiting for a member's acknowledgement, before the call resolves. */
@@ -68,6 +93,7 @@ export class Undelivered {
 
   /** Called for each broadcast and topic message, even if no call waits for it. */
   addressed(): void {
+    this.#hasAddressed = true
     this.#cutOffFrom ??= this.#findCutOff()
     if (this.#cutOffFrom.length === 0) return
     const counts = this.#addressedWhileCutOff
@@ -86,6 +112,8 @@ export class Undelivered {
     const isReached = (member: string): boolean =>
       messaging.isConnected(member) || (messaging.process(member)?.closedAtMs ?? -Infinity) >= leftAtMs
     const lost = [...this.#missing, ...live.filter(isBroken)]
+    const unreached = this.#reachability.unreached.filter((member) => isLive(memberlist.member(member)?.status))
+    if (unreached.length > 0) return [...new Set([...lost, ...unreached])].sort()
     return lost.length > live.filter(isReached).length ? lost.sort() : []
   }
 
@@ -221,6 +249,7 @@ export class Undelivered {
 
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
     const { memberlist, messaging, topics } = this.#host
+    if (type === 'suspect' && this.#hasAddressed) void this.#reachability.test()
     if (isSelf || (type !== 'join' && type !== 'fail' && type !== 'leave')) return
     this.#cutOffFrom = undefined
     if (type === 'leave') this.#addressedWhileCutOff.delete(name)
@@ -233,7 +262,8 @@ export class Undelivered {
     for (const member of this.#missing) if (!this.#dead.has(member)) this.#missing.delete(member)
     const liveCount = this.#liveMembers().length
     const reached = messaging.promptMembers().filter((member) => memberlist.member(member)?.status === 'alive')
-    if (this.#isMajority(reached.length, liveCount)) this.#missing.clear()
+    const isReachable = this.#reachability.unreached.length === 0
+    if (isReachable && this.#isMajority(reached.length, liveCount)) this.#missing.clear()
     // A member that leaves was on this side until now.
     else if (type !== 'fail') this.#forgetExpired(liveCount + Number(type === 'leave'))
     this.#isOutnumbered = !this.#isMajority(liveCount, liveCount)

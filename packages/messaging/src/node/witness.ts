@@ -57,6 +57,8 @@ interface Absence {
   /** The end of the absence, or `Infinity` while it is ongoing. */
   untilMs: number
   wasDead: boolean
+  /** Whether another process has stopped meanwhile, which may never have listed the member. */
+  hasMissedDeparture?: boolean
 }
 
 export class Witness {
@@ -113,6 +115,9 @@ export class Witness {
   /** Records that a process has stopped. `isSender` is true if it is known to have sent messages. */
   departed(departure: Departure, isSender: boolean): void {
     if (departure.cause !== 'vanished' && this.#log.push(departure) > MAX_DEPARTURES_PER_NOTICE) this.#log.shift()
+    for (const [member, absence] of this.#absences)
+      if (absence.wasDead && absence.untilMs === Infinity && member !== departure.member)
+        absence.hasMissedDeparture = true
     if (!isSender) return
     const sinceMs = this.#host.system.now() - ABSENCE_MARGIN_MS
     const wasAbsent = (member: string): boolean => (this.#absences.get(member)?.untilMs ?? -Infinity) >= sinceMs
@@ -236,7 +241,10 @@ export class Witness {
     const { liveMembers, isLive, isConnected, tell } = this.#host
     const isLoss = ({ cause }: Departure): boolean => cause !== 'left' && cause !== 'vanished'
     const unnotified = Array.from(this.#pending).flatMap(([member, notices]) => (notices.some(isLoss) ? [member] : []))
-    const owed = new Set([...lacking, ...unnotified.filter(isLive)]) // mutant: hand-over-debts
+    const absent = Array.from(this.#absences).flatMap(([member, { hasMissedDeparture }]) =>
+      hasMissedDeparture && !isLive(member) ? [member] : [],
+    )
+    const owed = new Set([...lacking, ...unnotified.filter(isLive), ...absent]) // mutant: hand-over-debts
     this.#handover = owed.size === 0 ? 'done' : 'sent'
     if (owed.size === 0) return
     for (const member of lacking) this.#host.sendLossNotice(member)

@@ -1,0 +1,57 @@
+/**
+ * Tests whether a sender still reaches most of the cluster. If its packets are dropped, its idle connections stay open,
+ * and it takes up to a minute to suspect the other members one by one.
+ */
+import { pause, withTimeout } from '@hearsay/runtime/internal'
+import type { MessagingSystem } from '../system.ts'
+
+const ASKED_MEMBERS = 8
+const ANSWER_TIMEOUT_MS = 1000
+const RETRY_MS = 500
+
+interface ReachabilityHost {
+  readonly system: MessagingSystem
+  readonly closed: AbortSignal
+  answers(member: string, signal: AbortSignal): Promise<boolean>
+  /** The members to ask, and the number of dead ones that may be running beyond a partition. */
+  members(): { readonly live: readonly string[]; readonly missingCount: number }
+  /** Called after each test, with the members that count as reached again. */
+  changed(reached: readonly string[]): void
+}
+
+export class Reachability {
+  readonly #host: ReachabilityHost
+  #isTesting = false
+  /** The members that have not answered, if they are at least half of the cluster. */
+  unreached: readonly string[] = []
+
+  constructor(host: ReachabilityHost) {
+    this.#host = host
+  }
+
+  /** Repeats the test until it succeeds, so that its result never outlives the outage. */
+  async test(): Promise<void> {
+    if (this.#isTesting) return
+    const { system, closed } = this.#host
+    this.#isTesting = true
+    while (!closed.aborted && (await this.#isCutOff())) await pause(system, RETRY_MS, closed, false)
+    this.#isTesting = false
+  }
+
+  async #isCutOff(): Promise<boolean> {
+    const { system, closed, answers, members, changed } = this.#host
+    const { live, missingCount } = members()
+    const asked = live.filter((_, index) => index % Math.ceil(live.length / ASKED_MEMBERS) === 0)
+    const results = await withTimeout(system, ANSWER_TIMEOUT_MS, closed, (limit) =>
+      Promise.all(asked.map((member) => answers(member, limit))),
+    )
+    const reached = asked.filter((_, index) => results[index])
+    const isMajority =
+      reached.length > 0 && 2 * ((reached.length * live.length) / asked.length + 1) > live.length + missingCount + 1
+    const before = this.unreached
+    this.unreached =
+      isMajority || reached.length === asked.length ? [] : live.filter((member) => !reached.includes(member))
+    changed(isMajority ? before : [])
+    return this.unreached.length > 0
+  }
+}
