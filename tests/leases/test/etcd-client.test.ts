@@ -37,6 +37,9 @@ async function setUp(version: EtcdVersion, { onTestFinished }: TestContext, flag
     network.close()
     await server.stop('SIGKILL')
   })
+  // etcd accepts connections before it has created its files, which can take seconds on a busy disk. A client rightly
+  // reconnects to such a silent member, so the wait for start-up bypasses `network`, whose connections tests count.
+  await open({ endpoints: [urlOf(server)] }).range({ key: 'ready' }, { timeoutMs: 60_000 })
   const client = open()
   await client.range({ key: 'ready' }, { timeoutMs: 60_000 })
   const watchers = () => metricOf(server, 'etcd_debugging_mvcc_watcher_total')
