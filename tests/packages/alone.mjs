@@ -71,12 +71,25 @@ for (const [index, entry] of ${JSON.stringify(entries)}.entries()) {
   return installInto
 }
 
+const parsedFiles = new Map()
+
+/** Returns a compiler host that parses each file once for all packages. */
+function cachingHost(options) {
+  const host = ts.createCompilerHost(options)
+  const parse = host.getSourceFile
+  host.getSourceFile = (name, ...rest) => {
+    if (!parsedFiles.has(name)) parsedFiles.set(name, parse(name, ...rest))
+    return parsedFiles.get(name)
+  }
+  return host
+}
+
 /**
  * Returns the names of the values in each module that a program imports. Throws on type errors, including those in
  * declarations.
  */
 function valuesOf(file) {
-  const program = ts.createProgram([file], {
+  const options = {
     module: ts.ModuleKind.NodeNext,
     target: ts.ScriptTarget.ES2022,
     lib: ['lib.es2023.d.ts', 'lib.esnext.disposable.d.ts'],
@@ -87,7 +100,8 @@ function valuesOf(file) {
     // Uses the Node.js type declarations of this checkout.
     typeRoots: [join(root, 'node_modules', '@types')],
     types: ['node'],
-  })
+  }
+  const program = ts.createProgram([file], options, cachingHost(options))
   // The declarations of Node.js and of the language are the same for every package, and take the longest to check.
   const installed = program.getSourceFiles().filter(({ fileName }) => !fileName.startsWith(join(root, 'node_modules')))
   const problems = installed.flatMap((source) => ts.getPreEmitDiagnostics(program, source))
