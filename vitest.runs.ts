@@ -7,3 +7,8 @@ const FEWEST_RUNS = 20
 export function runs(full: number, fewest = FEWEST_RUNS): number {
   return isFull ? full : Math.min(full, Math.max(fewest, Math.ceil(full / 10)))
 }
+
+/** Returns the cases of a table that only a full run includes. Keep at least one case of each test outside of it. */
+export function nightlyOnly<const Case>(...cases: Case[]): Case[] {
+  return isFull ? cases : []
+}

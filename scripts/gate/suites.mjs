@@ -8,6 +8,7 @@ import { NEWEST_NODE, SUPPORTED_NODES } from '../node-binary.mjs'
  * @property {string} run A shell command.
  * @property {'first' | 'setup' | 'waiting' | 'computing' | 'smoke' | 'alone'} lane When it runs: see schedule.mjs.
  * @property {string} [node] The version of Node.js.
+ * @property {boolean} [hasFullRun] Whether the nightly stage repeats it with `HEARSAY_TEST_RUNS=full`.
  * @property {number} [shown] The number of output lines that are printed if it passes.
  */
 
@@ -42,7 +43,10 @@ const check = [
     { name: 'simulation tests', run: 'npm run test:simulations -- --maxWorkers=1' },
     simulate('sampled simulations', 'sample'),
     simulate('recorded mutants', 'mutants --replay --workers 1'),
-    { name: 'fuzz', run: 'npm run -s fuzz' },
+    {
+      name: 'fuzz',
+      run: 'npm run -s fuzz -- --packets 60000 --chunks 10000 --connections 2000 --values 6000 --responses 400',
+    },
   ]),
 ]
 
@@ -54,22 +58,22 @@ const interop = [
   ...inLane('setup', ['interop', 'leases'].map(buildPeers)),
   { name: 'recorded vectors', run: 'node tests/interop/src/record-vectors.mjs --check', lane: 'setup' },
   ...inLane('waiting', [
-    { name: 'interop', run: 'npm run interop', shown: 40 },
+    { name: 'interop', run: 'npm run interop', shown: 40, hasFullRun: true },
     { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40 },
-    { name: 'real processes', run: 'npx vitest run --root tests/deployment' },
+    { name: 'real processes', run: 'npx vitest run --root tests/deployment', hasFullRun: true },
     { name: 'packages', run: 'node tests/packages/main.mjs', shown: 40 },
-    { name: 'leases on real servers', run: 'npm run leases', shown: 40 },
-    { name: 'programs of released commits', run: 'npm run test:released' },
+    { name: 'leases on real servers', run: 'npm run leases', shown: 40, hasFullRun: true },
+    { name: 'programs of released commits', run: 'npm run test:released', hasFullRun: true },
     { name: 'browser', run: 'node tests/browser/main.mjs' },
     { name: 'a week of ordinary operation', run: 'npm run -s scale -- week', shown: 30 },
-    { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/socket-io' },
+    { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/socket-io', hasFullRun: true },
     { name: '30 members on one machine', run: 'npm run -s scale -- crowd --nodes 30 --processes 2 --minutes 0.25' },
     { name: 'site', run: 'node scripts/site.mjs' },
     { name: 'demo in a terminal', run: 'node tests/terminal/demo.mjs' },
     { name: 'completion in shells', run: 'node tests/terminal/completion.mjs' },
   ]),
   ...inLane('smoke', [
-    bench('bench', '--quick'),
+    bench('bench', '--quick --only lzw,memory'),
     bench('propagation beside dskit', '--propagation --quick'),
     bench('speed of sharded state', '--sharding --quick'),
     bench('cost of the store and the ring', '--cost --quick'),
@@ -77,6 +81,8 @@ const interop = [
 ]
 
 const inFull = 'HEARSAY_TEST_RUNS=full HEARSAY_TEST_SEED=random'
+/** Suites with real programs that leave some of their cases to the nightly stage: see vitest.runs.ts. */
+const shortened = interop.filter(({ hasFullRun }) => hasFullRun)
 const otherNodes = SUPPORTED_NODES.filter((version) => version !== DEFAULT_NODE)
 
 /** Suites that are too long for the gate, and the full versions of those that it samples. */
@@ -91,7 +97,7 @@ const nightly = [
     // One suite, because both build in the checkout.
     {
       name: 'packages on every Node.js, and ways to install',
-      run: `node tests/packages/main.mjs --manual --node ${otherNodes} && node tests/packages/installs.mjs`,
+      run: `node tests/packages/main.mjs --full --manual --node ${otherNodes} && node tests/packages/installs.mjs`,
       shown: 40,
     },
   ]),
@@ -99,6 +105,7 @@ const nightly = [
     { name: 'unit tests in full', run: `${inFull} npm test`, shown: 30 },
     { name: 'load tests in full', run: `${inFull} npm run test:load` },
     { name: 'simulation tests in full', run: `${inFull} npm run test:simulations` },
+    ...shortened.map(({ name, run }) => ({ name: `${name} in full`, run: `HEARSAY_TEST_RUNS=full ${run}` })),
     { name: `npm test on Node.js ${NEWEST_NODE}`, run: 'npm test', node: NEWEST_NODE },
     {
       name: 'the two commands from a source archive',

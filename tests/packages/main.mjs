@@ -1,10 +1,13 @@
 // Tests the published packages as users receive them. Each is built, packed and linted. All are installed from their
 // tarballs into an empty folder and used through import, require, TypeScript and their README samples. Each is also
-// checked with only its declared dependencies, and all are published to a local registry and installed from it. Ends
-// with "N passed, N failed". The runtime-dependent code runs on every supported line of Node.js, on Deno and on Bun.
-// The suite needs Go and etcd.
+// checked with only its declared dependencies. The runtime-dependent code runs on the oldest and the newest Node.js, on
+// Deno and on Bun. Ends with "N passed, N failed". The suite needs Go and etcd.
+//
+// A full run also publishes to a local registry and installs from it, builds and installs the first release, runs attw
+// on every package, and runs the runtime-dependent code on every supported line of Node.js.
 //
 //   node tests/packages/main.mjs                              with the current Node.js, as in the gate
+//   node tests/packages/main.mjs --full                       the full run, as in the nightly stage
 //   node tests/packages/main.mjs --node 20.19.0,22,24,26      also runs all programs with each of these versions
 //   node tests/packages/main.mjs --manual                     also runs the manual's install commands with each npm
 
@@ -13,7 +16,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root } from '../../scripts/lock.mjs'
-import { nodeBinary, SUPPORTED_NODES } from '../../scripts/node-binary.mjs'
+import { NEWEST_NODE, nodeBinary, OLDEST_NODE, SUPPORTED_NODES } from '../../scripts/node-binary.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { RELEASES, requireHistory } from '../../scripts/releases.mjs'
@@ -37,7 +40,9 @@ const correctResults = (code) =>
   code.replace("{ method: 'PUT', body })).status, 200)", "{ method: 'PUT', body })).status, 201)")
 
 requireHistory()
-const { values } = parseArgs({ options: { node: { type: 'string', default: '' }, manual: { type: 'boolean' } } })
+const { values } = parseArgs({
+  options: { node: { type: 'string', default: '' }, manual: { type: 'boolean' }, full: { type: 'boolean' } },
+})
 const work = mkdtempSync(join(tmpdir(), 'hearsay-packages-'))
 try {
   await check('build', () => run('turbo', ['run', 'build', '--output-logs=errors-only'], root))
@@ -49,20 +54,24 @@ try {
     })
     const tarball = tarballs[each.name]
     await check(`${each.name}: publint`, () => run('publint', ['--strict', tarball], root))
-    await check(`${each.name}: attw`, () => run('attw', ['--profile', 'esm-only', '--format', 'table', tarball], root))
+    if (values.full || each.name === '@hearsay/node')
+      await check(`${each.name}: attw`, () =>
+        run('attw', ['--profile', 'esm-only', '--format', 'table', tarball], root),
+      )
   }
   await check('dependencies among the packages are pinned', () => assertPinned(join(work, 'pins'), tarballs))
   const folder = join(work, 'user')
   await check('install from tarballs', () => install(folder, tarballs))
-  await checkRegistry(join(work, 'release'), tarballs, { withManual: values.manual })
+  if (values.full || values.manual) await checkRegistry(join(work, 'release'), tarballs, { withManual: values.manual })
   const programs = writeReadmePrograms(folder, packages)
   const earlier = join(work, 'earlier-user')
   let release
-  await check('install the last release', () => {
-    // The README samples of the release must still work, except where they expected an incorrect result.
-    const look = (released) => programs.push(...writeReadmePrograms(folder, released, 'released', correctResults))
-    release = installEarlier(earlier, work, look)
-  })
+  if (values.full)
+    await check('install the last release', () => {
+      // The README samples of the release must still work, except where they expected an incorrect result.
+      const look = (released) => programs.push(...writeReadmePrograms(folder, released, 'released', correctResults))
+      release = installEarlier(earlier, work, look)
+    })
   await checkTypes(folder)
   const installInto = await checkAlone(join(work, 'alone'), folder, packages)
   await checkNames(join(work, 'names'), installInto)
@@ -72,7 +81,8 @@ try {
   await checkFirstPrograms(join(work, 'first-programs'), packages, installInto)
   await checkComposing(join(work, 'composing'), installInto)
   await checkRooms(join(work, 'rooms'), installInto)
-  await checkUse(folder, packages, programs)
+  // The README programs have already run above, each with only the packages that it needs.
+  await checkUse(folder, packages, values.full ? programs : [])
   await check('docs/getting-started.md', () => followGettingStarted(folder, writeFileSync))
   if (release) {
     await checkTogether([earlier, folder], release)
@@ -84,7 +94,7 @@ try {
   await checkStored(join(work, latest), folder, work, latest)
   for (const version of values.node.split(',').filter(Boolean))
     await checkUse(folder, packages, programs, nodeBinary(version))
-  await checkRuntimes(folder, SUPPORTED_NODES.map(nodeBinary))
+  await checkRuntimes(folder, (values.full ? SUPPORTED_NODES : [OLDEST_NODE, NEWEST_NODE]).map(nodeBinary))
   console.log('\npacked sizes:')
   for (const { name } of packages)
     console.log(`  ${name.padEnd(22)} ${String(statSync(tarballs[name]).size).padStart(8)} bytes`)

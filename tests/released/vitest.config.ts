@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { requireHistory } from '../../scripts/releases.mjs'
+import { nightlyOnly } from '../../vitest.runs.ts'
 import { nativeSources, shared, usual } from '../../vitest.shared.ts'
 import { extract, folderOf } from './extract.ts'
 import { RELEASES, type Release } from './sources.ts'
@@ -37,9 +38,11 @@ function removeTableOfReasons(release: Release): void {
 const oldTests = RELEASES.flatMap((release) => {
   const files = extract(release)
   removeTableOfReasons(release)
-  return files
+  const tests = files
     .filter((file) => /^(docs|examples\/[^/]+)\/test\/.*\.test\.[jt]s$/.test(file) && !(file in LEFT_OUT))
     .map((file) => `.build/${release}/${file}`)
+  // Each release repeats most tests of the one before.
+  return release === RELEASES.at(-1) ? tests : nightlyOnly(...tests)
 })
 
 export default defineConfig({

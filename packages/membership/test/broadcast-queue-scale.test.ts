@@ -5,6 +5,7 @@
 import { Part } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { type BroadcastClass, type BroadcastEnd, BroadcastQueue } from '../src/protocol/broadcast-queue.ts'
 
 const limits = { control: 3, local: 2, relayed: 3, user: 4 }
@@ -160,50 +161,53 @@ function filled(count: number, key: (index: number) => string = (index) => `k${i
 }
 
 describe('a broadcast queue with many items', () => {
-  it.each([1, 2, 3, 4, 5, 6])('matches a reference queue that is sorted at every step (seed %i)', (seed) => {
-    const queue = new BroadcastQueue()
-    const plain = new PlainQueue()
-    const ends: string[] = []
-    let [id, longest] = [0, 0]
-    for (const each of fc.sample(step, { seed, numRuns: 2000 })) {
-      if ('lane' in each) {
-        const { lane, key, size } = each
-        const added = ++id
-        const onFinished = (end: BroadcastEnd): number => ends.push(`${added} ${end}`)
-        if (lane === 'control') {
-          const part = new Part({ type: 'dead', incarnation: 1, node: 'n'.repeat(size), from: '' })
-          plain.add({ lane, key, names: [], version: 0, sizeBytes: part.sizeBytes, id, transmits: 0 })
-          queue.control(Number(key), part, onFinished)
+  it.each([1, 2, ...nightlyOnly(3, 4, 5, 6)])(
+    'matches a reference queue that is sorted at every step (seed %i)',
+    (seed) => {
+      const queue = new BroadcastQueue()
+      const plain = new PlainQueue()
+      const ends: string[] = []
+      let [id, longest] = [0, 0]
+      for (const each of fc.sample(step, { seed, numRuns: 2000 })) {
+        if ('lane' in each) {
+          const { lane, key, size } = each
+          const added = ++id
+          const onFinished = (end: BroadcastEnd): number => ends.push(`${added} ${end}`)
+          if (lane === 'control') {
+            const part = new Part({ type: 'dead', incarnation: 1, node: 'n'.repeat(size), from: '' })
+            plain.add({ lane, key, names: [], version: 0, sizeBytes: part.sizeBytes, id, transmits: 0 })
+            queue.control(Number(key), part, onFinished)
+          } else {
+            const { names, version } = each
+            plain.add({ lane, key, names, version, sizeBytes: size, id, transmits: 0 })
+            queue.payload({ class: lane, key, names, version, payload: new Uint8Array(size - 1), onFinished })
+          }
+        } else if ('fill' in each) {
+          const parts = queue.fill(each.fill, 2, each.maxParts, 0.2, limits)
+          expect(parts.map((part) => part.sizeBytes)).toEqual(plain.fill(each.fill, each.maxParts))
+        } else if ('oversize' in each) {
+          const done = new Set<number>()
+          for (let round = 0; round < 3; round++) {
+            const item = queue.takeOversize(each.oversize, limits, done)
+            expect(item?.id).toBe(plain.oversize(each.oversize, done)?.id)
+            if (item) done.add(item.id)
+          }
         } else {
-          const { names, version } = each
-          plain.add({ lane, key, names, version, sizeBytes: size, id, transmits: 0 })
-          queue.payload({ class: lane, key, names, version, payload: new Uint8Array(size - 1), onFinished })
+          queue.dropControl(Number(each.drop))
+          const item = plain.lane('control').find(({ key }) => key === each.drop)
+          if (item) plain.end(item, 'pruned')
         }
-      } else if ('fill' in each) {
-        const parts = queue.fill(each.fill, 2, each.maxParts, 0.2, limits)
-        expect(parts.map((part) => part.sizeBytes)).toEqual(plain.fill(each.fill, each.maxParts))
-      } else if ('oversize' in each) {
-        const done = new Set<number>()
-        for (let round = 0; round < 3; round++) {
-          const item = queue.takeOversize(each.oversize, limits, done)
-          expect(item?.id).toBe(plain.oversize(each.oversize, done)?.id)
-          if (item) done.add(item.id)
-        }
-      } else {
-        queue.dropControl(Number(each.drop))
-        const item = plain.lane('control').find(({ key }) => key === each.drop)
-        if (item) plain.end(item, 'pruned')
+        expect(ends.length).toBe(plain.ends.length)
+        longest = Math.max(longest, ...Object.values(queue.depths()).map(({ items }) => items))
       }
-      expect(ends.length).toBe(plain.ends.length)
-      longest = Math.max(longest, ...Object.values(queue.depths()).map(({ items }) => items))
-    }
-    for (const lane of classes) for (const item of plain.lane(lane)) plain.end(item, 'stopped')
-    queue.stop()
-    expect(ends).toEqual(plain.ends)
-    for (const { items, bytes } of Object.values(queue.depths())) expect([items, bytes]).toEqual([0, 0])
-    // The run is only meaningful if the queue grew long.
-    expect(longest).toBeGreaterThan(150)
-  })
+      for (const lane of classes) for (const item of plain.lane(lane)) plain.end(item, 'stopped')
+      queue.stop()
+      expect(ends).toEqual(plain.ends)
+      for (const { items, bytes } of Object.values(queue.depths())) expect([items, bytes]).toEqual([0, 0])
+      // The run is only meaningful if the queue grew long.
+      expect(longest).toBeGreaterThan(150)
+    },
+  )
 
   const grows = (measured: (count: number) => number): number => measured(MANY) / measured(FEW)
 

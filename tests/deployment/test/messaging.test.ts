@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode } from '@hearsay/node'
 import { describe, expect, it, vi } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { Link } from '../src/link.ts'
 import { type Messenger, startMessenger } from '../src/messengers.ts'
 
@@ -16,7 +17,7 @@ const allSee = async (size: number, ...members: Messenger[]) => {
 }
 
 describe.concurrent('messaging between real processes', () => {
-  it.for([undefined, '46ded5b', 'addca39', 'ac46a89'] as const)(
+  it.for([undefined, '46ded5b', ...nightlyOnly('addca39', 'ac46a89')] as const)(
     'a member (release %s) whose event loop is blocked for 12 s misses no broadcast',
     async (release) => {
       using a = await startMessenger('a')
@@ -146,7 +147,7 @@ describe('unawaited calls under a heap limit of 256 MB', () => {
   })
 })
 
-it.each(['46ded5b', 'addca39', 'ac46a89'] as const)(
+it.each([...nightlyOnly('46ded5b', 'addca39'), 'ac46a89'] as const)(
   'release %s exchanges large bodies and many requests with the current version, and waits for a slow reader',
   async (release) => {
     using today = await startMessenger('today')

@@ -3,6 +3,7 @@
  * virtual time with the LAN preset. The compared events must occur at the same times.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { Chance } from '../hostile/chance.ts'
 import { playScript, playScripts } from '../src/differential/campaign.ts'
 import { GoMembers } from '../src/differential/go-member.ts'
@@ -17,7 +18,7 @@ beforeAll(() => {
 })
 afterAll(() => go.end())
 
-const SCRIPTS_OF_A_KIND = 10
+const SCRIPTS_OF_A_KIND = runs(10, 4)
 
 const scripts = (kind: string, count = SCRIPTS_OF_A_KIND) =>
   Array.from({ length: count }, (_, seed) => kinds[kind]!(new Chance(seed)))

@@ -3,6 +3,7 @@
  * faithful policy. After each step, their member tables and output must match, except for the listed differences.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { playSeeds, unused } from '../src/differential/campaign.ts'
 import { DEFAULT_SEEDS } from '../src/differential/command.ts'
 import type { Difference } from '../src/differential/compare.ts'
@@ -22,7 +23,7 @@ beforeAll(() => {
 afterAll(() => go.end())
 
 test('random sequences have the same effect on Go and on our member, except for the listed differences', async () => {
-  const campaign = await playSeeds(go, 1, DEFAULT_SEEDS)
+  const campaign = await playSeeds(go, 1, runs(DEFAULT_SEEDS, 60))
   console.log(describeCampaign(campaign))
   expect(campaign.faults.map(describeFault)).toEqual([])
   // A sequence is cut short after an irreconcilable difference. That must remain the exception.

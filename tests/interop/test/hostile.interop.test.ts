@@ -4,6 +4,7 @@
 
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { DEFAULT_PACKETS, DEFAULT_STREAMS, describeProblem, describeSurprise, PAGE } from '../hostile/command.ts'
 import { corpus, corpusGroups } from '../hostile/corpus.ts'
 import { rows, unplayed } from '../hostile/rows/index.ts'
@@ -13,6 +14,8 @@ import { runRows } from '../hostile/run-rows.ts'
 import { verdictsPage } from '../hostile/table.ts'
 
 const SEED = 20_261_126
+const PACKETS = runs(DEFAULT_PACKETS, 400)
+const STREAMS = runs(DEFAULT_STREAMS, 100)
 
 describe('the listed malformed inputs', () => {
   it('cover every kind of wire format violation', () => {
@@ -38,10 +41,10 @@ describe('generated malformed inputs', () => {
   })
 
   it('are handled identically by Go and hearsay, except for the documented differences', async () => {
-    const result = await runCorpus({ seed: SEED, packets: DEFAULT_PACKETS, streams: DEFAULT_STREAMS })
+    const result = await runCorpus({ seed: SEED, packets: PACKETS, streams: STREAMS })
     expect(result.surprises.map(describeSurprise)).toEqual([])
     // Rejected garbage alone would prove little, so many inputs must have had an effect.
-    expect(result.inputs).toBe(DEFAULT_PACKETS + DEFAULT_STREAMS)
+    expect(result.inputs).toBe(PACKETS + STREAMS)
     expect(result.effective).toBeGreaterThan(result.inputs / 5)
   })
 })

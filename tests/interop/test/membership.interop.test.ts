@@ -3,6 +3,7 @@
 
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { metaOf, ourNode, statusOf } from '../src/our-node.ts'
 import { detection, goProbes, often } from '../src/patience.ts'
@@ -15,9 +16,11 @@ const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 
 const ways = [
   { title: 'plain', compression: false, label: '' },
-  { title: 'compressed', compression: true, label: '' },
   { title: 'compressed, labelled', compression: true, label: 'prod' },
-  { title: 'plain, labelled', compression: false, label: 'prod' },
+  ...nightlyOnly(
+    { title: 'compressed', compression: true, label: '' },
+    { title: 'plain, labelled', compression: false, label: 'prod' },
+  ),
 ]
 
 describe.concurrent.each(ways)('a cluster with memberlist v0.7.0, $title', ({ compression, label }) => {

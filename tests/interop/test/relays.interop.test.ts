@@ -2,6 +2,7 @@
 // releases, which relay. Method: real processes whose names alternate, so that each is in the range of the other kind.
 // Only delivered changes count, not repairs by push/pull or anti-entropy.
 import { expect, it, onTestFinished } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
 import { waitFor } from '../src/wait-for.ts'
@@ -13,7 +14,7 @@ const tuning = { pushPull: { intervalMs: 3_600_000 } }
 it.each<readonly Version[]>([
   ['today', '46ded5b', 'today', '46ded5b', '46ded5b'],
   ['today', '46ded5b', '607bccd', 'today'],
-  ['addca39', 'today', 'addca39', 'today', '46ded5b'],
+  ...nightlyOnly(['addca39', 'today', 'addca39', 'today', '46ded5b']),
   ['ac46a89', 'today', 'ac46a89', 'today'],
 ])('every member gets every change in a cluster of %s, %s, %s and more', async (...versions) => {
   const nodes: NodeProcess[] = []

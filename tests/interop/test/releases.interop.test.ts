@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { RELEASES } from '../../released/sources.ts'
 import { authorities, member } from '../src/certificates.ts'
 import { type DskitFlags, DskitPeer } from '../src/dskit-peer.ts'
@@ -210,7 +211,7 @@ describe('a cluster of Go members, released nodes and two current nodes', () => 
   })
 })
 
-it.each(RELEASES)(
+it.each([...nightlyOnly(...RELEASES.slice(0, -1)), ...RELEASES.slice(-1)])(
   'three nodes of %s with data directories and a ring are upgraded one after the other, and back, without a loss',
   async (release) => {
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-upgrade-'))

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createEtcdClient } from '@hearsay/etcd'
 import { createLeases, etcdLeases } from '@hearsay/lease'
 import { describe, it, type TestContext, vi } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { watchLog } from '../src/etcd-watch-log.ts'
 import type { ServerProcess } from '../src/processes.ts'
 import {
@@ -64,7 +65,12 @@ async function setUp(version: EtcdVersion, fault: Fault, { onTestFinished }: Tes
 }
 
 describe.each(etcdVersions)('etcd %s', (version) => {
-  it.concurrent.for(Object.keys(faults))('keeps and hands over leases with %s', async (name, context) => {
+  // A short run has every fault on the newer version, and one on the older.
+  const names = Object.keys(faults).flatMap((name) =>
+    version === '3.6' || name === 'a silent leader' ? [name] : nightlyOnly(name),
+  )
+
+  it.concurrent.for(names)('keeps and hands over leases with %s', async (name, context) => {
     const { expect, onTestFinished } = context
     const fault = faults[name]!
     const { cluster, victim, others, endpoints } = await setUp(version, fault, context)
@@ -112,7 +118,7 @@ describe.each(etcdVersions)('etcd %s', (version) => {
   })
 
   describe('the client', { concurrent: false }, () => {
-    it.concurrent.for(Object.keys(faults))('reads, and sees every change once, with %s', async (name, context) => {
+    it.concurrent.for(names)('reads, and sees every change once, with %s', async (name, context) => {
       const { expect } = context
       const fault = faults[name]!
       const { cluster, victim, others, connectToVictim } = await setUp(version, fault, context)

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LeaseHolder, RunOnceOptions, TickLease } from '@hearsay/lease'
 import { afterAll, beforeAll, describe, it, type TestContext, vi } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import type { Release } from '../../released/sources.ts'
 import { type Backend, backends } from '../src/backends.ts'
 import { clock, type Target } from '../src/holder-log.ts'
@@ -252,32 +253,35 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
     ).toBeLessThanOrEqual(6 * 6)
   })
 
-  describe.concurrent.each(['addca39', 'ac46a89'] as const)('compatibility with the older release %s', (release) => {
-    it("both versions respect each other's job records and leases, including after a crash", async (test) => {
-      const { expect } = test
-      const name = `shared-${release}`
-      const recent = await startProcess(release)
-      test.onTestFinished(recent.kill)
-      const { leases } = replica(test)
-      const here = async (minute: number, options = {}) =>
-        (await leases.runOnce(name, nothing, { tick: tickAt(minute), ...options })).reason ?? 'ran'
-      const there = (minute: number) => recent.call('runTick', name, tickAt(minute).getTime())
-      expect([await there(0), await here(0), await here(1), await there(1)]).toEqual(['ran', 'taken', 'ran', 'taken'])
+  describe.concurrent.each([...nightlyOnly('addca39'), 'ac46a89'] as const)(
+    'compatibility with the older release %s',
+    (release) => {
+      it("both versions respect each other's job records and leases, including after a crash", async (test) => {
+        const { expect } = test
+        const name = `shared-${release}`
+        const recent = await startProcess(release)
+        test.onTestFinished(recent.kill)
+        const { leases } = replica(test)
+        const here = async (minute: number, options = {}) =>
+          (await leases.runOnce(name, nothing, { tick: tickAt(minute), ...options })).reason ?? 'ran'
+        const there = (minute: number) => recent.call('runTick', name, tickAt(minute).getTime())
+        expect([await there(0), await here(0), await here(1), await there(1)]).toEqual(['ran', 'taken', 'ran', 'taken'])
 
-      const job = longJob()
-      const running = leases.runOnce(name, job.run, { tick: tickAt(2) })
-      await job.started
-      expect([await there(3), await recent.call('tryRun', name)]).toEqual(['overlap', 'HELD'])
-      job.end()
-      await running
+        const job = longJob()
+        const running = leases.runOnce(name, job.run, { tick: tickAt(2) })
+        await job.started
+        expect([await there(3), await recent.call('tryRun', name)]).toEqual(['overlap', 'HELD'])
+        job.end()
+        await running
 
-      await recent.call('startTick', name, tickAt(4).getTime())
-      await expect(leases.run(name, nothing, { waitMs: 0 })).rejects.toMatchObject({ code: 'HELD' })
-      recent.kill()
-      // The record says that the run did not finish.
-      expect([await here(4, { onCrash: 'retry' }), await here(4, { onCrash: 'retry' })]).toEqual(['ran', 'taken'])
-    })
-  })
+        await recent.call('startTick', name, tickAt(4).getTime())
+        await expect(leases.run(name, nothing, { waitMs: 0 })).rejects.toMatchObject({ code: 'HELD' })
+        recent.kill()
+        // The record says that the run did not finish.
+        expect([await here(4, { onCrash: 'retry' }), await here(4, { onCrash: 'retry' })]).toEqual(['ran', 'taken'])
+      })
+    },
+  )
 
   describe.concurrent('compatibility with the older release 46ded5b', () => {
     it('both versions exclude each other, fencing tokens increase, and job records are preserved', async (test) => {

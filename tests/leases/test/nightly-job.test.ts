@@ -13,10 +13,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
+import { runs } from '../../../vitest.runs.ts'
 import { HOST, type ServerProcess, temporaryFolder } from '../src/processes.ts'
 import { startPostgres, USER } from '../src/servers/postgres.ts'
 
-const NIGHTS = Number(process.env.HEARSAY_NIGHTS ?? 60)
+const NIGHTS = Number(process.env.HEARSAY_NIGHTS ?? runs(60))
 const MEMBERS = 4
 const LEASE_MS = 1000
 const example = fileURLToPath(new URL('../../../examples/job-runner/', import.meta.url))

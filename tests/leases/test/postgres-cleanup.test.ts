@@ -10,6 +10,7 @@ import {
   postgresLeasesSql,
 } from '@hearsay/lease'
 import { describe, expect, it, vi } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import {
   ask,
   collectingLogger,
@@ -94,7 +95,7 @@ describe.concurrent('cleanup of unused lease rows', () => {
     }
   })
 
-  it.each(['46ded5b', 'addca39', 'ac46a89'] as const)(
+  it.each(['46ded5b', ...nightlyOnly('addca39'), 'ac46a89'] as const)(
     'keeps mutual exclusion and increasing fencing tokens while release %s and this version compete for leases being deleted',
     async (release) => {
       const database = await createDatabase()

@@ -1,9 +1,10 @@
 // Goal: a rolling upgrade from a released adapter works. Method: one released server and two current ones, tested in
 // both directions.
 import { expect, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { flush, withHearsay } from '../src/deployment.ts'
 
-it.each(['46ded5b', 'addca39', 'ac46a89'] as const)(
+it.each([...nightlyOnly('46ded5b', 'addca39'), 'ac46a89'] as const)(
   'every operation works between the adapter of %s and the current one',
   (release) =>
     withHearsay(async (deployment) => {

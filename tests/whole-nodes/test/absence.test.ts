@@ -3,6 +3,7 @@
 import { counter, createNode, type HearsayNode, lastWriterMap, orSet, register } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { advance, finish } from '../../experiments/src/nodes/time.ts'
 
 const MINUTE_MS = 60_000
@@ -162,8 +163,7 @@ const withName = (seen: readonly Contents[], name: string): Contents[] => seen.f
 describe('a member that was stopped', () => {
   it.each([
     ['leave', 10 * MINUTE_MS],
-    ['crash', 10 * MINUTE_MS],
-    ['leave', 3 * DAY_MS],
+    ...nightlyOnly(['crash', 10 * MINUTE_MS], ['leave', 3 * DAY_MS]),
     ['crash', 3 * DAY_MS],
   ] as const)('by a %s for %i ms does not resurrect deleted data', async (how, absenceMs) => {
     const cluster = await clusterWith(['kept', 'gone'])
@@ -207,7 +207,7 @@ describe('a member that was stopped', () => {
     expectEverywhere(cluster, holding('kept'))
   })
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+  it.each([1, 2, ...nightlyOnly(3, 4, 5, 6, 7, 8)])(
     'does not resurrect deleted data when two members return together, seed %i',
     async (seed) => {
       const cluster = await clusterWith(['kept', 'gone'], seed)
@@ -222,7 +222,7 @@ describe('a member that was stopped', () => {
     },
   )
 
-  it.each([1, 2, 3, 4])(
+  it.each([1, ...nightlyOnly(2, 3, 4)])(
     'does not expose deleted data to a new member that starts at the same time, seed %i',
     async (seed) => {
       const cluster = await clusterWith(['kept', 'gone'], seed)

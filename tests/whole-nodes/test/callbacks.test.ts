@@ -6,6 +6,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { setImmediate } from 'node:timers/promises'
 import { inspect } from 'node:util'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { advance } from '../../experiments/src/nodes/time.ts'
 import { type Calls, socketCalls, virtualCalls } from './callbacks/call-table.ts'
 import { callbackRows } from './callbacks/callback-table.ts'
@@ -160,8 +161,8 @@ const upTo = (count: number): number[] => Array.from({ length: count }, (_, inde
  */
 const moments: readonly { readonly ms?: number; readonly turns: number }[] = [
   { turns: -1 },
-  ...upTo(10).map((turns) => ({ turns })),
-  ...upTo(12).map((ms) => ({ ms, turns: 0 })),
+  ...[0, 1, 2, 5, ...nightlyOnly(3, 4, 6, 7, 8, 9)].map((turns) => ({ turns })),
+  ...[0, 1, 4, 10, ...nightlyOnly(2, 3, 5, 6, 7, 8, 9, 11)].map((ms) => ({ ms, turns: 0 })),
 ]
 
 const interruptions: Readonly<Record<string, (stage: Stage, controller: AbortController) => unknown>> = {

@@ -2,6 +2,7 @@
 // hosts' clocks jump.
 import { InstanceDesc, lastWriterMap, partitionRingDesc, ringDesc } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { RingCluster } from './ring-cluster.ts'
 
 const MINUTE_MS = 60_000
@@ -24,7 +25,7 @@ function expectWhole(cluster: RingCluster, names = NAMES): void {
   }
 }
 
-describe.each([1, 24, -1, -24])('a wall-clock jump of %i hours', (hours) => {
+describe.each([1, -24, ...nightlyOnly(24, -1)])('a wall-clock jump of %i hours', (hours) => {
   it.each([
     ['all members', [0, 1, 2]],
     ['one member', [1]],
@@ -145,7 +146,7 @@ it('a partition ring uses the clock of its node', async () => {
 })
 
 describe.each([undefined, '/data'])('with the dataDir %s', (dataDir) => {
-  it.each([10, 61, 120, -120])(
+  it.each([61, -120, ...nightlyOnly(10, 120)])(
     'a member whose clock was %i minutes ahead can leave and rejoin the ring with a corrected clock',
     async (minutes) => {
       const optionsOf = (host: number) => ({ name: `w${host}`, node: { dataDir } })

@@ -3,6 +3,7 @@
 import { createNode, type HearsayNode } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { advance, finish } from '../../experiments/src/nodes/time.ts'
 
 interface Member {
@@ -76,18 +77,22 @@ const events = ({ heard }: Member) => heard.filter((each) => typeof each === 'st
 const statusOf = ({ node }: Member, name: string) => node.members().find((member) => member.name === name)?.status
 
 describe('a member that was declared dead', () => {
-  it.each([7000, 9000, 12_000, 40_000])('gets every broadcast in order after a pause of %i ms', async (pauseMs) => {
-    const { cluster, a, b, c } = await trio(pauseMs)
-    const deaths: string[] = []
-    for (const { node } of [a, c]) node.on('member', ({ type, member }) => type === 'fail' && deaths.push(member.name))
-    b.process.pause(pauseMs)
-    const results = await cluster.broadcast(a, pauseMs + 5000)
-    expect(numbers(b)).toEqual(upTo(results.length))
-    expect(deaths).toContain('b')
-    expect([events(a), events(b), events(c)]).toEqual([[], ['rejoin'], []])
-    expect(results.filter(({ retained }) => retained?.includes('b')).length).toBeGreaterThan(0)
-    expect(results.at(-1)).toEqual({ reached: expect.arrayContaining(['b', 'c']), missed: [] })
-  })
+  it.each([7000, 12_000, ...nightlyOnly(9000, 40_000)])(
+    'gets every broadcast in order after a pause of %i ms',
+    async (pauseMs) => {
+      const { cluster, a, b, c } = await trio(pauseMs)
+      const deaths: string[] = []
+      for (const { node } of [a, c])
+        node.on('member', ({ type, member }) => type === 'fail' && deaths.push(member.name))
+      b.process.pause(pauseMs)
+      const results = await cluster.broadcast(a, pauseMs + 5000)
+      expect(numbers(b)).toEqual(upTo(results.length))
+      expect(deaths).toContain('b')
+      expect([events(a), events(b), events(c)]).toEqual([[], ['rejoin'], []])
+      expect(results.filter(({ retained }) => retained?.includes('b')).length).toBeGreaterThan(0)
+      expect(results.at(-1)).toEqual({ reached: expect.arrayContaining(['b', 'c']), missed: [] })
+    },
+  )
 
   it('gets every broadcast after a partition, on both sides', async () => {
     const { cluster, a, b, c } = await trio()
@@ -184,26 +189,29 @@ it('a restarted member receives neither the messages retained for its previous p
 })
 
 describe('announce', () => {
-  it.each([1, 2, 3, 4, 5])('resolves when every member includes the node in its broadcasts (seed %i)', async (seed) => {
-    const cluster = new Cluster(seed)
-    const old = [await cluster.finish(cluster.start('old-0'))]
-    for (let index = 1; index < 12; index++) old.push(await cluster.finish(cluster.start(`old-${index}`, old[0])))
-    await cluster.wait(5000)
-    // The new members join at the same time, through different seeds.
-    const fresh = await cluster.finish(
-      Promise.all(
-        [0, 1, 2].map(async (index) => {
-          const member = await cluster.start(`new-${index}`, old[index])
-          expect((await member.node.announce()).missed).toEqual([])
-          return member
-        }),
-      ),
-      2000,
-    )
-    const all = [...old, ...fresh]
-    await cluster.finish(Promise.all(all.map(({ node }) => node.broadcast(1, { to: 'all' }))))
-    expect(fresh.map((member) => numbers(member).length)).toEqual([14, 14, 14])
-  })
+  it.each([1, ...nightlyOnly(2, 3, 4, 5)])(
+    'resolves when every member includes the node in its broadcasts (seed %i)',
+    async (seed) => {
+      const cluster = new Cluster(seed)
+      const old = [await cluster.finish(cluster.start('old-0'))]
+      for (let index = 1; index < 12; index++) old.push(await cluster.finish(cluster.start(`old-${index}`, old[0])))
+      await cluster.wait(5000)
+      // The new members join at the same time, through different seeds.
+      const fresh = await cluster.finish(
+        Promise.all(
+          [0, 1, 2].map(async (index) => {
+            const member = await cluster.start(`new-${index}`, old[index])
+            expect((await member.node.announce()).missed).toEqual([])
+            return member
+          }),
+        ),
+        2000,
+      )
+      const all = [...old, ...fresh]
+      await cluster.finish(Promise.all(all.map(({ node }) => node.broadcast(1, { to: 'all' }))))
+      expect(fresh.map((member) => numbers(member).length)).toEqual([14, 14, 14])
+    },
+  )
 
   it('names a member that does not answer, and can be aborted', async () => {
     const { cluster, a, b, c } = await trio()
@@ -285,7 +293,7 @@ describe('a consumer that is stuck', () => {
   })
 })
 
-it.each([1, 2, 3, 4, 5])(
+it.each([1, ...nightlyOnly(2, 3, 4, 5)])(
   'members that leave together while their stores change do not warn (seed %i)',
   async (seed) => {
     const { cluster, a, b, c } = await trio(seed)

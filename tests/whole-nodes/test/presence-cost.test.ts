@@ -4,6 +4,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import type { HearsayNode, PresenceHandle } from '@hearsay/node'
 import { expect, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { Cluster } from './presence-cluster.ts'
 
 const RECEIVERS = 2
@@ -47,7 +48,7 @@ async function bytesPerLogin(method: Method, size: number, logins: number): Prom
   return Math.round((cluster.sentBytes - before) / logins / RECEIVERS)
 }
 
-it.each([100, 10_000, 100_000])(
+it.each([100, 10_000, ...nightlyOnly(100_000)])(
   'sends under 1 kB for each login and receiver with %i entries',
   async (size) => {
     const tracked = await bytesPerLogin(presence, size, 120)

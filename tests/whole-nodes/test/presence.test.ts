@@ -4,7 +4,7 @@ import { Memberlist } from '@hearsay/membership'
 import type { Presence, PresenceDiff } from '@hearsay/node'
 import { Host } from '@hearsay/simulator'
 import { describe, expect, it } from 'vitest'
-import { runs } from '../../../vitest.runs.ts'
+import { nightlyOnly, runs } from '../../../vitest.runs.ts'
 import { Cluster, type Member } from './presence-cluster.ts'
 
 const room = ({ node }: Member) => node.presence('room')
@@ -225,7 +225,7 @@ describe('the presence entries of a member', () => {
     },
   )
 
-  it.each([12_000, 90_000, 600_000])(
+  it.each([12_000, 90_000, ...nightlyOnly(600_000)])(
     'are removed during a pause of %i ms, and restored afterwards',
     async (pauseMs) => {
       const { cluster, a, b, c, ann } = await trio(pauseMs)

@@ -2,6 +2,7 @@
 // the simulator.
 import { createNode, ringDesc } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
+import { nightlyOnly } from '../../../vitest.runs.ts'
 import { KEYS, RingCluster, type WorkerOptions } from './ring-cluster.ts'
 
 /** The options of the process that is started on a host for the `run`th time. */
@@ -57,18 +58,21 @@ async function expectAnsweredOnce(cluster: RingCluster, pending: readonly Promis
 describe.each(Object.entries(namings))('with %s', (_, naming) => {
   const started = (): Promise<RingCluster> => RingCluster.of((host) => naming(host, 0))
 
-  it.each([1, 5])('every key has one live owner after %i restarts at the same address', async (restarts) => {
-    const cluster = await started()
-    for (let run = 1; run <= restarts; run++) {
-      cluster.crash(2)
-      await cluster.advance(300)
-      await cluster.start(2, naming(2, run))
-      await cluster.advance(700)
-    }
-    await cluster.membershipSettled()
-    await cluster.advance(5000)
-    expect(cluster.misownedKeys()).toEqual([])
-  })
+  it.each([1, ...nightlyOnly(5)])(
+    'every key has one live owner after %i restarts at the same address',
+    async (restarts) => {
+      const cluster = await started()
+      for (let run = 1; run <= restarts; run++) {
+        cluster.crash(2)
+        await cluster.advance(300)
+        await cluster.start(2, naming(2, run))
+        await cluster.advance(700)
+      }
+      await cluster.membershipSettled()
+      await cluster.advance(5000)
+      expect(cluster.misownedKeys()).toEqual([])
+    },
+  )
 
   it('every key has one live owner when the restarted process does not join the ring', async () => {
     const cluster = await started()

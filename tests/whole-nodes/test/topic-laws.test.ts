@@ -2,9 +2,10 @@
 // Method: four whole nodes on virtual time, with random calls and faults from a seed. TOPIC_SEEDS=500 runs more seeds.
 import type { Subscription } from '@hearsay/node'
 import { expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { Cluster, type Member, upTo } from './topic-cluster.ts'
 
-const SEEDS = Number(process.env.TOPIC_SEEDS ?? 8)
+const SEEDS = Number(process.env.TOPIC_SEEDS ?? runs(8, 2))
 const STEPS = 300
 const names = ['a', 'b', 'c', 'd']
 const topics = ['red', 'green', 'blue', 'gray', 'pink', 'teal']
@@ -175,7 +176,7 @@ function violations({ published, subscribed, unsettled }: Run, excuses: (publish
 
 const deliveries = ({ subscribed }: Run) => subscribed.reduce((sum, { heard }) => sum + heard.length, 0)
 
-it.each(upTo(2))('without faults, every message arrives and there is no gap (seed %i)', async (seed) => {
+it.each(upTo(runs(2, 1)))('without faults, every message arrives and there is no gap (seed %i)', async (seed) => {
   const run = new Run(seed)
   await run.play([])
   expect(violations(run, () => false)).toEqual([])

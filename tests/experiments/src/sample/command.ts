@@ -10,7 +10,6 @@ import { run as kv } from '../kv/command.ts'
 import { run as leases } from '../leases/command.ts'
 import type { Command } from '../main.ts'
 import { run as messaging } from '../messaging/command.ts'
-import { run as month } from '../month/command.ts'
 import { run as nodes } from '../nodes/command.ts'
 import { run as outages } from '../outages/command.ts'
 import { run as replay } from '../replay/command.ts'
@@ -30,7 +29,6 @@ const commands = {
   kv,
   leases,
   messaging,
-  month,
   nodes,
   outages,
   replay,
@@ -39,21 +37,20 @@ const commands = {
   ticks,
 }
 
-/** The seed ranges avoid the failed seeds, which run anyway. */
+/** The seed ranges avoid the failed seeds, which run anyway. `month` has no short run, so it runs only nightly. */
 const samples = [
-  'swarm --from 9 --seeds 8 --nodes 20 --shrink 0 --workers 1',
-  'kv --from 10 --seeds 4 --nodes 8 --workers 1',
-  'dissemination --from 100 --seeds 6 --nodes 40',
-  'messaging --seeds 20 --workers 1',
-  'leases --seeds 10000 --workers 1',
-  'ticks --from 5 --seeds 3',
+  'swarm --from 9 --seeds 2 --nodes 20 --shrink 0 --workers 1',
+  'kv --from 10 --seeds 1 --nodes 8 --workers 1',
+  'dissemination --from 100 --seeds 1 --nodes 40',
+  'messaging --seeds 4 --workers 1',
+  'leases --seeds 3000 --workers 1',
+  'ticks --from 5 --seeds 1',
   'nodes --from 2 --seeds 1',
-  'delivery --seeds 4',
-  'outages --from 40 --seeds 16',
-  'sharding --seeds 6',
+  'delivery --seeds 1',
+  'outages --from 40 --seeds 6',
+  'sharding --seeds 2',
   'durability --seeds 3',
-  'clocks --from 8 --seeds 4',
-  'month --days 1 --hit-seconds 120',
+  'clocks --from 8 --seeds 2',
 ]
 
 interface Run {

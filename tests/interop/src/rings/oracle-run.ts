@@ -1,8 +1,9 @@
 /** Shared setup of the comparisons with dskit's rings: the number of cases, the seed and the oracle process. */
 import { afterAll, beforeAll } from 'vitest'
+import { runs } from '../../../../vitest.runs.ts'
 import { RingOracle } from '../ring-oracle.ts'
 
-const cases = Number(process.env.RING_ORACLE_CASES ?? 40_000)
+const cases = Number(process.env.RING_ORACLE_CASES ?? runs(40_000, 10_000))
 
 /** Returns a fraction of `RING_ORACLE_CASES`, which defaults to 40,000. */
 export const casesTimes = (part: number): number => Math.ceil(cases * part)
