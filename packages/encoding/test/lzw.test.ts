@@ -82,7 +82,7 @@ describe('LZW', () => {
     const SAMPLE = 64 * 1024
     const noise = lcg(2 * SAMPLE, 255)
     const zeros = new Uint8Array(40 * SAMPLE)
-    const both = (first: Uint8Array, second: Uint8Array) => Uint8Array.from([...first, ...second])
+    const both = (first: Uint8Array, second: Uint8Array) => new Uint8Array(Buffer.concat([first, second]))
     const whole = both(noise, zeros)
     expect(compressLzw(whole).length).toBeLessThan(whole.length / 4)
     expect(compressLzwWithin(whole, whole.length, SAMPLE)).toBeUndefined()

@@ -149,7 +149,7 @@ describe('a stream', () => {
     let state = 1
     // LZW shrinks random text with 32 symbols by less than a fifth, and with 4 symbols by more than half.
     const ratioOf = (sizeBytes: number, symbols: number, when: 'always' | 'if-smaller'): number => {
-      const text = Uint8Array.from({ length: sizeBytes }, () => {
+      const text = new Uint8Array(sizeBytes).map(() => {
         state = (Math.imul(state, 1103515245) + 12345) >>> 0
         return 64 + ((state >>> 24) % symbols)
       })

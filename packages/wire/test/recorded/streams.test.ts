@@ -42,7 +42,8 @@ function readAs(
   const reader = new StreamReader({ role, label: settings.label, labelMode: 'strict', ...encryptionFrom(settings) })
   for (let at = 0; at < bytes.length; at += pieceBytes) {
     // The reader must not return a result before the last byte.
-    expect(reader.next()).toEqual({ kind: 'need-more' })
+    const { kind } = reader.next()
+    if (kind !== 'need-more') expect.fail(`${kind} after ${at} of ${bytes.length} bytes`)
     reader.push(bytes.subarray(at, at + pieceBytes))
   }
   return reader.next()
