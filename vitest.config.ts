@@ -17,6 +17,7 @@ const simulations = [
   'tests/whole-nodes/test/{absence,callbacks,clock-jumps,delivery,mass-crash}.test.ts',
   'tests/whole-nodes/test/{presence,presence-cost,ring-restarts,topic-laws,topic-stalls}.test.ts',
   'tests/whole-nodes/test/{broken-zones,cut-off-sender,large-packets,store-handover}.test.ts',
+  'tests/whole-nodes/test/{broken-links,clock-skew,gaps,reused-address,sharding,topics}.test.ts',
   'tests/whole-nodes/test/sharding-{calls,moves,saves}.test.ts',
   'packages/kv/test/{anti-entropy,dissemination}.test.ts',
   'packages/membership/test/{forged-members,forged-suspicions,invariants}.test.ts',
@@ -24,9 +25,12 @@ const simulations = [
 ]
 /** Floods and size limits. Some run in real time. */
 const load = [
-  'apps/node/test/{overload,silent-connections,store-input}.test.ts',
+  'apps/daemon/test/daemon.test.ts',
+  'apps/node/test/{leaving,overload,silent-connections,store-input,topics}.test.ts',
+  'packages/admin/test/mounting.test.ts',
   'packages/kv/test/{accepted-writes,expiry-cost,large-values,size-limits,values-in-parts}.test.ts',
   'packages/membership/test/{broadcast-queue-scale,reading-turns}.test.ts',
+  'packages/transport/test/accept-backlog.test.ts',
 ]
 /**
  * Unit tests that need their own worker. They force garbage collections, which are slow in a large heap, or count all
@@ -47,11 +51,14 @@ function propertySeed(setting = process.env.HEARSAY_TEST_SEED || '1'): string {
 process.env.HEARSAY_TEST_SEED = propertySeed()
 console.error(`Property tests use HEARSAY_TEST_SEED=${process.env.HEARSAY_TEST_SEED}`)
 
+/** Workers that run many files start with a large heap, which saves the collections that would grow it. */
+const largeHeap = [...nativeSources.execArgv, '--min-semi-space-size=32', '--initial-old-space-size=512']
+
 const inRoot = (path: string): string => join(import.meta.dirname, path)
 
 function project(
   name: string,
-  test: Pick<TestUserConfig, 'include' | 'exclude' | 'isolate' | 'testTimeout'>,
+  test: Pick<TestUserConfig, 'include' | 'exclude' | 'execArgv' | 'isolate' | 'testTimeout'>,
 ): TestProjectInlineConfiguration {
   return {
     ...shared,
@@ -77,6 +84,7 @@ export default defineConfig({
       // One project for all packages, because each project loads the sources again. The pattern also matches when
       // Vitest starts in the folder of a package.
       project('unit', {
+        execArgv: largeHeap,
         include: ['**/test/**/*.test.ts'],
         exclude: [
           '**/node_modules',
@@ -90,7 +98,7 @@ export default defineConfig({
       }),
       project('heap', { include: heap, isolate: true }),
       project('programs', { include: programs }),
-      project('simulations', { include: simulations, testTimeout: 60_000 }),
+      project('simulations', { include: simulations, execArgv: largeHeap, testTimeout: 60_000 }),
       project('load', { include: load }),
       project('docs', { include: ['docs/test/*.test.ts'] }),
       'examples/*',

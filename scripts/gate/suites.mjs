@@ -107,6 +107,11 @@ const nightly = [
     { name: 'simulation tests in full', run: `${inFull} npm run test:simulations` },
     ...shortened.map(({ name, run }) => ({ name: `${name} in full`, run: `HEARSAY_TEST_RUNS=full ${run}` })),
     { name: `npm test on Node.js ${NEWEST_NODE}`, run: 'npm test', node: NEWEST_NODE },
+    ...otherNodes.map((node) => ({
+      name: `servers under load on Node.js ${node}`,
+      run: 'npm run test:load -- accept-backlog daemon.test mounting',
+      node,
+    })),
     {
       name: 'the two commands from a source archive',
       run: `node tests/packages/archive.mjs ${SUPPORTED_NODES.join(' ')}`,

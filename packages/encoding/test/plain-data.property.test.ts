@@ -4,6 +4,7 @@ import { inspect } from 'node:util'
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { fastDecode } from '../src/plain-data/fast-decoder.ts'
 import { BUFFER_FULL, fastEncode } from '../src/plain-data/fast-encoder.ts'
 import { referenceDecode, referenceEncode } from '../src/plain-data/reference.ts'
@@ -12,7 +13,7 @@ import { damage } from './property-samples.ts'
 
 class Invalid extends Error {}
 const invalid = (message: string): Error => new Invalid(message)
-const runs = { numRuns: 1000 }
+const settings = { numRuns: runs(1000, 200) }
 
 /** Returns the result of `run`, or the message of its validation error. Any other error fails the test. */
 function outcome(run: () => unknown): unknown {
@@ -118,7 +119,7 @@ describe('the plain data fast paths', () => {
         expect(fastEncode(value, target, 0, target.length, 0)).toBe(expected.length)
         expect(Buffer.compare(target.subarray(0, expected.length), expected)).toBe(0)
       }),
-      runs,
+      settings,
     )
   })
 
@@ -133,7 +134,7 @@ describe('the plain data fast paths', () => {
         const [ours, theirs] = [decoded, expected].map((value) => referenceEncode(value, '$', invalid))
         expect(Buffer.compare(ours!, theirs!)).toBe(0)
       }),
-      runs,
+      settings,
     )
   })
 })
@@ -146,7 +147,7 @@ describe('the plain data codec', () => {
           outcome(() => referenceEncode(value, '$', invalid)),
         )
       }),
-      runs,
+      settings,
     )
   })
 
@@ -161,7 +162,7 @@ describe('the plain data codec', () => {
         const whole = Buffer.concat([Buffer.alloc(offset, 0xc1), expected, Buffer.alloc(spare, 0xc1)])
         expect(Buffer.compare(target, whole)).toBe(0)
       }),
-      runs,
+      settings,
     )
   })
 
@@ -173,7 +174,7 @@ describe('the plain data codec', () => {
           show(outcome(() => referenceDecode(damaged, invalid))),
         )
       }),
-      runs,
+      settings,
     )
   })
 
@@ -187,7 +188,7 @@ describe('the plain data codec', () => {
           outcome(() => referenceDecode(bytes.subarray(0, length), invalid)),
         )
       }),
-      runs,
+      settings,
     )
   })
 })

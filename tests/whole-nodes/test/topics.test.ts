@@ -2,6 +2,7 @@
 // pauses and partitions.
 import { defineTopic } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
+import { nightlyOnly, runs } from '../../../vitest.runs.ts'
 import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
 
 const metricsOf = ({ node }: Member) => node.metrics().messaging
@@ -67,7 +68,7 @@ describe('routing', () => {
 })
 
 describe('once subscribe has resolved, a subscription gets', () => {
-  it.each(upTo(5))('the first message of a member that joins or restarts (seed %i)', async (seed) => {
+  it.each(upTo(runs(5, 2)))('the first message of a member that joins or restarts (seed %i)', async (seed) => {
     const { cluster, a, b, c } = await trio(seed)
     const heard = await cluster.listen(b, 'news')
     const startAndPublish = async (name: string, body: string) => {
@@ -83,16 +84,19 @@ describe('once subscribe has resolved, a subscription gets', () => {
     expect(heard).toEqual(['joined', 'restarted', 'restarted, too'])
   })
 
-  it.each(upTo(5))('the next message, although gossip has not announced its member (seed %i)', async (seed) => {
-    const { cluster, a, c } = await trio(seed)
-    await cluster.publish(c, 'news', 'before')
-    const heard = await cluster.listen(await cluster.start('d', a), 'news', 100)
-    await cluster.publish(c, 'news', 'after')
-    await cluster.wait(20_000)
-    expect(heard).toEqual(['after'])
-  })
+  it.each(upTo(runs(5, 2)))(
+    'the next message, although gossip has not announced its member (seed %i)',
+    async (seed) => {
+      const { cluster, a, c } = await trio(seed)
+      await cluster.publish(c, 'news', 'before')
+      const heard = await cluster.listen(await cluster.start('d', a), 'news', 100)
+      await cluster.publish(c, 'news', 'after')
+      await cluster.wait(20_000)
+      expect(heard).toEqual(['after'])
+    },
+  )
 
-  it.each([5000, 12_000, 40_000])('every message after its own pause of %i ms', async (pauseMs) => {
+  it.each([5000, 12_000, ...nightlyOnly(40_000)])('every message after its own pause of %i ms', async (pauseMs) => {
     const { cluster, a, b } = await trio(pauseMs)
     const heard = await cluster.listen(b, 'news')
     await cluster.publish(a, 'other', 0)
