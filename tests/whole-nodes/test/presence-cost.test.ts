@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import type { HearsayNode, PresenceHandle } from '@hearsay/node'
 import { expect, it } from 'vitest'
-import { nightlyOnly } from '../../../vitest.runs.ts'
+import { nightlyOnly, runs } from '../../../vitest.runs.ts'
 import { Cluster } from './presence-cluster.ts'
 
 const RECEIVERS = 2
@@ -60,7 +60,7 @@ it.each([100, 10_000, ...nightlyOnly(100_000)])(
   200_000,
 )
 
-it('retains no memory after an hour of churn of 200,000 names, entries and watchers', async () => {
+it('retains no memory after a long churn of names, entries and watchers', async () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
   const cluster = new Cluster()
@@ -89,6 +89,7 @@ it('retains no memory after an hour of churn of 200,000 names, entries and watch
     return process.memoryUsage().heapUsed
   }
   const before = await heapAfter(100)
-  expect((await heapAfter(1000)) - before).toBeLessThan(3_000_000)
+  // In full, this is an hour with 200,000 names.
+  expect((await heapAfter(runs(1000, 250))) - before).toBeLessThan(3_000_000)
   for (const diffs of unread) expect((await diffs.next()).value.joins).toHaveLength(200)
 }, 200_000)
