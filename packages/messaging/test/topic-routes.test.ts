@@ -16,6 +16,7 @@ function publisher() {
       released() {},
       addressed() {},
       isLive: () => true,
+      isConnected: () => true,
       ask() {},
       send: (_, frame) => sent.push(frame),
     },

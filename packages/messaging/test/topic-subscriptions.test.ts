@@ -20,6 +20,7 @@ function subscribed() {
       released() {},
       addressed() {},
       isLive: () => true,
+      isConnected: () => true,
       ask: ignore,
       send: ignore,
     },
