@@ -4,6 +4,7 @@ import { Journal } from '../sharding/journal.ts'
 import type { Setup } from './setup.ts'
 
 const DEFAULT_SAVE_INTERVAL_MS = 5000
+const METHOD_TIMEOUT_MS = 10_000
 /** Allowance for the round trips of a handover, a load and a save. */
 const LATENCY_MS = 250
 /** Time for which the last host must retry a failing save, less the longest acceptable pause between attempts. */
@@ -65,6 +66,8 @@ export class Ledger extends Journal {
   readonly #outages: Outage[] = []
   /** The contents of every committed write. */
   readonly #committed = new Set<string>()
+  /** The contents of the saves that have not succeeded. Repeating one is right, even if it has committed. */
+  readonly #unconfirmed = new Set<string>()
   #lastId = 0
   #wasSplit = false
   #seedless: Process | undefined
@@ -161,7 +164,17 @@ export class Ledger extends Journal {
     // After a fault, a process may not know what another one has saved.
     const isUnchanged =
       ops.length === 0 || `${ops}` === `${stored}` || (!this.#hadFault && this.#committed.has(`${ops}`))
-    this.require(!isUnchanged, 'unchanged-not-saved', () => `${by.label} saves ${key} ${summary(ops)}`)
+    const isRetry = this.#unconfirmed.has(`${ops}`)
+    this.#unconfirmed.add(`${ops}`)
+    this.require(
+      !isUnchanged || (isRetry && this.#hadFault),
+      'unchanged-not-saved',
+      () => `${by.label} saves ${key} ${summary(ops)}`,
+    )
+  }
+
+  confirmed({ ops, sentAtMs }: Write): void {
+    if (this.now - sentAtMs < METHOD_TIMEOUT_MS) this.#unconfirmed.delete(`${ops}`)
   }
 
   committed(write: Write, previous: readonly number[]): void {

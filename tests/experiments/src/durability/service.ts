@@ -185,6 +185,7 @@ export class Service implements Process {
     if (outcome !== 'committed') return false
     if (setup.versioning === 'after the write') room.version++
     this.#stored.set(key, write.ops)
+    ledger.confirmed(write)
     return true
   }
 
