@@ -4,14 +4,17 @@ import { encodeData } from '@hearsay/encoding/plain-data'
 import { shown } from '@hearsay/runtime'
 import { detached, isThenable } from '@hearsay/runtime/internal'
 import { applyDifferences, at, type Difference, differences } from './differences.ts'
+import { hasHiddenProperties } from './hidden-state.ts'
 import type { Settings } from './options.ts'
 import { type Attempt, type DeliveredKey, Doubt, type History, type Lineage, MAX_SAVE_ATTEMPTS } from './protocol.ts'
 import type { Known } from './row-comparison.ts'
 import {
   decodeSnapshot,
   define,
+  encodeFields,
   encodeOutline,
   encodeSnapshot,
+  fieldsOf,
   isOutline,
   isPartial,
   isPlain,
@@ -62,6 +65,8 @@ export class Copy {
   hasUnreadSave = false
   /** Whether a check has ended without a result. Its loads may have raised the fencing token. */
   hasUnfinishedCheck = false
+  /** Whether the base is from a save that has failed. It may have written only a cache, so it has to be repeated. */
+  isUnconfirmed = false
 
   private constructor([origin, ageMs, callCount]: Lineage, settings: Settings) {
     this.#settings = settings
@@ -94,6 +99,7 @@ export class Copy {
     if (settings.save) copy.base = isUnsaved ? history?.base : bytes
     copy.loaded = history?.loaded ?? copy.base
     if (settings.save && isUnsaved) copy.#inherited = bytes
+    copy.isUnconfirmed = isUnsaved && isSameBytes(bytes, copy.base)
     if (isUnsaved) copy.changedAtMs = now - (history?.unsavedMs ?? 0)
     return copy
   }
@@ -138,9 +144,11 @@ export class Copy {
     return this.#settings.save ? this.#fingerprint! : bytes
   }
 
-  /** Whether the copy has changes that `load` would not return. With a partial outline, every call counts as one. */
+  /** Whether the copy has changes that `load` would not return. If it may hide changes, every call counts as one. */
   isDirty(snapshot = this.snapshot()): boolean {
-    if (isPartial(snapshot) && this.changedAtMs !== undefined) return true
+    const { save, snapshot: convert } = this.#settings
+    const isHiding = isPartial(snapshot) || (save && !convert && this.state && hasHiddenProperties(this.state))
+    if (this.isUnconfirmed || (isHiding && this.changedAtMs !== undefined)) return true
     return this.#settings.save ? !isSameBytes(snapshot, this.base) : this.#revision > 0 // mutant: detect-change
   }
 
@@ -150,6 +158,7 @@ export class Copy {
     if (this.#settings.save) this.base = snapshot
     this.#syncedAtMs = this.#settings.system.now()
     this.changedAtMs = this.#inherited = undefined
+    this.isUnconfirmed = false
   }
 
   /** Keeps the first attempts, which a conditional save commits, and the last, which any other save leaves behind. */
@@ -172,12 +181,12 @@ export class Copy {
 
   known(): Known {
     return {
-      current: decodeSnapshot(this.snapshot()),
-      base: decodeSnapshot(this.base ?? this.snapshot()),
+      current: fieldsOf(this.snapshot()),
+      base: fieldsOf(this.base ?? this.snapshot()),
       hasUnreadSave: this.hasUnreadSave,
       isPartial: isPartial(this.snapshot()),
-      loaded: decodeSnapshot(this.loaded ?? this.snapshot()),
-      attempts: this.possibleWrites.map(([bytes, isRefused]) => ({ value: decodeSnapshot(bytes), isRefused })),
+      loaded: fieldsOf(this.loaded ?? this.snapshot()),
+      attempts: this.possibleWrites.map(([bytes, isRefused]) => ({ value: fieldsOf(bytes), isRefused })),
     }
   }
 
@@ -185,9 +194,9 @@ export class Copy {
   adopt(updates: readonly Difference[]): void {
     if (updates.length === 0) return
     const updated = (bytes: Uint8Array): Uint8Array => {
-      const value = decodeSnapshot(bytes)
+      const value = fieldsOf(bytes)
       applyDifferences(value, updates)
-      return isOutline(bytes) ? encodeOutline(value as object, isPartial(bytes)) : encodeSnapshot(value)
+      return encodeFields(value, bytes)
     }
     this.base &&= updated(this.base)
     this.attempts = this.attempts.map(([bytes, isRefused]) => [updated(bytes), isRefused])
@@ -242,7 +251,7 @@ export class Copy {
   /** Undoes the changes since a snapshot. With an outline, only numbers can be reset. */
   revert(snapshot: Uint8Array): void {
     if (this.detach(snapshot)) return
-    const found = differences(decodeSnapshot(this.snapshot()), decodeSnapshot(snapshot))
+    const found = differences(fieldsOf(this.snapshot()), fieldsOf(snapshot))
     applyDifferences(
       this.state,
       found.filter(({ path, after }) => typeof after === 'number' && typeof at(this.state, path) === 'number'),

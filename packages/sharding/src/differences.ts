@@ -18,6 +18,8 @@ export function differences(
   parents: unknown[] = [],
 ): Difference[] {
   if (isEqual(before, after)) return []
+  if (path.length === 0 && isTuple(before) && isTuple(after) && before.length === after.length)
+    return differences({ ...before }, { ...after })
   if (!isRecord(before) || !isRecord(after) || parents.length >= DETAILED_DEPTH) return [{ path, before, after }]
   if (parents.includes(after)) return []
   return namesOf(before, after).flatMap((name) =>
@@ -27,6 +29,8 @@ export function differences(
 
 /** Depth below which objects are compared as a whole. */
 const DETAILED_DEPTH = 4
+/** Maximum length of a snapshot that is an array, and whose items are compared as fields. */
+const TUPLE_ITEMS = 8
 
 export function isEqual(first: unknown, second: unknown): boolean {
   const pending = [first, second]
@@ -66,8 +70,11 @@ export function isPartOf(part: unknown, whole: unknown, depth = 0): boolean {
   if (isEqual(part, whole) || isRounded(part, whole)) return true
   if (depth >= DETAILED_DEPTH) return false
   const matches = (a: unknown, b: unknown): boolean => isPartOf(a, b, depth + 1)
-  if (isRecord(part) && isRecord(whole))
-    return Object.keys(part).every((name) => matches(part[name], field(whole, name)))
+  if (isRecord(part) && isRecord(whole)) {
+    // The database may add ids and defaults to an item.
+    const names = Object.keys(part).filter((name) => field(whole, name) !== undefined)
+    return names.length > 0 && names.every((name) => matches(part[name], whole[name]))
+  }
   const [items = [], all = []] = [listOf(part), listOf(whole)]
   if (items.length === 0) return false
   if (includesAll(all, items, matches)) return true
@@ -88,7 +95,7 @@ function isRounded(rounded: unknown, exact: unknown): boolean {
 export function applyDifferences(value: unknown, found: readonly Difference[]): void {
   for (const { path, after } of found) {
     const parent = at(value, path.slice(0, -1))
-    if (path.length > 0 && isRecord(parent)) define(parent, path.at(-1)!, after)
+    if (path.length > 0 && (isRecord(parent) || isTuple(parent))) define(parent, path.at(-1)!, after)
   }
 }
 
@@ -106,7 +113,8 @@ export function numberOf(value: unknown): number {
 }
 
 const field = (value: unknown, name: string): unknown =>
-  isRecord(value) && Object.hasOwn(value, name) ? value[name] : undefined
+  (isRecord(value) || isTuple(value)) && Object.hasOwn(value, name) ? Reflect.get(value, name) : undefined
+const isTuple = (value: unknown): value is unknown[] => Array.isArray(value) && value.length <= TUPLE_ITEMS
 const namesOf = (a: object, b: object): string[] => [...new Set([...Object.keys(a), ...Object.keys(b)])]
 const isRecord = (value: unknown): value is Record<string, unknown> =>
   !isScalar(value) && !(Symbol.iterator in (value as object))

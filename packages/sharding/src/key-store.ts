@@ -11,7 +11,7 @@ import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
 import { hasOtherData, isSameIn, isTime, type RowComparison } from './row-comparison.ts'
 import { type Reading, readRow } from './row-reading.ts'
-import { decodeSnapshot, isPartial, isSameBytes } from './snapshots.ts'
+import { fieldsOf, isOpaque, isPartial, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
 
 /** How long a save that has failed is assumed to be able to commit. */
@@ -215,7 +215,7 @@ export class KeyStore {
     const { rows, isVersionInRow, isRowConverted, isDraining } = this.#host
     const copy = this.copy!
     const changesSince = (before: Uint8Array): Difference[] =>
-      isSameBytes(before, copy.base) ? [] : differences(decodeSnapshot(before), decodeSnapshot(copy.base!))
+      isSameBytes(before, copy.base) ? [] : differences(fieldsOf(before), fieldsOf(copy.base!))
     await this.#save(snapshot)
     let changes = changesSince(snapshot)
     // Unawaited work may have changed the state meanwhile. What changes again is set by `save`.
@@ -226,7 +226,8 @@ export class KeyStore {
     }
     rows.learn(changes)
     const isUnknown = isVersionInRow !== false || (isRowConverted && !rows.isVersioned)
-    if (this.#suspect || (isUnknown && !isDraining && !isPartial(snapshot))) await this.#readBack(copy)
+    if (this.#suspect || (isUnknown && !isDraining && !isOpaque(snapshot))) await this.#readBack(copy)
+    else if (!isDraining) this.#host.isVersionInRow ??= false
   }
 
   /** Learns the exact row that a save has left. A failure of this load is no failure of the save. */
@@ -234,7 +235,7 @@ export class KeyStore {
     const host = this.#host
     const reading = await readRow(copy, () => this.#load(), host.rows, false).catch(() => undefined)
     if (reading === undefined || reading.isNewer || reading.attempt >= 0 || this.doubt() > Doubt.none) return
-    host.rows.learnStored(decodeSnapshot(reading.row.base!), copy.known())
+    host.rows.learnStored(fieldsOf(reading.row.base!), copy.known())
     const isDisputed = reading.unexplained.length > 0 && (host.partitions.isSplit || this.isNeeded)
     const isConverted = !isDisputed && hasOtherData(reading)
     if (!isDisputed) this.#accept(copy, isConverted ? { ...reading, showsWrite: true } : reading)
@@ -244,7 +245,7 @@ export class KeyStore {
     this.#suspect = undefined
     if (suspect === undefined) return
     // A field that is stored intact can only have differed because of another writer.
-    const [saved, row] = [copy.base!, reading.row.base!].map(decodeSnapshot)
+    const [saved, row] = [copy.base!, reading.row.base!].map(fieldsOf)
     const isOverwritten = ({ path, after }: Difference): boolean =>
       isEqual(at(row, path), at(saved, path)) && !isEqual(at(row, path), after)
     if (![...suspect.ambiguous, ...suspect.unexplained].some(isOverwritten)) return
@@ -270,10 +271,7 @@ export class KeyStore {
       this.#watch()
       const now = copy.snapshot()
       // A version that the save has raised in advance would make every retry fail.
-      if (
-        !isSameBytes(now, snapshot) &&
-        host.rows.isVersionChange(differences(decodeSnapshot(snapshot), decodeSnapshot(now)))
-      )
+      if (!isSameBytes(now, snapshot) && host.rows.isVersionChange(differences(fieldsOf(snapshot), fieldsOf(now))))
         copy.revert(snapshot)
       // Keeps later changes from a save that is still running.
       if (error instanceof TimeoutError) copy.detach()
@@ -308,7 +306,7 @@ export class KeyStore {
   /** Lets the database judge the values from the last check. Returns whether the copy was saved with them. */
   async #tryGuesses(): Promise<boolean> {
     const copy = this.copy!
-    const current = this.#guesses && decodeSnapshot(copy.snapshot())
+    const current = this.#guesses && fieldsOf(copy.snapshot())
     const guesses = this.#guesses?.filter((each) => isSameIn(current, each)) ?? []
     this.#guesses = undefined
     if (guesses.length === 0) return false
@@ -342,14 +340,14 @@ export class KeyStore {
       this.install(row, epoch)
       await this.#discard(copy)
     } else {
-      if (
-        isContended &&
-        !isSameBytes(row.base!, copy.base) &&
-        rows.mayBeCoincidence(decodeSnapshot(row.base!), copy.known())
-      )
+      if (isContended && !isSameBytes(row.base!, copy.base) && rows.mayBeCoincidence(fieldsOf(row.base!), copy.known()))
         reports.possibleConflict(this.#entry.key, doubt > Doubt.none ? -1 : epoch)
+      const rolledBack = hasFailed && !hadRival ? rows.rolledBack(fieldsOf(row.base!), copy.known()) : []
       const isInexact = ambiguous.length + unexplained.length > 0
       if (unexplained.length === 0) this.#accept(copy, reading)
+      // A repeated save could overwrite what another holder has added to the row.
+      if (isContended) copy.isUnconfirmed = false
+      if (rolledBack.length > 0) this.#guesses = rolledBack
       if (isInexact && (isContended || reading.updates.some(rows.isVersion)) && copy.base) this.#suspect = reading
       else if (unexplained.length === 0 && hasFailed) copy.moveInto(row, this.#entry.key)
       if (copy.isDirty()) copy.changedAtMs ??= settings.system.now()
@@ -364,11 +362,14 @@ export class KeyStore {
     const { rows } = this.#host
     const written = copy.possibleWrites[attempt]?.[0]
     // Only an exact match may make the copy count as saved.
-    if (written && (ambiguous.length === 0 || !isSameBytes(written, copy.snapshot()))) copy.base = written
+    if (written && (ambiguous.length === 0 || !isSameBytes(written, copy.snapshot()))) {
+      copy.base = written
+      copy.isUnconfirmed = this.isWatching && !rows.isVersioned && !updates.some(rows.isVersion)
+    }
     const hadRival = copy.doubt === Doubt.absence
     const exists = showsWrite || hadRival || tokens.length > 0 || updates.some(rows.isVersion)
     // What the other holder may have reverted is taken from the row, as after a reload.
-    const current = hadRival && attempt < 0 ? decodeSnapshot(copy.snapshot()) : undefined
+    const current = hadRival && attempt < 0 ? fieldsOf(copy.snapshot()) : undefined
     const reverted = current ? ambiguous.filter((each) => isSameIn(current, each)) : []
     const guesses = exists ? volatile : [...updates, ...volatile]
     this.#guesses = guesses.length > 0 ? guesses : undefined
@@ -409,7 +410,7 @@ export class KeyStore {
     const { onConflict } = settings
     const { key } = this.#entry
     const kept = this.copy!
-    const isKept = (): boolean => rows.covers(decodeSnapshot(kept.snapshot()), decodeSnapshot(discarded.snapshot()))
+    const isKept = (): boolean => rows.covers(fieldsOf(kept.snapshot()), fieldsOf(discarded.snapshot()))
     if (!discarded.isDirty() && (!discarded.isContested || isKept())) return
     if (onConflict === undefined) return reports.conflict(key)
     try {

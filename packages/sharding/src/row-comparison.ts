@@ -77,8 +77,19 @@ export class RowComparison {
   }
 
   /** Whether a difference is a version that has advanced. */
-  readonly isVersion = (each: Difference): boolean =>
-    hasAdvanced(each) && (VERSION_NAME.test(each.path.at(-1)!) || this.#setBySave.has(each.path.join('.')))
+  readonly isVersion = (each: Difference): boolean => hasAdvanced(each) && this.#isVersionField(each)
+
+  #isVersionField({ path }: Difference): boolean {
+    return VERSION_NAME.test(path.at(-1) ?? '') || this.#setBySave.has(path.join('.'))
+  }
+
+  /** Returns the versions that have gone back, as when the database has lost its latest commits, or the whole row. */
+  rolledBack(row: unknown, { base, loaded }: Known): Difference[] {
+    const isEarlier = (each: Difference): boolean => !hasAdvanced(each) || isEqual(each.after, at(loaded, each.path))
+    return differences(base, row).filter(
+      (each) => this.#isVersionField(each) && isScalar(each.after) && isEarlier(each),
+    )
+  }
 
   /** Whether a save has changed nothing but its version, rather than recorded its progress. */
   isVersionChange(found: readonly Difference[]): boolean {
@@ -110,7 +121,8 @@ export class RowComparison {
     const [written, previous] = attempt < 0 ? [base, loaded] : [attempts[attempt]!.value, base]
     const isUnread = attempt >= 0 || known.hasUnreadSave
     const found = differences(written, row)
-    const isRewritten = hadRival || found.some(this.isVersion)
+    const hasNewVersion = found.some(this.isVersion)
+    const isRewritten = hadRival || hasNewVersion
     const kindOf = (each: Difference): 'updates' | 'ambiguous' | 'unexplained' | 'unstored' => {
       const { path, after } = each
       if (isEqual(after, at(loaded, path))) {
@@ -121,6 +133,9 @@ export class RowComparison {
       const mayHideRival = known.isPartial && hadRival && isVersion && !isStep(each)
       const isUntouched = isSameIn(current, each) && isSameIn(previous, each)
       if (isUnread && hasAdvanced(each) && isUntouched && !mayHideRival) return 'updates'
+      // Without a version, a change to a column that no method has touched is no conflict.
+      if (hadRival && isUntouched && isScalar(after) && path.length > 0 && !hasNewVersion && !known.isPartial)
+        return 'updates'
       if (isUnread && !isVersion && (isTime(each) || this.#mayBeTruncated(each, loaded))) return 'ambiguous'
       // The methods may write the row themselves.
       const mayBeCounted = hadRival && typeof after === 'number' && !isVersion

@@ -2,7 +2,7 @@
 import type { Copy } from './copy.ts'
 import { applyDifferences, at, type Difference, differences, isEqual, numberOf } from './differences.ts'
 import { type Comparison, isSameIn, isStep, isTime, type RowComparison } from './row-comparison.ts'
-import { decodeSnapshot, isSameBytes } from './snapshots.ts'
+import { fieldsOf, isSameBytes } from './snapshots.ts'
 
 export interface Reading extends Comparison {
   readonly row: Copy
@@ -36,12 +36,12 @@ export async function readRow(
   let row = await load()
   if (isSameBytes(row.base!, copy.base)) return { ...UNCHANGED, row }
   const known = copy.known()
-  const first = decodeSnapshot(row.base!)
+  const first = fieldsOf(row.base!)
   let comparison = rows.compare(first, known, hadRival)
   if (comparison.updates.length + comparison.unexplained.length === 0) return { ...UNCHANGED, ...comparison, row }
 
   row = await load()
-  const second = decodeSnapshot(row.base!)
+  const second = fieldsOf(row.base!)
   const between = differences(first, second)
   const fromBase = (each: Difference): Difference => ({ ...each, before: at(known.base, each.path) })
   const isUntouched = (each: Difference): boolean => each.path.length > 0 && isSameIn(known.current, fromBase(each))

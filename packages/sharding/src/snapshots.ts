@@ -4,6 +4,7 @@
  */
 import { isDate, isMap, isSet, isUint8Array } from 'node:util/types'
 import { decodeData, encodeData, MAX_VALUE_DEPTH, wellFormed } from '@hearsay/encoding/plain-data'
+import { mayHideState } from './hidden-state.ts'
 
 /** The first byte of the header. MessagePack never uses it. */
 const EXTENDED = 0xc1
@@ -43,14 +44,15 @@ export function encodeDegraded(state: object): Uint8Array {
 
 /**
  * Encodes what JSON shows of a state that has no snapshot. An outline can be compared, but not restored. It is partial
- * unless every class instance converts to a string, as ids and decimals do.
+ * unless every class instance has only public properties, or converts to a string, as ids and decimals do.
  */
 export function encodeOutline(state: object, wasPartial = false): Uint8Array {
   let format = wasPartial ? PARTIAL_OUTLINE : OUTLINE
   function visible(this: Record<string, unknown>, name: string, value: unknown): unknown {
     const original = this[name]
-    const isData = [Object, Array, Map, Set, Buffer, Uint8Array].includes(Object(original).constructor)
-    if (Object(original) === original && !isData && (typeof value !== 'string' || original === state))
+    const isData = [Array, Map, Set, Buffer, Uint8Array].includes(Object(original).constructor)
+    const isText = typeof value === 'string' && original !== state
+    if (Object(original) === original && !isData && !isText && mayHideState(original as object))
       format = PARTIAL_OUTLINE
     return typeof value === 'bigint' ? String(value) : isMap(value) || isSet(value) ? [...value] : value
   }
@@ -74,6 +76,29 @@ export function decodeSnapshot(bytes: Uint8Array): unknown {
   if (bytes[0] !== EXTENDED) return decodeData(bytes, invalid)
   const parsed: unknown = JSON.parse(bufferOf(bytes).toString('utf8', 2))
   return isOutline(bytes) ? parsed : valueOfTable(parsed as Row[])
+}
+
+/** Decodes a snapshot for a comparison of its fields. The application's `snapshot` may have returned them as JSON. */
+export function fieldsOf(bytes: Uint8Array): unknown {
+  const value = decodeSnapshot(bytes)
+  try {
+    return typeof value === 'string' && /^[[{]/.test(value) ? JSON.parse(value) : value
+  } catch {
+    return value
+  }
+}
+
+/** The inverse of {@link fieldsOf}, in the format of the snapshot `like`. */
+export function encodeFields(fields: unknown, like: Uint8Array): Uint8Array {
+  if (isOutline(like)) return encodeOutline(fields as object, isPartial(like))
+  const isJson = typeof fields === 'object' && typeof decodeSnapshot(like) === 'string'
+  return encodeSnapshot(isJson ? JSON.stringify(fields) : fields)
+}
+
+/** Whether a version or token in this snapshot could be neither found nor replaced. */
+export function isOpaque(bytes: Uint8Array): boolean {
+  const fields = isPartial(bytes) || fieldsOf(bytes)
+  return typeof fields !== 'object' || isUint8Array(fields)
 }
 
 /** Converts a snapshot for a release that reads only plain data. Throws if it is not plain data. */

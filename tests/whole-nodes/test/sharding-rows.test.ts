@@ -1,5 +1,6 @@
 // Goal: a copy tells its own writes from those of others, however the database stores them. Method: whole nodes on
 // virtual time, with rows that differ from what was saved.
+import { deserialize, serialize } from 'node:v8'
 import { expect, it } from 'vitest'
 import { fail, type Room, scene } from './sharding-scene.ts'
 import { upTo } from './topic-cluster.ts'
@@ -18,7 +19,9 @@ it('a newer row is not overwritten because it shares a field with a failed save'
 })
 
 class Entity {
-  ops: number[] = []
+  toJSON() {
+    return { ...this }
+  }
 }
 
 it.each<[string, (room: Room, now: number) => object, object?]>([
@@ -98,4 +101,101 @@ it('a method that was slow before does not delay the save of earlier changes', a
   void rooms.for('x').late(9000)
   await cluster.wait(5000)
   expect(database.get('x')?.ops).toEqual([1])
+})
+
+/** Appends three items with a save after each, and calls `between` with the number of each that was saved. */
+async function appendThrice(
+  stage: ReturnType<typeof scene>,
+  options: Record<string, unknown>,
+  between = (_: number): unknown => undefined,
+) {
+  const { rooms } = await stage.start('a', options)
+  for (const op of upTo(3)) {
+    await stage.finish(rooms.for('x').append({ op }))
+    await stage.cluster.wait(5000)
+    between(op)
+  }
+  expect([stage.database.get('x')?.ops.length, rooms.metrics().discardedKeys]).toEqual([3, 0])
+}
+
+it.each([{ ops: [{ op: 0 }], version: 1 }, { ops: [] }])(
+  'a copy is saved after its row has gone back to %j',
+  async (row) => {
+    const stage = scene()
+    await appendThrice(stage, { save: stage.saveIfCurrent }, (op) => op === 1 && stage.save('x', row))
+  },
+)
+
+it('a failed save is repeated although load finds its data in a cache', async () => {
+  const stage = scene()
+  let cached: Room = { ops: [] }
+  let count = 0
+  const save = (key: string, room: Room) => {
+    cached = structuredClone(room)
+    return ++count === 3 ? fail() : stage.save(key, room)
+  }
+  await appendThrice(stage, { load: () => structuredClone(cached), save })
+})
+
+it('a save whose reply was lost is recognized although the database has added defaults', async () => {
+  const stage = scene()
+  const save = (key: string, room: Room) => {
+    const row = { ...room, ops: room.ops.map((op) => ({ ...(op as object), likes: 0 })) }
+    return stage.saveIfCurrent(key, row) ?? (row.version === 2 ? fail() : Object.assign(room, { version: row.version }))
+  }
+  await appendThrice(stage, { save })
+})
+
+type Fenced = Room & { token: number }
+
+it.each([
+  ['JSON', JSON.stringify, JSON.parse],
+  ['a tuple', ({ ops, token }: Fenced) => [ops, token], ([ops, token]: unknown[]) => ({ ops, token })],
+  ['bytes', serialize, deserialize],
+])('a fencing token keeps working with %s as the snapshot', async (_, snapshot, restore) => {
+  const stage = scene()
+  let token = 0
+  const load = () => ({ ops: [...(stage.database.get('x')?.ops ?? [])], token: ++token })
+  const save = (key: string, room: Fenced) => room.token === token && stage.save(key, room)
+  await appendThrice(stage, { load, save, snapshot, restore })
+})
+
+const lists = new WeakMap<object, unknown[]>()
+class Transpiled {
+  get ops() {
+    return lists.get(this) ?? lists.set(this, []).get(this)
+  }
+}
+
+it.each([
+  ['toJSON', () => ({ ops: [], toJSON: () => ({}) })],
+  ['a non-enumerable property', () => Object.defineProperty({}, 'ops', { value: [] })],
+  ['a WeakMap', () => new Transpiled()],
+])('durable changes are saved although %s hides them', async (_, load) => {
+  const stage = scene()
+  await appendThrice(stage, { load, durable: true, save: (key: string, { ops }: Room) => stage.save(key, { ops }) })
+})
+
+it('an instance of a class with only public properties is not saved after a read', async () => {
+  const { cluster, database, start, save, finish } = scene()
+  class Public {
+    ops = []
+  }
+  const { rooms } = await start('a', { load: () => new Public(), save })
+  await finish(Promise.all([rooms.for('read').read(), rooms.for('changed').append(1)]))
+  await cluster.wait(5000)
+  expect([...database.keys()]).toEqual(['changed'])
+})
+
+it('a change to another column during a pause is adopted, and is no conflict', async () => {
+  const { cluster, database, start, save, finish } = scene()
+  save('x', { ops: [], quota: 9 } as Room)
+  const a = await start('a', { save })
+  await start('b', { host: false })
+  await cluster.wait(2000)
+  await finish(a.rooms.for('x').append(1))
+  a.process.pause(20_000)
+  save('x', { ops: [], quota: 3 } as Room)
+  await cluster.wait(30_000)
+  expect(database.get('x')).toEqual({ ops: [1], quota: 3 })
 })
