@@ -16,7 +16,6 @@ function publisher() {
       released() {},
       addressed() {},
       isLive: () => true,
-      isConnected: () => true,
       ask() {},
       send: (_, frame) => sent.push(frame),
     },

@@ -20,7 +20,6 @@ function subscribed() {
       released() {},
       addressed() {},
       isLive: () => true,
-      isConnected: () => true,
       ask: ignore,
       send: ignore,
     },

@@ -351,6 +351,8 @@ describe('a subscription that the publisher cannot learn of', () => {
     const { cluster, sidecar, a, sender, stop, warningsOf } = await setUp(3)
     // The second call caches the recipients.
     for (const body of upTo(2)) await cluster.publish(sender, 'other', body)
+    // Messages from just before an outage would count too.
+    await cluster.wait(10_000)
     sidecar.stop('refused', false)
     await cluster.wait(ms)
     await cluster.listen(who === 'a member' ? a : await cluster.start('joiner', a), 'other')
@@ -436,16 +438,23 @@ it('a sender whose packets are dropped warns while it still lists most members a
   expect(sender.warnings).toContain(UNACKNOWLEDGED)
 })
 
-it('a subscription gets a gap if the publisher has stopped before noticing that it was rejected', async () => {
-  const { cluster, a, sender } = await setUp(2)
+it('a sender warns of a message without known subscribers once it notices that it was rejected', async () => {
+  const { cluster, a, sender, warningsOf } = await setUp(2)
   await cluster.wait(12_000)
   cluster.hostOf(a).reject(sender.node.address)
   cluster.hostOf(sender).reject(a.node.address)
-  const heard = await cluster.listen(a, 'late')
+  await cluster.listen(a, 'late')
   await cluster.publish(sender, 'late', 1)
+  await cluster.wait(5000)
+  expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
+})
+
+it('a crash causes no gap for a subscription that is in flight', async () => {
+  const { cluster, a, sender } = await setUp(3)
   sender.process.crash()
+  const heard = await cluster.listen(a, 'late')
   await cluster.wait(20_000)
-  expect(heard).toEqual(['gap of sender'])
+  expect(heard).toEqual([])
 })
 
 it('a member of a pair gets a gap if a sender came and went in its absence, and the witness was replaced', async () => {

@@ -64,7 +64,7 @@ export class Messaging {
   /** @internal Called when a message's call resolves without an acknowledgement. A node sets it. */
   onReleased: (member: string) => void = () => {}
   /** @internal Called when the recipients of a topic are chosen. */
-  onAddressed: () => void = () => {}
+  onAddressed: (hasRecipients: boolean) => void = () => {}
   readonly #host: MessagingHost
   readonly #options: MessagingOptions
   readonly #system: MessagingSystem

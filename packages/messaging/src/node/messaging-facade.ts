@@ -173,7 +173,7 @@ export class MessagingFacade {
       isResponsive: (member, signal) => this.#announcements.tell(member, {}, signal),
     })
     messaging.onReleased = (member) => this.#undelivered.released(member)
-    messaging.onAddressed = () => this.#undelivered.addressed()
+    messaging.onAddressed = (hasRecipients) => this.#undelivered.addressed(hasRecipients)
     memberlist.onDeclaredDead(declaredDead)
   }
 

@@ -18,6 +18,8 @@ import type { Reports } from './reports.ts'
 const MAX_ASKED_WITNESSES = 3
 const ANSWER_TIMEOUT_MS = 500
 const WATCH_INTERVAL_MS = 500
+/** How long an outage may have lasted before the reachability test fails. */
+const UNNOTICED_MS = 10_000
 
 export interface UndeliveredHost {
   readonly memberlist: Memberlist
@@ -50,6 +52,8 @@ export class Undelivered {
   readonly #reachability: Reachability
   /** Only senders test their reachability. */
   #hasAddressed = false
+  /** When a topic message last had no known subscriber elsewhere, so that no acknowledgement tested the network. */
+  #unsentAtMs = Number.NEGATIVE_INFINITY
   #isCountDue = false
   #isCheckDue = false
   #isWatching = false
@@ -79,6 +83,8 @@ export class Undelivered {
       changed: (reached) => {
         for (const member of reached) if (!this.#missing.has(member)) this.#addressedWhileCutOff.delete(member)
         this.#cutOffFrom = undefined
+        // That message may have missed a subscription from the start of the outage.
+        if (system.now() - this.#unsentAtMs < UNNOTICED_MS) this.addressed()
       },
     })
     memberlist.on('member', (event) => this.#memberChanged(event))
@@ -92,10 +98,14 @@ export class Undelivered {
   }
 
   /** Called for each broadcast and topic message, even if no call waits for it. */
-  addressed(): void {
+  addressed(hasRecipients = true): void {
     this.#hasAddressed = true
     this.#cutOffFrom ??= this.#findCutOff()
-    if (this.#cutOffFrom.length === 0) return
+    if (this.#cutOffFrom.length === 0) {
+      if (!hasRecipients) this.#unsentAtMs = this.#host.system.now()
+      return
+    }
+    this.#unsentAtMs = Number.NEGATIVE_INFINITY
     const counts = this.#addressedWhileCutOff
     for (const member of this.#cutOffFrom) remember(counts, member, (counts.get(member) ?? 0) + 1)
     this.#checkMajority()

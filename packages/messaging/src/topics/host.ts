@@ -18,7 +18,6 @@ export interface TopicsHost {
   /** The other members that are alive or suspect. */
   liveMembers(): readonly string[]
   isLive(member: string): boolean
-  isConnected(member: string): boolean
   /**
    * Sends a subscription update. `done` receives the reply's flags and bytes, or the error, and may be called
    * synchronously.
@@ -34,7 +33,7 @@ export interface TopicsHost {
   /** Called when `publish` stops waiting for a member whose subscriptions are unknown. */
   released(member: string): void
   /** Called for each published message, even if it has no recipients. */
-  addressed(): void
+  addressed(hasRecipients: boolean): void
 }
 
 /** Whether an error shows that the member is a Go program or a release without topics. */

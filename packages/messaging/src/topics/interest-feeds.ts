@@ -46,11 +46,6 @@ class Feed {
   confirmed = 0
   failures = 0
   sawLoss = false
-  isPublisher = false
-  /**
-   * Whether an update is unanswered although it was sent on an open connection. A crash closes the connection first.
-   */
-  isUnanswered = false
   /** Whether the member has requested a snapshot, and is holding its messages until the snapshot is complete. */
   isAwaited = false
   /** Cancels the retry timer, or the expiry timer of a dead member. */
@@ -137,8 +132,6 @@ export class InterestFeeds {
     const feed = this.#feeds.get(member)
     if (feed === undefined) return
     if (feed.state === 'idle') feed.confirmed = this.#established
-    // The member may have published without knowing of these topics, or of the outage.
-    if (feed.state === 'active' && feed.isUnanswered) this.#topics.missed(member, feed.confirmed, this.#established)
     this.#reset(feed, 'dead')
     feed.disarm = this.#host.system.arm(RETENTION_MS, () => this.#expire(feed))
     this.#settle()
@@ -208,7 +201,6 @@ export class InterestFeeds {
     round.next = next
     feed.sawLoss = false
     feed.isInFlight = true
-    feed.isUnanswered ||= feed.isPublisher && this.#host.isConnected(feed.member)
     this.#host.ask(feed.member, bytes, TOPIC_SYNC_MS * (1 + feed.failures), (reply) => {
       feed.isInFlight = false
       if (this.#feeds.get(feed.member) !== feed) return
@@ -220,8 +212,6 @@ export class InterestFeeds {
 
   #answered(feed: Feed, round: Round, reply: number): void {
     feed.failures = 0
-    feed.isUnanswered = false
-    feed.isPublisher = !(reply & ReplyFlag.notPublishing)
     const isCurrent = feed.round === round
     if (reply & (ReplyFlag.notPublishing | ReplyFlag.needsSnapshot)) {
       if (isCurrent && reply & ReplyFlag.notPublishing) feed.isAwaited = false

@@ -68,8 +68,8 @@ export class Publisher {
   /** Publishes a message, copying its bytes. Returns `undefined` if the topic has no subscribers. */
   publish(topic: string, { format, bytes }: Body, headers: Uint8Array | undefined): Promise<void> | undefined {
     this.#host.counters.topicMessagesPublished++
-    this.#host.addressed()
     const audience = this.#audienceOf(topic)
+    this.#host.addressed(audience.routes.length > 0)
     if (audience.routes.length === 0 && !audience.isLocal) return undefined
     this.#subscriptions.contexts.isPublishing = true
     this.#writer ??= new TopicWriter(FRAME_BYTES)

@@ -328,13 +328,12 @@ function hostOf(memberlist: Memberlist, messaging: Messaging, system: MessagingS
     liveMembers: () =>
       memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && isLive(status) ? [name] : [])),
     isLive: (member) => isLive(memberlist.member(member)?.status),
-    isConnected: (member) => messaging.isConnected(member),
     ask: (member, bytes, timeoutMs, done) => {
       const caller = { answered: (reply: Body): void => done(reply.bytes[0] ?? 0, reply.bytes), failed: done }
       messaging.ask(member, undefined, { format: UPDATE_FORMAT, bytes }, { timeoutMs }, caller)
     },
     released: (member) => messaging.onReleased(member),
-    addressed: () => messaging.onAddressed(),
+    addressed: (hasRecipients) => messaging.onAddressed(hasRecipients),
     send: (member, frame, call) => messaging.sendTopicFrame(member, frame, call),
   }
 }
