@@ -4,6 +4,7 @@ import { encodeData } from '@hearsay/encoding/plain-data'
 import { shown } from '@hearsay/runtime'
 import { detached, isThenable } from '@hearsay/runtime/internal'
 import { applyDifferences, at, type Difference, differences } from './differences.ts'
+import { fieldsOf, withFields } from './fields.ts'
 import { hasHiddenProperties } from './hidden-state.ts'
 import type { Settings } from './options.ts'
 import { type Attempt, type DeliveredKey, Doubt, type History, type Lineage, MAX_SAVE_ATTEMPTS } from './protocol.ts'
@@ -11,10 +12,8 @@ import type { Known } from './row-comparison.ts'
 import {
   decodeSnapshot,
   define,
-  encodeFields,
   encodeOutline,
   encodeSnapshot,
-  fieldsOf,
   isOutline,
   isPartial,
   isPlain,
@@ -29,6 +28,7 @@ const ATTEMPTS_BYTES = 4 * 1024 * 1024
 const TIMED_OUT_MS = 500
 
 export class Copy {
+  readonly #key: string
   readonly #settings: Settings
   /** Random id of the `load` call that this copy descends from. */
   readonly #origin: number
@@ -68,15 +68,16 @@ export class Copy {
   /** Whether the base is from a save that has failed. It may have written only a cache, so it has to be repeated. */
   isUnconfirmed = false
 
-  private constructor([origin, ageMs, callCount]: Lineage, settings: Settings) {
+  private constructor(key: string, [origin, ageMs, callCount]: Lineage, settings: Settings) {
+    this.#key = key
     this.#settings = settings
     this.#origin = origin
     this.#syncedAtMs = settings.system.now() - ageMs
     this.callCount = callCount
   }
 
-  static loaded(state: unknown, isAlone: boolean, settings: Settings): Copy {
-    const copy = new Copy([settings.system.random(), 0, 0], settings)
+  static loaded(key: string, state: unknown, isAlone: boolean, settings: Settings): Copy {
+    const copy = new Copy(key, [settings.system.random(), 0, 0], settings)
     copy.state = asState(state, 'load')
     if (settings.snapshot === undefined && settings.save === undefined) assertPlain(copy.state)
     copy.#isLoadedAlone = isAlone
@@ -85,8 +86,14 @@ export class Copy {
     return copy
   }
 
-  static received(bytes: Uint8Array, lineage: Lineage, history: History | undefined, settings: Settings): Copy {
-    const copy = new Copy(lineage, settings)
+  static received(
+    key: string,
+    bytes: Uint8Array,
+    lineage: Lineage,
+    history: History | undefined,
+    settings: Settings,
+  ): Copy {
+    const copy = new Copy(key, lineage, settings)
     const now = settings.system.now()
     copy.#bytes = bytes
     copy.#revision = history?.revision ?? copy.callCount
@@ -105,7 +112,8 @@ export class Copy {
   }
 
   /** Returns the form in which a detached copy is handed over. */
-  delivered(key: string, isLegacy: boolean): DeliveredKey {
+  delivered(isLegacy: boolean): DeliveredKey {
+    const key = this.#key
     const now = this.#settings.system.now()
     const lineage: Lineage = [this.#origin, now - this.#syncedAtMs, this.callCount]
     const isDirty = this.isDirty()
@@ -179,25 +187,26 @@ export class Copy {
     return this.#inherited ? [[this.#inherited, false], ...this.attempts] : this.attempts
   }
 
+  /** Decodes a snapshot of this key for a comparison. */
+  fields(snapshot = this.snapshot()): unknown {
+    return fieldsOf(snapshot, this.#key, this.#settings)
+  }
+
   known(): Known {
     return {
-      current: fieldsOf(this.snapshot()),
-      base: fieldsOf(this.base ?? this.snapshot()),
+      current: this.fields(),
+      base: this.fields(this.base),
       hasUnreadSave: this.hasUnreadSave,
       isPartial: isPartial(this.snapshot()),
-      loaded: fieldsOf(this.loaded ?? this.snapshot()),
-      attempts: this.possibleWrites.map(([bytes, isRefused]) => ({ value: fieldsOf(bytes), isRefused })),
+      loaded: this.fields(this.loaded),
+      attempts: this.possibleWrites.map(([bytes, isRefused]) => ({ value: this.fields(bytes), isRefused })),
     }
   }
 
   /** Takes over versions, tokens and timestamps from the row. */
   adopt(updates: readonly Difference[]): void {
     if (updates.length === 0) return
-    const updated = (bytes: Uint8Array): Uint8Array => {
-      const value = fieldsOf(bytes)
-      applyDifferences(value, updates)
-      return encodeFields(value, bytes)
-    }
+    const updated = (bytes: Uint8Array): Uint8Array => withFields(bytes, updates, this.#key, this.#settings)
     this.base &&= updated(this.base)
     this.attempts = this.attempts.map(([bytes, isRefused]) => [updated(bytes), isRefused])
     const isInPlace = this.state !== undefined && this.#settings.snapshot === undefined
@@ -205,9 +214,9 @@ export class Copy {
   }
 
   /** Moves the data into the object of a later load, by whose identity the application may look up a token. */
-  moveInto({ state: target }: Copy, key: string): void {
+  moveInto({ state: target }: Copy): void {
     if (this.#settings.snapshot || !isPlain(this.snapshot()) || !isExtensibleRecord(target)) return
-    const fields = Object.entries(this.restore(key))
+    const fields = Object.entries(this.restore())
     for (const name of Object.keys(target)) Reflect.deleteProperty(target, name)
     for (const [name, value] of fields) define(target, name, value)
     this.state = target
@@ -235,12 +244,12 @@ export class Copy {
   /**
    * Returns the state. If `restore` throws, the snapshot is kept for another attempt, or for a member that can read it.
    */
-  restore(key: string): object {
+  restore(): object {
     if (this.state) return this.state
     const { restore } = this.#settings
     const isSaved = isSameBytes(this.#bytes!, this.base)
     const value = decodeSnapshot(this.#bytes!)
-    this.state = asState(restore ? restore(value, key) : value, 'restore')
+    this.state = asState(restore ? restore(value, this.#key) : value, 'restore')
     this.#bytes = this.#fingerprint = undefined
     // A restored state may be encoded differently, which is not a change.
     const snapshot = this.snapshot()
@@ -251,7 +260,7 @@ export class Copy {
   /** Undoes the changes since a snapshot. With an outline, only numbers can be reset. */
   revert(snapshot: Uint8Array): void {
     if (this.detach(snapshot)) return
-    const found = differences(fieldsOf(this.snapshot()), fieldsOf(snapshot))
+    const found = differences(this.fields(), this.fields(snapshot))
     applyDifferences(
       this.state,
       found.filter(({ path, after }) => typeof after === 'number' && typeof at(this.state, path) === 'number'),

@@ -116,7 +116,7 @@ const field = (value: unknown, name: string): unknown =>
   (isRecord(value) || isTuple(value)) && Object.hasOwn(value, name) ? Reflect.get(value, name) : undefined
 const isTuple = (value: unknown): value is unknown[] => Array.isArray(value) && value.length <= TUPLE_ITEMS
 const namesOf = (a: object, b: object): string[] => [...new Set([...Object.keys(a), ...Object.keys(b)])]
-const isRecord = (value: unknown): value is Record<string, unknown> =>
+export const isRecord = (value: unknown): value is Record<string, unknown> =>
   !isScalar(value) && !(Symbol.iterator in (value as object))
 const listOf = (value: unknown): readonly unknown[] | undefined =>
   Array.isArray(value) ? value : value instanceof Map || value instanceof Set ? [...value] : undefined

@@ -323,7 +323,7 @@ export class Entry implements CallSource {
     // Changes from a host that is not durable have been acknowledged, and must not share the fate of a batch.
     if (this.#host.settings.durable && !this.#batch && store.copy?.changedAtMs !== undefined) await this.#saveFirst()
     try {
-      return store.copy!.restore(this.key)
+      return store.copy!.restore()
     } catch (error) {
       throw this.#loadFailed('restore', error)
     }

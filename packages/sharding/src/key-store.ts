@@ -5,13 +5,14 @@
 import { pause } from '@hearsay/runtime/internal'
 import { Copy } from './copy.ts'
 import { at, type Difference, differences, isEqual } from './differences.ts'
+import { isOpaque } from './fields.ts'
 import type { Settings } from './options.ts'
 import type { PartitionWatch } from './partition-watch.ts'
 import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
 import { hasOtherData, isSameIn, isTime, type RowComparison } from './row-comparison.ts'
 import { type Reading, readRow } from './row-reading.ts'
-import { fieldsOf, isOpaque, isPartial, isSameBytes } from './snapshots.ts'
+import { isPartial, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
 
 /** How long a save that has failed is assumed to be able to commit. */
@@ -183,7 +184,7 @@ export class KeyStore {
     const { settings } = this.#host
     const { isAlone } = this.#host.partitions
     const { load } = settings
-    return Copy.loaded(await this.#entry.callBack(() => load(this.#entry.key)), isAlone, settings)
+    return Copy.loaded(this.#entry.key, await this.#entry.callBack(() => load(this.#entry.key)), isAlone, settings)
   }
 
   async #synchronize(): Promise<void> {
@@ -215,7 +216,7 @@ export class KeyStore {
     const { rows, isVersionInRow, isRowConverted, isDraining } = this.#host
     const copy = this.copy!
     const changesSince = (before: Uint8Array): Difference[] =>
-      isSameBytes(before, copy.base) ? [] : differences(fieldsOf(before), fieldsOf(copy.base!))
+      isSameBytes(before, copy.base) ? [] : differences(copy.fields(before), copy.fields(copy.base!))
     await this.#save(snapshot)
     let changes = changesSince(snapshot)
     // Unawaited work may have changed the state meanwhile. What changes again is set by `save`.
@@ -235,7 +236,7 @@ export class KeyStore {
     const host = this.#host
     const reading = await readRow(copy, () => this.#load(), host.rows, false).catch(() => undefined)
     if (reading === undefined || reading.isNewer || reading.attempt >= 0 || this.doubt() > Doubt.none) return
-    host.rows.learnStored(fieldsOf(reading.row.base!), copy.known())
+    host.rows.learnStored(copy.fields(reading.row.base!), copy.known())
     const isDisputed = reading.unexplained.length > 0 && (host.partitions.isSplit || this.isNeeded)
     const isConverted = !isDisputed && hasOtherData(reading)
     if (!isDisputed) this.#accept(copy, isConverted ? { ...reading, showsWrite: true } : reading)
@@ -245,7 +246,7 @@ export class KeyStore {
     this.#suspect = undefined
     if (suspect === undefined) return
     // A field that is stored intact can only have differed because of another writer.
-    const [saved, row] = [copy.base!, reading.row.base!].map(fieldsOf)
+    const [saved, row] = [copy.base!, reading.row.base!].map((bytes) => copy.fields(bytes))
     const isOverwritten = ({ path, after }: Difference): boolean =>
       isEqual(at(row, path), at(saved, path)) && !isEqual(at(row, path), after)
     if (![...suspect.ambiguous, ...suspect.unexplained].some(isOverwritten)) return
@@ -259,7 +260,7 @@ export class KeyStore {
     const { save, system, durable } = host.settings
     const { key } = this.#entry
     const copy = this.copy!
-    const state = copy.restore(key)
+    const state = copy.restore()
     const startMs = system.now()
     try {
       const result = await this.#entry.callBack(() => save!(key, state))
@@ -271,7 +272,10 @@ export class KeyStore {
       this.#watch()
       const now = copy.snapshot()
       // A version that the save has raised in advance would make every retry fail.
-      if (!isSameBytes(now, snapshot) && host.rows.isVersionChange(differences(fieldsOf(snapshot), fieldsOf(now))))
+      if (
+        !isSameBytes(now, snapshot) &&
+        host.rows.isVersionChange(differences(copy.fields(snapshot), copy.fields(now)))
+      )
         copy.revert(snapshot)
       // Keeps later changes from a save that is still running.
       if (error instanceof TimeoutError) copy.detach()
@@ -306,7 +310,7 @@ export class KeyStore {
   /** Lets the database judge the values from the last check. Returns whether the copy was saved with them. */
   async #tryGuesses(): Promise<boolean> {
     const copy = this.copy!
-    const current = this.#guesses && fieldsOf(copy.snapshot())
+    const current = this.#guesses && copy.fields()
     const guesses = this.#guesses?.filter((each) => isSameIn(current, each)) ?? []
     this.#guesses = undefined
     if (guesses.length === 0) return false
@@ -340,16 +344,22 @@ export class KeyStore {
       this.install(row, epoch)
       await this.#discard(copy)
     } else {
-      if (isContended && !isSameBytes(row.base!, copy.base) && rows.mayBeCoincidence(fieldsOf(row.base!), copy.known()))
+      if (
+        isContended &&
+        !isSameBytes(row.base!, copy.base) &&
+        rows.mayBeCoincidence(copy.fields(row.base!), copy.known())
+      )
         reports.possibleConflict(this.#entry.key, doubt > Doubt.none ? -1 : epoch)
-      const rolledBack = hasFailed && !hadRival ? rows.rolledBack(fieldsOf(row.base!), copy.known()) : []
+      if (hadRival && reading.isRebuilt && !rows.isVersioned && reading.tokens.length === 0)
+        reports.possibleOverwrite(this.#entry.key)
+      const rolledBack = hasFailed && !hadRival ? rows.rolledBack(copy.fields(row.base!), copy.known()) : []
       const isInexact = ambiguous.length + unexplained.length > 0
       if (unexplained.length === 0) this.#accept(copy, reading)
       // A repeated save could overwrite what another holder has added to the row.
       if (isContended) copy.isUnconfirmed = false
       if (rolledBack.length > 0) this.#guesses = rolledBack
       if (isInexact && (isContended || reading.updates.some(rows.isVersion)) && copy.base) this.#suspect = reading
-      else if (unexplained.length === 0 && hasFailed) copy.moveInto(row, this.#entry.key)
+      else if (unexplained.length === 0 && hasFailed) copy.moveInto(row)
       if (copy.isDirty()) copy.changedAtMs ??= settings.system.now()
       copy.doubt = Doubt.none
     }
@@ -369,7 +379,7 @@ export class KeyStore {
     const hadRival = copy.doubt === Doubt.absence
     const exists = showsWrite || hadRival || tokens.length > 0 || updates.some(rows.isVersion)
     // What the other holder may have reverted is taken from the row, as after a reload.
-    const current = hadRival && attempt < 0 ? fieldsOf(copy.snapshot()) : undefined
+    const current = hadRival && attempt < 0 ? copy.fields() : undefined
     const reverted = current ? ambiguous.filter((each) => isSameIn(current, each)) : []
     const guesses = exists ? volatile : [...updates, ...volatile]
     this.#guesses = guesses.length > 0 ? guesses : undefined
@@ -387,8 +397,8 @@ export class KeyStore {
     const { refusedAtMs, savedAtMs, isVersionInRow } = this.#host
     const { attempt, ambiguous, unexplained } = reading
     const snapshot = copy.snapshot()
-    // A partial outline may hide what another holder has changed.
-    const isHidden = isPartial(snapshot)
+    // Either may hide what another holder has changed.
+    const isHidden = isPartial(snapshot) || reading.isRebuilt
     if (reading.isNewer) return true
     const differs = unexplained.length > 0
     if (!differs && !isHidden && (attempt >= 0 || ambiguous.length === 0)) return false
@@ -410,13 +420,13 @@ export class KeyStore {
     const { onConflict } = settings
     const { key } = this.#entry
     const kept = this.copy!
-    const isKept = (): boolean => rows.covers(fieldsOf(kept.snapshot()), fieldsOf(discarded.snapshot()))
+    const isKept = (): boolean => rows.covers(kept.fields(), discarded.fields())
     if (!discarded.isDirty() && (!discarded.isContested || isKept())) return
     if (onConflict === undefined) return reports.conflict(key)
     try {
       kept.changedAtMs ??= settings.system.now()
       // mutant: report-conflict
-      await this.#entry.callBack(() => onConflict(key, kept.restore(key), discarded.restore(key)))
+      await this.#entry.callBack(() => onConflict(key, kept.restore(), discarded.restore()))
     } catch (error) {
       reports.callback('onConflict', key, error)
       reports.conflict(key)

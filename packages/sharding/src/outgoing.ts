@@ -236,7 +236,7 @@ export class Outgoing {
       let sizeBytes = 0
       while (ready.length > 0 && sizeBytes < BYTES_PER_DELIVERY) {
         const [key, copy] = ready.shift()!
-        const delivered: DeliveredKey = copy ? copy.delivered(key, packing.isLegacy) : [key] // mutant: send-snapshot
+        const delivered: DeliveredKey = copy ? copy.delivered(packing.isLegacy) : [key] // mutant: send-snapshot
         copies.push([key, copy])
         keys.push(delivered)
         sizeBytes += sizeOf(delivered)

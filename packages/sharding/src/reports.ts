@@ -35,6 +35,14 @@ export class Reports {
     )
   }
 
+  possibleOverwrite(key: string): void {
+    const { logger, name } = this.#settings
+    logger.warn(
+      "a key may overwrite another holder's changes, because load encodes its row differently each time; keep a version in the state",
+      { state: name, key, code: 'HEARSAY_SHARDING_CONFLICT' },
+    )
+  }
+
   /** Defers a warning until the epoch has ended, since a missing host that never returns has presumably crashed. */
   possibleConflict(key: string, epoch: number): void {
     if (this.#possibleConflicts.size < this.#settings.maxKeys) this.#possibleConflicts.add(key)

@@ -2,12 +2,14 @@
 import type { Copy } from './copy.ts'
 import { applyDifferences, at, type Difference, differences, isEqual, numberOf } from './differences.ts'
 import { type Comparison, isSameIn, isStep, isTime, type RowComparison } from './row-comparison.ts'
-import { fieldsOf, isSameBytes } from './snapshots.ts'
+import { isSameBytes } from './snapshots.ts'
 
 export interface Reading extends Comparison {
   readonly row: Copy
   /** Whether the row proves another writer. */
   readonly isNewer: boolean
+  /** Whether every load encodes some data differently, so that it proves neither a change nor its absence. */
+  readonly isRebuilt: boolean
   /** Counters that every load increments: fencing tokens. */
   readonly tokens: readonly Difference[]
   /** Other fields that every load changes. Each is either an opaque token or a random default. */
@@ -18,6 +20,7 @@ const UNCHANGED: Omit<Reading, 'row'> = {
   attempt: -1,
   showsWrite: true,
   isNewer: false,
+  isRebuilt: false,
   updates: [],
   ambiguous: [],
   unexplained: [],
@@ -35,37 +38,58 @@ export async function readRow(
   copy.hasUnfinishedCheck = true
   let row = await load()
   if (isSameBytes(row.base!, copy.base)) return { ...UNCHANGED, row }
-  const known = copy.known()
-  const first = fieldsOf(row.base!)
+  let known = copy.known()
+  const first = copy.fields(row.base!)
   let comparison = rows.compare(first, known, hadRival)
   if (comparison.updates.length + comparison.unexplained.length === 0) return { ...UNCHANGED, ...comparison, row }
 
   row = await load()
-  const second = fieldsOf(row.base!)
-  const between = differences(first, second)
+  let last = copy.fields(row.base!)
+  const between = differences(first, last)
   const fromBase = (each: Difference): Difference => ({ ...each, before: at(known.base, each.path) })
   const isUntouched = (each: Difference): boolean => each.path.length > 0 && isSameIn(known.current, fromBase(each))
   // Otherwise a write has committed between the two loads.
   const isOfLoad = (each: Difference): boolean =>
     (isUntouched(each) || isTime(each)) && !isEqual(each.before, at(known.loaded, each.path))
-  const renewed = between.every((each) => isOfLoad(each) || isTime(each)) ? between : []
+  const encodings = between.filter(
+    (each) =>
+      each.after instanceof Uint8Array || (typeof each.after === 'string' && !isUntouched(each) && !isTime(each)),
+  )
+  const others = between.filter((each) => !encodings.includes(each))
+  const isRenewed = (each: Difference): boolean => isOfLoad(each) || isTime(each)
+  // A write would not change the same data again, but a load that rebuilds a document does.
+  if (encodings.length > 0 && others.every(isRenewed) && !between.some(rows.isVersion)) {
+    row = await load()
+    last = copy.fields(row.base!)
+  }
+  const isRebuilt = encodings.length > 0 && encodings.every(({ path, after }) => !isEqual(after, at(last, path)))
+  if (isRebuilt) known = { ...known, isPartial: true }
+  const renewed = isRebuilt || between.every(isRenewed) ? between : []
+  const adopted = (each: Difference): Difference => ({
+    ...fromBase(each),
+    after: at(copy.fields(row.base!), each.path),
+  })
   applyDifferences(
-    second,
+    last,
     renewed.map((each) => ({ ...each, after: at(known.base, each.path) })),
   )
-  comparison = rows.compare(second, known, hadRival)
+  comparison = rows.compare(last, known, hadRival)
   const tokens = renewed.filter(isStep)
   // Another holder would have taken a token too.
   const isSoleHolder = tokens.some(({ path, before }) => numberOf(before) === numberOf(at(known.base, path)) + 1)
   const { ambiguous, unexplained } = comparison
-  const isFenced = tokens.length > 0 ? !isSoleHolder && !mayHaveFencedItself : hadRival && !renewed.every(isTime)
+  const isFenced =
+    tokens.length > 0
+      ? !isSoleHolder && !mayHaveFencedItself
+      : hadRival && !(isRebuilt ? others : renewed).every(isTime)
   const isNewer = rows.isNewer(comparison, known) || (isFenced && (unexplained.length > 0 || known.isPartial))
   return {
     ...comparison,
     ...(isSoleHolder && !isNewer && { ambiguous: [...ambiguous, ...unexplained], unexplained: [] }),
     row,
     isNewer,
-    tokens: tokens.map(fromBase),
-    volatile: renewed.filter((each) => !isStep(each) && isUntouched(each)).map(fromBase),
+    isRebuilt,
+    tokens: tokens.map(adopted),
+    volatile: renewed.filter((each) => !isStep(each) && isUntouched(each)).map(adopted),
   }
 }

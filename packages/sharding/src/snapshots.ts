@@ -78,29 +78,6 @@ export function decodeSnapshot(bytes: Uint8Array): unknown {
   return isOutline(bytes) ? parsed : valueOfTable(parsed as Row[])
 }
 
-/** Decodes a snapshot for a comparison of its fields. The application's `snapshot` may have returned them as JSON. */
-export function fieldsOf(bytes: Uint8Array): unknown {
-  const value = decodeSnapshot(bytes)
-  try {
-    return typeof value === 'string' && /^[[{]/.test(value) ? JSON.parse(value) : value
-  } catch {
-    return value
-  }
-}
-
-/** The inverse of {@link fieldsOf}, in the format of the snapshot `like`. */
-export function encodeFields(fields: unknown, like: Uint8Array): Uint8Array {
-  if (isOutline(like)) return encodeOutline(fields as object, isPartial(like))
-  const isJson = typeof fields === 'object' && typeof decodeSnapshot(like) === 'string'
-  return encodeSnapshot(isJson ? JSON.stringify(fields) : fields)
-}
-
-/** Whether a version or token in this snapshot could be neither found nor replaced. */
-export function isOpaque(bytes: Uint8Array): boolean {
-  const fields = isPartial(bytes) || fieldsOf(bytes)
-  return typeof fields !== 'object' || isUint8Array(fields)
-}
-
 /** Converts a snapshot for a release that reads only plain data. Throws if it is not plain data. */
 export const asPlainData = (bytes: Uint8Array): Uint8Array =>
   bytes[0] === EXTENDED ? encodeData(decodeSnapshot(bytes), 'snapshot', invalid) : bytes
