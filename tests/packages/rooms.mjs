@@ -17,14 +17,22 @@ const ROOMS = Array.from({ length: 60 }, (_, index) => `room-${index}`)
 const WRITERS = 16
 /** Timeout for every wait. Only a failing run reaches it. */
 const TIMEOUT_MS = 90_000
-/** A module that each process preloads. It appends to the file `reloads` whenever `load` returns a saved room. */
+/**
+ * A module that each process preloads. It appends to the file `reloads` whenever `load` returns a version that another
+ * process has saved. A host also reads back its own first saves, which moves no room.
+ */
 const RECORD_RELOADS = `
 import { appendFileSync } from 'node:fs'
 import { Database } from './src/database.js'
-const { load } = Database.prototype
+const { load, save } = Database.prototype
+const ownVersions = new Map()
+Database.prototype.save = function (id, room) {
+  ownVersions.set(id, room.version + 1)
+  return save.call(this, id, room)
+}
 Database.prototype.load = async function (id) {
   const room = await load.call(this, id)
-  if (room.version > 0) appendFileSync('reloads', id + ' ')
+  if (room.version > (ownVersions.get(id) ?? 0)) appendFileSync('reloads', id + ' ')
   return room
 }`
 
