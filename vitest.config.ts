@@ -7,7 +7,7 @@ import { nativeSources, shared, usual } from './vitest.shared.ts'
 
 /** Tests that bundle an application and run it, and the tests of the gate, which start Vitest. */
 const programs = [
-  'apps/daemon/test/{clocks,data-dir,key-rotation,keys-processes,processes,reach}.test.ts',
+  'apps/daemon/test/{clocks,data-dir,doctor,key-rotation,keys-processes,processes,reach}.test.ts',
   'apps/node/test/two-copies.test.ts',
   'scripts/test/*.test.js',
 ]
@@ -15,21 +15,24 @@ const programs = [
 const simulations = [
   'tests/experiments/test/**/*.test.ts',
   'tests/whole-nodes/test/{absence,callbacks,clock-jumps,delivery,mass-crash}.test.ts',
-  'tests/whole-nodes/test/{presence,presence-cost,ring-restarts,topic-laws,topic-stalls}.test.ts',
+  'tests/whole-nodes/test/{presence,presence-cost,ring-restarts,topic-laws,topic-stalls,topics}.test.ts',
   'tests/whole-nodes/test/{broken-zones,cut-off-sender,large-packets,store-handover}.test.ts',
   'tests/whole-nodes/test/{broken-links,clock-skew,reused-address}.test.ts',
-  'tests/whole-nodes/test/sharding-{calls,moves,saves}.test.ts',
+  'tests/whole-nodes/test/sharding{,-calls,-moves,-saves}.test.ts',
   'packages/kv/test/{anti-entropy,dissemination}.test.ts',
   'packages/membership/test/{forged-members,forged-suspicions,invariants}.test.ts',
   'packages/simulator/test/{bytes,checkers/laws,determinism}.test.ts',
 ]
-/** Floods and size limits. Some run in real time. */
+/** Floods, size limits, and outages and restarts that take seconds of real time. */
 const load = [
   'apps/daemon/test/daemon.test.ts',
+  'apps/node/test/{carried-packets,data-dir-lock,label-change,seed-restart}.test.ts',
   'apps/node/test/{leaving,overload,silent-connections,store-input,topics}.test.ts',
   'packages/admin/test/mounting.test.ts',
   'packages/kv/test/{accepted-writes,expiry-cost,large-values,size-limits,values-in-parts}.test.ts',
+  'packages/lease/test/leases.test.ts',
   'packages/membership/test/{broadcast-queue-scale,reading-turns}.test.ts',
+  'packages/socket.io-adapter/test/losses.test.ts',
   'packages/transport/test/accept-backlog.test.ts',
 ]
 /**
