@@ -21,7 +21,8 @@ const simulate = (name, args) => ({ name, run: `npm run -s simulate -- ${args}`,
 const bench = (name, args = '') => ({ name, run: `npm run bench -- ${args}`, shown: 40 })
 const buildPeers = (suite) => ({
   name: `Go programs of tests/${suite}`,
-  run: `node --import ./scripts/vitest/register-hooks.mjs -e "(await import('./tests/${suite}/src/build-peers.ts')).setup()"`,
+  // With fewer garbage collections, the compiler fills an empty build cache sooner.
+  run: `GOGC=400 node --import ./scripts/vitest/register-hooks.mjs -e "(await import('./tests/${suite}/src/build-peers.ts')).setup()"`,
 })
 
 /** Suites that need no Go peers, servers or browsers. */
