@@ -164,6 +164,8 @@ describe('a member that left and is announced from a new address', () => {
     bench.hear(peer, moving(1))
     const goodbyes = sent(bench.give({ kind: 'leave', request: 1, timeoutMs: 1000 }))
     expect(goodbyes).toEqual([
+      // The process that has just left may still be running.
+      { to: endpoint(2), messages: [{ type: 'dead', incarnation: 1, node: 'me', from: 'me' }] },
       {
         to: endpoint(3),
         messages: [{ type: 'dead', incarnation: 1, node: 'me', from: 'me' }, expect.objectContaining({ type: 'ping' })],

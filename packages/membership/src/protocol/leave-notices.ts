@@ -4,13 +4,15 @@
 import type { Dead } from '@hearsay/wire'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
-import { isLivePeer, NO_PEER } from './members.ts'
+import { indices, isLivePeer, NO_PEER } from './members.ts'
 import type { PushPulls } from './push-pull.ts'
 
 /**
  * Minimum timeout for the stream phase. A longer probe interval is used instead, since it indicates a slower network.
  */
 const MIN_STREAM_WAIT_MS = 1000
+/** How long after its leave message a member may still be running, and relying on this one to stay. */
+const STILL_LEAVING_MS = 5000
 
 /**
  * Sends the leave message directly and tracks its acknowledgement. Where UDP is blocked, members stay in the cluster
@@ -41,6 +43,7 @@ export class LeaveNotices {
   send(endpoints: readonly string[], message: Dead, now: number): void {
     const { out, tuning, deadlines } = this.#context
     this.stop()
+    this.#notifyLeaving(message, now)
     // Without stream fallback pings, a peer whose UDP is blocked is declared dead anyway, so no ack is needed.
     if (!tuning.probe.streamFallback) {
       for (const to of endpoints) out.send(to, [message], 'probe')
@@ -53,6 +56,18 @@ export class LeaveNotices {
       out.send(to, [message, this.#context.ping('', seqNo)], 'probe')
     }
     if (this.isPending) deadlines.set(deadlineOrder['leave-notice'], now + tuning.probe.timeoutMs)
+  }
+
+  /** Gossip skips the members that have just left, so they would mistake this leave for a crash. Awaits no ack. */
+  #notifyLeaving(message: Dead, now: number): void {
+    const { out, table } = this.#context
+    for (const peer of indices(table))
+      if (
+        peer !== table.selfIndex &&
+        table.status(peer) === 'left' &&
+        now - table.statusSinceMs(peer) < STILL_LEAVING_MS
+      )
+        out.send(table.endpoint(peer), [message], 'probe')
   }
 
   /** Handles an ack. Returns true if its sequence number belongs to a leave message that was still unacknowledged. */
