@@ -1,7 +1,7 @@
 /**
  * Keeps a leaving member until its peers have its store, for as long as there is progress. One rule decides whether the
- * leave is silent: a member that stays has confirmed the store during the leave, or every other member has left or is
- * leaving.
+ * leave is silent: a member that stays has confirmed the store at the end of the leave, or every other member has left
+ * or is leaving.
  */
 import type { ProblemLogger } from '@hearsay/runtime'
 import { pause, type TimeLimit } from '@hearsay/runtime/internal'
@@ -16,6 +16,8 @@ const QUIET_MS = 2000
 const UNREACHABLE_MS = 500
 /** Minimum time for a comparison of stores, even if the flush before it has already waited without progress. */
 const MIN_COMPARISON_MS = 1000
+/** How long a silent holder has to confirm again. Outlasts a pause that membership tolerates. */
+const RECONFIRM_MS = 4000
 /** How many times the size of the store may be sent before further messages no longer count as progress. */
 const MAX_STATE_COPIES = 4
 const POLL_MS = 10
@@ -48,6 +50,8 @@ export class StoreHandover {
   readonly #limit: TimeLimit
   readonly #startedAtMs: number
   #bulkBytes: number
+  /** The members that have confirmed the store after the announcement. Unset if there was no time to ask. */
+  #reconfirmed: ReadonlySet<string> | undefined
   /** The push/pulls with Go members, oldest first. `isAnswered` is unset while one is in flight. */
   readonly #exchanges: { readonly member: string; readonly atMs: number; isAnswered?: boolean }[] = []
 
@@ -73,10 +77,20 @@ export class StoreHandover {
 
   /**
    * Rejects further writes and delivers the last ones. Checks again, because members may have joined meanwhile, and the
-   * holders may have left.
+   * holders may have stopped.
    */
-  finishAfterAnnouncement(): Promise<void> {
+  async finishAfterAnnouncement(): Promise<void> {
+    const { timers } = this.#limit
+    const startedAtMs = timers.now()
     this.#store.rejectWrites()
+    await this.#reconfirm()
+    // A confirmation from before a long wait, as for a joiner, does not show that its member is still running.
+    if (this.#reconfirmed?.size && timers.now() - startedAtMs > QUIET_MS) await this.#reconfirm()
+  }
+
+  #reconfirm(): Promise<void> {
+    if (this.#store.hasReplicatedData() && this.#limit.atMost(MIN_COMPARISON_MS) === MIN_COMPARISON_MS)
+      this.#reconfirmed = this.#store.replicator?.reconfirm()
     return this.#handOver(true)
   }
 
@@ -88,8 +102,7 @@ export class StoreHandover {
     const { isDelivered, holders, staying } = copies
     const peers = [...staying, ...replicator.departures.missing, ...unreachedSeeds]
     const hasNothing = isDelivered && !this.#store.hasReplicatedData()
-    const alive = holders.filter((name) => this.#isAlive(name))
-    if (hasNothing || this.#isHeldBy(alive, copies) || peers.length === 0) return
+    if (hasNothing || this.#isHeldBy(holders, copies) || peers.length === 0) return
     const keys = this.#store.keys().length
     logger.warn(
       'this member is leaving before its store has been transferred, so keys and deletions that only it has are lost; allow leave() more time, check the link and the clocks, limits, value types and kvTraffic of the peers, or use dataDir',
@@ -119,8 +132,7 @@ export class StoreHandover {
       const [having, missing] = isAnnounced
         ? [holders, [...lacking, ...trailing]]
         : [[...holders, ...trailing], lacking]
-      const alive = having.filter((name) => this.#isAlive(name))
-      const isHeld = hasNothing || this.#isHeldBy(alive, copies)
+      const isHeld = hasNothing || this.#isHeldBy(having, copies)
       const transfers = this.#transfers(startedAtMs)
       const isMoving = transfers.some(({ progressAtMs }) => now - progressAtMs < QUIET_MS)
       const isTransferring = isMoving || (!isHeld && transfers.length > 0)
@@ -134,6 +146,9 @@ export class StoreHandover {
       const isResponsive = (name: string): boolean =>
         this.#isAlive(name) && (now - this.#startedAtMs < UNREACHABLE_MS || !unreachable.includes(name))
       const awaited = hasNothing ? [] : missing.filter((name) => !isHeld || isResponsive(name))
+      const unproven = isHeld ? [] : holders.filter((name) => this.#reconfirmed?.has(name) === false)
+      if (unproven.length > 0) dueAtMs = Math.max(dueAtMs, Math.min(now + POLL_MS, startedAtMs + RECONFIRM_MS))
+      awaited.push(...unproven)
       // What is still in flight then is most likely a repeated push/pull.
       if (isAnnounced && isHeld && awaited.length === 0) return false
       if (now - comparedAtMs >= COMPARE_EVERY_MS) {
@@ -151,7 +166,8 @@ export class StoreHandover {
 
   /** Whether the holders together have the store, or Go members stay and one has received it. */
   #isHeldBy(holders: readonly string[], { gossipOnly, rejecting }: StoreCopies): boolean {
-    if (this.#store.replicator!.haveTypes(holders)) return true
+    const running = holders.filter((name) => this.#reconfirmed?.has(name) ?? this.#isAlive(name))
+    if (this.#store.replicator!.haveTypes(running)) return true
     // A Go member does not report what it rejects, so it cannot vouch for a value that another member has rejected.
     if (rejecting.length > 0) return false
     const answered = this.#exchanges.find(({ isAnswered }) => isAnswered)

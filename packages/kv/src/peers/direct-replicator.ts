@@ -90,6 +90,8 @@ interface Handover {
   readonly responded: Set<string>
   /** The members that have confirmed the whole store since, with the number of local edits that it had by then. */
   readonly confirmed: Map<string, number>
+  /** The members that have confirmed the store since the last call of `reconfirm`. */
+  reconfirmed?: Set<string>
   /** The number of consecutive repairs after which each member still lacked a value. */
   readonly incomplete: Map<string, number>
   /** The members that have rejected the deletion of data that they still have. */
@@ -222,6 +224,7 @@ export class DirectReplicator {
       this.holdsStore(member)
       confirmed?.set(member, Math.max(editCount, confirmed.get(member) ?? -1))
       incomplete?.delete(member)
+      this.#handover?.reconfirmed?.add(member)
     } else {
       confirmed?.delete(member)
       incomplete?.set(member, (incomplete.get(member) ?? 0) + 1)
@@ -257,6 +260,14 @@ export class DirectReplicator {
   confirmLatestEdits(): void {
     for (const member of this.copies().trailing) this.#handover?.unasked.add(member)
     this.#askHolders()
+  }
+
+  /** Asks the holders to confirm again. Returns the set to which members are added as they confirm from now on. */
+  reconfirm(): ReadonlySet<string> {
+    const reconfirmed = new Set<string>()
+    this.#handover!.reconfirmed = reconfirmed
+    this.compareNow(this.copies().holders)
+    return reconfirmed
   }
 
   /** Compares with each earlier holder once its backlog has drained, which a comparison would send a second time. */
