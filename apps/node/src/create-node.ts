@@ -479,6 +479,7 @@ class ClusterNode implements HearsayNode {
       store: this.kv,
       memberlist: this.#memberlist,
       messaging: this.#messages.messaging,
+      confirmContact: (limit: AbortSignal) => this.#messages.confirmContact(limit),
       unreachedSeeds: () =>
         this.joined ? [] : this.seeds().flatMap(({ seed, outcome }) => (outcome === 'failed' ? [seed] : [])),
       isNameInUse: this.#seeds.isNameInUse,

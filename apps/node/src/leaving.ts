@@ -44,6 +44,8 @@ export interface LeavingParts {
   /** Returns the seeds that have failed, if this node has never joined a cluster. */
   readonly unreachedSeeds: () => readonly string[]
   readonly messaging: Messaging
+  /** Tests whether this node was in contact with the cluster when it last published. */
+  readonly confirmContact: (signal: AbortSignal) => Promise<void>
   /** Whether another live member has this node's name. Peers would then apply our leave message to that member. */
   readonly isNameInUse: boolean
   readonly serf: SerfMember | undefined
@@ -69,8 +71,12 @@ export async function leaveCluster(
   const flushLimit = limitOf(flushTimeoutMs)
   // Peers reject a member whose name is in use, so there is nobody to hand the store to.
   const storeHandover = isNameInUse ? undefined : new StoreHandover(store, memberlist, limitOf(transferTimeoutMs))
-  await flush(parts, flushLimit)
-  await storeHandover?.finish()
+  const confirmContact = async (): Promise<void> => {
+    if (!isNameInUse && flushLimit.atMost(1) > 0) await within(flushLimit, parts.confirmContact)
+  }
+  // The flush may use up the time, and the handlers that it awaits may publish again.
+  await Promise.all([confirmContact(), flush(parts, flushLimit)])
+  await Promise.all([confirmContact(), storeHandover?.finish()])
   const handOver = (): Promise<void> =>
     whileOthersListen(memberlist, limit, HANDOVER_TIMEOUT_MS, (signal) => witness.handOver(signal))
   await handOver()

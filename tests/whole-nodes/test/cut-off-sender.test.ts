@@ -475,5 +475,5 @@ it('a member of a pair gets a gap if a sender came and went in its absence, and 
   sidecar.start()
   await cluster.finish(absent.node.join([successor.node.address]))
   await cluster.wait(15_000)
-  expect(heard).toEqual(['gap of witness'])
+  expect(heard).toEqual(['gap of witness', 'gap of job'])
 })

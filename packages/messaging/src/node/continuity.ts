@@ -96,6 +96,8 @@ export class Continuity {
   readonly #majorityCloses = new Map<string, number>()
   /** Whether all other members were declared dead, as happens on the minority side of a partition. */
   #isIsolated = false
+  /** When this member lost its last connection, and until when it asks the members that it meets what it has missed. */
+  #alone: { readonly sinceMs: number; asksUntilMs: number } | undefined
   /** The pings of {@link #checkMajority} that are in flight, which the closes of one partition share. */
   readonly #votes = new Map<string, Promise<boolean>>()
   readonly #closed = new AbortController()
@@ -127,12 +129,29 @@ export class Continuity {
     const run = this.#host.messaging.process(member)?.run
     if (run === undefined || !this.#isLive(member)) return
     this.witness.connected(member)
+    void this.#catchUp(member)
     const close = this.#closes.get(member)
     this.#closes.delete(member)
     if (close?.run === run) this.#majorityCloses.delete(member)
     if (close?.run === run) this.#resumed(close)
     if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
     if (this.#endings.delete(keyOf(member, run))) this.witness.retract(member, run)
+  }
+
+  /**
+   * A member without connections cannot tell whether the cluster has crashed or has carried on, and every process that
+   * knew of its absence may be gone. So it asks which senders have stopped meanwhile.
+   */
+  async #catchUp(member: string): Promise<void> {
+    const { system, tell } = this.#host
+    if (!this.#isCatchingUp) return
+    const alone = this.#alone!
+    if (await tell(member, { aloneMs: system.now() - alone.sinceMs }, this.#closed.signal))
+      alone.asksUntilMs = Math.min(alone.asksUntilMs, system.now() + REUNION_MS)
+  }
+
+  get #isCatchingUp(): boolean {
+    return this.#alone !== undefined && this.#host.system.now() < this.#alone.asksUntilMs && !this.#hasLeft
   }
 
   /**
@@ -145,6 +164,8 @@ export class Continuity {
     const { run, closedAtMs } = messaging.process(member) ?? {}
     if (run === undefined || closedAtMs === undefined) return
     remember(this.#closes, member, { run, atMs: closedAtMs })
+    if (!this.#liveMembers().some((other) => messaging.isConnected(other)))
+      this.#alone = { sinceMs: this.#isCatchingUp ? this.#alone!.sinceMs : closedAtMs, asksUntilMs: Infinity }
     // A member that was already suspect may have been sending into a broken network.
     if (memberlist.member(member)?.status === 'suspect') return void remember(this.#doubtedCloses, member, closedAtMs)
     const isStillClosedAfter = async (delayMs: number): Promise<boolean> => {
@@ -249,7 +270,9 @@ export class Continuity {
     const { hasLeft, isComplete, hasCrashed } = this.#endings.get(keyOf(member, previous.run)) ?? {}
     if (!isSilent && (hasLeft || isComplete || hasCrashed)) return
     const departure = this.#crashed(member, previous)
-    if (!this.#sawEnd(departure) || this.#isCloseDoubted(member, previous)) this.#raise(member, previous.run)
+    const isDoubted = !this.#sawEnd(departure) || this.#isCloseDoubted(member, previous)
+    // Members close their connections to one that has left, so it cannot see how they end.
+    if (isDoubted && !this.#hasLeft) this.#raise(member, previous.run)
     this.witness.departed(departure, previous.hasSent)
   }
 
@@ -273,9 +296,11 @@ export class Continuity {
   }
 
   /** Processes a departure notice, sent either by a member that saw a process stop or by a member that is leaving. */
-  receive(from: string, { departures, owed, isComplete }: DepartureNotice): void {
+  receive(from: string, { departures, owed, isComplete, senders, aloneMs }: DepartureNotice): void {
     const { memberlist, messaging, system } = this.#host
     for (const departure of decodeDepartures(departures, system.now())) void this.#evaluateDeparture(departure)
+    this.witness.rememberSenders(decodeDepartures(senders, system.now()))
+    if (typeof aloneMs === 'number') this.witness.reportSenders(from, system.now() - aloneMs)
     const run = messaging.process(from)?.run
     if (run === undefined) return
     if (isComplete === true) this.#ending(from, run).isComplete = true
@@ -306,7 +331,7 @@ export class Continuity {
     const { messaging } = this.#host
     if (messaging.isConnected(member)) this.connected(member)
     // Connects, because the handshake shows whether the member has restarted.
-    else if (this.#silent.has(member)) messaging.open(member)
+    else if (this.#silent.has(member) || this.#isCatchingUp) messaging.open(member)
     this.witness.joined(member, Array.from(this.#silent.values()))
     // Assumes that this member is rejoining, because no member that declared it dead may remain to report that.
     const wasAlone = this.#silent.size > 0 && this.#liveMembers().length === 1

@@ -78,4 +78,8 @@ export interface DepartureNotice {
   readonly owed?: readonly string[]
   /** Sent by a leaving member if the receiver has acknowledged all of its messages. */
   readonly isComplete?: true
+  /** Sent by a leaving member: the latest senders that have stopped, which the receiver remembers in its place. */
+  readonly senders?: readonly EncodedDeparture[]
+  /** Sent by a member that lost its last connection this long ago. Requests the senders that have stopped since. */
+  readonly aloneMs?: number
 }

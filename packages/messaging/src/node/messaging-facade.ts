@@ -177,6 +177,11 @@ export class MessagingFacade {
     memberlist.onDeclaredDead(declaredDead)
   }
 
+  /** See {@link Undelivered.confirmContact}. */
+  confirmContact(signal: AbortSignal): Promise<void> {
+    return this.#undelivered.confirmContact(signal)
+  }
+
   /** Reports the messages that can no longer be delivered, and closes all connections. */
   close(): void {
     this.presences.close()

@@ -2,6 +2,7 @@
  * Tests whether a sender still reaches most of the cluster. If its packets are dropped, its idle connections stay open,
  * and it takes up to a minute to suspect the other members one by one.
  */
+import { whenAborted } from '@hearsay/runtime'
 import { pause, withTimeout } from '@hearsay/runtime/internal'
 import type { MessagingSystem } from '../system.ts'
 
@@ -39,19 +40,31 @@ export class Reachability {
   }
 
   async #isCutOff(): Promise<boolean> {
-    const { system, closed, answers, members, changed } = this.#host
+    const { isMajority, unreached } = await this.poll(ANSWER_TIMEOUT_MS, this.#host.closed)
+    const before = this.unreached
+    this.unreached = unreached
+    this.#host.changed(isMajority ? before : [])
+    return unreached.length > 0
+  }
+
+  /** Asks a sample of the members, until a majority has answered. `unreached` is empty if one has, or if all have. */
+  async poll(timeoutMs: number, signal: AbortSignal): Promise<{ isMajority: boolean; unreached: readonly string[] }> {
+    const { system, answers, members } = this.#host
     const { live, missingCount } = members()
     const asked = live.filter((_, index) => index % Math.ceil(live.length / ASKED_MEMBERS) === 0)
-    const results = await withTimeout(system, ANSWER_TIMEOUT_MS, closed, (limit) =>
-      Promise.all(asked.map((member) => answers(member, limit))),
-    )
-    const reached = asked.filter((_, index) => results[index])
-    const isMajority =
-      reached.length > 0 && 2 * ((reached.length * live.length) / asked.length + 1) > live.length + missingCount + 1
-    const before = this.unreached
-    this.unreached =
-      isMajority || reached.length === asked.length ? [] : live.filter((member) => !reached.includes(member))
-    changed(isMajority ? before : [])
-    return this.unreached.length > 0
+    const reached: string[] = []
+    const stop = new AbortController()
+    const stopListening = whenAborted(signal, () => stop.abort())
+    let isMajority = false
+    const ask = async (member: string, limit: AbortSignal): Promise<void> => {
+      if (!(await answers(member, limit))) return
+      reached.push(member)
+      isMajority = 2 * ((reached.length * live.length) / asked.length + 1) > live.length + missingCount + 1
+      if (isMajority) stop.abort()
+    }
+    await withTimeout(system, timeoutMs, stop.signal, (limit) => Promise.all(asked.map((member) => ask(member, limit))))
+    stopListening()
+    const isInContact = isMajority || reached.length === asked.length
+    return { isMajority, unreached: isInContact ? [] : live.filter((member) => !reached.includes(member)) }
   }
 }

@@ -20,6 +20,8 @@ const ANSWER_TIMEOUT_MS = 500
 const WATCH_INTERVAL_MS = 500
 /** How long an outage may have lasted before the reachability test fails. */
 const UNNOTICED_MS = 10_000
+/** How long a leaving publisher waits for a majority to answer. Outlasts a pause that membership tolerates. */
+const CONTACT_TIMEOUT_MS = 4000
 
 export interface UndeliveredHost {
   readonly memberlist: Memberlist
@@ -54,6 +56,11 @@ export class Undelivered {
   #hasAddressed = false
   /** When a topic message last had no known subscriber elsewhere, so that no acknowledgement tested the network. */
   #unsentAtMs = Number.NEGATIVE_INFINITY
+  /** The number of topic messages that precede a test of contact, or are too old for an unnoticed outage. */
+  #settledCount = 0
+  #isAging = false
+  /** The members that have not answered {@link confirmContact}, unless a majority has. */
+  #unconfirmed: readonly string[] = []
   #isCountDue = false
   #isCheckDue = false
   #isWatching = false
@@ -99,7 +106,7 @@ export class Undelivered {
 
   /** Called for each broadcast and topic message, even if no call waits for it. */
   addressed(hasRecipients = true): void {
-    this.#hasAddressed = true
+    if (!this.#isAging) void this.#age()
     this.#cutOffFrom ??= this.#findCutOff()
     if (this.#cutOffFrom.length === 0) {
       if (!hasRecipients) this.#unsentAtMs = this.#host.system.now()
@@ -109,6 +116,36 @@ export class Undelivered {
     const counts = this.#addressedWhileCutOff
     for (const member of this.#cutOffFrom) remember(counts, member, (counts.get(member) ?? 0) + 1)
     this.#checkMajority()
+  }
+
+  /** Advances {@link #settledCount} with a timer, so that a message need not read the clock. */
+  async #age(): Promise<void> {
+    const { system, topics } = this.#host
+    const { signal } = this.#closed
+    this.#hasAddressed = true
+    this.#isAging = true
+    do {
+      const count = topics.publishedCount
+      await pause(system, UNNOTICED_MS, signal, false)
+      this.#settledCount = Math.max(this.#settledCount, count)
+    } while (this.#settledCount < topics.publishedCount && !signal.aborted)
+    this.#isAging = false
+  }
+
+  /**
+   * Called during a leave. Recent topic messages count as undelivered unless a majority answers after the last of them,
+   * because the subscription tables that routed them may have been stale.
+   */
+  async confirmContact(signal: AbortSignal): Promise<void> {
+    const { system, topics } = this.#host
+    const live = this.#liveMembers()
+    // With up to three members, any recipient's acknowledgement is the answer of a majority.
+    const isAcknowledged = live.length <= 2 && system.now() - this.#unsentAtMs >= UNNOTICED_MS
+    if (isAcknowledged || this.#settledCount === topics.publishedCount || signal.aborted) return
+    this.#settledCount = topics.publishedCount
+    // The leave may end before the poll does.
+    this.#unconfirmed = live
+    this.#unconfirmed = (await this.#reachability.poll(CONTACT_TIMEOUT_MS, signal)).unreached
   }
 
   /** Returns the members with which contact was lost, unless this member and its connected peers outnumber them. */
@@ -224,6 +261,8 @@ export class Undelivered {
   close(): string[] {
     this.#closed.abort()
     const counts = this.#counts()
+    for (const member of this.#unconfirmed)
+      if (!counts.has(member) && this.#host.memberlist.member(member)?.status !== 'left') counts.set(member, 1)
     if (counts.size > 0) this.#host.reports.undelivered(counts)
     return Array.from(counts.keys())
   }

@@ -34,6 +34,8 @@ const HEAD_START_MS = 5
 export const HANDOVER_TIMEOUT_MS = 1500
 /** Maximum number of members that a leaving member notifies of its undelivered messages. */
 const HANDOVER_WITNESSES = 8
+/** Stopped senders that are remembered for members that were cut off. One is enough to cause a gap. */
+const MAX_STOPPED_SENDERS = 8
 
 export interface WitnessHost {
   readonly system: MessagingSystem
@@ -65,6 +67,8 @@ export class Witness {
   readonly #host: WitnessHost
   /** The latest departures, oldest first. */
   readonly #log: Departure[] = []
+  /** The latest senders that have stopped, oldest first, including those from before this member's start. */
+  #senders: readonly Departure[] = []
   readonly #absences = new Map<string, Absence>()
   readonly #pending = new Map<string, readonly Departure[]>()
   /** Members with a notice in flight or awaiting a retry. The value cancels the retry timer. */
@@ -119,16 +123,29 @@ export class Witness {
       if (absence.wasDead && absence.untilMs === Infinity && member !== departure.member)
         absence.hasMissedDeparture = true
     if (!isSender) return
+    if (departure.cause !== 'vanished') this.rememberSenders([departure])
     const sinceMs = this.#host.system.now() - ABSENCE_MARGIN_MS
     const wasAbsent = (member: string): boolean => (this.#absences.get(member)?.untilMs ?? -Infinity) >= sinceMs
     for (const member of this.#host.liveMembers())
       if (departure.cause !== 'left' || wasAbsent(member)) this.report(member, [this.#asSeenBy(member, departure)])
   }
 
+  rememberSenders(departures: readonly Departure[]): void {
+    const added = departures.filter(({ run }) => !this.#senders.some((known) => known.run === run))
+    this.#senders = [...this.#senders, ...added].sort((a, b) => a.atMs - b.atMs).slice(-MAX_STOPPED_SENDERS)
+  }
+
+  /** Reports the senders that have stopped since a time. The member raises a gap for those that it never knew. */
+  reportSenders(member: string, sinceMs: number): void {
+    const stopped = this.#senders.flatMap((each) => (each.atMs < sinceMs ? [] : [{ ...each, cause: 'left' as const }]))
+    this.report(member, stopped)
+  }
+
   /** Removes the departure of a process that turned out to be running. */
   retract(member: string, run: string): void {
     const isOther = (departure: Departure): boolean => departure.member !== member || departure.run !== run
     this.#log.splice(0, this.#log.length, ...this.#log.filter(isOther))
+    this.#senders = this.#senders.filter(isOther)
   }
 
   report(member: string, departures: readonly Departure[]): void {
@@ -229,7 +246,8 @@ export class Witness {
     const complete = liveMembers().filter((member) => !owed.has(member))
     const connected = complete.filter(isConnected)
     const broken = complete.filter(isBroken)
-    for (const member of connected) void tell(member, { isComplete: true }, signal)
+    const senders = this.#senders.map((departure) => encodeDeparture(departure, system.now()))
+    for (const member of connected) void tell(member, { isComplete: true, senders }, signal)
     if (broken.length > 0)
       await withTimeout(system, RECONNECT_MS, signal, (limit) =>
         Promise.all(broken.map((member) => tell(member, { isComplete: true }, limit))),

@@ -1,0 +1,119 @@
+// Goal: a member is silent only with recent proof of contact, and ordinary stops provide that proof. Method: whole
+// nodes on virtual time.
+import { register } from '@hearsay/node'
+import { describe, expect, it } from 'vitest'
+import { Sidecar } from './sidecar.ts'
+import { Cluster, type Member, upTo } from './topic-cluster.ts'
+
+async function setUp(size: number) {
+  const cluster = new Cluster()
+  const sidecar = new Sidecar()
+  const first = await cluster.start('first', undefined, { sidecar })
+  const others: Member[] = []
+  for (const at of upTo(size - 1)) others.push(await cluster.start(`other-${at}`, first))
+  await cluster.wait(2000)
+  const stop = ({ node, process }: Member, timeoutMs?: number) => node.leave({ timeoutMs }).then(() => process.crash())
+  const leave = (member: Member, timeoutMs?: number) => cluster.finish(stop(member, timeoutMs))
+  return { cluster, sidecar, first, second: others[0]!, others, stop, leave }
+}
+
+describe('a member of a pair whose peer restarts', () => {
+  it.each([
+    { isRefused: true, deploys: 0, expected: ['gap of job'] },
+    { isRefused: true, deploys: 2, expected: ['gap of job'] },
+    { isRefused: false, deploys: 2, expected: [1] },
+  ])('gets $expected from a job, $deploys deploys later (refused: $isRefused)', async (row) => {
+    const { cluster, sidecar, first, second, leave } = await setUp(2)
+    const heard = await cluster.listen(first, 'news')
+    if (row.isRefused) sidecar.stop('refused', false)
+    second.process.crash()
+    await cluster.wait(10_000)
+    let peer = await cluster.start(second.node.name, first)
+    const job = await cluster.start('job', peer)
+    await cluster.publish(job, 'news', 1)
+    await leave(job)
+    for (const at of upTo(row.deploys)) {
+      const old = peer
+      peer = await cluster.start(`new-${at}`, old)
+      await cluster.wait(500)
+      await leave(old)
+    }
+    sidecar.start()
+    await cluster.finish(first.node.join([peer.node.address]))
+    await cluster.wait(3000)
+    expect(heard).toEqual(row.expected)
+  })
+})
+
+describe('a publisher that leaves', () => {
+  it.each([
+    { who: 'a member', size: 2, neighbors: 0 },
+    { who: 'a joiner', size: 2, neighbors: 0 },
+    { who: 'a joiner', size: 5, neighbors: 1 },
+  ])('warns if $who subscribed during an unnoticed outage ($size members)', async ({ who, size, neighbors }) => {
+    const { cluster, first, others, leave } = await setUp(size)
+    const near = others.splice(0, neighbors)
+    for (const member of near) await cluster.listen(member, 'news')
+    await cluster.publish(first, 'news', 'before')
+    await cluster.wait(12_000)
+    for (const member of [first, ...near]) {
+      cluster.isolate(member, others)
+      cluster.network.cut(member.node.address, `10.0.0.${size + 1}:7946`, 'both')
+    }
+    const subscriber = who === 'a member' ? others[0]! : await cluster.start('joiner', others[0])
+    void subscriber.node.topic('news').subscribe(() => {})
+    await cluster.publish(first, 'news', 'lost')
+    await leave(first, 900)
+    expect(first.warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
+  })
+
+  it('is silent if its only peer is paused for 3 s', async () => {
+    const { cluster, first, second, leave } = await setUp(2)
+    for (const body of upTo(2)) await cluster.publish(first, 'news', body)
+    second.process.pause(3000)
+    await leave(first)
+    expect(first.warnings).not.toContain('HEARSAY_MESSAGES_UNDELIVERED')
+  })
+})
+
+describe('a member that hands over its store', () => {
+  async function withStore(size: number) {
+    const scene = await setUp(size)
+    await scene.cluster.finish(scene.first.node.kv.update('key', register, (held) => held.set(1)))
+    await scene.cluster.wait(2000)
+    return scene
+  }
+
+  it.each([100, 300])('warns if its only successor crashes %i ms into the leave', async (ms) => {
+    const { cluster, first, second, leave } = await withStore(2)
+    cluster.world.schedule(ms, () => second.process.crash())
+    await leave(first)
+    expect(first.warnings).toContain('HEARSAY_STORE_NOT_TRANSFERRED')
+  })
+
+  it.each([100, 1000])('is silent if its only successor pauses for 3 s, %i ms into the leave', async (ms) => {
+    const { cluster, first, second, leave } = await withStore(2)
+    first.node.handle('slow', () => new Promise<void>((resolve) => cluster.world.schedule(1500, resolve)))
+    void first.node.request('first', 'slow')
+    await cluster.wait(5)
+    cluster.world.schedule(ms, () => second.process.pause(3000))
+    await leave(first)
+    expect(first.warnings).toEqual([])
+  })
+
+  it.each([2, 4].flatMap((size) => [0, 100, 300].map((ms) => ({ size, ms }))))(
+    'is silent if all $size members publish and leave, $ms ms apart',
+    async ({ size, ms }) => {
+      const { cluster, first, others, stop } = await withStore(size)
+      const members = [first, ...others]
+      for (const member of [...members, ...members]) await cluster.publish(member, 'news', 1)
+      const stopped: Promise<void>[] = []
+      for (const member of members) {
+        stopped.push(stop(member))
+        await cluster.wait(ms)
+      }
+      await cluster.finish(Promise.all(stopped), 2000)
+      expect(members.flatMap(({ warnings }) => warnings)).toEqual([])
+    },
+  )
+})
