@@ -6,10 +6,15 @@ import type { Settings } from './options.ts'
 import type { Reports } from './reports.ts'
 import { timeSlices } from './time-limit.ts'
 
-/** Maximum number of concurrent `save` calls of a sharded state, for checkpoints and again for idle keys. */
+/** Maximum number of concurrent `save` calls of a sharded state, each for checkpoints, retries and idle keys. */
 export const MAX_CONCURRENT_SAVES = 32
 /** Maximum number of concurrent checkpoints of a sharded state while keys are about to miss `saveIntervalMs`. */
 export const MAX_URGENT_SAVES = 256
+/** Number of concurrent checkpoints of a sharded state, including stalled ones, at which only retries start. */
+export const MAX_STALLED_SAVES = 4096
+/** A checkpoint is stalled after this many times the duration of the latest successful save, and after the minimum. */
+const STALL_FACTOR = 4
+const MIN_STALL_MS = 100
 /** Deadlines are rounded down to this many slots per interval, each with one timer. */
 const SLOTS = 100
 /** The part of the interval over which saves are spread. The rest is left for them to finish. */
@@ -25,6 +30,8 @@ interface Saved {
   checkpoint(): Promise<void>
 }
 
+type Queue = Fifo<readonly [entry: Saved, dueAtMs: number]>
+
 export class Checkpoints {
   readonly #settings: Settings
   readonly #reports: Reports
@@ -32,9 +39,16 @@ export class Checkpoints {
   /** The keys that have a checkpoint scheduled or running, with their number of consecutive failures. */
   readonly #pending = new Map<Saved, number>()
   readonly #slots = new Map<number, Saved[]>()
-  readonly #due = new Fifo<readonly [entry: Saved, dueAtMs: number]>()
+  readonly #due: Queue = new Fifo()
+  readonly #retries: Queue = new Fifo()
+  /** The running first attempts that have not stalled, oldest first. */
+  readonly #active = new Set<{ readonly startMs: number }>()
   readonly #yieldIfBusy: () => Promise<void> | undefined
   #workerCount = 0
+  #retryCount = 0
+  #isPolling = false
+  /** The duration of the latest successful save, or of a later wait for the saves of a handover. */
+  saveMs = 0
   lastFailure: { readonly error: unknown; readonly atMs: number } | undefined
 
   constructor(settings: Settings, reports: Reports, closed: AbortSignal) {
@@ -61,7 +75,7 @@ export class Checkpoints {
       for (const entry of entries.splice(0))
         if (this.isFailing(entry) || entry.store.copy?.changedAtMs === undefined) entries.push(entry)
         else this.#due.push([entry, now])
-    this.startWorkers()
+    this.#startWorkers()
   }
 
   isFailing(entry: Saved): boolean {
@@ -87,15 +101,32 @@ export class Checkpoints {
     return result
   }
 
-  /** Call it periodically, since all workers may be waiting for the database. */
-  startWorkers(): void {
-    while (this.#due.length > 0 && this.#workerCount < this.#workerLimit && !this.#closed.aborted) void this.#work()
+  /**
+   * A slow database delays all saves alike, and must not get more of them. But saves that hang while others succeed
+   * must not block those, so stalled checkpoints do not count, and retries count separately.
+   */
+  #startWorkers(): void {
+    const { system } = this.#settings
+    if (this.#closed.aborted) return
+    const stalledAtMs = system.now() - Math.max(MIN_STALL_MS, STALL_FACTOR * this.saveMs)
+    for (const worker of this.#active)
+      if (worker.startMs > stalledAtMs) break
+      else this.#active.delete(worker)
+    while (this.#retryCount < this.#limitOf(this.#retries)) void this.#work(this.#retries)
+    while (this.#active.size < this.#limitOf(this.#due) && this.#workerCount < MAX_STALLED_SAVES)
+      void this.#work(this.#due)
+    if (this.#isPolling || this.#due.length + this.#retries.length === 0) return
+    this.#isPolling = true
+    void pause(system, MIN_STALL_MS / 4, this.#closed, false).then(() => {
+      this.#isPolling = false
+      this.#startWorkers()
+    })
   }
 
-  get #workerLimit(): number {
+  #limitOf({ first }: Queue): number {
     const { system, saveIntervalMs } = this.#settings
-    const isLate = system.now() - this.#due.first![1] > (2 * saveIntervalMs) / SLOTS
-    return isLate ? MAX_URGENT_SAVES : MAX_CONCURRENT_SAVES
+    if (first === undefined) return 0
+    return system.now() - first[1] > (2 * saveIntervalMs) / SLOTS ? MAX_URGENT_SAVES : MAX_CONCURRENT_SAVES
   }
 
   #schedule(entry: Saved, atMs: number, slotMs: number): void {
@@ -107,15 +138,18 @@ export class Checkpoints {
     this.#slots.set(dueAtMs, entries)
     void pause(system, Math.max(0, dueAtMs - system.now()), this.#closed, false).then(() => {
       this.#slots.delete(dueAtMs)
-      for (const each of entries) this.#due.push([each, dueAtMs])
-      this.startWorkers()
+      for (const each of entries) (this.isFailing(each) ? this.#retries : this.#due).push([each, dueAtMs])
+      this.#startWorkers()
     })
   }
 
-  async #work(): Promise<void> {
+  async #work(queue: Queue): Promise<void> {
     const { system, saveIntervalMs } = this.#settings
-    const [entry] = this.#due.shift()!
+    const [entry] = queue.shift()!
     const startMs = system.now()
+    const worker = { startMs }
+    if (queue === this.#due) this.#active.add(worker)
+    else this.#retryCount++
     this.#workerCount++
     try {
       await entry.checkpoint()
@@ -132,7 +166,9 @@ export class Checkpoints {
       const retryAtMs = system.now() + Math.min(delayMs, LAST_RETRY_MS, saveIntervalMs / 2)
       this.#schedule(entry, retryAtMs, FIRST_RETRY_MS) // mutant: retry-save
     }
+    if (queue === this.#due) this.#active.delete(worker)
+    else this.#retryCount--
     this.#workerCount--
-    this.startWorkers()
+    this.#startWorkers()
   }
 }

@@ -61,6 +61,8 @@ const FAILED_METHOD_MS = 1000
 /** The part of `saveIntervalMs` for which a method may delay a save. */
 const SLOW_SHARE = 0.1
 
+const DISCARDED = 'a method has called discard()'
+
 const stuckError = (): Error => holderError('KEY_BUSY', 'a method of the key has timed out and is still running')
 const notSaved = (cause: unknown): Error => holderError('NOT_SAVED', `the call had no effect: ${messageOf(cause)}`)
 
@@ -197,12 +199,12 @@ export class Entry implements CallSource {
     return new Promise((resolve, reject) => this.#enqueue(() => run().then(resolve, reject)))
   }
 
-  async callBack<T>(callback: () => T | PromiseLike<T>): Promise<T> {
+  async callBack<T>(callback: () => T | PromiseLike<T>, timeoutMs?: number): Promise<T> {
     const outer = this.#frame
     const frame = new Frame(this, outer?.invocation)
     this.#frame = frame
     try {
-      return await inTime(frames.run(frame, callback), this.#host.settings)
+      return await inTime(frames.run(frame, callback), this.#host.settings, timeoutMs)
     } finally {
       frame.isFinished = true
       this.#frame = outer
@@ -291,6 +293,7 @@ export class Entry implements CallSource {
     let send: () => void
     try {
       const reply = await this.#replyOf(frames.run(frame, method, state, ...args), invocation)
+      if (durable && frame.isDiscarding && this.store.copy?.isDirty()) throw notSaved(DISCARDED)
       send = () => resolve(reply)
     } catch (error) {
       send = () => reject(error)
@@ -356,7 +359,7 @@ export class Entry implements CallSource {
     frame.isFinished = true
     this.usedAtMs = system.now()
     if (!frame.isDiscarding) return
-    const cause = new Error('a method has called discard()')
+    const cause = new Error(DISCARDED)
     for (const { reject } of this.#batch?.replies ?? []) reject(notSaved(cause))
     if (hadChanges && save && !durable) this.store.lose(cause)
     this.store.copy = this.#batch = undefined

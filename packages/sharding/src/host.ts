@@ -110,7 +110,6 @@ export class Host {
       }
       this.#incoming.review()
       if (this.shards.all.some(({ obstacle }) => obstacle)) this.#outgoing.run()
-      this.shards.checkpoints.startWorkers()
       void this.#unloading.run()
       const problems = this.problems()
       sweepCounts = new Map(problems.map(({ code }) => [code, (sweepCounts.get(code) ?? 0) + 1]))

@@ -6,6 +6,7 @@ import { pause } from '@hearsay/runtime/internal'
 import { Copy } from './copy.ts'
 import { at, type Difference, differences, isEqual } from './differences.ts'
 import { isOpaque } from './fields.ts'
+import { hasHiddenProperties } from './hidden-state.ts'
 import type { Settings } from './options.ts'
 import type { PartitionWatch } from './partition-watch.ts'
 import { Doubt } from './protocol.ts'
@@ -29,6 +30,7 @@ export interface StoreHost {
   readonly reports: Reports
   readonly partitions: PartitionWatch
   readonly rows: RowComparison
+  readonly checkpoints: { saveMs: number }
   readonly isDraining: boolean
   /** When the latest successful save of any key started, which shows that the database worked after that time. */
   savedAtMs: number
@@ -43,8 +45,8 @@ export interface StoreHost {
 
 interface StoreEntry {
   readonly key: string
-  /** Runs a callback of the application, within `methodTimeoutMs`. */
-  callBack<T>(callback: () => T | PromiseLike<T>): Promise<T>
+  /** Runs a callback of the application, by default within `methodTimeoutMs`. */
+  callBack<T>(callback: () => T | PromiseLike<T>, timeoutMs?: number): Promise<T>
 }
 
 export class RefusedError extends Error {
@@ -74,6 +76,8 @@ export class KeyStore {
   #guesses: readonly Difference[] | undefined
   /** Whether an asynchronous method has failed since the last checkpoint, as its own conditional write would. */
   hasFailedMethod = false
+  /** Replaces `methodTimeoutMs` for `load` and `save`. */
+  timeoutMs: number | undefined
 
   constructor(entry: StoreEntry, host: StoreHost) {
     this.#entry = entry
@@ -155,7 +159,7 @@ export class KeyStore {
     if (copy === undefined) throw new Error('the holder has left')
     const snapshot = copy.snapshot()
     try {
-      if (copy.isDirty(snapshot)) await this.#save(snapshot) // mutant: commit-durable
+      if (copy.isDirty(snapshot)) await this.#saveDurably(copy, snapshot) // mutant: commit-durable
       copy.changedAtMs = undefined
     } catch (error) {
       this.copy = undefined // mutant: reset-durable
@@ -165,13 +169,41 @@ export class KeyStore {
     }
   }
 
+  /** A `save` that raises the version only in the row outdates its own copy, which the first refusal reveals. */
+  async #saveDurably(copy: Copy, snapshot: Uint8Array): Promise<void> {
+    const host = this.#host
+    try {
+      await this.#save(snapshot)
+    } catch (error) {
+      if (!(error instanceof RefusedError) || !copy.hasUnreadSave || host.isVersionInRow === false) throw error
+      const { row, updates, tokens } = await readRow(copy, () => this.#load(), host.rows, false).catch(() =>
+        Promise.reject(error),
+      )
+      if (updates.length === 0 || tokens.length > 0) throw error
+      host.isVersionInRow = true
+      // The calls may be saved only if they have run on exactly the data of the row.
+      const isSameData = differences(copy.fields(copy.base), row.fields()).every(host.rows.isVersion)
+      if (!isSameData || isPartial(snapshot) || (copy.state && hasHiddenProperties(copy.state))) throw error
+      copy.adopt(updates)
+      await this.#save(copy.snapshot())
+    }
+    if (host.isVersionInRow) this.copy = undefined
+    else if (!isSameBytes(snapshot, copy.base)) host.isVersionInRow = false
+  }
+
   /** Resolves the conflict with a second copy, which a handover has delivered. */
   async merge(arrived: Copy, epoch: number): Promise<void> {
     const own = this.copy!
     const isReplaced = arrived.supersedes(own)
     if (isReplaced) this.install(arrived, epoch)
     this.doubt(arrived.isDuplicateOf(own) ? Doubt.partition : Doubt.absence)
-    if (!arrived.isDuplicateOf(own)) await this.#discard(isReplaced ? own : arrived)
+    if (arrived.isDuplicateOf(own)) return
+    const loser = isReplaced ? own : arrived
+    // Its changes are merged or reported now, so their late commit must not cost the winner's changes too.
+    if (loser.isDirty() && !this.#host.rows.isVersioned)
+      for (const attempt of loser.attempts) this.copy!.addAttempt(...attempt, LATE_COMMIT_MS)
+    if (this.isWatching) this.#watch()
+    await this.#discard(loser)
   }
 
   /** Drops the copy, and reports it if it has unsaved changes. */
@@ -184,7 +216,12 @@ export class KeyStore {
     const { settings } = this.#host
     const { isAlone } = this.#host.partitions
     const { load } = settings
-    return Copy.loaded(this.#entry.key, await this.#entry.callBack(() => load(this.#entry.key)), isAlone, settings)
+    return Copy.loaded(
+      this.#entry.key,
+      await this.#entry.callBack(() => load(this.#entry.key), this.timeoutMs),
+      isAlone,
+      settings,
+    )
   }
 
   async #synchronize(): Promise<void> {
@@ -263,7 +300,7 @@ export class KeyStore {
     const state = copy.restore()
     const startMs = system.now()
     try {
-      const result = await this.#entry.callBack(() => save!(key, state))
+      const result = await this.#entry.callBack(() => save!(key, state), this.timeoutMs)
       if (result === false) throw new RefusedError()
       if (durable && result === 0)
         throw new TypeError('save() returned 0. Return false if no row was written, and otherwise true')
@@ -285,6 +322,7 @@ export class KeyStore {
     copy.hasUnreadSave = true
     if (durable) copy.loaded = copy.base
     copy.isContested ||= !durable && host.partitions.isSplit
+    host.checkpoints.saveMs = system.now() - startMs
     host.savedAtMs = Math.max(host.savedAtMs, startMs)
     this.#refusals = this.#guesses = undefined
   }
@@ -335,7 +373,7 @@ export class KeyStore {
     const isContended = doubt > Doubt.none || partitions.isSplit
     // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.
     const hadRival = doubt === Doubt.absence || (this.#wasUnreachable && partitions.isMinority)
-    const reading = await readRow(copy, () => this.#load(), rows, hadRival)
+    const reading = await readRow(copy, () => this.#load(), rows, hadRival, isContended)
     const { row, ambiguous, unexplained } = reading
     const hasFailed = this.#refusals !== undefined || this.#wasUnreachable
     if (this.#isStale(copy, reading, hadRival)) {
@@ -344,19 +382,19 @@ export class KeyStore {
       this.install(row, epoch)
       await this.#discard(copy)
     } else {
+      const wasRefused = copy.possibleWrites[reading.attempt]?.[1] === true && reading.updates.some(rows.isVersion)
       if (
-        isContended &&
-        !isSameBytes(row.base!, copy.base) &&
-        rows.mayBeCoincidence(copy.fields(row.base!), copy.known())
+        wasRefused ||
+        (isContended && !isSameBytes(row.base!, copy.base) && rows.mayBeCoincidence(row.fields(), copy.known()))
       )
-        reports.possibleConflict(this.#entry.key, doubt > Doubt.none ? -1 : epoch)
+        reports.possibleConflict(this.#entry.key, doubt > Doubt.none || wasRefused ? -1 : epoch)
       if (hadRival && reading.isRebuilt && !rows.isVersioned && reading.tokens.length === 0)
         reports.possibleOverwrite(this.#entry.key)
       const rolledBack = hasFailed && !hadRival ? rows.rolledBack(copy.fields(row.base!), copy.known()) : []
       const isInexact = ambiguous.length + unexplained.length > 0
       if (unexplained.length === 0) this.#accept(copy, reading)
       // A repeated save could overwrite what another holder has added to the row.
-      if (isContended) copy.isUnconfirmed = false
+      if (doubt > Doubt.none || (isContended && isInexact)) copy.isUnconfirmed = false
       if (rolledBack.length > 0) this.#guesses = rolledBack
       if (isInexact && (isContended || reading.updates.some(rows.isVersion)) && copy.base) this.#suspect = reading
       else if (unexplained.length === 0 && hasFailed) copy.moveInto(row)

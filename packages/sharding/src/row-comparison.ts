@@ -96,8 +96,8 @@ export class RowComparison {
     return found.every((each) => this.isVersion(each) || isTime(each)) || (found.length === 1 && found.every(isStep))
   }
 
-  /** `hadRival` says that another holder has probably served the key. */
-  compare(row: unknown, known: Known, hadRival: boolean): Comparison {
+  /** `hadRival` says that another holder has probably served the key, and `isContended` that one may have. */
+  compare(row: unknown, known: Known, hadRival: boolean, isContended: boolean): Comparison {
     const fromBase = differences(known.base, row)
     let closest = this.#compareWith(-1, row, known, hadRival)
     let distance = fromBase.length
@@ -106,9 +106,10 @@ export class RowComparison {
       if (length === 0) return { attempt, showsWrite: true, updates: [], ambiguous: [], unexplained: [] }
       const isFromAttempt = ({ path, before, after }: Difference): boolean =>
         isEqual(after, at(value, path)) || (isPartOf(after, at(value, path)) && !isPartOf(after, before))
-      // A refused save has not raised the version, so another writer has made the same change.
-      if (isRefused || !fromBase.some(isFromAttempt)) continue
+      if (!fromBase.some(isFromAttempt)) continue
       const next = this.#compareWith(attempt, row, known, hadRival)
+      // A client that retries is refused by its own commit. But another holder may have made the same change.
+      if (isRefused && (hadRival || isContended || next.ambiguous.length > 0)) continue
       if (next.unexplained.length > 0 || (closest.unexplained.length === 0 && length >= distance)) continue
       closest = next
       distance = length

@@ -33,6 +33,7 @@ export async function readRow(
   load: () => Promise<Copy>,
   rows: RowComparison,
   hadRival: boolean,
+  isContended = true,
 ): Promise<Reading> {
   const mayHaveFencedItself = copy.hasUnfinishedCheck && !hadRival
   copy.hasUnfinishedCheck = true
@@ -40,7 +41,7 @@ export async function readRow(
   if (isSameBytes(row.base!, copy.base)) return { ...UNCHANGED, row }
   let known = copy.known()
   const first = copy.fields(row.base!)
-  let comparison = rows.compare(first, known, hadRival)
+  let comparison = rows.compare(first, known, hadRival, isContended)
   if (comparison.updates.length + comparison.unexplained.length === 0) return { ...UNCHANGED, ...comparison, row }
 
   row = await load()
@@ -73,7 +74,7 @@ export async function readRow(
     last,
     renewed.map((each) => ({ ...each, after: at(known.base, each.path) })),
   )
-  comparison = rows.compare(last, known, hadRival)
+  comparison = rows.compare(last, known, hadRival, isContended)
   const tokens = renewed.filter(isStep)
   // Another holder would have taken a token too.
   const isSoleHolder = tokens.some(({ path, before }) => numberOf(before) === numberOf(at(known.base, path)) + 1)

@@ -142,8 +142,9 @@ it('a copy whose row has a newer version is logged and counted, and the row is s
   await finish(Promise.all(['x', 'y'].map((key) => a.rooms.for(key).append('ours'))))
   database.set('x', { ops: ['theirs'], version: 1 }).set('y', { ops: ['ours'], version: 1 })
   await cluster.wait(5000)
-  expect([await finish(a.rooms.for('x').read()), a.rooms.metrics().discardedKeys]).toEqual([['theirs'], 2])
-  expect(a.warnings).toEqual(['HEARSAY_SHARDING_CONFLICT', 'HEARSAY_SHARDING_CONFLICT'])
+  expect([await finish(a.rooms.for('x').read()), a.rooms.metrics().discardedKeys]).toEqual([['theirs'], 1])
+  // The row of y is also what a save leaves that commits and then returns false.
+  expect(a.warnings.toSorted()).toEqual(['HEARSAY_SHARDING_CONFLICT', 'HEARSAY_SHARDING_SAME_CHANGE'])
 })
 
 it('a key whose conditional write in a method has failed accepts the next write', async () => {
@@ -435,7 +436,7 @@ describe('durable calls', () => {
     const room = (await start('a', { durable: true, save: saveIfCurrent })).rooms.for('x')
     expect(await finish(Promise.all([room.append(1), room.discard(), room.read()].map(codeOf)))).toEqual([
       'NOT_SAVED',
-      undefined,
+      'NOT_SAVED',
       [],
     ])
   })

@@ -1,0 +1,126 @@
+// Goal: failing saves and failing hosts cost no acknowledged call. Method: whole nodes on virtual time.
+import { methodContext } from '@hearsay/sharding'
+import { describe, expect, it } from 'vitest'
+import { codeOf, fail, never, type Room, scene } from './sharding-scene.ts'
+import { upTo } from './topic-cluster.ts'
+
+it('saves that time out do not delay the saves of other keys', async () => {
+  const { cluster, database, start, save, sleep, finish } = scene()
+  const { rooms } = await start('a', {
+    save: (key: string, room: Room) => (key === 'x' ? save(key, room) : sleep(8000).then(fail)),
+  })
+  await finish(Promise.all(upTo(600).map((key) => rooms.for(String(key)).append(1))))
+  await cluster.wait(2000)
+  for (const op of upTo(3)) {
+    await finish(rooms.for('x').append(op))
+    await cluster.wait(5000)
+    expect(database.get('x')?.ops).toEqual(upTo(op + 1))
+  }
+})
+
+describe('a leaving host', () => {
+  const KEYS = upTo(8).map(String)
+
+  it('saves its keys in time if their receiver crashes', async () => {
+    const { cluster, database, start, save, job, sleep, finish } = scene()
+    const [a, b] = [await start('a', { save }), await start('b', { save })]
+    await cluster.wait(2000)
+    const change = job((room, host) => host === 'a' && sleep(300).then(() => room.ops.push(1)))
+    const calls = Promise.all(KEYS.map((key) => a.rooms.for(key).run(change)))
+    await cluster.wait(50)
+    a.node.leave().catch(() => {})
+    await cluster.wait(200)
+    b.process.crash()
+    const { length } = (await finish(calls)).filter(Boolean)
+    await cluster.wait(2000)
+    expect([length > 0, database.size]).toEqual([true, length])
+  })
+
+  it('hands its keys over in time if their saves hang', async () => {
+    const { cluster, database, start, save, finish } = scene()
+    const [a] = [await start('a', { save: never }), await start('b', { save })]
+    await cluster.wait(2000)
+    await finish(Promise.all(KEYS.map((key) => a.rooms.for(key).append(1))))
+    void a.node.leave()
+    await cluster.wait(7000)
+    expect(database.size).toBe(KEYS.length)
+  })
+})
+
+it('a save that commits and then returns false is no conflict', async () => {
+  const { cluster, database, start, saveIfCurrent, finish } = scene()
+  const save = (key: string, room: Room) => {
+    if (room.version === 1) saveIfCurrent(key, { ...room })
+    return saveIfCurrent(key, room)
+  }
+  const { rooms } = await start('a', { save })
+  for (const op of upTo(3)) {
+    await finish(rooms.for('x').append(op))
+    await cluster.wait(5000)
+  }
+  expect([database.get('x')?.ops, rooms.metrics().discardedKeys]).toEqual([[0, 1, 2], 0])
+})
+
+it.each([
+  ['throws', fail],
+  ['returns false', () => false],
+])('a save that writes a cache and %s is repeated while a host is missing', async (_, failure) => {
+  const { cluster, database, start, save, finish } = scene()
+  let cached: Room = { ops: [] }
+  let count = 0
+  const options = {
+    load: () => structuredClone(cached),
+    save(key: string, room: Room) {
+      cached = structuredClone(room)
+      return ++count === 1 ? failure() : save(key, room)
+    },
+  }
+  const [a, b] = [await start('a', options), await start('b', options)]
+  await cluster.wait(2000)
+  b.process.crash()
+  await cluster.wait(20_000)
+  await finish(a.rooms.for('x').append(1))
+  await cluster.wait(6000)
+  expect(database.get('x')?.ops).toEqual([1])
+})
+
+describe('a durable call', () => {
+  it('is rejected if it discards its own change', async () => {
+    const { start, saveIfCurrent, job, finish } = scene()
+    const room = (await start('a', { durable: true, save: saveIfCurrent })).rooms.for('x')
+    const calls = [room.run(job(({ ops }) => ops.push(1) && methodContext().discard())), room.discard(), room.read()]
+    expect(await finish(Promise.all(calls.map(codeOf)))).toEqual(['NOT_SAVED', undefined, []])
+  })
+
+  it.each([
+    ['succeeds', [0], [1, 2, 3, 4]],
+    ['overwrites no other writer', [0, 'theirs'], [1, 'NOT_SAVED', 3, 4]],
+  ])('%s if save raises the version only in the row', async (_, ops, expected) => {
+    const { database, start, saveIfCurrent, finish } = scene()
+    const save = (key: string, room: Room) => saveIfCurrent(key, { ...room })
+    const { rooms } = await start('a', { durable: true, save })
+    const results = []
+    for (const op of upTo(4)) {
+      if (op === 1) database.set('x', { ops, version: ops.length })
+      results.push(await finish(codeOf(rooms.for('x').append(op))))
+    }
+    expect(results).toEqual(expected)
+  })
+})
+
+it('the late commit of a copy that has lost a conflict does not discard the winner', async () => {
+  const { cluster, database, start, save, finish } = scene()
+  const options = { save: (key: string, room: Room) => (database.has(key) ? save(key, room) : fail()) }
+  const [a, b] = [await start('a', options), await start('b', options)]
+  await cluster.wait(2000)
+  cluster.isolate(a, [b])
+  await cluster.wait(20_000)
+  for (const { rooms, node } of [a, b]) await finish(rooms.for('x').append(node.name))
+  await cluster.wait(5000)
+  cluster.network.heal()
+  await cluster.wait(20_000)
+  const [winner] = await finish(a.rooms.for('x').read())
+  save('x', { ops: [winner === 'a' ? 'b' : 'a'] })
+  await cluster.wait(5000)
+  expect(database.get('x')?.ops).toEqual([winner])
+})
