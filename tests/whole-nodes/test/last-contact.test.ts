@@ -45,6 +45,60 @@ describe('a member of a pair whose peer restarts', () => {
   })
 })
 
+describe('a subscriber that joins during an outage', () => {
+  it('gets a gap from a publisher that recovers and leaves at once', async () => {
+    const { cluster, first, second, others, leave } = await setUp(3)
+    await cluster.listen(second, 'news')
+    await cluster.publish(first, 'news', 'before')
+    await cluster.wait(22_000)
+    cluster.isolate(first, others)
+    cluster.network.cut(first.node.address, '10.0.0.4:7946', 'both')
+    const healAtMs = cluster.world.now + 4000
+    await cluster.wait(2500)
+    const heard = await cluster.listen(await cluster.start('joiner', second), 'news')
+    await cluster.wait(healAtMs - cluster.world.now)
+    cluster.network.heal()
+    await cluster.publish(first, 'news', 'lost')
+    await leave(first)
+    await cluster.wait(5000)
+    expect(heard).toContain('gap of first')
+  })
+
+  it('gets a gap if its own proxy was down, and the publisher crashes', async () => {
+    const { cluster, first, second } = await setUp(3)
+    const sidecar = new Sidecar()
+    const heard: string[] = []
+    const publishAndCrash = async () => {
+      const { node } = await cluster.spawn('joiner', second, { sidecar })
+      sidecar.stop('refused', false)
+      await node.topic('news').subscribe(() => {}, { onGap: ({ member }) => heard.push(member) })
+      await first.node.topic('news').publish('lost')
+      first.process.crash()
+    }
+    await cluster.finish(publishAndCrash())
+    await cluster.wait(1000)
+    sidecar.start()
+    await cluster.wait(12_000)
+    expect(heard).toEqual(['first'])
+  })
+})
+
+it.each([0, 300])('a pair that keeps publishing is silent if each member restarts after %i ms', async (pauseMs) => {
+  const cluster = new Cluster(1, 40)
+  const members = [await cluster.start('a')]
+  members.push(await cluster.start('b', members[0]))
+  for (const at of upTo(4)) {
+    const [old, peer] = members.slice(at) as [Member, Member]
+    peer.node.on('member', ({ type }) => type === 'join' && void peer.node.topic('news').publish('welcome'))
+    await cluster.publish(peer, 'news', at)
+    await cluster.publish(old, 'news', at)
+    await cluster.finish(old.node.leave().then(() => old.process.crash()))
+    await cluster.wait(pauseMs)
+    members.push(await cluster.start(old.node.name, peer))
+  }
+  expect(members.flatMap(({ warnings }) => warnings)).toEqual([])
+})
+
 describe('a publisher that leaves', () => {
   it.each([
     { who: 'a member', size: 2, neighbors: 0 },

@@ -4,6 +4,7 @@
  * sender has not listed yet.
  */
 import type { Member, MemberEvent, Memberlist } from '@hearsay/membership'
+import { withTimeout } from '@hearsay/runtime/internal'
 import { abortedBy } from '../calls/call-errors.ts'
 import type { BroadcastResult } from '../calls/call-types.ts'
 import type { RequestContext } from '../calls/handlers.ts'
@@ -33,6 +34,9 @@ const CATCH_UP_BEFORE_MS = 10_000
 const CATCH_UP_AFTER_MS = 60_000
 /** Time after joining at which a member that does not call `announce()` assumes that it is in every member list. */
 const SETTLING_MS = 10_000
+/** Members whose lists a leaving sender compares with its own, and how long it waits for them. */
+const COMPARED_LISTS = 3
+const COMPARE_TIMEOUT_MS = 1000
 /** Maximum number of remembered member names. Once the limit is reached, every name is treated as a former member. */
 const MAX_NAMES = 65_536
 
@@ -141,6 +145,27 @@ export class Announcements {
         result[isReached ? 'reached' : 'missed'].push(name)
       })
     }
+  }
+
+  /**
+   * Fetches the joins that gossip has not delivered, as after a short outage. Each new member is then told that
+   * earlier messages have skipped it.
+   */
+  async refreshMembers(signal: AbortSignal): Promise<void> {
+    const { memberlist, messaging, system } = this.#host
+    const digest = digestOf(this.#liveNames())
+    const isUnlisted = (name: string): boolean => {
+      const member = memberlist.member(name)
+      return !member || (!isLive(member) && system.now() - member.statusSinceMs > GOSSIP_WAIT_MS)
+    }
+    const compare = async (name: string, limit: AbortSignal): Promise<void> => {
+      const { members } = await this.#request(name, { digest }, limit)
+      if (Array.isArray(members) && members.some(isUnlisted)) await memberlist.exchangeWith(name, { signal: limit })
+    }
+    const asked = messaging.promptMembers().slice(0, COMPARED_LISTS)
+    await withTimeout(system, COMPARE_TIMEOUT_MS, signal, (limit) =>
+      Promise.allSettled(asked.map((name) => compare(name, limit))),
+    )
   }
 
   /** Called after this member was declared dead. Finds the senders that cannot redeliver the messages it missed. */

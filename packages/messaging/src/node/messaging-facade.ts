@@ -99,6 +99,7 @@ export class MessagingFacade {
   readonly #payloadError: FacadeOptions['payloadError']
   /** The last incarnation at which this member is known to have been declared dead. */
   #deadIncarnation = -1
+  #refreshed: Promise<void> | undefined
   /** Caches wrapped errors, so that calls that fail with the same cause share one error object. */
   readonly #sendErrors = new WeakMap<MessagingError, MemberlistError>()
 
@@ -177,9 +178,11 @@ export class MessagingFacade {
     memberlist.onDeclaredDead(declaredDead)
   }
 
-  /** See {@link Undelivered.confirmContact}. */
-  confirmContact(signal: AbortSignal): Promise<void> {
-    return this.#undelivered.confirmContact(signal)
+  /** Called during a leave. Tests whether the last messages were routed with a current view of the cluster. */
+  async confirmContact(signal: AbortSignal): Promise<void> {
+    if (!this.#undelivered.isSender) return
+    this.#refreshed ??= this.#announcements.refreshMembers(signal)
+    await Promise.all([this.#refreshed, this.#undelivered.confirmContact(signal)])
   }
 
   /** Reports the messages that can no longer be delivered, and closes all connections. */

@@ -118,6 +118,11 @@ export class Undelivered {
     this.#checkMajority()
   }
 
+  /** Whether this member has ever broadcast or published. */
+  get isSender(): boolean {
+    return this.#hasAddressed
+  }
+
   /** Advances {@link #settledCount} with a timer, so that a message need not read the clock. */
   async #age(): Promise<void> {
     const { system, topics } = this.#host

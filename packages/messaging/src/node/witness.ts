@@ -126,8 +126,10 @@ export class Witness {
     if (departure.cause !== 'vanished') this.rememberSenders([departure])
     const sinceMs = this.#host.system.now() - ABSENCE_MARGIN_MS
     const wasAbsent = (member: string): boolean => (this.#absences.get(member)?.untilMs ?? -Infinity) >= sinceMs
+    // A sender that was absent itself may not have listed the members that joined meanwhile.
+    const concernsAll = departure.cause !== 'left' || wasAbsent(departure.member)
     for (const member of this.#host.liveMembers())
-      if (departure.cause !== 'left' || wasAbsent(member)) this.report(member, [this.#asSeenBy(member, departure)])
+      if (concernsAll || wasAbsent(member)) this.report(member, [this.#asSeenBy(member, departure)])
   }
 
   rememberSenders(departures: readonly Departure[]): void {

@@ -70,6 +70,8 @@ export class InterestFeeds {
   #next: Deferred | undefined
   #version = 0
   #established = 0
+  /** The last version that was established while a running member was unreachable, as in a local outage. */
+  #disturbed = 0
   #isScheduled = false
   #isClosed = false
 
@@ -132,6 +134,8 @@ export class InterestFeeds {
     const feed = this.#feeds.get(member)
     if (feed === undefined) return
     if (feed.state === 'idle') feed.confirmed = this.#established
+    // The failures may have preceded the crash, so the member may have published without these subscriptions.
+    if (feed.state === 'active' && feed.failures > 0) this.#topics.missed(member, feed.confirmed, this.#disturbed)
     this.#reset(feed, 'dead')
     feed.disarm = this.#host.system.arm(RETENTION_MS, () => this.#expire(feed))
     this.#settle()
@@ -145,7 +149,7 @@ export class InterestFeeds {
     if (feed.isAwaited) this.#topics.missed(member, 0, this.#established)
     // Signals a gap for the topics that the member never acknowledged, because it can no longer report whether it
     // published to them.
-    else if (feed.state === 'active' && feed.failures > 0)
+    else if (feed.state !== 'unsupported' && feed.failures > 0)
       this.#topics.missed(member, feed.confirmed, this.#established)
     this.#settle()
   }
@@ -211,6 +215,7 @@ export class InterestFeeds {
   }
 
   #answered(feed: Feed, round: Round, reply: number): void {
+    if (feed.failures > 0) this.#disturbed = this.#established
     feed.failures = 0
     const isCurrent = feed.round === round
     if (reply & (ReplyFlag.notPublishing | ReplyFlag.needsSnapshot)) {
@@ -230,7 +235,7 @@ export class InterestFeeds {
   }
 
   #failed(feed: Feed, round: Round, error: MessagingError): void {
-    feed.failures = Math.min(feed.failures + 1, BACKOFF_STEPS)
+    if (this.#host.isLive(feed.member)) feed.failures = Math.min(feed.failures + 1, BACKOFF_STEPS)
     if (feed.round !== round) return
     if (isUnsupported(error)) return this.#reset(feed, 'unsupported')
     if (!this.#host.isLive(feed.member)) return this.died(feed.member)

@@ -211,7 +211,10 @@ export class Routes {
    */
   replaced(member: string): void {
     const route = this.#routes.get(member)
-    if (route && this.#isPublishing) this.#lose(route)
+    if (route === undefined || !this.#isPublishing) return
+    route.loss = 'unreported'
+    // A pending snapshot request may have gone to the previous process.
+    this.#resync(route)
   }
 
   /** Handles a member's death. Its table is kept for the retention period, because the member may only be paused. */
@@ -384,10 +387,6 @@ export class Routes {
     // When the send queue is full, the session itself replaces the frame with a gap.
     if (error.code === 'MEMBER_SLOW' || error.code === 'CLOSED') return
     if (isUnsupported(error)) return this.unsupported(route)
-    this.#lose(route)
-  }
-
-  #lose(route: Route): void {
     route.loss = 'unreported'
     if (route.table === 'complete') this.#resync(route)
   }
