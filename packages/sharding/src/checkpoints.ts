@@ -47,7 +47,7 @@ export class Checkpoints {
   #workerCount = 0
   #retryCount = 0
   #isPolling = false
-  /** The duration of the latest successful save, or of a later wait for the saves of a handover. */
+  /** The duration of the latest successful save. */
   saveMs = 0
   lastFailure: { readonly error: unknown; readonly atMs: number } | undefined
 

@@ -199,12 +199,12 @@ export class Entry implements CallSource {
     return new Promise((resolve, reject) => this.#enqueue(() => run().then(resolve, reject)))
   }
 
-  async callBack<T>(callback: () => T | PromiseLike<T>, timeoutMs?: number): Promise<T> {
+  async callBack<T>(callback: () => T | PromiseLike<T>): Promise<T> {
     const outer = this.#frame
     const frame = new Frame(this, outer?.invocation)
     this.#frame = frame
     try {
-      return await inTime(frames.run(frame, callback), this.#host.settings, timeoutMs)
+      return await inTime(frames.run(frame, callback), this.#host.settings)
     } finally {
       frame.isFinished = true
       this.#frame = outer

@@ -45,8 +45,8 @@ export interface StoreHost {
 
 interface StoreEntry {
   readonly key: string
-  /** Runs a callback of the application, by default within `methodTimeoutMs`. */
-  callBack<T>(callback: () => T | PromiseLike<T>, timeoutMs?: number): Promise<T>
+  /** Runs a callback of the application, within `methodTimeoutMs`. */
+  callBack<T>(callback: () => T | PromiseLike<T>): Promise<T>
 }
 
 export class RefusedError extends Error {
@@ -76,8 +76,6 @@ export class KeyStore {
   #guesses: readonly Difference[] | undefined
   /** Whether an asynchronous method has failed since the last checkpoint, as its own conditional write would. */
   hasFailedMethod = false
-  /** Replaces `methodTimeoutMs` for `load` and `save`. */
-  timeoutMs: number | undefined
 
   constructor(entry: StoreEntry, host: StoreHost) {
     this.#entry = entry
@@ -216,12 +214,7 @@ export class KeyStore {
     const { settings } = this.#host
     const { isAlone } = this.#host.partitions
     const { load } = settings
-    return Copy.loaded(
-      this.#entry.key,
-      await this.#entry.callBack(() => load(this.#entry.key), this.timeoutMs),
-      isAlone,
-      settings,
-    )
+    return Copy.loaded(this.#entry.key, await this.#entry.callBack(() => load(this.#entry.key)), isAlone, settings)
   }
 
   async #synchronize(): Promise<void> {
@@ -300,7 +293,7 @@ export class KeyStore {
     const state = copy.restore()
     const startMs = system.now()
     try {
-      const result = await this.#entry.callBack(() => save!(key, state), this.timeoutMs)
+      const result = await this.#entry.callBack(() => save!(key, state))
       if (result === false) throw new RefusedError()
       if (durable && result === 0)
         throw new TypeError('save() returned 0. Return false if no row was written, and otherwise true')

@@ -12,8 +12,6 @@ const FIRST_RETRY_MS = 50
 const LAST_RETRY_MS = 2000
 /** Maximum time for which the saves of one offer delay the next. */
 const SAVES_WAIT_MS = 1000
-/** Duration of a save from which on a leaving host hands changes over unsaved. */
-const SLOW_SAVE_MS = 250
 const CALLS_POLL_MS = 25
 /** How long a key waits for its own calls without progress. They may be waiting for this very handover. */
 const CALLS_STALL_MS = 1000
@@ -51,7 +49,7 @@ export class Packing {
     const savesFirst = this.#savesFirst(entry)
     if (!hasCalls && !savesFirst && this.#detach(entry, this.#preferredBytes(entry)) === undefined) return finish()
     const prepare = async (): Promise<void> => {
-      if (savesFirst) await this.#saveFirst(entry)
+      if (savesFirst) await store.checkpoint().catch((error: unknown) => this.#shards.checkpoints.failed(entry, error))
       if (hasCalls) await this.#awaitCalls(madeCalls)
       await this.#packOrSave(entry)
       finish()
@@ -64,30 +62,17 @@ export class Packing {
   /** Waits for the saves of this offer, so that the next one does not block more keys than the database can take. */
   async saved(): Promise<void> {
     if (this.#saves.length === 0) return
-    const { settings, checkpoints } = this.#shards
-    const isInTime = await new TimeLimit(settings.system, SAVES_WAIT_MS).allows(Promise.all(this.#saves))
-    if (!isInTime) checkpoints.saveMs = Math.max(checkpoints.saveMs, SAVES_WAIT_MS)
+    await new TimeLimit(this.#shards.settings.system, SAVES_WAIT_MS).allows(Promise.all(this.#saves))
   }
 
   /**
    * No member saves a copy in transit, and a receiver that has just started may crash. So changes are saved first,
-   * unless the database is failing, or too slow for a process that is about to end.
+   * unless the database is failing, or this process is about to end.
    */
-  #savesFirst(entry: Entry): boolean {
+  #savesFirst({ store }: Entry): boolean {
     const { settings, isLeaving, checkpoints, savedAtMs } = this.#shards
-    const { copy } = entry.store
     const isFailing = checkpoints.lastFailure !== undefined && checkpoints.lastFailure.atMs > savedAtMs
-    if (settings.save === undefined || copy?.changedAtMs === undefined || isFailing) return false
-    // After a timeout, the receiver must be able to take the copy, and to watch for a late commit.
-    return !isLeaving || (checkpoints.saveMs < SLOW_SAVE_MS && !this.isLegacy && !isOutline(copy.snapshot()))
-  }
-
-  async #saveFirst(entry: Entry): Promise<void> {
-    const { settings, isLeaving, checkpoints } = this.#shards
-    // Leaves time to hand the changes over before the process is killed.
-    if (isLeaving) entry.store.timeoutMs = settings.methodTimeoutMs / 2
-    await entry.store.checkpoint().catch((error: unknown) => checkpoints.failed(entry, error))
-    entry.store.timeoutMs = undefined
+    return settings.save !== undefined && store.copy?.changedAtMs !== undefined && !isLeaving && !isFailing
   }
 
   #preferredBytes({ store }: Entry): number {

@@ -7,8 +7,8 @@ export class TimeoutError extends Error {
   /** Resolves if the timed-out callback eventually settles. */
   readonly finished: Promise<void>
 
-  constructor(limit: string, pending: Promise<unknown>) {
-    super(`it took longer than ${limit}`)
+  constructor(timeoutMs: number, pending: Promise<unknown>) {
+    super(`it took longer than methodTimeoutMs (${timeoutMs} ms)`)
     this.finished = pending.then(ignore, ignore)
   }
 }
@@ -21,17 +21,11 @@ const marker = {
   },
 }
 
-export function inTime<T>(
-  value: T | PromiseLike<T>,
-  { system, methodTimeoutMs }: Settings,
-  timeoutMs = methodTimeoutMs,
-): Promise<T> {
+export function inTime<T>(value: T | PromiseLike<T>, { system, methodTimeoutMs }: Settings): Promise<T> {
   if (!isThenable(value)) return Promise.resolve(value)
   const pending = marker.awaitShardedCallback<T>(value)
   return new Promise((resolve, reject) => {
-    const limit = (): string =>
-      timeoutMs === methodTimeoutMs ? `methodTimeoutMs (${timeoutMs} ms)` : `${timeoutMs} ms`
-    const disarm = system.arm(timeoutMs, () => reject(new TimeoutError(limit(), pending)), false)
+    const disarm = system.arm(methodTimeoutMs, () => reject(new TimeoutError(methodTimeoutMs, pending)), false)
     pending.then(resolve, reject).finally(disarm)
   })
 }

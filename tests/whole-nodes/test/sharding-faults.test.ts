@@ -21,7 +21,7 @@ it('saves that time out do not delay the saves of other keys', async () => {
 describe('a leaving host', () => {
   const KEYS = upTo(8).map(String)
 
-  it('saves its keys in time if their receiver crashes', async () => {
+  it('saves its keys if their receiver crashes', async () => {
     const { cluster, database, start, save, job, sleep, finish } = scene()
     const [a, b] = [await start('a', { save }), await start('b', { save })]
     await cluster.wait(2000)
@@ -32,7 +32,7 @@ describe('a leaving host', () => {
     await cluster.wait(200)
     b.process.crash()
     const { length } = (await finish(calls)).filter(Boolean)
-    await cluster.wait(2000)
+    await cluster.wait(9000)
     expect([length > 0, database.size]).toEqual([true, length])
   })
 
@@ -41,8 +41,8 @@ describe('a leaving host', () => {
     const [a] = [await start('a', { save: never }), await start('b', { save })]
     await cluster.wait(2000)
     await finish(Promise.all(KEYS.map((key) => a.rooms.for(key).append(1))))
-    void a.node.leave()
-    await cluster.wait(7000)
+    await cluster.finish(a.node.leave(), 2000)
+    await cluster.wait(5000)
     expect(database.size).toBe(KEYS.length)
   })
 })
