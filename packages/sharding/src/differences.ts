@@ -67,7 +67,7 @@ const UNORDERED_ITEMS = 1000
 
 /** Whether `part` is what remains of `whole` if items, properties, decimal places or the order are not stored. */
 export function isPartOf(part: unknown, whole: unknown, depth = 0): boolean {
-  if (isEqual(part, whole) || isRounded(part, whole)) return true
+  if (isEqual(part, whole) || isRounded(part, whole) || isConverted(part, whole)) return true
   if (depth >= DETAILED_DEPTH) return false
   const matches = (a: unknown, b: unknown): boolean => isPartOf(a, b, depth + 1)
   if (isRecord(part) && isRecord(whole)) {
@@ -90,6 +90,14 @@ function isRounded(rounded: unknown, exact: unknown): boolean {
   if (typeof exact !== 'number' || Number.isInteger(exact) || !isScalar(rounded)) return false
   const places = String(rounded).split('.')[1]?.length ?? 0
   return Math.abs(numberOf(rounded) - exact) <= 0.501 / 10 ** places
+}
+
+/** Whether a column has returned the same value as another type, or a time without its milliseconds. */
+function isConverted(stored: unknown, written: unknown): boolean {
+  if (typeof written === 'boolean') return stored === Number(written)
+  const distance = Math.abs(numberOf(stored) - numberOf(written))
+  if (stored instanceof Date && stored.getUTCMilliseconds() === 0) return distance < 1000
+  return typeof stored !== typeof written && distance === 0
 }
 
 export function applyDifferences(value: unknown, found: readonly Difference[]): void {

@@ -76,6 +76,8 @@ export class KeyStore {
   #guesses: readonly Difference[] | undefined
   /** Whether an asynchronous method has failed since the last checkpoint, as its own conditional write would. */
   hasFailedMethod = false
+  /** Whether a save that is still running has changed the state, as by taking a buffer that it returns on failure. */
+  isPartlySaved = false
 
   constructor(entry: StoreEntry, host: StoreHost) {
     this.#entry = entry
@@ -122,8 +124,9 @@ export class KeyStore {
   /** Ensures that there is a copy on which methods may run. Rejects if `load` fails. */
   async open(): Promise<void> {
     const { settings, partitions } = this.#host
+    const mayHaveRival = partitions.isSplit || partitions.isAlone
     // A durable copy has nothing to lose. No save would expose a stale one on which a call changes nothing.
-    if (settings.durable && this.copy && (this.doubt() > Doubt.none || partitions.isSplit) && !this.copy.isDirty())
+    if (settings.durable && this.copy && (this.doubt() > Doubt.none || mayHaveRival) && !this.copy.isDirty())
       this.copy = undefined
     const { epoch } = partitions
     if (this.copy === undefined) this.install(await this.#load(), epoch)
@@ -136,7 +139,11 @@ export class KeyStore {
     const { settings, partitions } = this.#host
     if (this.copy === undefined || settings.save === undefined) return
     const now = settings.system.now()
-    if (now < this.#hungAtMs + HUNG_SAVE_MS) throw new Error('a load() or save() has timed out and is still running')
+    if (now < this.#hungAtMs + (this.isPartlySaved ? LATE_COMMIT_MS : HUNG_SAVE_MS))
+      throw new Error('a load() or save() has timed out and is still running')
+    if (this.isPartlySaved)
+      this.#host.reports.loss(this.#entry.key, new Error('save() has changed the state, and has not finished'))
+    this.isPartlySaved = false
     partitions.poll()
     if (now < partitions.verdictAtMs) await pause(settings.system, partitions.verdictAtMs - now)
     try {
@@ -301,14 +308,13 @@ export class KeyStore {
       copy.addAttempt(snapshot, error instanceof RefusedError, system.now() - startMs) // mutant: remember-attempt
       this.#watch()
       const now = copy.snapshot()
+      const isChanged = !isSameBytes(now, snapshot)
       // A version that the save has raised in advance would make every retry fail.
-      if (
-        !isSameBytes(now, snapshot) &&
-        host.rows.isVersionChange(differences(copy.fields(snapshot), copy.fields(now)))
-      )
+      if (isChanged && host.rows.isVersionChange(differences(copy.fields(snapshot), copy.fields(now))))
         copy.revert(snapshot)
-      // Keeps later changes from a save that is still running.
-      if (error instanceof TimeoutError) copy.detach()
+      else if (isChanged && error instanceof TimeoutError && !durable) this.isPartlySaved = copy.isUnconfirmed = true
+      // Keeps later changes from a save that is still running, unless it may yet have to undo its own.
+      if (error instanceof TimeoutError && !this.isPartlySaved) copy.detach()
       throw error
     }
     copy.markSaved()
@@ -474,8 +480,10 @@ export class KeyStore {
     this.#hungAtMs = now
     this.#watchedUntilMs = now + 5 * LATE_COMMIT_MS
     void finished.then(() => {
-      if (this.#hungAtMs === now) this.#hungAtMs = Number.NEGATIVE_INFINITY
       this.#watch()
+      if (this.#hungAtMs !== now) return
+      this.#hungAtMs = Number.NEGATIVE_INFINITY
+      this.isPartlySaved = false
     })
   }
 }

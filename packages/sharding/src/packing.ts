@@ -133,6 +133,7 @@ export class Packing {
   #snapshotOf({ store }: Entry, copy: Copy, maxBytes = Number.POSITIVE_INFINITY): Uint8Array {
     const snapshot = copy.snapshot()
     if (isOutline(snapshot)) throw copy.snapshotError
+    if (store.isPartlySaved) throw new Error('save() has changed the state, and is still running')
     const isBehind = copy.hasUnreadSave && this.#shards.isVersionInRow === true
     if (
       this.isLegacy &&

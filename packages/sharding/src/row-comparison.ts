@@ -181,7 +181,9 @@ export class RowComparison {
     return unexplained.some((each) => {
       const { path, before, after } = each
       const own = at(current, path)
-      if (this.isVersion(each)) return !isEqual(after, own) && !(numberOf(after) < numberOf(own))
+      // A nested version may belong to a related row that `save` never writes.
+      const isOfRow = path.length === 1 || this.#setBySave.has(path.join('.')) || attempts.at(-1)?.isRefused === true
+      if (this.isVersion(each)) return isOfRow && !isEqual(after, own) && !(numberOf(after) < numberOf(own))
       const isOwn = isPartOf(after, own) || attempts.some(({ value }) => isPartOf(after, at(value, path)))
       return hasGrown(each) && !isOwn && includesAll(own, before) && !isEqual(own, before)
     })

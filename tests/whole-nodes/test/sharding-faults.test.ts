@@ -84,7 +84,72 @@ it.each([
   expect(database.get('x')?.ops).toEqual([1])
 })
 
+it.each([false, true])(
+  'a save that times out can return the buffer that it has taken (leaving: %s)',
+  async (leaves) => {
+    const { cluster, start, sleep, finish } = scene()
+    const log: unknown[] = []
+    let count = 0
+    const save = async (_: string, { ops }: Room) => {
+      const batch = ops.splice(0)
+      if (++count > 1) return void log.push(...batch)
+      await sleep(20_000)
+      ops.unshift(...batch)
+      fail()
+    }
+    const a = await start('a', { save })
+    await finish(a.rooms.for('x').append(1))
+    await cluster.wait(16_000)
+    await start('b', { save })
+    if (leaves) await finish(a.node.leave().then(() => a.process.crash()))
+    await cluster.wait(20_000)
+    expect(log).toEqual([1])
+  },
+)
+
+it.each([
+  [10, '10.00'],
+  [false, 0],
+  [1.7e12 + 400, new Date(1.7e12)],
+])('a commit whose reply is lost is no conflict if %s loads as %o', async (written, stored) => {
+  const { cluster, database, start, saveIfCurrent, finish } = scene()
+  const save = (key: string, room: Room) => {
+    if (database.has(key)) return saveIfCurrent(key, room)
+    database.set(key, { ops: [{ value: stored }], version: 1 })
+    void rooms.for(key).append('next')
+    return fail()
+  }
+  const { rooms } = await start('a', { save })
+  await finish(rooms.for('x').append({ value: written }))
+  await cluster.wait(15_000)
+  expect(database.get('x')?.ops).toEqual([expect.anything(), 'next'])
+})
+
+it('the version of a related row proves no other writer', async () => {
+  const { cluster, database, start, save, finish } = scene()
+  const settings = { version: 1, theme: 'light' }
+  const load = (key: string) => structuredClone({ ops: database.get(key)?.ops ?? [], settings })
+  const [a, b] = [await start('a', { load, save }), await start('b', { load, save })]
+  await cluster.wait(2000)
+  b.process.crash()
+  await cluster.wait(20_000)
+  await finish(a.rooms.for('x').append(1))
+  Object.assign(settings, { version: 2, theme: 'dark' })
+  await cluster.wait(6000)
+  expect(database.get('x')?.ops).toEqual([1])
+})
+
 describe('a durable call', () => {
+  it('runs on the current row while its host has not found the cluster', async () => {
+    const { database, start, saveIfCurrent, job, finish } = scene()
+    const room = (await start('a', { durable: true, save: saveIfCurrent }, { join: [] })).rooms.for('x')
+    const switchOn = job(({ ops }) => void ops.splice(0, 1, 'on'))
+    await finish(room.run(switchOn))
+    database.set('x', { ops: ['off'], version: 2 })
+    await finish(room.run(switchOn))
+    expect(database.get('x')?.ops).toEqual(['on'])
+  })
+
   it('is rejected if it discards its own change', async () => {
     const { start, saveIfCurrent, job, finish } = scene()
     const room = (await start('a', { durable: true, save: saveIfCurrent })).rooms.for('x')

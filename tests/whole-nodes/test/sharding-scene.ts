@@ -18,6 +18,8 @@ export function scene(cluster = new Cluster()) {
   const sleep = (ms: number) => new Promise<void>((resolve) => cluster.world.schedule(ms, resolve))
   let seed: Member | undefined
   async function start(name: string, options: Record<string, unknown> = {}, nodeOptions: NodeOptions = {}) {
+    // A durable host that has never had a peer reloads for every call, which would hide faults of the cached copy.
+    if (options.durable && !nodeOptions.join) seed ??= await cluster.start('peer')
     const member = await cluster.start(name, seed, nodeOptions)
     seed = member
     const rooms = await cluster.finish(
