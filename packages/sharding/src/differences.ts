@@ -72,7 +72,7 @@ export function isPartOf(part: unknown, whole: unknown, depth = 0): boolean {
   const matches = (a: unknown, b: unknown): boolean => isPartOf(a, b, depth + 1)
   if (isRecord(part) && isRecord(whole)) {
     // The database may add ids and defaults to an item.
-    const names = Object.keys(part).filter((name) => field(whole, name) !== undefined)
+    const names = Object.keys(part).filter((name) => (field(whole, name) ?? undefined) !== undefined)
     return names.length > 0 && names.every((name) => matches(part[name], whole[name]))
   }
   const [items = [], all = []] = [listOf(part), listOf(whole)]

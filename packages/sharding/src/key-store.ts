@@ -5,13 +5,13 @@
 import { pause } from '@hearsay/runtime/internal'
 import { Copy } from './copy.ts'
 import { at, type Difference, differences, isEqual } from './differences.ts'
-import { isOpaque } from './fields.ts'
+import { isOpaque, withFields } from './fields.ts'
 import { hasHiddenProperties } from './hidden-state.ts'
 import type { Settings } from './options.ts'
 import type { PartitionWatch } from './partition-watch.ts'
 import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
-import { hasOtherData, isSameIn, isTime, type RowComparison } from './row-comparison.ts'
+import { hasOtherData, isEmpty, isSameIn, isTime, type RowComparison } from './row-comparison.ts'
 import { type Reading, readRow } from './row-reading.ts'
 import { isPartial, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
@@ -76,7 +76,7 @@ export class KeyStore {
   #guesses: readonly Difference[] | undefined
   /** Whether an asynchronous method has failed since the last checkpoint, as its own conditional write would. */
   hasFailedMethod = false
-  /** Whether a save that is still running has changed the state, as by taking a buffer that it returns on failure. */
+  /** Whether a save that is still running has emptied a field, such as a buffer that it returns on failure. */
   isPartlySaved = false
 
   constructor(entry: StoreEntry, host: StoreHost) {
@@ -305,16 +305,7 @@ export class KeyStore {
       if (durable && result === 0)
         throw new TypeError('save() returned 0. Return false if no row was written, and otherwise true')
     } catch (error) {
-      copy.addAttempt(snapshot, error instanceof RefusedError, system.now() - startMs) // mutant: remember-attempt
-      this.#watch()
-      const now = copy.snapshot()
-      const isChanged = !isSameBytes(now, snapshot)
-      // A version that the save has raised in advance would make every retry fail.
-      if (isChanged && host.rows.isVersionChange(differences(copy.fields(snapshot), copy.fields(now))))
-        copy.revert(snapshot)
-      else if (isChanged && error instanceof TimeoutError && !durable) this.isPartlySaved = copy.isUnconfirmed = true
-      // Keeps later changes from a save that is still running, unless it may yet have to undo its own.
-      if (error instanceof TimeoutError && !this.isPartlySaved) copy.detach()
+      this.#recover(copy, snapshot, error, system.now() - startMs)
       throw error
     }
     copy.markSaved()
@@ -324,6 +315,27 @@ export class KeyStore {
     host.checkpoints.saveMs = system.now() - startMs
     host.savedAtMs = Math.max(host.savedAtMs, startMs)
     this.#refusals = this.#guesses = undefined
+  }
+
+  /** Prepares a copy for the retry of an unsuccessful save, which may have changed its state. */
+  #recover(copy: Copy, snapshot: Uint8Array, error: unknown, durationMs: number): void {
+    const { rows, settings } = this.#host
+    copy.addAttempt(snapshot, error instanceof RefusedError, durationMs) // mutant: remember-attempt
+    this.#watch()
+    const now = copy.snapshot()
+    const changes = isSameBytes(now, snapshot) ? [] : differences(copy.fields(snapshot), copy.fields(now))
+    // A version that the save has raised in advance would make every retry fail.
+    if (changes.length > 0 && rows.isVersionChange(changes)) return copy.revert(snapshot)
+    const cleared = changes.filter(({ before, after }) => !isEmpty(before) && isEmpty(after))
+    if (changes.length > 0 && cleared.length === 0) copy.addAttempt(now, error instanceof RefusedError, durationMs)
+    if (!(error instanceof TimeoutError) || settings.durable) return
+    // Only the save itself will know whether to return a buffer. A dirty flag can safely be set again.
+    if (cleared.some(({ before }) => before !== true)) this.isPartlySaved = copy.isUnconfirmed = true
+    else {
+      const flags = cleared.map((each) => ({ ...each, after: true }))
+      // Keeps later changes from the save that is still running.
+      copy.detach(flags.length > 0 ? withFields(now, flags, this.#entry.key, settings) : now)
+    }
   }
 
   /** `false` may mean a stale copy or a failing database, so the row decides. Rethrows if changes remain unsaved. */

@@ -184,7 +184,10 @@ export class RowComparison {
       // A nested version may belong to a related row that `save` never writes.
       const isOfRow = path.length === 1 || this.#setBySave.has(path.join('.')) || attempts.at(-1)?.isRefused === true
       if (this.isVersion(each)) return isOfRow && !isEqual(after, own) && !(numberOf(after) < numberOf(own))
-      const isOwn = isPartOf(after, own) || attempts.some(({ value }) => isPartOf(after, at(value, path)))
+      // The database may replace fields of the items that a save with an unknown outcome has added.
+      const mayBeFrom = ({ value, isRefused }: Known['attempts'][number]): boolean =>
+        isPartOf(after, at(value, path)) || (!isRefused && lengthOf(after) === lengthOf(at(value, path)))
+      const isOwn = isPartOf(after, own) || attempts.some(mayBeFrom)
       return hasGrown(each) && !isOwn && includesAll(own, before) && !isEqual(own, before)
     })
   }
@@ -210,7 +213,7 @@ export class RowComparison {
 export const hasOtherData = ({ unexplained }: Comparison): boolean =>
   unexplained.length > 0 && !unexplained.some(({ after }) => isEmpty(after))
 
-const isEmpty = (value: unknown): boolean =>
+export const isEmpty = (value: unknown): boolean =>
   !value || includesAll([], value) || (value instanceof Uint8Array && !value.some(Boolean))
 
 /** Whether `state` still has the value that a difference starts from. */

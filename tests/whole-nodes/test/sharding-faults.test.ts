@@ -125,6 +125,34 @@ it.each([
   expect(database.get('x')?.ops).toEqual([expect.anything(), 'next'])
 })
 
+it('a hung save that has cleared a dirty flag does not delay a handover', async () => {
+  const { cluster, database, start, save, job, finish } = scene()
+  const saveWith = (write: typeof save) => (key: string, room: Room & { isDirty?: boolean }) =>
+    room.isDirty ? write(key, Object.assign(room, { isDirty: false })) : undefined
+  const a = await start('a', { save: saveWith(never) })
+  await finish(a.rooms.for('x').run(job((room) => void Object.assign(room, { ops: [1], isDirty: true }))))
+  await cluster.wait(16_000)
+  await start('b', { save: saveWith(save) })
+  await finish(a.node.leave(), 3000)
+  await cluster.wait(5000)
+  expect(database.get('x')?.ops).toEqual([1])
+})
+
+it('a commit whose reply is lost is no conflict if the database replaces a field of each item', async () => {
+  const { cluster, database, start, finish } = scene()
+  const save = (key: string, { ops }: Room) => {
+    const isFirst = !database.has(key)
+    database.set(key, { ops: ops.map((op) => ({ ...Object(op), at: 'server time' })) })
+    if (!isFirst) return
+    void rooms.for(key).append({ text: 'second', at: 'client time' })
+    fail()
+  }
+  const { rooms } = await start('a', { save })
+  await finish(rooms.for('x').append({ text: 'first', at: 'client time' }))
+  await cluster.wait(15_000)
+  expect(database.get('x')?.ops).toMatchObject([{ text: 'first' }, { text: 'second' }])
+})
+
 it('the version of a related row proves no other writer', async () => {
   const { cluster, database, start, save, finish } = scene()
   const settings = { version: 1, theme: 'light' }
