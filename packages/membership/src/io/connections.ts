@@ -55,6 +55,8 @@ export class Connections {
   readonly #handlerFailed: (error: unknown) => void
   readonly #isOff: boolean
   readonly #open = new Set<TransportStream>()
+  /** For each outbound handshake in flight, the function that fails it. */
+  readonly #handshakes = new Set<(error: Error) => void>()
   #handler: ConnectionHandler | undefined
   #seqNo = 0
   #stopped = false
@@ -101,6 +103,8 @@ export class Connections {
   /** Closes all connections. */
   stop(): void {
     this.#stopped = true
+    // A stream reports its close in a later turn, so a handshake's timer would outlive the member.
+    for (const fail of this.#handshakes) fail(closed())
     for (const stream of this.#open) stream.destroy()
   }
 
@@ -125,6 +129,7 @@ export class Connections {
       const settle = (): boolean => {
         if (isSettled) return false
         isSettled = true
+        this.#handshakes.delete(fail)
         disarm()
         return true
       }
@@ -133,6 +138,7 @@ export class Connections {
         stream.destroy()
         reject(error)
       }
+      this.#handshakes.add(fail)
       const disarm = system.arm(tuning.streamTimeoutMs, () =>
         fail(failed(`${remote} did not answer within ${tuning.streamTimeoutMs} ms`)),
       )
@@ -174,8 +180,7 @@ export class Connections {
         onClose: (error) => {
           this.#open.delete(stream)
           if (following) following.onClose(error)
-          else
-            fail(this.#stopped ? closed() : failed(`${remote} closed the stream${error ? `: ${error.message}` : ''}`))
+          else fail(failed(`${remote} closed the stream${error ? `: ${error.message}` : ''}`))
         },
       })
       const { self } = this.#members()
