@@ -127,7 +127,7 @@ it.each([
 
 it('a hung save that has cleared a dirty flag does not delay a handover', async () => {
   const { cluster, database, start, save, job, finish } = scene()
-  const saveWith = (write: typeof save) => (key: string, room: Room & { isDirty?: boolean }) =>
+  const saveWith = (write: typeof save | typeof never) => (key: string, room: Room & { isDirty?: boolean }) =>
     room.isDirty ? write(key, Object.assign(room, { isDirty: false })) : undefined
   const a = await start('a', { save: saveWith(never) })
   await finish(a.rooms.for('x').run(job((room) => void Object.assign(room, { ops: [1], isDirty: true }))))
