@@ -55,8 +55,8 @@ const pushPull = Buffer.from('0683a44a6f696ec2ac5573657253746174654c656e00a54e6f
 const nil = Uint8Array.of(0xc0)
 const asStream = (message: Uint8Array) => Buffer.concat([Uint8Array.of(2), message])
 
-// The cases run concurrently, because they mostly wait.
-it.concurrent.for([
+// One case at a time: together they cause 8,800 reads per second in one event loop, which then misses probe timeouts.
+it.for([
   ['mimir', 'silent connections', nothing],
   ['mimir', 'packets that never end', packet],
   ['mimir', 'messages that never end', asStream(userMessage)],
