@@ -3,6 +3,7 @@ import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig, type TestProjectInlineConfiguration, type TestUserConfig } from 'vitest/config'
+import { isFull } from './vitest.runs.ts'
 import { nativeSources, shared, usual } from './vitest.shared.ts'
 
 /** Tests that bundle an application and run it, and the tests of the gate, which start Vitest. */
@@ -22,6 +23,13 @@ const simulations = [
   'packages/kv/test/{anti-entropy,dissemination}.test.ts',
   'packages/membership/test/{forged-members,forged-suspicions,invariants}.test.ts',
   'packages/simulator/test/{bytes,checkers/laws,determinism}.test.ts',
+]
+/** Simulations that only a full run includes: tests of the simulators themselves, large tables and long churn. */
+const longSimulations = [
+  'tests/experiments/test/{kv/trial,ticks,workers}.test.ts',
+  'tests/whole-nodes/test/presence-cost.test.ts',
+  'packages/membership/test/{forged-members,forged-suspicions}.test.ts',
+  'packages/simulator/test/{bytes,determinism}.test.ts',
 ]
 /** Floods, size limits, and outages and restarts that take seconds of real time. */
 const load = [
@@ -101,7 +109,12 @@ export default defineConfig({
       }),
       project('heap', { include: heap, isolate: true }),
       project('programs', { include: programs }),
-      project('simulations', { include: simulations, execArgv: largeHeap, testTimeout: 60_000 }),
+      project('simulations', {
+        include: simulations,
+        exclude: isFull ? [] : longSimulations,
+        execArgv: largeHeap,
+        testTimeout: 60_000,
+      }),
       project('load', { include: load }),
       project('docs', { include: ['docs/test/*.test.ts'] }),
       'examples/*',

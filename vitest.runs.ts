@@ -1,5 +1,5 @@
 /** Long tests are short by default. HEARSAY_TEST_RUNS=full runs them in full, as `npm run nightly` does. */
-const isFull = process.env.HEARSAY_TEST_RUNS === 'full'
+export const isFull = process.env.HEARSAY_TEST_RUNS === 'full'
 /** Minimum number of runs. Nearly every property failure seen so far occurred within this number. */
 const FEWEST_RUNS = 20
 

@@ -1,10 +1,10 @@
 // Tests the published packages as users receive them. Each is built, packed and linted. All are installed from their
 // tarballs into an empty folder and used through import, require, TypeScript and their README samples. Each is also
-// checked with only its declared dependencies. The runtime-dependent code runs on the oldest and the newest Node.js, on
-// Deno and on Bun. Ends with "N passed, N failed". The suite needs Go and etcd.
+// checked with only its declared dependencies. The runtime-dependent code runs on the oldest Node.js. Ends with
+// "N passed, N failed". The suite needs Go and etcd.
 //
 // A full run also publishes to a local registry and installs from it, builds and installs the first release, runs attw
-// on every package, and runs the runtime-dependent code on every supported line of Node.js.
+// on every package, and runs the runtime-dependent code on every supported line of Node.js, on Deno and on Bun.
 //
 //   node tests/packages/main.mjs                              with the current Node.js, as in the gate
 //   node tests/packages/main.mjs --full                       the full run, as in the nightly stage
@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root } from '../../scripts/lock.mjs'
-import { NEWEST_NODE, nodeBinary, OLDEST_NODE, SUPPORTED_NODES } from '../../scripts/node-binary.mjs'
+import { nodeBinary, OLDEST_NODE, SUPPORTED_NODES } from '../../scripts/node-binary.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { RELEASES, requireHistory } from '../../scripts/releases.mjs'
@@ -94,7 +94,9 @@ try {
   await checkStored(join(work, latest), folder, work, latest)
   for (const version of values.node.split(',').filter(Boolean))
     await checkUse(folder, packages, programs, nodeBinary(version))
-  await checkRuntimes(folder, (values.full ? SUPPORTED_NODES : [OLDEST_NODE, NEWEST_NODE]).map(nodeBinary))
+  await checkRuntimes(folder, (values.full ? SUPPORTED_NODES : [OLDEST_NODE]).map(nodeBinary), {
+    withDenoAndBun: values.full,
+  })
   console.log('\npacked sizes:')
   for (const { name } of packages)
     console.log(`  ${name.padEnd(22)} ${String(statSync(tarballs[name]).size).padStart(8)} bytes`)

@@ -16,10 +16,10 @@ import {
 } from './runtimes-tls.mjs'
 
 /**
- * Checks each executable in `nodes`, Deno and Bun. `folder` has the packages installed, and its parent takes temporary
- * files.
+ * Checks each executable in `nodes`, and optionally Deno and Bun. `folder` has the packages installed, and its parent
+ * takes temporary files.
  */
-export async function checkRuntimes(folder, nodes) {
+export async function checkRuntimes(folder, nodes, { withDenoAndBun }) {
   copyFileSync(new URL(PROGRAM, import.meta.url), join(folder, PROGRAM))
   const certificates = await createCertificates(folder)
   const runtimes = nodes.map((node) => ({
@@ -27,7 +27,7 @@ export async function checkRuntimes(folder, nodes) {
     command: [node],
     node,
   }))
-  await check('fetch Deno and Bun', () => runtimes.push(...fetchDenoAndBun(`${folder}-runtimes`)))
+  if (withDenoAndBun) await check('fetch Deno and Bun', () => runtimes.push(...fetchDenoAndBun(`${folder}-runtimes`)))
   const own = [process.execPath]
   for (const { name, command, node } of runtimes) {
     const checks = {
