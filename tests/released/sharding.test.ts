@@ -65,3 +65,34 @@ it.each([
   const byCaller = ledger.flatMap((list) => [0, 1].map((caller) => list.filter((call) => call % 2 === caller)))
   expect(byCaller).toEqual(byCaller.map((list) => list.toSorted((a, b) => a - b)))
 })
+
+it('unsaved changes from a host of ac46a89 survive a failure of their first save', async () => {
+  const cluster = new MixedCluster()
+  let row = { stock: 100, views: 7 }
+  let hasFailed = false
+  const start = async (name: string, version: Version) => {
+    const { shardedState } = version === 'today' ? today : await importReleased<typeof today>(version, 'sharding')
+    const node = await cluster.start(name, version)
+    const starting = shardedState(node, 'items', {
+      system: cluster.world.system(name),
+      logger: { warn: () => {} },
+      load: () => ({ ...row }),
+      save: (_, item): void => {
+        if (!hasFailed) {
+          hasFailed = true
+          cluster.world.schedule(5, () => void second.items.for('x').view())
+          throw new Error('the table is locked')
+        }
+        row = { ...item }
+      },
+      methods: { sell: (item) => --item.stock, view: (item) => ++item.views },
+    })
+    return { node, items: await cluster.finish(starting) }
+  }
+  const first = await start('first', 'ac46a89')
+  await cluster.finish(first.items.for('x').sell())
+  const second = await start('second', 'today')
+  await cluster.finish(first.node.leave())
+  await cluster.wait(10_000)
+  expect(row).toEqual({ stock: 99, views: 8 })
+})

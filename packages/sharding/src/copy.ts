@@ -21,7 +21,7 @@ import {
 } from './snapshots.ts'
 
 const NO_ATTEMPTS: readonly Attempt[] = []
-/** Number of attempts that are always remembered. Further ones must have timed out, and fit into the size below. */
+/** Number of attempts that are always remembered. After a timeout, further ones are kept up to the size below. */
 const FEW_ATTEMPTS = 8
 const ATTEMPTS_BYTES = 4 * 1024 * 1024
 /** A save that takes this long to fail has presumably timed out, and is still queued in the database. */
@@ -42,6 +42,8 @@ export class Copy {
   #fingerprint: Uint8Array | undefined
   /** The unsaved snapshot that arrived. Its sender saves it too, if the acknowledgement is lost. */
   #inherited: Uint8Array | undefined
+  /** Whether one of the attempts has timed out. Later failures must not evict it. */
+  #hasTimedOut = false
   /** The snapshot, while there is no object. */
   #bytes: Uint8Array | undefined
   /** The application's object, or `undefined` while the copy is a snapshot. */
@@ -173,7 +175,8 @@ export class Copy {
   addAttempt(snapshot: Uint8Array, isRefused: boolean, durationMs: number): void {
     if (this.attempts.some(([bytes, was]) => was === isRefused && isSameBytes(snapshot, bytes))) return
     const { length } = this.attempts
-    const limit = durationMs < TIMED_OUT_MS ? 0 : Math.min(MAX_SAVE_ATTEMPTS, ATTEMPTS_BYTES / snapshot.length)
+    this.#hasTimedOut = durationMs >= TIMED_OUT_MS || (this.#hasTimedOut && length > 0)
+    const limit = this.#hasTimedOut ? Math.min(MAX_SAVE_ATTEMPTS, ATTEMPTS_BYTES / snapshot.length) : 0
     const excess = length < Math.max(FEW_ATTEMPTS, limit) ? 0 : 1
     this.attempts = [...this.attempts.toSpliced(-FEW_ATTEMPTS / 2, excess), [snapshot, isRefused]]
   }
@@ -196,6 +199,7 @@ export class Copy {
     return {
       current: this.fields(),
       base: this.fields(this.base),
+      hasBase: this.base !== undefined,
       hasUnreadSave: this.hasUnreadSave,
       isPartial: isPartial(this.snapshot()),
       loaded: this.fields(this.loaded),

@@ -11,7 +11,7 @@ import type { Settings } from './options.ts'
 import type { PartitionWatch } from './partition-watch.ts'
 import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
-import { hasOtherData, isEmpty, isSameIn, isTime, type RowComparison } from './row-comparison.ts'
+import { hasAdvanced, hasOtherData, isEmpty, isSameIn, isTime, type RowComparison } from './row-comparison.ts'
 import { type Reading, readRow } from './row-reading.ts'
 import { isPartial, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
@@ -20,6 +20,8 @@ import { TimeoutError } from './time-limit.ts'
 const LATE_COMMIT_MS = 60_000
 /** How long after its timeout a hanging save blocks the next one. */
 const HUNG_SAVE_MS = 15_000
+/** How long the refused save of a state without a version is retried before its row is checked. */
+const UNCHECKED_RETRY_MS = 500
 /** Number of refusals, each after a successful save of another key, that rule out a failing database. */
 const CONCLUSIVE_REFUSALS = 7
 /** Time for which a copy must be refused, while its row has other data, to be stale on an otherwise idle host. */
@@ -68,6 +70,8 @@ export class KeyStore {
   #wasUnreachable = false
   /** The current series of refused saves. `count` counts those that each followed a save of another key. */
   #refusals: { readonly firstAtMs: number; readonly lastAtMs: number; readonly count: number } | undefined
+  /** Whether the last check has found data in the row that the copy cannot explain. */
+  #hasReadOtherData = false
   /** A row that may be another writer's. Only reading back the next save can tell. */
   #suspect: Reading | undefined
   /**
@@ -187,7 +191,9 @@ export class KeyStore {
       if (updates.length === 0 || tokens.length > 0) throw error
       host.isVersionInRow = true
       // The calls may be saved only if they have run on exactly the data of the row.
-      const isSameData = differences(copy.fields(copy.base), row.fields()).every(host.rows.isVersion)
+      const [version, ...others] = differences(copy.fields(copy.base), row.fields())
+      const isSameData =
+        version && others.length === 0 && host.rows.isVersion(version) && isSameIn(copy.fields(), version)
       if (!isSameData || isPartial(snapshot) || (copy.state && hasHiddenProperties(copy.state))) throw error
       copy.adopt(updates)
       await this.#save(copy.snapshot())
@@ -230,8 +236,10 @@ export class KeyStore {
     const isContended = isDirty && (this.doubt() > Doubt.none || this.#host.partitions.isSplit)
     // A load may renew a token that a partial outline hides, so such a copy is checked only with good reason.
     const isCheckable = !isPartial(snapshot) || this.isNeeded || this.copy!.doubt > Doubt.none
+    // A refused save is retried before the next load, so that only the database's own answer counts against the copy.
+    const isPlainRetry = isDirty && this.#refusals !== undefined && !this.isNeeded && !this.#hasReadOtherData
     // mutant: check-before-saving
-    if (isCheckable && (isContended || this.isWatching || (this.hasFailedMethod && !isDirty))) {
+    if (isCheckable && (isContended || (this.isWatching && !isPlainRetry) || (this.hasFailedMethod && !isDirty))) {
       const reading = await this.#check().catch((error: unknown) => this.#checkFailed(error, isDirty))
       // That load may have renewed an ETag which the application keeps elsewhere, so a retry could overwrite the row.
       if (reading && hasOtherData(reading) && this.#refusals && !isContended && this.copy!.base)
@@ -315,6 +323,7 @@ export class KeyStore {
     host.checkpoints.saveMs = system.now() - startMs
     host.savedAtMs = Math.max(host.savedAtMs, startMs)
     this.#refusals = this.#guesses = undefined
+    this.#hasReadOtherData = false
   }
 
   /** Prepares a copy for the retry of an unsuccessful save, which may have changed its state. */
@@ -345,7 +354,10 @@ export class KeyStore {
     const now = this.#host.settings.system.now()
     const { firstAtMs = now, lastAtMs = now, count = 0 } = this.#refusals ?? {}
     this.#refusals = { firstAtMs, lastAtMs: now, count: this.#host.savedAtMs > lastAtMs ? count + 1 : count }
-    await this.#check()
+    // Without a version, a brief failure of the database is the likelier cause, and only a retry can show it.
+    const isUnversioned = !this.#host.rows.isVersioned && this.#host.isVersionInRow === false
+    const isUncontended = this.doubt() === Doubt.none && !this.#host.partitions.isSplit
+    if (!isUnversioned || !isUncontended || now - firstAtMs >= UNCHECKED_RETRY_MS) await this.#check()
     if (!this.copy!.isDirty()) return
     if (this.#refusals) {
       this.#host.refusedAtMs = now
@@ -383,9 +395,11 @@ export class KeyStore {
     const epoch = this.#epoch
     const isContended = doubt > Doubt.none || partitions.isSplit
     // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.
-    const hadRival = doubt === Doubt.absence || (this.#wasUnreachable && partitions.isMinority)
+    const wasCutOff = this.#wasUnreachable && partitions.isMinority && this.#host.savedAtMs < partitions.failedAtMs
+    const hadRival = doubt === Doubt.absence || wasCutOff
     const reading = await readRow(copy, () => this.#load(), rows, hadRival, isContended)
     const { row, ambiguous, unexplained } = reading
+    this.#hasReadOtherData = hasOtherData(reading)
     const hasFailed = this.#refusals !== undefined || this.#wasUnreachable
     if (this.#isStale(copy, reading, hadRival)) {
       // Only a member that was declared dead has certainly shared its keys.
@@ -399,7 +413,8 @@ export class KeyStore {
         (isContended && !isSameBytes(row.base!, copy.base) && rows.mayBeCoincidence(row.fields(), copy.known()))
       )
         reports.possibleConflict(this.#entry.key, doubt > Doubt.none || wasRefused ? -1 : epoch)
-      if (hadRival && reading.isRebuilt && !rows.isVersioned && reading.tokens.length === 0)
+      const isUndecided = reading.isRebuilt || (copy.base === undefined && unexplained.length > 0)
+      if (hadRival && isUndecided && !rows.isVersioned && reading.tokens.length === 0)
         reports.possibleOverwrite(this.#entry.key)
       const rolledBack = hasFailed && !hadRival ? rows.rolledBack(copy.fields(row.base!), copy.known()) : []
       const isInexact = ambiguous.length + unexplained.length > 0
@@ -428,9 +443,13 @@ export class KeyStore {
     const hadRival = copy.doubt === Doubt.absence
     const exists = showsWrite || hadRival || tokens.length > 0 || updates.some(rows.isVersion)
     // What the other holder may have reverted is taken from the row, as after a reload.
-    const current = hadRival && attempt < 0 ? copy.fields() : undefined
+    const current = hadRival && attempt < 0 && copy.base ? copy.fields() : undefined
     const reverted = current ? ambiguous.filter((each) => isSameIn(current, each)) : []
-    const guesses = exists ? volatile : [...updates, ...volatile]
+    // A save whose reply was lost may have left a time that the next save has to match.
+    const mayLackTime = this.#refusals !== undefined && this.isNeeded && !hadRival
+    const found = mayLackTime ? differences(copy.fields(copy.base), row.fields()) : []
+    const times = found.filter((each) => isTime(each) && hasAdvanced(each))
+    const guesses = [...(exists ? [] : updates), ...volatile, ...times]
     this.#guesses = guesses.length > 0 ? guesses : undefined
     if (!exists) return
     const isVersion = (each: Difference): boolean => !isTime(each) || this.#refusals !== undefined
@@ -460,7 +479,7 @@ export class KeyStore {
     const refusedMs = this.#refusals ? this.#refusals.lastAtMs - this.#refusals.firstAtMs : -1
     const isRejected =
       hasOtherData(reading) && refusedMs >= (isVersionInRow || copy.doubt > Doubt.none ? 0 : CONCLUSIVE_REFUSAL_MS)
-    return isConclusive || isRejected || hadRival
+    return isConclusive || isRejected || (hadRival && copy.base !== undefined)
   }
 
   /** Passes a copy to `onConflict`, or reports it, if it has changes that the kept copy may lack. */

@@ -35,6 +35,8 @@ export class PartitionWatch {
   epoch = 0
   /** Until this time, saves wait to learn whether this member was declared dead. */
   verdictAtMs = 0
+  /** When a host was last declared dead. */
+  failedAtMs = Number.NEGATIVE_INFINITY
 
   /** `returned` is called when other hosts may have acquired this member's shards. */
   constructor({ system, minMembers }: Settings, placement: Placement, returned: (wasDead: boolean) => void) {
@@ -98,6 +100,7 @@ export class PartitionWatch {
       const hostCount = new Set([...hosts, name]).size
       const untilMs =
         this.#system.now() + (2 * this.#minMembers > hostCount + this.#failed.size ? STOPPED_HOST_MS : FAILED_HOST_MS)
+      this.failedAtMs = this.#system.now()
       this.#failed.set(name, { incarnation, untilMs, hostCount })
       if (this.#failed.size > MAX_FAILED_HOSTS) this.#failed.delete(this.#failed.keys().next().value!)
     } else if (failure && type === 'join' && incarnation - failure.incarnation >= RESTART_INCARNATIONS) {

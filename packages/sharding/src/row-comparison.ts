@@ -20,6 +20,8 @@ export interface Known {
   readonly current: unknown
   /** The state when it was last loaded or saved. */
   readonly base: unknown
+  /** False for a copy from an earlier release. `base` is then the current state, and any field may be unsaved. */
+  readonly hasBase: boolean
   /** The last row that showed no other writer. */
   readonly loaded: unknown
   /** Whether the copy has been saved since that row was loaded. */
@@ -114,7 +116,18 @@ export class RowComparison {
       closest = next
       distance = length
     }
-    return closest
+    return (!hadRival && this.#asPartialWrite(closest, known)) || closest
+  }
+
+  /** A save with several statements can fail between them. The row then has its version, and only some of its data. */
+  #asPartialWrite(comparison: Comparison, { attempts }: Known): Comparison | undefined {
+    const { updates, unexplained } = comparison
+    const versions = unexplained.filter(this.isVersion)
+    const data = unexplained.filter((each) => !this.isVersion(each) && !isTime(each))
+    const isWritten = ({ path, after }: Difference): boolean =>
+      attempts.some(({ value, isRefused }) => !isRefused && isEqual(after, at(value, path)))
+    if (data.length === 0 || !data.every(isWritten)) return undefined
+    return { ...comparison, showsWrite: true, updates: [...updates, ...versions], unexplained: [] }
   }
 
   #compareWith(attempt: number, row: unknown, known: Known, hadRival: boolean): Comparison {
@@ -124,6 +137,8 @@ export class RowComparison {
     const found = differences(written, row)
     const hasNewVersion = found.some(this.isVersion)
     const isRewritten = hadRival || hasNewVersion
+    const isUnchanged = (each: Difference): boolean =>
+      isSameIn(current, each) && (known.hasBase || this.isVersion(each))
     const kindOf = (each: Difference): 'updates' | 'ambiguous' | 'unexplained' | 'unstored' => {
       const { path, after } = each
       if (isEqual(after, at(loaded, path))) {
@@ -132,11 +147,11 @@ export class RowComparison {
       }
       const isVersion = this.isVersion(each)
       const mayHideRival = known.isPartial && hadRival && isVersion && !isStep(each)
-      const isUntouched = isSameIn(current, each) && isSameIn(previous, each)
+      const isUntouched = isUnchanged(each) && isSameIn(previous, each)
       if (isUnread && hasAdvanced(each) && isUntouched && !mayHideRival) return 'updates'
       // Without a version, a change to a column that no method has touched is no conflict.
-      if (hadRival && isUntouched && isScalar(after) && path.length > 0 && !hasNewVersion && !known.isPartial)
-        return 'updates'
+      const isColumn = path.length > 0 && (isScalar(after) || !isEmpty(after))
+      if (hadRival && isUntouched && isColumn && !hasNewVersion && !known.isPartial) return 'updates'
       if (isUnread && !isVersion && (isTime(each) || this.#mayBeTruncated(each, loaded))) return 'ambiguous'
       // The methods may write the row themselves.
       const mayBeCounted = hadRival && typeof after === 'number' && !isVersion
@@ -147,7 +162,7 @@ export class RowComparison {
     const [updates, ambiguous, unexplained] = [ofKind('updates'), ofKind('ambiguous'), ofKind('unexplained')]
     // A new version with the same data is harmless. It may be that of a save whose changes are not visible in the row.
     const mayHaveCommitted = !hadRival && attempts.some(({ isRefused }) => !isRefused)
-    const isSameData = unexplained.every((each) => isSameIn(current, each) && (this.isVersion(each) || isTime(each)))
+    const isSameData = unexplained.every((each) => isUnchanged(each) && (this.isVersion(each) || isTime(each)))
     if (isSameData && (mayHaveCommitted || (ambiguous.length === 0 && !known.isPartial)))
       updates.push(...unexplained.splice(0))
     if (this.#hasSameVersion(row, base)) ambiguous.push(...unexplained.splice(0))
@@ -224,7 +239,7 @@ export const isTime = ({ before, after }: Difference): boolean =>
   [before ?? after, after].every((value) => numberOf(value) >= FIRST_TIMESTAMP)
 
 /** A version may be a number, a string, a time, or bytes as in SQL Server. */
-const hasAdvanced = ({ path, before, after }: Difference): boolean =>
+export const hasAdvanced = ({ path, before, after }: Difference): boolean =>
   path.length > 0 &&
   (isScalar(after) || after instanceof Uint8Array) &&
   !isEmpty(after) &&

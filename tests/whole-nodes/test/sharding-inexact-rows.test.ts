@@ -1,0 +1,102 @@
+// Goal: a row that differs from the saved state is not taken for another writer's, nor the reverse. Method: whole nodes
+// on virtual time, with the acknowledged calls as the oracle.
+import { expect, it } from 'vitest'
+import { codeOf, fail, type Room, scene } from './sharding-scene.ts'
+import { upTo } from './topic-cluster.ts'
+
+it.each([3, 4])('a save of version %i that fails between its two statements is repeated', async (failing) => {
+  const { cluster, database, start, job, finish } = scene()
+  let header = { count: 0, version: 1 }
+  const { rooms } = await start('a', {
+    load: (key: string) => ({ ...header, ops: [...(database.get(key)?.ops ?? [])] }),
+    save: (key: string, room: Room & typeof header) => {
+      if (room.version !== header.version) return false
+      header = { count: room.count, version: ++room.version }
+      return header.version === failing ? fail() : database.set(key, { ops: [...room.ops] })
+    },
+  })
+  for (const op of upTo(4)) {
+    await finish(rooms.for('x').run(job((room) => (room.count = room.ops.push(op)))))
+    await cluster.wait(6000)
+  }
+  expect([header.count, database.get('x')?.ops]).toEqual([4, upTo(4)])
+})
+
+it('a save that is conditional on a time continues after a lost reply', async () => {
+  const { cluster, start, job, finish } = scene()
+  let row = { ops: [] as unknown[], updatedAt: 17e11 }
+  let saveCount = 0
+  const { rooms } = await start('a', {
+    load: () => ({ ...structuredClone(row), isTyping: false }),
+    save: (_: string, room: typeof row) => {
+      if (room.updatedAt !== row.updatedAt) return false
+      row = { ops: [...room.ops], updatedAt: row.updatedAt + 3000 }
+      return ++saveCount === 3 ? fail() : Object.assign(room, { updatedAt: row.updatedAt })
+    },
+  })
+  for (const op of upTo(5)) {
+    await finish(op === 2 ? rooms.for('x').run(job((room) => (room.isTyping = true))) : rooms.for('x').append(op))
+    await cluster.wait(6000)
+  }
+  expect(row.ops).toEqual([0, 1, 3, 4])
+})
+
+it.each(['one false', 'an outage', 'an error long after a crash'])(
+  'trimmed text costs no call after %s',
+  async (fault) => {
+    const { cluster, database, start, finish } = scene()
+    let failures = 0
+    let isDown = false
+    const options = {
+      load: (key: string) => ({ ops: isDown ? [] : [...(database.get(key)?.ops ?? [])] }),
+      save: (key: string, { ops }: Room) => {
+        if (isDown || failures-- > 0) return fault.includes('error') && fail()
+        return database.set(key, { ops: ops.map((op) => String(op).trim()) })
+      },
+    }
+    const { rooms } = await start('a', options)
+    if (fault.includes('crash')) {
+      const { process } = await start('b', options)
+      await cluster.wait(2000)
+      process.crash()
+      await cluster.wait(30_000)
+    }
+    for (const op of ['a', ' b ', 'c', 'd']) {
+      failures = op === 'c' ? 1 : 0
+      isDown = op === 'c' && fault === 'an outage'
+      await finish(rooms.for('x').append(op))
+      await cluster.wait(6000)
+    }
+    expect(database.get('x')?.ops).toEqual(['a', 'b', 'c', 'd'])
+  },
+)
+
+it('a list that changes in another table during a pause costs no call', async () => {
+  const { cluster, database, start, save, finish } = scene()
+  const users = ['u1']
+  const load = (key: string) => ({ ops: [...(database.get(key)?.ops ?? [])], users: [...users] })
+  const { rooms, process } = await start('a', { load, save })
+  await start('client', { host: false })
+  await cluster.wait(3000)
+  await finish(rooms.for('x').append(1))
+  process.pause(20_000)
+  users.push('u2')
+  await cluster.wait(30_000)
+  expect(database.get('x')).toEqual({ ops: [1], users })
+})
+
+it('a durable call stays refused if another writer has changed data that is named like a version', async () => {
+  const { cluster, start, job, finish } = scene()
+  let row = { revision: 0, version: 1 }
+  const save = (_: string, { revision, version }: typeof row) => {
+    if (version !== row.version) return false
+    row = { revision, version: version + 1 }
+    return true
+  }
+  const { rooms } = await start('a', { durable: true, load: () => ({ ...row }), save })
+  await cluster.wait(5000)
+  const next = () => finish(codeOf(rooms.for('x').run(job((room) => (room.revision = Number(room.revision) + 1)))))
+  expect(await next()).toBe(1)
+  row = { revision: 2, version: 3 }
+  expect([await next(), await next()]).toEqual(['NOT_SAVED', 3])
+})
