@@ -11,7 +11,6 @@ import { type Attempt, type DeliveredKey, Doubt, type History, type Lineage, MAX
 import type { Known } from './row-comparison.ts'
 import {
   decodeSnapshot,
-  define,
   encodeOutline,
   encodeSnapshot,
   isOutline,
@@ -181,6 +180,11 @@ export class Copy {
     this.attempts = [...this.attempts.toSpliced(-FEW_ATTEMPTS / 2, excess), [snapshot, isRefused]]
   }
 
+  /** Whether a save has an unknown outcome. */
+  get hasUnsettledSave(): boolean {
+    return this.attempts.some(([, isRefused]) => !isRefused)
+  }
+
   forgetRefusals(): void {
     this.attempts = this.attempts.filter(([, isRefused]) => !isRefused)
   }
@@ -220,9 +224,10 @@ export class Copy {
   /** Moves the data into the object of a later load, by whose identity the application may look up a token. */
   moveInto({ state: target }: Copy): void {
     if (this.#settings.snapshot || !isPlain(this.snapshot()) || !isExtensibleRecord(target)) return
-    const fields = Object.entries(this.restore())
+    const properties = Object.getOwnPropertyDescriptors(this.restore())
+    if (hasHiddenProperties(this.restore()) || Object.values(properties).some(({ get, set }) => get ?? set)) return
     for (const name of Object.keys(target)) Reflect.deleteProperty(target, name)
-    for (const [name, value] of fields) define(target, name, value)
+    Object.defineProperties(target, properties)
     this.state = target
   }
 
@@ -234,6 +239,8 @@ export class Copy {
   supersedes(other: Copy): boolean {
     const isDirty = this.isDirty()
     if (isDirty !== other.isDirty()) return isDirty // mutant: prefer-changes
+    // A copy that equals its base may have undone what such a save wrote.
+    if (!isDirty && this.hasUnsettledSave !== other.hasUnsettledSave) return this.hasUnsettledSave
     if (this.#origin === other.#origin)
       return (this.#revision - other.#revision || this.callCount - other.callCount) > 0
     const later = this.#syncedAtMs > other.#syncedAtMs ? this : other

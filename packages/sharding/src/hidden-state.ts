@@ -7,7 +7,7 @@ const HIDING_CODE = /#[\p{L}_$]|\[native code\]|(?<!return |Object\.assign\(|__p
 const hidingPrototypes = new WeakMap<object, boolean>()
 
 export const hasHiddenProperties = (object: object): boolean =>
-  !(Symbol.iterator in object) && Reflect.ownKeys(object).length > Object.keys(object).length
+  !Array.isArray(object) && !ArrayBuffer.isView(object) && Reflect.ownKeys(object).length > Object.keys(object).length
 
 export const mayHideState = (object: object): boolean =>
   isProxy(object) || 'toJSON' in object || hasHiddenProperties(object) || isHiding(Object.getPrototypeOf(object))

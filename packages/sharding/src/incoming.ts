@@ -55,11 +55,12 @@ export class Incoming {
    * only send them back.
    */
   offered(body: unknown, from: string): readonly number[] {
-    const { id, shards } = parseOffer(body)
+    const { id, shards, unsettledMs } = parseOffer(body)
     const known = this.#unfinished.get(id) ?? this.#finished.get(id) // mutant: remember-offer
     if (known) return known.accepted
     const { all, placement, partitions, isHosting, isLeaving } = this.#shards
     const { epoch } = partitions
+    this.#noteUnsettled(unsettledMs)
     const accepted: number[] = []
     const awaited = new Map<string, Entry>()
     for (const [index, isHeld, keys] of isHosting && !isLeaving ? shards : []) {
@@ -94,7 +95,8 @@ export class Incoming {
 
   /** Handles a delivery of snapshots. Returns false if the keys are not expected, so that the sender keeps them. */
   delivered(body: unknown): boolean {
-    const { id, keys } = parseDelivery(body)
+    const { id, keys, unsettledMs } = parseDelivery(body)
+    this.#noteUnsettled(unsettledMs)
     const transfer = this.#unfinished.get(id)
     if (transfer === undefined) return this.#finished.get(id)?.isComplete === true // mutant: remember-delivery
     transfer.lastActivityMs = this.#settings.system.now()
@@ -128,6 +130,10 @@ export class Incoming {
       if (!this.#shards.placement.isLive(transfer.from)) this.#finish(id, transfer)
       else if (now - transfer.lastActivityMs >= STATUS_AFTER_MS && !transfer.isCheckingStatus)
         void this.#checkStatus(id, transfer)
+  }
+
+  #noteUnsettled(ms: number | undefined): void {
+    if (ms) this.#shards.unsettledUntilMs = Math.max(this.#shards.unsettledUntilMs, this.#settings.system.now() + ms)
   }
 
   async #checkStatus(id: string, transfer: Transfer): Promise<void> {

@@ -101,7 +101,7 @@ export class KeyStore {
 
   /** Whether a saved copy may yet be needed to repair its row. */
   get isNeeded(): boolean {
-    return this.copy?.attempts.some(([, isRefused]) => !isRefused) === true
+    return this.copy?.hasUnsettledSave === true
   }
 
   /** Whether a check may have invalidated the copy's token. */
@@ -194,7 +194,12 @@ export class KeyStore {
       const [version, ...others] = differences(copy.fields(copy.base), row.fields())
       const isSameData =
         version && others.length === 0 && host.rows.isVersion(version) && isSameIn(copy.fields(), version)
-      if (!isSameData || isPartial(snapshot) || (copy.state && hasHiddenProperties(copy.state))) throw error
+      // The refused save may have emptied a buffer, which a retry would then not write.
+      const mayHaveChanged =
+        isPartial(snapshot) ||
+        !isSameBytes(snapshot, copy.snapshot()) ||
+        (copy.state && hasHiddenProperties(copy.state))
+      if (!isSameData || mayHaveChanged) throw error
       copy.adopt(updates)
       await this.#save(copy.snapshot())
     }
@@ -211,15 +216,16 @@ export class KeyStore {
     if (arrived.isDuplicateOf(own)) return
     const loser = isReplaced ? own : arrived
     // Its changes are merged or reported now, so their late commit must not cost the winner's changes too.
-    if (loser.isDirty() && !this.#host.rows.isVersioned)
+    if (loser.isDirty() && !this.#host.rows.hasVersion(loser.fields()))
       for (const attempt of loser.attempts) this.copy!.addAttempt(...attempt, LATE_COMMIT_MS)
     if (this.isWatching) this.#watch()
     await this.#discard(loser)
   }
 
-  /** Drops the copy, and reports it if it has unsaved changes. */
+  /** Drops the copy, and reports it if it has unsaved changes, or may be needed to repair its row. */
   lose(cause: unknown): void {
     if (this.copy?.isDirty()) this.#host.reports.loss(this.#entry.key, cause)
+    else if (this.isNeeded && !this.#host.rows.isVersioned) this.#host.reports.unsettled(this.#entry.key)
     this.copy = undefined
   }
 

@@ -192,7 +192,7 @@ export class Outgoing {
     )
     this.#transfers.set(id, transfer)
     for (const shard of batch.keys()) shard.isFrozen = true
-    const reply = await this.#ask(to, 'offer', { id, shards })
+    const reply = await this.#ask(to, 'offer', { id, shards, ...this.#unsettled() })
     const accepted = new Set(isShardList(reply) ? reply : [])
     for (const [shard, entries] of batch) {
       shard.isFrozen = false
@@ -244,7 +244,7 @@ export class Outgoing {
       const isLarge = sizeBytes > BYTES_PER_PIECE && !packing.isLegacy
       transfer.hasFailed ||= !(await (isLarge
         ? this.#sendPieces(transfer, keys)
-        : this.#send(transfer, 'deliver', { id, keys })))
+        : this.#send(transfer, 'deliver', { id, keys, ...this.#unsettled() })))
       if (transfer.hasFailed) for (const [key, copy] of copies) this.#takeBack(key, copy) // mutant: take-back
       for (const [key] of keys) transfer.remaining.delete(key)
     }
@@ -255,9 +255,14 @@ export class Outgoing {
     this.run()
   }
 
+  #unsettled(): Pick<Offer, 'unsettledMs'> {
+    const unsettledMs = this.#shards.unsettledUntilMs - this.#settings.system.now()
+    return unsettledMs > 0 ? { unsettledMs } : {}
+  }
+
   async #sendPieces(transfer: Transfer, keys: readonly DeliveredKey[]): Promise<boolean> {
     const { id } = transfer
-    const bytes = encodeData({ id, keys }, 'delivery', malformed)
+    const bytes = encodeData({ id, keys, ...this.#unsettled() }, 'delivery', malformed)
     for (let at = 0; at < bytes.length; at += BYTES_PER_PIECE) {
       const end = at + BYTES_PER_PIECE
       const piece: Piece = [id, transfer.nextPiece++, bytes.subarray(at, end), end >= bytes.length]

@@ -88,6 +88,8 @@ export type OfferedShard = readonly [index: number, isHeld: boolean, keys: reado
 export interface Offer {
   readonly id: string
   readonly shards: readonly OfferedShard[]
+  /** The time within which a durable save of the sender may still commit. The first release ignores it. */
+  readonly unsettledMs?: number
 }
 
 /** The id of a copy's load, the time since its last load or save, and the number of methods run since the load. */
@@ -126,7 +128,7 @@ export type DeliveredKey =
   | readonly [key: string, snapshot: Uint8Array, lineage: Lineage, history?: History]
 
 /** A request that carries the snapshots of an accepted offer. The reply says whether the receiver accepted the keys. */
-export interface Delivery {
+export interface Delivery extends Pick<Offer, 'unsettledMs'> {
   readonly id: string
   readonly keys: readonly DeliveredKey[]
 }
@@ -162,25 +164,25 @@ export function parseClaim(body: unknown): Claim {
 }
 
 export function parseOffer(body: unknown): Offer {
-  const { id, shards } = Object(body) as Offer
+  const { id, shards, unsettledMs = 0 } = Object(body) as Offer
   const isOffered = (shard: OfferedShard): boolean =>
     Array.isArray(shard) &&
     isShard(shard[0]) &&
     typeof shard[1] === 'boolean' &&
     isListOf(shard[2], (key) => isKey(key) && shardOf(key) === shard[0])
-  if (isKey(id) && isListOf(shards, isOffered, SHARD_COUNT)) return body as Offer
+  if (isKey(id) && isListOf(shards, isOffered, SHARD_COUNT) && Number.isFinite(unsettledMs)) return body as Offer
   throw malformed('offer')
 }
 
 export function parseDelivery(body: unknown): Delivery {
-  const { id, keys } = Object(body) as Delivery
+  const { id, keys, unsettledMs = 0 } = Object(body) as Delivery
   const isDelivered = (item: DeliveredKey): boolean =>
     Array.isArray(item) &&
     isKey(item[0]) &&
     (item.length === 1 ||
       (item[1] instanceof Uint8Array && isListOf(item[2], Number.isFinite) && item[2].length === 3)) &&
     (item[3] === undefined || isHistory(item[3]))
-  if (isKey(id) && isListOf(keys, isDelivered)) return body as Delivery
+  if (isKey(id) && isListOf(keys, isDelivered) && Number.isFinite(unsettledMs)) return body as Delivery
   throw malformed('delivery')
 }
 

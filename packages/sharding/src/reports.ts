@@ -66,6 +66,13 @@ export class Reports {
     logger.warn('a key was dropped without being handed over or saved, so its unsaved changes are lost', fields)
   }
 
+  unsettled(key: string): void {
+    const { logger, name } = this.#settings
+    const message =
+      'a key was saved and dropped, but an earlier save that failed may still overwrite its row; make save conditional'
+    logger.warn(message, { state: name, key, code: 'HEARSAY_SHARDING_CALLBACK_FAILED' })
+  }
+
   degraded(key: string, error: unknown): void {
     const { logger, name } = this.#settings
     const fields = { state: name, key, error: stackOf(error), code: 'HEARSAY_SHARDING_STATE_LOST' } as const

@@ -48,11 +48,13 @@ export interface Comparison {
 const VERSION_NAME = /^_*(_v|rev|revision|e_?tag|cas|(lock|row|resource)?_?version)$/i
 /** Numbers from this value on are timestamps rather than counters. */
 const FIRST_TIMESTAMP = 1e9
-/** Maximum number of fields that a sharded state remembers as being set by `save`, and as being stored. */
+/** Maximum number of fields that a sharded state remembers as set by `save`, as set by methods, and as stored. */
 export const MAX_LEARNED_FIELDS = 64
 
 export class RowComparison {
   readonly #setBySave = new Set<string>()
+  /** The fields in which a check has found unsaved changes. */
+  readonly #setByMethods = new Set<string>()
   /** A time counts as a version only after a refusal, because the database may replace it with its own. */
   readonly #timesSetBySave = new Set<string>()
   /** The fields that `load` has returned as they were saved, each with the length of its longest list. */
@@ -81,6 +83,14 @@ export class RowComparison {
   /** Whether a difference is a version that has advanced. */
   readonly isVersion = (each: Difference): boolean => hasAdvanced(each) && this.#isVersionField(each)
 
+  /** Like {@link isVersioned}, but also before the first successful save. */
+  hasVersion(state: unknown): boolean {
+    return (
+      this.isVersioned ||
+      (!ArrayBuffer.isView(state) && Object.keys(Object(state)).some((name) => VERSION_NAME.test(name)))
+    )
+  }
+
   #isVersionField({ path }: Difference): boolean {
     return VERSION_NAME.test(path.at(-1) ?? '') || this.#setBySave.has(path.join('.'))
   }
@@ -100,6 +110,8 @@ export class RowComparison {
 
   /** `hadRival` says that another holder has probably served the key, and `isContended` that one may have. */
   compare(row: unknown, known: Known, hadRival: boolean, isContended: boolean): Comparison {
+    for (const { path } of differences(known.base, known.current))
+      if (this.#setByMethods.size < MAX_LEARNED_FIELDS) this.#setByMethods.add(path.join('.'))
     const fromBase = differences(known.base, row)
     let closest = this.#compareWith(-1, row, known, hadRival)
     let distance = fromBase.length
@@ -116,16 +128,18 @@ export class RowComparison {
       closest = next
       distance = length
     }
-    return (!hadRival && this.#asPartialWrite(closest, known)) || closest
+    return (!hadRival && this.#asPartialWrite(closest, known, isContended)) || closest
   }
 
   /** A save with several statements can fail between them. The row then has its version, and only some of its data. */
-  #asPartialWrite(comparison: Comparison, { attempts }: Known): Comparison | undefined {
+  #asPartialWrite(comparison: Comparison, { attempts }: Known, isContended: boolean): Comparison | undefined {
     const { updates, unexplained } = comparison
     const versions = unexplained.filter(this.isVersion)
     const data = unexplained.filter((each) => !this.isVersion(each) && !isTime(each))
-    const isWritten = ({ path, after }: Difference): boolean =>
-      attempts.some(({ value, isRefused }) => !isRefused && isEqual(after, at(value, path)))
+    const isFrom = (written: unknown, each: Difference): boolean =>
+      isEqual(each.after, written) || (!isContended && hasGrown(each) && includesAll(written, each.after))
+    const isWritten = (each: Difference): boolean =>
+      attempts.some(({ value, isRefused }) => !isRefused && isFrom(at(value, each.path), each))
     if (data.length === 0 || !data.every(isWritten)) return undefined
     return { ...comparison, showsWrite: true, updates: [...updates, ...versions], unexplained: [] }
   }
@@ -136,6 +150,7 @@ export class RowComparison {
     const isUnread = attempt >= 0 || known.hasUnreadSave
     const found = differences(written, row)
     const hasNewVersion = found.some(this.isVersion)
+    const hasOnlyAdvanced = found.every((each) => hasAdvanced(each) || isEqual(each.after, at(loaded, each.path)))
     const isRewritten = hadRival || hasNewVersion
     const isUnchanged = (each: Difference): boolean =>
       isSameIn(current, each) && (known.hasBase || this.isVersion(each))
@@ -148,7 +163,10 @@ export class RowComparison {
       const isVersion = this.isVersion(each)
       const mayHideRival = known.isPartial && hadRival && isVersion && !isStep(each)
       const isUntouched = isUnchanged(each) && isSameIn(previous, each)
-      if (isUnread && hasAdvanced(each) && isUntouched && !mayHideRival) return 'updates'
+      // A lagging replica can show a value that methods have set and reset since.
+      const mayBeOutdated =
+        !isRewritten && (this.#setByMethods.has(path.join('.')) || !(isTime(each) || hasOnlyAdvanced))
+      if (isUnread && hasAdvanced(each) && isUntouched && !mayHideRival && !mayBeOutdated) return 'updates'
       // Without a version, a change to a column that no method has touched is no conflict.
       const isColumn = path.length > 0 && (isScalar(after) || !isEmpty(after))
       if (hadRival && isUntouched && isColumn && !hasNewVersion && !known.isPartial) return 'updates'

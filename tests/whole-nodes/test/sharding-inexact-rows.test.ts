@@ -100,3 +100,30 @@ it('a durable call stays refused if another writer has changed data that is name
   row = { revision: 2, version: 3 }
   expect([await next(), await next()]).toEqual(['NOT_SAVED', 3])
 })
+
+it('a lagging replica does not undo a counter that has gone up and down', async () => {
+  const { cluster, database, start, sleep, job, finish } = scene()
+  let replica = { seats: 0, ops: [] as number[] }
+  const options = {
+    load: () => structuredClone(replica),
+    save: (key: string, room: typeof replica) => {
+      const row = structuredClone(room)
+      database.set(key, { ops: [row.seats] })
+      void sleep(6000).then(() => (replica = row))
+    },
+  }
+  const [{ rooms }, b] = [await start('a', options), await start('b', options)]
+  await cluster.wait(2000)
+  b.process.crash()
+  await cluster.wait(30_000)
+  for (const call of upTo(360)) {
+    const change = [1, 0, 0, -1][call % 12] ?? 0
+    await finish(
+      rooms
+        .for('x')
+        .run(job((room) => Object.assign(room, { seats: Number(room.seats) + change, ops: [...room.ops, call] }))),
+    )
+    await cluster.wait(1000)
+  }
+  expect(database.get('x')?.ops).toEqual([0])
+})

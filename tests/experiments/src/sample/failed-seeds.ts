@@ -131,6 +131,11 @@ export const failedSeeds: readonly FailedSeeds[] = [
     reason: 'a seed that had answered while leaving was found late after its restart',
   },
   {
+    command: 'durability --level saved --seed SEED',
+    seeds: [751],
+    reason: 'a host that had never saved overwrote the late commit of a conditional save',
+  },
+  {
     command: 'durability --level memory --seed SEED',
     seeds: [507],
     reason: 'an empty copy that was loaded just after a lone start won its conflict',
