@@ -55,7 +55,7 @@ const pushPull = Buffer.from('0683a44a6f696ec2ac5573657253746174654c656e00a54e6f
 const nil = Uint8Array.of(0xc0)
 const asStream = (message: Uint8Array) => Buffer.concat([Uint8Array.of(2), message])
 
-// One case at a time: together they cause 8,800 reads per second in one event loop, which then misses probe timeouts.
+// One case at a time: they share an event loop, and on a busy machine they slow each other down to 20 s or more.
 it.for([
   ['mimir', 'silent connections', nothing],
   ['mimir', 'packets that never end', packet],

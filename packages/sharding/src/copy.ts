@@ -239,7 +239,7 @@ export class Copy {
   supersedes(other: Copy): boolean {
     const isDirty = this.isDirty()
     if (isDirty !== other.isDirty()) return isDirty // mutant: prefer-changes
-    // A copy that equals its base may have undone what such a save wrote.
+    // A copy that equals its base may have undone what a save with an unknown outcome wrote.
     if (!isDirty && this.hasUnsettledSave !== other.hasUnsettledSave) return this.hasUnsettledSave
     if (this.#origin === other.#origin)
       return (this.#revision - other.#revision || this.callCount - other.callCount) > 0
