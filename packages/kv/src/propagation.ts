@@ -1,5 +1,5 @@
 /**
- * Waits until other members have a value. A member confirms a value by sending its own state, or by forwarding the
+ * Waits until other members have a value. A member confirms a value by sending its own state, or by gossiping the
  * change, which it does only after merging it. This works with members of any implementation. State relayed by a third
  * member confirms nothing, and a member that restarts must confirm again.
  */

@@ -308,6 +308,21 @@ describe('whenPropagated', () => {
     expect(b.get('k', own)?.get('b')).toBe(2)
   })
 
+  it('does not count a relay that forwards a newer value without having merged it', async () => {
+    const network = new PeerNetwork()
+    const own = { ...mapType, codecId: 'own' }
+    const [a, , c] = [network.add('a', { types: [own] }), network.add('b'), network.add('c', { types: [own] })]
+    await network.system.advance(1000)
+    await a.update('k', own, (map) => map.set('entry', 1))
+    const wait = watched(a.whenPropagated('k'))
+    await network.system.advance(2000)
+    network.cut('a', 'c')
+    await c.update('k', own, (map) => map.set('entry', 2))
+    await network.system.advance(2000)
+    expect(a.get('k', own)?.get('entry')).toBe(2)
+    expect(wait).toEqual({})
+  })
+
   it('includes members that get the change through a relay', async () => {
     const { network, stores, system } = await settledCluster(40)
     const { change } = await write(network, 'm0', 'k')

@@ -163,16 +163,15 @@ export class Dissemination {
       return true
     }
     if (!this.#maySendAll(pairs)) return false
-    // Gossip only after the local merge, because the merge adds the change to the buffer that `#gossipRecent` reads.
-    const gossip = (): void =>
-      whenMerged(() => {
-        for (const payload of payloadsOf(pairs, MAX_STATE_PAIRS)) this.#gossipRecent(payload)
-      })
+    const fallback = this.#fallback(pairs, () => {
+      for (const payload of payloadsOf(pairs, MAX_STATE_PAIRS)) this.#gossipRecent(payload)
+    })
+    // The merge fills the buffer that `#gossipRecent` reads, and a packet confirms that its sender has the change.
+    const onUnreached = (member?: string): void => whenMerged(() => fallback(member))
     // A range that excludes this member is an indirect delivery around a broken link. It is not rerouted again, and is
     // confirmed at once.
     const isDetour = !this.#links.overlay.includesSelf(range)
     if (isDetour) onRouted()
-    const onUnreached = this.#fallback(pairs, gossip)
     const batch = {
       pairs,
       isRouted: true,

@@ -414,8 +414,9 @@ export class KvMachine {
     // up to date.
     if (channel === 'full-state' && isLogged(type)) this.staleData.release()
     const deletedAt = pair.deleted || type?.writtenAfter ? pair.updateTimeMs || undefined : undefined
+    // A relay forwards a batch before it merges it, so a routed pair says nothing about its sender's store.
     const report =
-      member === undefined || state === undefined || type === undefined
+      member === undefined || input.source === 'routed' || state === undefined || type === undefined
         ? undefined
         : { member, key, type, state, isWhole: channel === 'full-state' && !input.isPart, deletedAt }
     this.#effects.push({ kind: 'received', key, codecId, channel, outcome, cause, report, testimony: report })
