@@ -14,13 +14,13 @@ const root = fileURLToPath(new URL('.', import.meta.url))
 const RELATIVE_IMPORT = /(\b(?:from|import)\s*\(?\s*["'])(\.\.?\/[^"']+)\.ts(?=["'])/g
 
 /**
- * Writes the declarations of the entry points, and of the modules that those import, to `dist`. Paths are relative to
- * the working directory.
+ * Writes the declarations of the entry points, and of the modules that those import, to `outDir`. The entries are
+ * relative to the package's folder.
  */
-export function writeDeclarations(entries: string[]): void {
+export function writeDeclarations(entries: string[], folder = '.', outDir = 'dist'): void {
   const emitted = mkdtempSync(join(tmpdir(), 'hearsay-declarations-'))
   try {
-    emit(entries, emitted)
+    emit(entries, folder, emitted)
     const files = new Set(entries.map((entry) => relative('src', entry).replace(/\.ts$/, '.d.ts')))
     // Iteration also visits the files that are added on the way. The others describe private modules, and are not
     // published.
@@ -29,15 +29,15 @@ export function writeDeclarations(entries: string[]): void {
         files.add(join(dirname(file), `${path}.d.ts`))
         return `${before}${path}.js`
       })
-      mkdirSync(join('dist', dirname(file)), { recursive: true })
-      writeFileSync(join('dist', file), code)
+      mkdirSync(join(outDir, dirname(file)), { recursive: true })
+      writeFileSync(join(outDir, file), code)
     }
   } finally {
     rmSync(emitted, { recursive: true, force: true })
   }
 }
 
-function emit(entries: string[], outDir: string): void {
+function emit(entries: string[], folder: string, outDir: string): void {
   const project = join(outDir, 'tsconfig.json')
   const compilerOptions = {
     noEmit: false,
@@ -45,12 +45,15 @@ function emit(entries: string[], outDir: string): void {
     declaration: true,
     emitDeclarationOnly: true,
     stripInternal: true,
-    rootDir: resolve('src'),
+    rootDir: resolve(folder, 'src'),
     outDir,
     typeRoots: [join(root, 'node_modules/@types')],
   }
-  const files = entries.map((entry) => resolve(entry))
-  writeFileSync(project, JSON.stringify({ extends: resolve('tsconfig.json'), compilerOptions, files, include: [] }))
+  const files = entries.map((entry) => resolve(folder, entry))
+  writeFileSync(
+    project,
+    JSON.stringify({ extends: resolve(folder, 'tsconfig.json'), compilerOptions, files, include: [] }),
+  )
   // turbo already builds packages in parallel, and further threads repeat each other's work.
   const args = [join(root, 'node_modules/typescript7/bin/tsc'), '--project', project, '--singleThreaded']
   execFileSync(process.execPath, args, { stdio: 'inherit' })

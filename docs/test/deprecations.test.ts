@@ -1,13 +1,11 @@
 // Goal: an editor shows each deprecation. It reads the built declarations, from which the build drops the comments of
 // re-exports.
-import { execFile } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
-import { promisify } from 'node:util'
 import ts from 'typescript'
 import { expect, it, onTestFinished } from 'vitest'
+import { writeDeclarations } from '../../tsup.declarations.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 
@@ -36,20 +34,10 @@ it('no export list has a @deprecated tag', () => {
   expect(tagged.map((file) => relative(root, file))).toEqual([])
 })
 
-it('the built declarations keep deprecation tags, only on deprecated names', async () => {
+it('the built declarations keep deprecation tags, only on deprecated names', () => {
   const outDir = mkdtempSync(join(tmpdir(), 'hearsay-declarations-'))
   onTestFinished(() => rmSync(outDir, { recursive: true, force: true }))
-  // The types of other packages come from their sources, so that none of them has to be built.
-  const options = {
-    config: false,
-    entry: ['src/index.ts', 'src/internal.ts'],
-    format: ['esm'],
-    outDir,
-    dts: { only: true, compilerOptions: { ignoreDeprecations: '6.0' } },
-  }
-  const tsup = createRequire(join(root, 'package.json')).resolve('tsup')
-  const script = `require(${JSON.stringify(tsup)}).build(${JSON.stringify(options)})`
-  await promisify(execFile)(process.execPath, ['-e', script], { cwd: join(root, 'packages', 'kv') })
+  writeDeclarations(['src/index.ts', 'src/internal.ts'], join(root, 'packages', 'kv'), outDir)
 
   const [index, internal] = [join(outDir, 'index.d.ts'), join(outDir, 'internal.d.ts')]
   const program = ts.createProgram([index, internal], { noLib: true, types: [] })
@@ -58,8 +46,7 @@ it('the built declarations keep deprecation tags, only on deprecated names', asy
     checker
       .getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(file)!)!)
       .filter((symbol) =>
-        checker
-          .getAliasedSymbol(symbol)
+        (symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol)
           .getJsDocTags()
           .some(({ name }) => name === 'deprecated'),
       )
@@ -69,4 +56,4 @@ it('the built declarations keep deprecation tags, only on deprecated names', asy
   )
   expect(deprecatedIn(index)).not.toContain('MAX_UNDECLARED_BYTES')
   expect(deprecatedIn(internal)).toEqual([])
-}, 300_000)
+})
