@@ -101,16 +101,20 @@ export interface Outcomes<Outcome> {
 
 /**
  * Starts a Redis server for a test file. Returns a function that runs a scenario with our adapter and with the
- * reference.
+ * reference. Both share one event loop, so a scenario that keeps it busy must run `sequentially`.
  */
-export function comparisonWith(reference: 'redis' | 'streams'): <T>(scenario: Scenario<T>) => Promise<Outcomes<T>> {
+export function comparisonWith(
+  reference: 'redis' | 'streams',
+): <T>(scenario: Scenario<T>, options?: { sequentially: boolean }) => Promise<Outcomes<T>> {
   let redis: RedisProcess
   beforeAll(async () => {
     redis = await startRedis()
   })
   afterAll(() => redis.stop())
-  return async (scenario) => {
-    const runs = [run('hearsay', redis.port, scenario), run(reference, redis.port, scenario)] as const
+  return async (scenario, options) => {
+    const ours = run('hearsay', redis.port, scenario)
+    if (options?.sequentially) await ours
+    const runs = [ours, run(reference, redis.port, scenario)] as const
     await Promise.allSettled(runs)
     return { ours: await runs[0], theirs: await runs[1] }
   }

@@ -111,21 +111,24 @@ it('completes a local broadcast with an acknowledgement, where the Redis adapter
 })
 
 it('1,500 acknowledgements that one client never sends do not block other operations', async () => {
-  const outcomes = await compare(async (deployment) => {
-    const [a, b, c] = await deployment.three()
-    const answering = await deployment.client(b)
-    answering.answer('ping', 'pong')
-    for (const { io } of [b, c]) io.on('ping', (answer) => answer('server'))
-    const silent = a.io.to(b.client.id).timeout(60_000)
-    for (const _ of range(1500)) silent.emit('ignored', () => {})
-    const [ack, sockets, servers] = await Promise.all([
-      a.io.to(answering.id).timeout(20_000).emitWithAck('ping'),
-      a.io.fetchSockets(),
-      a.io.serverSideEmitWithAck('ping'),
-    ])
-    await flush(a.io, [b.client])
-    return { ack, sockets: sockets.length, servers, ignored: b.client.events.length }
-  })
+  const outcomes = await compare(
+    async (deployment) => {
+      const [a, b, c] = await deployment.three()
+      const answering = await deployment.client(b)
+      answering.answer('ping', 'pong')
+      for (const { io } of [b, c]) io.on('ping', (answer) => answer('server'))
+      const silent = a.io.to(b.client.id).timeout(60_000)
+      for (const _ of range(1500)) silent.emit('ignored', () => {})
+      const [ack, sockets, servers] = await Promise.all([
+        a.io.to(answering.id).timeout(20_000).emitWithAck('ping'),
+        a.io.fetchSockets(),
+        a.io.serverSideEmitWithAck('ping'),
+      ])
+      await flush(a.io, [b.client])
+      return { ack, sockets: sockets.length, servers, ignored: b.client.events.length }
+    },
+    { sequentially: true },
+  )
   expect(outcomes).toEqual(both({ ack: ['pong'], sockets: 4, servers: ['server', 'server'], ignored: 1500 }))
 })
 
