@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config'
 import { requireHistory } from '../../scripts/releases.mjs'
-import { nativeSources, shared } from '../../vitest.shared.ts'
+import { nativeSources, shared, usual } from '../../vitest.shared.ts'
 
 requireHistory()
 
@@ -12,6 +12,7 @@ export default defineConfig({
     name: 'interop',
     include: ['test/**/*.interop.test.ts'],
     maxWorkers: 3,
+    isolate: usual.isolate,
     // The first build of dskit takes minutes, so it runs before the tests.
     globalSetup: ['src/build-peers.ts'],
     // This timeout only catches hangs, since the machine's load is unknown.

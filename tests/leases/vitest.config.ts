@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config'
 import { requireHistory } from '../../scripts/releases.mjs'
-import { nativeSources, shared } from '../../vitest.shared.ts'
+import { nativeSources, shared, usual } from '../../vitest.shared.ts'
 
 requireHistory()
 
@@ -13,6 +13,7 @@ export default defineConfig({
     include: ['test/**/*.test.ts'],
     globalSetup: 'src/run-folder.ts',
     maxWorkers: 3,
+    isolate: usual.isolate,
     // This timeout only catches hangs, since the machine's load is unknown.
     testTimeout: 600_000,
     expect: { poll: { timeout: 60_000 } },

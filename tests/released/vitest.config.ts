@@ -49,10 +49,9 @@ export default defineConfig({
   ...shared,
   test: {
     ...nativeSources,
+    ...usual,
     include: ['*.test.ts', ...oldTests],
-    testTimeout: usual.testTimeout,
     hookTimeout: usual.testTimeout,
-    expect: usual.expect,
     // Most of the programs wait for timers.
     maxWorkers: 3,
     maxConcurrency: 6,
