@@ -7,10 +7,9 @@
  * - `setup` runs compilers and linters, which use every core, for minutes if Go's build cache is empty.
  * - `waiting` suites run real programs, which mostly wait for each other.
  * - `computing` suites keep one process busy. With more, they would make the real programs miss their deadlines.
- * - `smoke` suites are quick runs of the benchmarks. They saturate a core, and their timings are not checked.
  * - `alone` suites measure time or use every core.
  */
-const STEPS = [{ first: 1 }, { setup: 2 }, { waiting: 2, computing: 1 }, { smoke: 2 }, { alone: 1 }]
+const STEPS = [{ first: 1 }, { setup: 2 }, { waiting: 2, computing: 1 }, { alone: 1 }]
 
 /**
  * Runs every suite once. The suites of a lane start in the given order.

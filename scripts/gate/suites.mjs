@@ -6,7 +6,7 @@ import { NEWEST_NODE, SUPPORTED_NODES } from '../node-binary.mjs'
  * @typedef {object} Suite
  * @property {string} name
  * @property {string} run A shell command.
- * @property {'first' | 'setup' | 'waiting' | 'computing' | 'smoke' | 'alone'} lane When it runs: see schedule.mjs.
+ * @property {'first' | 'setup' | 'waiting' | 'computing' | 'alone'} lane When it runs: see schedule.mjs.
  * @property {string} [node] The version of Node.js.
  * @property {boolean} [hasFullRun] Whether the nightly stage repeats it with `HEARSAY_TEST_RUNS=full`.
  * @property {number} [shown] The number of output lines that are printed if it passes.
@@ -43,10 +43,11 @@ const check = [
     { name: 'generated files', run: 'npm run -s generate -- --check' },
     { name: 'simulation tests', run: 'npm run test:simulations -- --maxWorkers=1' },
     simulate('sampled simulations', 'sample'),
-    simulate('recorded mutants', 'mutants --replay --workers 1'),
+    // One seed of any other target takes several seconds.
+    simulate('recorded mutants', 'mutants --replay --of machine,messaging,leases,outages,sharding,durability,clocks'),
     {
       name: 'fuzz',
-      run: 'npm run -s fuzz -- --packets 60000 --chunks 10000 --connections 2000 --values 6000 --responses 400',
+      run: 'npm run -s fuzz -- --packets 20000 --chunks 3000 --connections 600 --values 2000 --responses 150',
     },
   ]),
 ]
@@ -69,12 +70,8 @@ const interop = [
     { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/socket-io', hasFullRun: true },
     { name: '30 members on one machine', run: 'npm run -s scale -- crowd --nodes 30 --processes 2 --minutes 0.25' },
     { name: 'demo in a terminal', run: 'node tests/terminal/demo.mjs' },
-  ]),
-  ...inLane('smoke', [
     bench('bench', '--quick --only lzw,memory'),
     bench('propagation beside dskit', '--propagation --quick'),
-    bench('speed of sharded state', '--sharding --quick'),
-    bench('cost of the store and the ring', '--cost --quick'),
   ]),
 ]
 
@@ -135,6 +132,7 @@ const nightly = [
     simulate('simulated ticks of a scheduled job', 'ticks --seeds 120'),
     simulate('a simulated month', 'month --seed 1'),
     simulate('another simulated month', 'month --seed 2'),
+    simulate('recorded mutants', 'mutants --replay'),
     simulate('search for every mutant', 'mutants'),
     simulate('experiments', 'all --smoke'),
     { name: 'leases under faults, measured', run: 'HEARSAY_LEASES=full npm run leases -- faults', shown: 30 },

@@ -151,7 +151,7 @@ describe('the schedule', () => {
     expect([starts[0].suite.run, starts[1].beside]).toEqual(['npm test', []])
     expect(starts.map(({ suite }) => suite.run).sort()).toEqual(stages.gate.map(({ run }) => run).sort())
     const parallel = starts.filter(({ suite, beside }) => beside.includes(suite.lane))
-    expect(new Set(parallel.map(({ suite }) => suite.lane))).toEqual(new Set(['setup', 'waiting', 'smoke']))
+    expect(new Set(parallel.map(({ suite }) => suite.lane))).toEqual(new Set(['setup', 'waiting']))
   })
 
   it('rejects a suite with an unknown lane instead of skipping it', async () => {

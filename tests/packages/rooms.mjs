@@ -262,7 +262,7 @@ class Clients {
     let isWriting = true
     const writers = Array.from({ length: WRITERS }, async () => {
       // The pause leaves processor time for the servers.
-      for (; isWriting; await pause(10)) await this.#append(ROOMS[Math.floor(Math.random() * ROOMS.length)])
+      for (; isWriting; await pause(60)) await this.#append(ROOMS[Math.floor(Math.random() * ROOMS.length)])
     })
     try {
       await this.progress()

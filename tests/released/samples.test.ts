@@ -10,6 +10,7 @@ import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { bundling } from '../../docs/test/bundling.ts'
+import { nightlyOnly } from '../../vitest.runs.ts'
 import { folderOf } from './extract.ts'
 import { checkoutRoot, git, RELEASED_COMMITS, RELEASES, type Release } from './sources.ts'
 
@@ -184,9 +185,12 @@ describe.each(RELEASES)('the documentation of release %s', (release) => {
     expect(unrelated.filter((place) => !errors.some((line) => line.includes(place)))).toEqual([])
   })
 
-  it.concurrent.each(distinct)('$title runs', async ({ file }) => {
-    const outfile = join(folder, 'bundle', `${file}.mjs`)
-    await build({ ...bundling, entryPoints: [join(folder, file)], outfile })
-    expect(await runNode([outfile], folder).then(() => 'status 0', String)).toBe('status 0')
-  })
+  it.concurrent.each(release === RELEASES.at(-1) ? distinct : [distinct[0]!, ...nightlyOnly(...distinct.slice(1))])(
+    '$title runs',
+    async ({ file }) => {
+      const outfile = join(folder, 'bundle', `${file}.mjs`)
+      await build({ ...bundling, entryPoints: [join(folder, file)], outfile })
+      expect(await runNode([outfile], folder).then(() => 'status 0', String)).toBe('status 0')
+    },
+  )
 })

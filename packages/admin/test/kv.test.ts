@@ -2,6 +2,7 @@
 import { encodeFullState, encodePair } from '@hearsay/kv/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { halves, problemType, setUp } from './fake-node.ts'
 
 const ring = '/api/v1/kv/collectors%2Fring'
@@ -256,7 +257,7 @@ describe('GET /api/v1/kv', () => {
           expect((await call(path)).status).toBe(200)
         },
       ),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     )
   })
 

@@ -163,7 +163,7 @@ describe('protobuf fields', () => {
         walked++
         expect(copy.length).toBe(bytes.length)
       }),
-      { numRuns: 1000 },
+      { numRuns: runs(1000) },
     )
     expect(walked).toBeGreaterThan(20)
   })

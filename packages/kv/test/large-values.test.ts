@@ -2,6 +2,7 @@
 // event loop.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { Counters } from '../src/metrics.ts'
 import { PairQueue } from '../src/pair-queue.ts'
 import { Receiver } from '../src/receive.ts'
@@ -157,7 +158,7 @@ describe('a large value', () => {
       fc.property(fc.array(letter, { maxLength: 20 }), (letters) => {
         expect(outcome(slowType(), letters)).toEqual(outcome(mapType, letters))
       }),
-      { numRuns: 50 },
+      { numRuns: runs(50) },
     )
   })
 

@@ -1,6 +1,7 @@
 // Tests how one state machine merges received pairs and local edits.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { decodePair } from '../src/replication/codec.ts'
 import { contents, GONE, mapType, Peer, START, stateOf } from './machine-peer.ts'
 
@@ -145,7 +146,7 @@ describe('merging', () => {
         expect(ends[1]).toEqual(ends[0])
         expect(ends[2]).toEqual(ends[0])
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     )
   })
 

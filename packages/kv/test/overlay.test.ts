@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { NEIGHBOURS, Overlay } from '../src/peers/overlay.ts'
 
 const named = (count: number) => Array.from({ length: count }, (_, index) => `m${String(index).padStart(5, '0')}`)
@@ -27,7 +28,7 @@ it('Overlay.spans() returns exactly the other members whose names are in the giv
             .flatMap(({ start, end }) => viewOf('other', all).members.slice(start, end)),
         ).not.toContain(all[0])
     }),
-    { numRuns: 500 },
+    { numRuns: runs(500) },
   )
 })
 

@@ -1,6 +1,7 @@
 // Tests the merge laws and the specific rules of `register` and `lastWriterMap`.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { checkLaws, type Random } from '../src/laws.ts'
 import { asUnixMs, MAX_CLOCK_SKEW_MS } from '../src/system.ts'
 import { ChunkedMap } from '../src/values/chunked-map.ts'
@@ -205,7 +206,7 @@ describe('a chunked map', () => {
           for (let i = 0; i <= 150; i++) expect(map.get(String(i))?.v).toBe(model.get(String(i)))
         }
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     )
   })
 })

@@ -3,6 +3,7 @@
 import { MAX_COMPOUND_PARTS, MAX_PART_BYTES, Part } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import {
   type BroadcastClass,
   type BroadcastEnd,
@@ -209,7 +210,7 @@ describe('packets', () => {
           if (bytes > budgetBytes / 2) full++
         }
       }),
-      { numRuns: 40 },
+      { numRuns: runs(40) },
     )
     expect(full).toBeGreaterThan(100)
   })

@@ -2,6 +2,7 @@
 // on the index and on a map, with random keys, with degenerate keys, and with names crafted to collide.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { NAME_KEYS, NameIndex } from '../src/protocol/member-index.ts'
 import { seeded } from './harness.ts'
 
@@ -73,7 +74,7 @@ describe('NameIndex', () => {
         }
         compare(index, model)
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     )
   })
 

@@ -2,6 +2,7 @@
 import { formatAddress, type Versions } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { hashEndpoint, mixed } from '../src/protocol/member-index.ts'
 import { PeerColumns } from '../src/protocol/member-table.ts'
 import { indices, type MemberStatus, NO_PEER, type PeerRecord } from '../src/protocol/members.ts'
@@ -185,7 +186,7 @@ describe('the member table', () => {
         }
         compareAll(table, model)
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     )
   })
 

@@ -6,6 +6,7 @@
 import { defaultVersions, encodeStreamMessage, type NodeState, type PushPull, StreamReader } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import type { Effect } from '../src/protocol/inputs-effects.ts'
 import type { MemberStatus } from '../src/protocol/members.ts'
 import { faithful } from '../src/protocol/policy.ts'
@@ -91,7 +92,7 @@ describe('a state that was received as bytes', () => {
         })
         expect(byBytes).toEqual(plainly)
       }),
-      { numRuns: 600 },
+      { numRuns: runs(600) },
     )
     for (const reason of ['stale-alive', 'suspect-of-unknown', 'dead-of-unknown', 'versions-disagree', 'state-unknown'])
       expect(seen).toContain(reason)

@@ -1,6 +1,7 @@
 // A `TransmitTier` behaves like a sorted array under random operations in any order.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { TransmitTier } from '../src/protocol/broadcast-order.ts'
 
 interface Item {
@@ -56,7 +57,7 @@ describe('TransmitTier', () => {
         for (const sizeBytes of [-1, 32, 2047, 4999])
           expect([...tier.longer(sizeBytes)]).toEqual(inOrder(plain).filter((item) => item.sizeBytes > sizeBytes))
       }),
-      { numRuns: 400 },
+      { numRuns: runs(400) },
     )
     expect(longest).toBeGreaterThan(40)
   })

@@ -2,6 +2,7 @@
 // exceed a limit.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import {
   decodeHeaders,
   encodeHeaders,
@@ -98,7 +99,7 @@ describe('the header codec', () => {
         expect(decoded.end).toBeLessThanOrEqual(bytes.length)
         expect(() => encodeHeaders(decoded.headers)).not.toThrow()
       }),
-      { numRuns: 2000 },
+      { numRuns: runs(2000) },
     )
   })
 })

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { GoRandom, goConstants, reduceSeed, shardSeed } from '../src/lookup/shuffle-shards.ts'
 import { constantsOfGo } from './go-random-table.ts'
 
@@ -52,7 +53,7 @@ describe('GoRandom', () => {
       fc.property(any, (seed) => {
         expect(draws(seedOf(seed), 700)).toEqual(naiveDraws(seed, 700))
       }),
-      { numRuns: 50 },
+      { numRuns: runs(50) },
     )
   })
 })

@@ -1,6 +1,7 @@
 // Checks replica lookups against results recorded from dskit, and against a naive implementation for random rings.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { RingError } from '../src/errors.ts'
 import { InstanceDesc, InstanceState, type InstanceStateName } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
@@ -221,7 +222,7 @@ describe('the replicas of a key', () => {
           shapes.partial += Number(expected.length > 0 && expected.length < rf)
         },
       ),
-      { numRuns: 2000 },
+      { numRuns: runs(2000) },
     )
     // The random rings must have covered the difficult cases.
     expect(shapes.extended).toBeGreaterThan(20)

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { decodeSnapshot, encodeSnapshot } from '../src/snapshots.ts'
 
 const moved = <T>(value: T): T => decodeSnapshot(encodeSnapshot(value)) as T
@@ -19,7 +20,7 @@ it('a snapshot preserves arbitrary data', () => {
   const data = fc.anything({ values, withMap: true, withSet: true, withSparseArray: true, withNullPrototype: true })
   fc.assert(
     fc.property(data, (value) => void expect(isDeepStrictEqual(moved(value), value)).toBe(true)),
-    { numRuns: 500 },
+    { numRuns: runs(500) },
   )
 })
 

@@ -7,6 +7,7 @@ import { hashEndpoint, mixed } from '@hearsay/membership/internal'
 import { defaultVersions, formatAddress, type NodeState, type NodeStates } from '@hearsay/wire'
 import fc from 'fast-check'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { Cards, Chunk, State } from '../src/overlay/storage.ts'
 import { type Base, OverlayTable } from '../src/overlay/table.ts'
 
@@ -198,7 +199,7 @@ describe('OverlayTable, the copy-on-write member table', () => {
           expect(byName(states)).toEqual(byName(expected))
         }
       }),
-      { numRuns: 50 },
+      { numRuns: runs(50) },
     )
   })
 
@@ -223,7 +224,7 @@ describe('OverlayTable, the copy-on-write member table', () => {
             }
           }
       }),
-      { numRuns: 40 },
+      { numRuns: runs(40) },
     )
   })
 

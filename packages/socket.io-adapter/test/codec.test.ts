@@ -3,6 +3,7 @@
 import fc from 'fast-check'
 import { PacketType } from 'socket.io-parser'
 import { expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { BodyWriter, decode, decodePacket, encode, encodePacket } from '../src/codec.ts'
 
 const event = (...data: unknown[]) => encodePacket({ type: PacketType.EVENT, nsp: '/', data })
@@ -68,6 +69,6 @@ it('decoding arbitrary bytes returns an array or throws an error', () => {
         expect(error).toBeInstanceOf(Error)
       }
     }),
-    { numRuns: 2000 },
+    { numRuns: runs(2000) },
   )
 })

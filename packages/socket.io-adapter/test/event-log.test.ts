@@ -2,6 +2,7 @@
 // the events of several senders in different orders, and the result is compared with a set difference.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { DeliveryOrder, updateOf } from '../src/recovery/delivery-order.ts'
 import { EventLog, type LoggedEvent, MAX_REMEMBERED_SENDERS } from '../src/recovery/event-log.ts'
 import { ExpiringTable } from '../src/recovery/expiring-table.ts'
@@ -45,7 +46,7 @@ it("the event log returns a client's missed events if it still has all of them, 
       const kept = ofSecond.slice(-capacity).map(idOf)
       expect(second.split(seen)?.missed.map(idOf)).toEqual(missed.every((id) => kept.includes(id)) ? missed : undefined)
     }),
-    { numRuns: 1000 },
+    { numRuns: runs(1000) },
   )
 })
 

@@ -62,7 +62,7 @@ describe('a packet', () => {
             expect(received.length).toBeLessThan(sent.length)
         }
       }),
-      { numRuns: 40 },
+      { numRuns: runs(40) },
     )
   })
 
@@ -83,7 +83,7 @@ describe('a packet', () => {
           expect(hex(again)).toEqual(hex(received))
         }
       }),
-      { numRuns: 800 },
+      { numRuns: runs(800) },
     )
     // Check that the generator covers every relevant drop reason.
     for (const reason of [

@@ -1,6 +1,7 @@
 import { compressLzw, compressSnappy, fromHex, toHex } from '@hearsay/encoding'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
 import { MAX_COMPOUND_PARTS, MAX_WRAPPER_DEPTH } from '../src/limits.ts'
 import { decodePacket, encodePacket, Part } from '../src/packet.ts'
 import {
@@ -119,7 +120,7 @@ describe('a packet of arbitrary messages', () => {
           expect(drops).toEqual([])
           expect(read.map((message) => toHex(new Part(message).bytes))).toEqual(parts.map(({ bytes }) => toHex(bytes)))
         }),
-        { numRuns: 60 },
+        { numRuns: runs(60) },
       )
     },
   )

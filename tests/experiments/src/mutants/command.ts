@@ -11,7 +11,7 @@ import { withProgram } from './program.ts'
 import { targets } from './targets.ts'
 
 const usage = `npm run simulate -- mutants [options]
-  --of WHAT     ${Object.keys(targets).join(', ')} (all)
+  --of A,B      ${Object.keys(targets).join(', ')} (all)
   --only TEXT   those whose name contains this
   --replay      instead of a search: run only the recorded seed of each mutant
   --record      like --replay, but search for and save the seeds that are missing or stale
@@ -56,7 +56,7 @@ export async function run(args: readonly string[]): Promise<number> {
     ...(values.nodes !== undefined && { maxNodes: wholeNumber('nodes', values.nodes, 2) }),
   }
   const names = Object.keys(targets)
-  const selected = (values.of === undefined ? names : [oneOf('of', values.of, names)])
+  const selected = (values.of?.split(',').map((of) => oneOf('of', of, names)) ?? names)
     .map((of) => ({ of, mutants: targets[of]!.mutants.filter(({ name }) => name.includes(values.only)) }))
     .filter(({ mutants }) => mutants.length > 0)
   if (selected.length === 0) throw new UsageError(`--only: no mutant's name contains "${values.only}"`)

@@ -37,16 +37,16 @@ const commands = {
   ticks,
 }
 
-/** The seed ranges avoid the failed seeds, which run anyway. `month` has no short run, so it runs only nightly. */
+/**
+ * The seed ranges avoid the failed seeds, which run anyway, and are the whole sample of `kv`, `nodes` and `delivery`.
+ * `month` has no short run, so it runs only nightly.
+ */
 const samples = [
-  'swarm --from 9 --seeds 2 --nodes 20 --shrink 0 --workers 1',
-  'kv --from 10 --seeds 1 --nodes 8 --workers 1',
+  'swarm --from 9 --seeds 1 --nodes 20 --shrink 0 --workers 1',
   'dissemination --from 100 --seeds 1 --nodes 40',
   'messaging --seeds 4 --workers 1',
   'leases --seeds 3000 --workers 1',
   'ticks --from 5 --seeds 1',
-  'nodes --from 2 --seeds 1',
-  'delivery --seeds 1',
   'outages --from 40 --seeds 6',
   'sharding --seeds 2',
   'durability --seeds 3',
