@@ -8,9 +8,13 @@ import { join } from 'node:path'
 
 /** Vitest calls this before the first test, and what it returns after the last one. */
 export default function setup(): () => void {
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-leases-'))
+  const parent = tmpdir()
+  const folder = mkdtempSync(join(parent, 'hearsay-leases-'))
   // Some servers run as another user.
   chmodSync(folder, 0o755)
   process.env.TMPDIR = folder
-  return () => rmSync(folder, { recursive: true, force: true })
+  return () => {
+    process.env.TMPDIR = parent
+    rmSync(folder, { recursive: true, force: true })
+  }
 }
