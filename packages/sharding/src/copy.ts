@@ -41,7 +41,7 @@ export class Copy {
   #fingerprint: Uint8Array | undefined
   /** The unsaved snapshot that arrived. Its sender saves it too, if the acknowledgement is lost. */
   #inherited: Uint8Array | undefined
-  /** Whether one of the attempts has timed out. Later failures must not evict it. */
+  /** Whether one of the attempts may have timed out. Later failures must not evict it. */
   #hasTimedOut = false
   /** The snapshot, while there is no object. */
   #bytes: Uint8Array | undefined
@@ -103,6 +103,7 @@ export class Copy {
     copy.hasUnreadSave = history?.hasUnreadSave === true
     copy.doubt = history?.doubt ?? Doubt.none
     copy.attempts = history?.attempts ?? NO_ATTEMPTS
+    copy.#hasTimedOut = copy.hasUnsettledSave
     const isUnsaved = history === undefined || history.unsavedMs !== undefined
     if (settings.save) copy.base = isUnsaved ? history?.base : bytes
     copy.loaded = history?.loaded ?? copy.base
@@ -153,10 +154,15 @@ export class Copy {
     return this.#settings.save ? this.#fingerprint! : bytes
   }
 
+  /** Whether `save` sees properties that the snapshot lacks. */
+  get hasHiddenProperties(): boolean {
+    const { save, snapshot } = this.#settings
+    return save !== undefined && !snapshot && this.state !== undefined && hasHiddenProperties(this.state)
+  }
+
   /** Whether the copy has changes that `load` would not return. If it may hide changes, every call counts as one. */
   isDirty(snapshot = this.snapshot()): boolean {
-    const { save, snapshot: convert } = this.#settings
-    const isHiding = isPartial(snapshot) || (save && !convert && this.state && hasHiddenProperties(this.state))
+    const isHiding = isPartial(snapshot) || this.hasHiddenProperties
     if (this.isUnconfirmed || (isHiding && this.changedAtMs !== undefined)) return true
     return this.#settings.save ? !isSameBytes(snapshot, this.base) : this.#revision > 0 // mutant: detect-change
   }

@@ -92,9 +92,16 @@ function isRounded(rounded: unknown, exact: unknown): boolean {
   return Math.abs(numberOf(rounded) - exact) <= 0.501 / 10 ** places
 }
 
-/** Whether a column has returned the same value as another type, or a time without its milliseconds. */
+/** Shorter text that begins another is more likely a different value than a truncated one. */
+const SHORTEST_COLUMN = 32
+
+const folded = (text: string): string => text.normalize('NFKC').trim().toLowerCase()
+
+/** Whether a column has returned a value as another type, a time without milliseconds, or normalized or cut text. */
 function isConverted(stored: unknown, written: unknown): boolean {
   if (typeof written === 'boolean') return stored === Number(written)
+  if (typeof stored === 'string' && typeof written === 'string')
+    return folded(stored) === folded(written) || (stored.length >= SHORTEST_COLUMN && written.startsWith(stored))
   const distance = Math.abs(numberOf(stored) - numberOf(written))
   if (stored instanceof Date && stored.getUTCMilliseconds() === 0) return distance < 1000
   return typeof stored !== typeof written && distance === 0

@@ -4,7 +4,7 @@
  */
 import { isUint8Array } from 'node:util/types'
 import { detached } from '@hearsay/runtime/internal'
-import { applyDifferences, type Difference, isEqual, isRecord } from './differences.ts'
+import { applyDifferences, at, type Difference, isEqual, isRecord } from './differences.ts'
 import { mayHideState } from './hidden-state.ts'
 import type { Settings } from './options.ts'
 import { decodeSnapshot, encodeOutline, encodeSnapshot, isOutline, isPartial, isSameBytes } from './snapshots.ts'
@@ -46,6 +46,18 @@ export function withFields(
   const hasNewRest = isUint8Array(rest) && updates.some(({ path }) => path[0] === REST)
   const state = restored(hasNewRest ? decodeSnapshot(rest) : value, key, settings)
   return snapshotOf(Object.assign(state, properties), settings)
+}
+
+/** Sets those of the flags that are `false` in the state, for the duration of `run`. */
+export function withFlagsSet<T>(state: object, flags: readonly Difference[], run: () => Promise<T>): Promise<T> {
+  const cleared = flags.filter(({ path }) => at(state, path) === false)
+  const set = (after: boolean): void =>
+    applyDifferences(
+      state,
+      cleared.map((each) => ({ ...each, after })),
+    )
+  set(true)
+  return run().finally(() => set(false))
 }
 
 /** Whether this snapshot may hide a version or a token. */

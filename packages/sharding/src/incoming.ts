@@ -1,8 +1,10 @@
 /** Accepts the shards that this member owns, and blocks each of their keys until its snapshot has arrived. */
+
 import { decodeData } from '@hearsay/encoding/plain-data'
 import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { Copy } from './copy.ts'
 import type { Entry } from './entry.ts'
+import { MAX_UNSETTLED_MS } from './key-store.ts'
 import type { Settings } from './options.ts'
 import {
   HANDOVER_TIMEOUT_MS,
@@ -133,7 +135,11 @@ export class Incoming {
   }
 
   #noteUnsettled(ms: number | undefined): void {
-    if (ms) this.#shards.unsettledUntilMs = Math.max(this.#shards.unsettledUntilMs, this.#settings.system.now() + ms)
+    if (ms)
+      this.#shards.unsettledUntilMs = Math.max(
+        this.#shards.unsettledUntilMs,
+        this.#settings.system.now() + Math.min(ms, MAX_UNSETTLED_MS),
+      )
   }
 
   async #checkStatus(id: string, transfer: Transfer): Promise<void> {

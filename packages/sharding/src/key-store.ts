@@ -5,7 +5,7 @@
 import { pause } from '@hearsay/runtime/internal'
 import { Copy } from './copy.ts'
 import { at, type Difference, differences, isEqual } from './differences.ts'
-import { isOpaque, withFields } from './fields.ts'
+import { isOpaque, withFields, withFlagsSet } from './fields.ts'
 import { hasHiddenProperties } from './hidden-state.ts'
 import type { Settings } from './options.ts'
 import type { PartitionWatch } from './partition-watch.ts'
@@ -18,6 +18,8 @@ import { TimeoutError } from './time-limit.ts'
 
 /** How long a save that has failed is assumed to be able to commit. */
 const LATE_COMMIT_MS = 60_000
+/** How long a durable save with an unknown outcome, or a hanging one, is assumed to be able to commit. */
+export const MAX_UNSETTLED_MS = 300_000
 /** How long after its timeout a hanging save blocks the next one. */
 const HUNG_SAVE_MS = 15_000
 /** How long the refused save of a state without a version is retried before its row is checked. */
@@ -78,6 +80,8 @@ export class KeyStore {
    * Values from the last check that may be a token, or the defaults of a missing row. They are tried if a save fails.
    */
   #guesses: readonly Difference[] | undefined
+  /** Flags that were set in a late commit but are not in its row. `save` may write nothing unless they are set. */
+  #unstoredFlags: readonly Difference[] | undefined
   /** Whether an asynchronous method has failed since the last checkpoint, as its own conditional write would. */
   hasFailedMethod = false
   /** Whether a save that is still running has emptied a field, such as a buffer that it returns on failure. */
@@ -121,7 +125,7 @@ export class KeyStore {
   install(copy: Copy, epoch: number): void {
     this.copy = copy
     this.#epoch = epoch
-    this.#refusals = this.#suspect = this.#guesses = undefined
+    this.#refusals = this.#suspect = this.#guesses = this.#unstoredFlags = undefined
     if (this.isWatching) this.#watch()
   }
 
@@ -173,7 +177,7 @@ export class KeyStore {
     } catch (error) {
       this.copy = undefined // mutant: reset-durable
       if (!(error instanceof RefusedError))
-        this.#host.unsettledUntilMs = this.#host.settings.system.now() + 5 * LATE_COMMIT_MS
+        this.#host.unsettledUntilMs = this.#host.settings.system.now() + MAX_UNSETTLED_MS
       throw error
     }
   }
@@ -314,7 +318,8 @@ export class KeyStore {
     const state = copy.restore()
     const startMs = system.now()
     try {
-      const result = await this.#entry.callBack(() => save!(key, state))
+      const write = (): Promise<unknown> => this.#entry.callBack(() => save!(key, state))
+      const result = await (this.#unstoredFlags ? withFlagsSet(state, this.#unstoredFlags, write) : write())
       if (result === false) throw new RefusedError()
       if (durable && result === 0)
         throw new TypeError('save() returned 0. Return false if no row was written, and otherwise true')
@@ -328,7 +333,7 @@ export class KeyStore {
     copy.isContested ||= !durable && host.partitions.isSplit
     host.checkpoints.saveMs = system.now() - startMs
     host.savedAtMs = Math.max(host.savedAtMs, startMs)
-    this.#refusals = this.#guesses = undefined
+    this.#refusals = this.#guesses = this.#unstoredFlags = undefined
     this.#hasReadOtherData = false
   }
 
@@ -438,14 +443,17 @@ export class KeyStore {
   }
 
   /** Takes a row as the result of the copy's own write, and adopts its version and token. */
-  #accept(copy: Copy, { row, attempt, showsWrite, updates, ambiguous, tokens, volatile }: Reading): void {
+  #accept(copy: Copy, reading: Reading): void {
+    const { row, attempt, showsWrite, updates, ambiguous, tokens, volatile } = reading
     const { rows } = this.#host
     const written = copy.possibleWrites[attempt]?.[0]
     // Only an exact match may make the copy count as saved.
     if (written && (ambiguous.length === 0 || !isSameBytes(written, copy.snapshot()))) {
       copy.base = written
       copy.isUnconfirmed = this.isWatching && !rows.isVersioned && !updates.some(rows.isVersion)
+      this.#unstoredFlags = ambiguous.filter(({ before, after }) => before === true && !after)
     }
+    copy.isUnconfirmed ||= reading.isIncomplete === true
     const hadRival = copy.doubt === Doubt.absence
     const exists = showsWrite || hadRival || tokens.length > 0 || updates.some(rows.isVersion)
     // What the other holder may have reverted is taken from the row, as after a reload.
@@ -515,7 +523,7 @@ export class KeyStore {
   #blockUntil(finished: Promise<void>): void {
     const now = this.#host.settings.system.now()
     this.#hungAtMs = now
-    this.#watchedUntilMs = now + 5 * LATE_COMMIT_MS
+    this.#watchedUntilMs = now + MAX_UNSETTLED_MS
     void finished.then(() => {
       this.#watch()
       if (this.#hungAtMs !== now) return

@@ -67,12 +67,16 @@ export class Packing {
 
   /**
    * No member saves a copy in transit, and a receiver that has just started may crash. So changes are saved first,
-   * unless the database is failing, or this process is about to end.
+   * unless the snapshot has them all and the database is failing, or this process is about to end.
    */
   #savesFirst({ store }: Entry): boolean {
     const { settings, isLeaving, checkpoints, savedAtMs } = this.#shards
     const isFailing = checkpoints.lastFailure !== undefined && checkpoints.lastFailure.atMs > savedAtMs
-    return settings.save !== undefined && store.copy?.changedAtMs !== undefined && !isLeaving && !isFailing
+    return (
+      settings.save !== undefined &&
+      store.copy?.changedAtMs !== undefined &&
+      (store.copy.hasHiddenProperties || (!isLeaving && !isFailing))
+    )
   }
 
   #preferredBytes({ store }: Entry): number {

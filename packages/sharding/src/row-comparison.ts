@@ -38,6 +38,8 @@ export interface Comparison {
   readonly attempt: number
   /** Whether the row contains data of that write, which rules out a missing row. */
   readonly showsWrite: boolean
+  /** Whether a failed save has written only some of its data, so that the row has to be written again. */
+  readonly isIncomplete?: boolean
   /** Scalars that have advanced in the row only, as a version does. Adopting them overwrites nobody's change. */
   readonly updates: readonly Difference[]
   /** Fields that either are not stored intact, or were reverted by another writer. */
@@ -137,11 +139,13 @@ export class RowComparison {
     const versions = unexplained.filter(this.isVersion)
     const data = unexplained.filter((each) => !this.isVersion(each) && !isTime(each))
     const isFrom = (written: unknown, each: Difference): boolean =>
-      isEqual(each.after, written) || (!isContended && hasGrown(each) && includesAll(written, each.after))
+      isEqual(each.after, written) || (!isContended && includesAll(written, each.after))
     const isWritten = (each: Difference): boolean =>
       attempts.some(({ value, isRefused }) => !isRefused && isFrom(at(value, each.path), each))
-    if (data.length === 0 || !data.every(isWritten)) return undefined
-    return { ...comparison, showsWrite: true, updates: [...updates, ...versions], unexplained: [] }
+    // Without a new version, a row that has only lost data may be a missing one.
+    const isMissing = versions.length === 0 && data.some(({ after }) => isEmpty(after) && !isScalar(after))
+    if (data.length === 0 || isMissing || !data.every(isWritten)) return undefined
+    return { ...comparison, showsWrite: true, isIncomplete: true, updates: [...updates, ...versions], unexplained: [] }
   }
 
   #compareWith(attempt: number, row: unknown, known: Known, hadRival: boolean): Comparison {

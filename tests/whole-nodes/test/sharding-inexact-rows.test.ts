@@ -127,3 +127,22 @@ it('a lagging replica does not undo a counter that has gone up and down', async 
   }
   expect(database.get('x')?.ops).toEqual([0])
 })
+
+it.each([
+  ['trims', (text: string) => text.trim()],
+  ['truncates', (text: string) => text.slice(0, 255)],
+  ['lowercases', (text: string) => text.toLowerCase()],
+])('a pause costs no call if the database %s text', async (_, convert) => {
+  const { cluster, database, start, finish } = scene()
+  const save = (key: string, { ops }: Room) => database.set(key, { ops: (ops as string[]).map(convert) })
+  const { rooms, process } = await start('a', { save })
+  await start('client', { host: false })
+  const ops = ['a', ' Hello '.repeat(40), 'c']
+  for (const op of ops) {
+    await cluster.wait(6000)
+    await finish(rooms.for('x').append(op))
+  }
+  process.pause(20_000)
+  await cluster.wait(30_000)
+  expect(database.get('x')?.ops).toEqual(ops.map(convert))
+})
