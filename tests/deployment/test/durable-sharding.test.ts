@@ -1,6 +1,5 @@
 /** Durable sharded state with real processes and PostgreSQL, checked against a ledger of all calls. */
-import { tmpdir } from 'node:os'
-import { afterAll, beforeAll, describe, expect, it, onTestFailed, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFailed } from 'vitest'
 import type { ServerProcess } from '../../leases/src/processes.ts'
 import createRunFolder from '../../leases/src/run-folder.ts'
 import { startPostgres } from '../../leases/src/servers/postgres.ts'
@@ -15,8 +14,6 @@ let program: string
 let removeRunFolder: () => void
 
 beforeAll(async () => {
-  // The run folder replaces TMPDIR, which later test files need back.
-  vi.stubEnv('TMPDIR', tmpdir())
   removeRunFolder = createRunFolder()
   program = await buildHost()
   postgres = await startPostgres({ fsync: 'off' })
@@ -25,7 +22,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await postgres?.stop('SIGINT')
   removeRunFolder()
-  vi.unstubAllEnvs()
 }, SETUP_TIMEOUT_MS)
 
 /** Applies a fault to three busy hosts, waits until they have recovered, and resolves with the ledger's violations. */
