@@ -4,7 +4,7 @@ import { encodeData } from '@hearsay/encoding/plain-data'
 import { shown } from '@hearsay/runtime'
 import { detached, isThenable } from '@hearsay/runtime/internal'
 import { applyDifferences, at, type Difference, differences } from './differences.ts'
-import { fieldsOf, withFields } from './fields.ts'
+import { fieldsOf, migrated, withFields } from './fields.ts'
 import { hasHiddenProperties } from './hidden-state.ts'
 import type { Settings } from './options.ts'
 import { type Attempt, type DeliveredKey, Doubt, type History, type Lineage, MAX_SAVE_ATTEMPTS } from './protocol.ts'
@@ -43,6 +43,7 @@ export class Copy {
   #inherited: Uint8Array | undefined
   /** Whether one of the attempts may have timed out. Later failures must not evict it. */
   #hasTimedOut = false
+  #hasEvictedAttempt = false
   /** The snapshot, while there is no object. */
   #bytes: Uint8Array | undefined
   /** The application's object, or `undefined` while the copy is a snapshot. */
@@ -66,7 +67,7 @@ export class Copy {
   hasUnreadSave = false
   /** Whether a check has ended without a result. Its loads may have raised the fencing token. */
   hasUnfinishedCheck = false
-  /** Whether the base is from a save that has failed. It may have written only a cache, so it has to be repeated. */
+  /** Whether a failed save has left the row uncertain, so that even a state that equals the base has to be saved. */
   isUnconfirmed = false
 
   private constructor(key: string, [origin, ageMs, callCount]: Lineage, settings: Settings) {
@@ -173,7 +174,7 @@ export class Copy {
     if (this.#settings.save) this.base = snapshot
     this.#syncedAtMs = this.#settings.system.now()
     this.changedAtMs = this.#inherited = undefined
-    this.isUnconfirmed = false
+    this.isUnconfirmed = this.#hasEvictedAttempt = false
   }
 
   /** Keeps the first attempts, which a conditional save commits, and the last, which any other save leaves behind. */
@@ -183,6 +184,7 @@ export class Copy {
     this.#hasTimedOut = durationMs >= TIMED_OUT_MS || (this.#hasTimedOut && length > 0)
     const limit = this.#hasTimedOut ? Math.min(MAX_SAVE_ATTEMPTS, ATTEMPTS_BYTES / snapshot.length) : 0
     const excess = length < Math.max(FEW_ATTEMPTS, limit) ? 0 : 1
+    this.#hasEvictedAttempt ||= this.#hasTimedOut && excess > 0
     this.attempts = [...this.attempts.toSpliced(-FEW_ATTEMPTS / 2, excess), [snapshot, isRefused]]
   }
 
@@ -211,6 +213,7 @@ export class Copy {
       base: this.fields(this.base),
       hasBase: this.base !== undefined,
       hasUnreadSave: this.hasUnreadSave,
+      hasEvictedAttempt: this.#hasEvictedAttempt,
       isPartial: isPartial(this.snapshot()),
       loaded: this.fields(this.loaded),
       attempts: this.possibleWrites.map(([bytes, isRefused]) => ({ value: this.fields(bytes), isRefused })),
@@ -264,13 +267,19 @@ export class Copy {
   restore(): object {
     if (this.state) return this.state
     const { restore } = this.#settings
-    const isSaved = isSameBytes(this.#bytes!, this.base)
-    const value = decodeSnapshot(this.#bytes!)
+    const bytes = this.#bytes!
+    const value = decodeSnapshot(bytes)
     this.state = asState(restore ? restore(value, this.#key) : value, 'restore')
     this.#bytes = this.#fingerprint = undefined
-    // A restored state may be encoded differently, which is not a change.
     const snapshot = this.snapshot()
-    if (isSaved) this.base = snapshot
+    if (isSameBytes(snapshot, bytes)) return this.state
+    // `restore` has migrated the state, which is not a change. Rows are compared with its history in the new format.
+    const convert = (each: Uint8Array): Uint8Array =>
+      isSameBytes(each, bytes) ? snapshot : migrated(each, this.#key, this.#settings)
+    this.base &&= convert(this.base)
+    this.loaded &&= convert(this.loaded)
+    this.#inherited &&= convert(this.#inherited)
+    this.attempts = this.attempts.map(([each, isRefused]) => [convert(each), isRefused])
     return this.state
   }
 

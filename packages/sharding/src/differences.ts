@@ -99,6 +99,7 @@ const folded = (text: string): string => text.normalize('NFKC').trim().toLowerCa
 
 /** Whether a column has returned a value as another type, a time without milliseconds, or normalized or cut text. */
 function isConverted(stored: unknown, written: unknown): boolean {
+  if (typeof written === 'number' && !Number.isFinite(written)) return stored === null
   if (typeof written === 'boolean') return stored === Number(written)
   if (typeof stored === 'string' && typeof written === 'string')
     return folded(stored) === folded(written) || (stored.length >= SHORTEST_COLUMN && written.startsWith(stored))

@@ -63,7 +63,8 @@ const SLOW_SHARE = 0.1
 
 const DISCARDED = 'a method has called discard()'
 
-const stuckError = (): Error => holderError('KEY_BUSY', 'a method of the key has timed out and is still running')
+const stuckError = (): Error =>
+  holderError('KEY_BUSY', 'a method or save() of the key has timed out and is still running')
 const notSaved = (cause: unknown): Error => holderError('NOT_SAVED', `the call had no effect: ${messageOf(cause)}`)
 
 export class Entry implements CallSource {
@@ -323,6 +324,7 @@ export class Entry implements CallSource {
     } catch (error) {
       throw this.#loadFailed('load', error)
     }
+    if (store.isHeldBySave) throw stuckError()
     // Changes from a host that is not durable have been acknowledged, and must not share the fate of a batch.
     if (this.#host.settings.durable && !this.#batch && store.copy?.changedAtMs !== undefined) await this.#saveFirst()
     try {

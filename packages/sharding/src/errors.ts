@@ -30,8 +30,8 @@ export type ShardingErrorCode =
    */
   | 'CALL_CYCLE'
   /**
-   * `maxQueuedCalls` calls are waiting for the key, so this one did not run. Fix: await calls before making more, or
-   * speed up the methods.
+   * `maxQueuedCalls` calls are waiting for the key, or a callback that has timed out still uses its state, so this call
+   * did not run. Fix: await calls before making more, speed up the callbacks, or provide `snapshot`.
    */
   | 'KEY_BUSY'
   /**

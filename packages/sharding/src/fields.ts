@@ -48,6 +48,17 @@ export function withFields(
   return snapshotOf(Object.assign(state, properties), settings)
 }
 
+/** Returns a snapshot as this version of the application would take it, or unchanged if it cannot be restored. */
+export function migrated(bytes: Uint8Array, key: string, settings: Settings): Uint8Array {
+  if (settings.restore === undefined || isOutline(bytes)) return bytes
+  try {
+    const state = restored(decodeSnapshot(bytes), key, settings)
+    return settings.snapshot ? snapshotOf(state, settings) : encodeSnapshot(state)
+  } catch {
+    return bytes
+  }
+}
+
 /** Sets those of the flags that are `false` in the state, for the duration of `run`. */
 export function withFlagsSet<T>(state: object, flags: readonly Difference[], run: () => Promise<T>): Promise<T> {
   const cleared = flags.filter(({ path }) => at(state, path) === false)

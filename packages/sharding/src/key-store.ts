@@ -13,7 +13,7 @@ import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
 import { hasAdvanced, hasOtherData, isEmpty, isSameIn, isTime, type RowComparison } from './row-comparison.ts'
 import { type Reading, readRow } from './row-reading.ts'
-import { isPartial, isSameBytes } from './snapshots.ts'
+import { isOutline, isPartial, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
 
 /** How long a save that has failed is assumed to be able to commit. */
@@ -34,6 +34,8 @@ export interface StoreHost {
   readonly reports: Reports
   readonly partitions: PartitionWatch
   readonly rows: RowComparison
+  /** The objects whose latest save has failed. A `load` with a cache may return one. */
+  readonly unsavedStates: WeakSet<object>
   readonly checkpoints: { saveMs: number }
   readonly isDraining: boolean
   /** When the latest successful save of any key started, which shows that the database worked after that time. */
@@ -67,6 +69,8 @@ export class KeyStore {
   #epoch = 0
   /** When a `load` or `save` timed out that is still running. */
   #hungAtMs = Number.NEGATIVE_INFINITY
+  /** The objects that timed-out saves are still using, and that have no snapshot for methods to continue on. */
+  #held: object[] | undefined
   #watchedUntilMs = 0
   /** Whether the last checkpoint has thrown or timed out, rather than being refused. */
   #wasUnreachable = false
@@ -95,7 +99,13 @@ export class KeyStore {
   /** Whether the copy can serve without a look at the database. */
   get isTrusted(): boolean {
     const { settings, partitions } = this.#host
+    if (this.isHeldBySave) return false
     return settings.save === undefined || (this.#epoch === partitions.epoch && this.copy!.doubt < Doubt.partition)
+  }
+
+  /** Whether no method may run on the copy's object, because a save could mark its changes as written. */
+  get isHeldBySave(): boolean {
+    return this.#held?.some((state) => state === this.copy?.state) === true
   }
 
   /** Whether the row is checked periodically, because an unsuccessful save could still commit. */
@@ -138,6 +148,10 @@ export class KeyStore {
       this.copy = undefined
     const { epoch } = partitions
     if (this.copy === undefined) this.install(await this.#load(), epoch)
+    else if (this.isHeldBySave && !this.copy.isDirty()) {
+      const { attempts } = this.copy
+      this.install(Object.assign(await this.#load(), { attempts }), epoch)
+    }
     if (settings.save && this.doubt() >= Doubt.partition) await this.#check() // mutant: check-before-serving
     if (settings.system.now() < this.#host.unsettledUntilMs) this.doubt(Doubt.partition)
   }
@@ -237,7 +251,10 @@ export class KeyStore {
     const { settings } = this.#host
     const { isAlone } = this.#host.partitions
     const { load } = settings
-    return Copy.loaded(this.#entry.key, await this.#entry.callBack(() => load(this.#entry.key)), isAlone, settings)
+    const { key } = this.#entry
+    const copy = Copy.loaded(key, await this.#entry.callBack(() => load(key)), isAlone, settings)
+    copy.isUnconfirmed = this.#host.unsavedStates.has(copy.state!)
+    return copy
   }
 
   async #synchronize(): Promise<void> {
@@ -324,9 +341,12 @@ export class KeyStore {
       if (durable && result === 0)
         throw new TypeError('save() returned 0. Return false if no row was written, and otherwise true')
     } catch (error) {
+      host.unsavedStates.add(state)
       this.#recover(copy, snapshot, error, system.now() - startMs)
+      if (error instanceof TimeoutError && isOutline(snapshot)) this.#holdUntil(state, error.finished)
       throw error
     }
+    host.unsavedStates.delete(state)
     copy.markSaved()
     copy.hasUnreadSave = true
     if (durable) copy.loaded = copy.base
@@ -341,6 +361,7 @@ export class KeyStore {
   #recover(copy: Copy, snapshot: Uint8Array, error: unknown, durationMs: number): void {
     const { rows, settings } = this.#host
     copy.addAttempt(snapshot, error instanceof RefusedError, durationMs) // mutant: remember-attempt
+    copy.isUnconfirmed ||= !(error instanceof RefusedError)
     this.#watch()
     const now = copy.snapshot()
     const changes = isSameBytes(now, snapshot) ? [] : differences(copy.fields(snapshot), copy.fields(now))
@@ -408,6 +429,8 @@ export class KeyStore {
     // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.
     const wasCutOff = this.#wasUnreachable && partitions.isMinority && this.#host.savedAtMs < partitions.failedAtMs
     const hadRival = doubt === Doubt.absence || wasCutOff
+    // The snapshot may be from an earlier version of the application than the result of `load`.
+    if (settings.restore && copy.isDirty()) copy.restore()
     const reading = await readRow(copy, () => this.#load(), rows, hadRival, isContended)
     const { row, ambiguous, unexplained } = reading
     this.#hasReadOtherData = hasOtherData(reading)
@@ -518,6 +541,13 @@ export class KeyStore {
 
   #watch(): void {
     this.#watchedUntilMs = this.#host.settings.system.now() + LATE_COMMIT_MS
+  }
+
+  #holdUntil(state: object, finished: Promise<void>): void {
+    const held = this.#held ?? []
+    this.#held = held
+    held.push(state)
+    void finished.then(() => held.splice(held.indexOf(state), 1))
   }
 
   #blockUntil(finished: Promise<void>): void {

@@ -28,6 +28,8 @@ export interface Known {
   readonly hasUnreadSave: boolean
   /** Whether these are partial outlines, which may hide what another writer has changed. */
   readonly isPartial: boolean
+  /** Whether a save that timed out is missing from the attempts. */
+  readonly hasEvictedAttempt: boolean
   /** What its unsuccessful saves were writing. */
   readonly attempts: readonly { readonly value: unknown; readonly isRefused: boolean }[]
 }
@@ -123,7 +125,10 @@ export class RowComparison {
       const isFromAttempt = ({ path, before, after }: Difference): boolean =>
         isEqual(after, at(value, path)) || (isPartOf(after, at(value, path)) && !isPartOf(after, before))
       if (!fromBase.some(isFromAttempt)) continue
-      const next = this.#compareWith(attempt, row, known, hadRival)
+      let next = this.#compareWith(attempt, row, known, hadRival)
+      // Another holder could arrive at the same scalar, but hardly at the same list.
+      const isDistinctive = !isContended || fromBase.some((each) => isFromAttempt(each) && lengthOf(each.after) > 0)
+      if (!isRefused && !hadRival && isDistinctive) next = this.#asCommitted(next, fromBase, known)
       // A client that retries is refused by its own commit. But another holder may have made the same change.
       if (isRefused && (hadRival || isContended || next.ambiguous.length > 0)) continue
       if (next.unexplained.length > 0 || (closest.unexplained.length === 0 && length >= distance)) continue
@@ -133,14 +138,30 @@ export class RowComparison {
     return (!hadRival && this.#asPartialWrite(closest, known, isContended)) || closest
   }
 
+  /**
+   * A row with the next version and data of an attempt is the result of that attempt. So `load` has derived the fields
+   * that the copy has not changed, and filtered those that lack items.
+   */
+  #asCommitted(comparison: Comparison, fromBase: readonly Difference[], { base, current }: Known): Comparison {
+    const isNext = (each: Difference): boolean => isStep(each) || Number.isNaN(numberOf(each.after))
+    if (!fromBase.some((each) => this.isVersion(each) && isNext(each))) return comparison
+    const { updates, ambiguous, unexplained } = comparison
+    const derived = unexplained.filter((each) => isSameIn(base, each) && isSameIn(current, each))
+    const filtered = unexplained.filter((each) => !derived.includes(each))
+    if (!filtered.every(({ before, after }) => isPartOf(after, before))) return comparison
+    return { ...comparison, updates: [...updates, ...derived], ambiguous: [...ambiguous, ...filtered], unexplained: [] }
+  }
+
   /** A save with several statements can fail between them. The row then has its version, and only some of its data. */
-  #asPartialWrite(comparison: Comparison, { attempts }: Known, isContended: boolean): Comparison | undefined {
+  #asPartialWrite(comparison: Comparison, known: Known, isContended: boolean): Comparison | undefined {
+    const { attempts, current, hasEvictedAttempt } = known
     const { updates, unexplained } = comparison
     const versions = unexplained.filter(this.isVersion)
     const data = unexplained.filter((each) => !this.isVersion(each) && !isTime(each))
     const isFrom = (written: unknown, each: Difference): boolean =>
       isEqual(each.after, written) || (!isContended && includesAll(written, each.after))
     const isWritten = (each: Difference): boolean =>
+      (hasEvictedAttempt && !isContended && !isSameIn(current, each)) ||
       attempts.some(({ value, isRefused }) => !isRefused && isFrom(at(value, each.path), each))
     // Without a new version, a row that has only lost data may be a missing one.
     const isMissing = versions.length === 0 && data.some(({ after }) => isEmpty(after) && !isScalar(after))

@@ -38,7 +38,9 @@ export async function readRow(
   const mayHaveFencedItself = copy.hasUnfinishedCheck && !hadRival
   copy.hasUnfinishedCheck = true
   let row = await load()
-  if (isSameBytes(row.base!, copy.base)) return { ...UNCHANGED, row }
+  // An object from a cache in this process says nothing about the row.
+  copy.isUnconfirmed ||= row.isUnconfirmed && !hadRival
+  if (row.isUnconfirmed || row.state === copy.state || isSameBytes(row.base!, copy.base)) return { ...UNCHANGED, row }
   let known = copy.known()
   const first = copy.fields(row.base!)
   let comparison = rows.compare(first, known, hadRival, isContended)

@@ -95,6 +95,7 @@ export class Shards implements EntryHost {
   readonly partitions: PartitionWatch
   readonly all: readonly Shard[]
   readonly rows: RowComparison = new RowComparison()
+  readonly unsavedStates: WeakSet<object> = new WeakSet()
   keyCount = 0
   version = 0
   nestedCallCount = 0
