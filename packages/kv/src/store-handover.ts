@@ -100,8 +100,10 @@ export class StoreHandover {
     if (replicator === undefined || closing.aborted) return
     const copies = replicator.copies()
     const { isDelivered, holders, staying } = copies
+    // mutant: count-missing-peers
     const peers = [...staying, ...replicator.departures.missing, ...unreachedSeeds]
     const hasNothing = isDelivered && !this.#store.hasReplicatedData()
+    // mutant: report-store
     if (hasNothing || this.#isHeldBy(holders, copies) || peers.length === 0) return
     const keys = this.#store.keys().length
     logger.warn(

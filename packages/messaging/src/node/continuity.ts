@@ -176,6 +176,7 @@ export class Continuity {
     if (!this.#wasPausedAt(closedAtMs)) {
       if (!this.#isLive(member) || this.#hasLeft) return
       void this.#checkOwnNetwork(member, closedAtMs)
+      // mutant: doubt-minority
       void this.#checkMajority(closedAtMs)
       if (!(await this.#answersPing([member]))) return
       // Connects, because a restarted process may have answered.
@@ -394,6 +395,7 @@ export class Continuity {
 
   /** Whether the connection of a crashed process closed while the local network worked. */
   #sawEnd({ member, cause, atMs }: Departure): boolean {
+    // mutant: doubt-own-network
     return cause === 'closed' && this.#cutOffCloses.get(member) !== atMs && this.#majorityCloses.get(member) !== atMs
   }
 

@@ -114,6 +114,7 @@ export class Undelivered {
     }
     this.#unsentAtMs = Number.NEGATIVE_INFINITY
     const counts = this.#addressedWhileCutOff
+    // mutant: count-unknown-subscribers
     for (const member of this.#cutOffFrom) remember(counts, member, (counts.get(member) ?? 0) + 1)
     this.#checkMajority()
   }
@@ -175,6 +176,7 @@ export class Undelivered {
     this.#isCountDue = true
     void Promise.resolve().then(() => {
       this.#isCountDue = false
+      // mutant: warn-minority
       if (this.#cutOffFrom?.length || !this.#mayHaveMajority()) this.#warnOnce()
     })
   }
@@ -224,6 +226,7 @@ export class Undelivered {
       // An acknowledged backlog ends the outage.
       if (this.#warnedOf.some((member) => !lacking.has(member) && messaging.isConnected(member))) this.#warnedOf = []
       if (live.length === 0 && !this.#isUnasked) break
+      // mutant: announce-backlog
       for (const member of live) memberlist.sendNotice(member, messaging.notice('backlog'))
       const shouldAsk = this.#isUnasked && !this.#hasWarned && lacking.size > 0
       this.#isUnasked = false
@@ -251,6 +254,7 @@ export class Undelivered {
     if (this.#hasWarned || this.#closed.signal.aborted) return
     const counts = this.#counts()
     this.#warnedOf = Array.from(counts.keys())
+    // mutant: warn-early
     if (this.#hasWarned) this.#host.reports.unacknowledged(counts)
   }
 

@@ -15,6 +15,16 @@ export interface Outage {
   readonly endsAtVerdict?: boolean
 }
 
+/** Further faults that coincide with an outage. */
+export interface Complication {
+  /** The number of members behind the failed network. They still reach each other. */
+  readonly cutOffCount: number
+  /** Whose ending it is: one member or all, of those that are cut off or of the others. */
+  readonly stopping: 'one cut off' | 'all cut off' | 'one other' | 'all others'
+  /** If set, members only publish, and subscribe this long after the start of the outage. */
+  readonly subscribeAfterMs: number | undefined
+}
+
 export interface OutageCase {
   readonly seed: number
   readonly size: number
@@ -29,6 +39,7 @@ export interface OutageCase {
    */
   readonly lateJoin?: 'plain' | 'silent-seed' | 'inbound'
   readonly outage: Outage | undefined
+  readonly complication?: Complication
   /** What the last member does. `replace` starts a successor on another host first, and then leaves. */
   readonly ending: 'stay' | 'leave' | 'crash' | 'replace'
   /** Delay of the ending from the start of the outage. For `replace`, delay of the leave from the successor's start. */
@@ -40,6 +51,8 @@ export interface OutageCase {
 /** 0.5 Mbit/s. A tenth of a realistic rate keeps the store, and so the cost of a run, small. */
 export const SLOW_BYTES_PER_MS = 62.5
 export const MAX_NODES = 20
+/** The seeds whose outages have a complication. */
+const COMPLICATED_SEEDS = { first: 1001, last: 1500 }
 
 const MIN_OUTAGE_MS = 1000
 const MAX_OUTAGE_MS = 30_000
@@ -76,6 +89,15 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
     direction: oneOf('both', 'both', 'outbound', 'inbound'),
     isOneLink: random() < 0.15 && size > 2,
     durationMs: between(MIN_OUTAGE_MS, oneOf(SHORT_OUTAGE_MS, MAX_OUTAGE_MS)),
+  }
+  if (seed >= COMPLICATED_SEEDS.first && seed <= COMPLICATED_SEEDS.last) {
+    const endingAfterMs = between(0, oneOf(outage.durationMs, 1000))
+    const complication: Complication = {
+      cutOffCount: size > 3 ? between(1, 2) : 1,
+      stopping: oneOf('one cut off', 'all cut off', 'one other', 'all others'),
+      subscribeAfterMs: oneOf(undefined, undefined, between(0, endingAfterMs / 2)),
+    }
+    return { ...common, size, outage, complication, ending: oneOf('leave', 'crash'), endingAfterMs }
   }
   const ending = oneOf('stay', 'stay', 'stay', 'leave', 'leave', 'crash')
   const endsAtVerdict = ending === 'stay' && seed % 3 === 1

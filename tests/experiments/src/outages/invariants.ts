@@ -32,15 +32,15 @@ const invariants = {
   },
 
   /** Go members accept every death that they are told, so none may be sent before an ordinary suspicion has ended. */
-  *'no-early-death-gossiped'({ case: { size, outage }, replicas }) {
-    if (outage === undefined || !isBrief(size, outage)) return
+  *'no-early-death-gossiped'({ case: { size, outage, complication }, replicas }) {
+    if (outage === undefined || complication || !isBrief(size, outage)) return
     for (const [observer, other] of pairs(replicas.slice(0, -1)))
       for (const { name, atMs } of observer.toldDeaths)
         if (name === other.name) yield [atMs, `${observer.name} was told that ${name} is dead`]
   },
 
-  *'no-death-after-recovery'({ case: { size, outage }, replicas, healMs }) {
-    if (outage === undefined || !isBrief(size, outage)) return
+  *'no-death-after-recovery'({ case: { size, outage, complication }, replicas, healMs }) {
+    if (outage === undefined || complication || !isBrief(size, outage)) return
     const { name: observer, deaths } = replicas.at(-1)!
     for (const { name, atMs } of deaths)
       if (atMs > healMs + RECOVERY_MS) yield [atMs, `${observer} declared ${name} dead after its network had recovered`]
@@ -50,8 +50,8 @@ const invariants = {
     // A process that loses packets and connections at once looks like a crashed one, so only it can know of the loss.
     const isLikeCrash = outage?.protocol === 'both' && outage.mode === 'refuse'
     for (const [receiver, sender] of pairs(replicas)) {
-      if (receiver.state !== 'running' || (isLikeCrash && wasWarned(sender))) continue
-      for (const message of sender.sent)
+      if (receiver.state !== 'running' || ((isLikeCrash || receiver.subscribesLate) && wasWarned(sender))) continue
+      for (const message of sender.sent.filter(({ atMs }) => atMs > receiver.subscribedAtMs))
         if (!receiver.received.has(message.id) && !hasGap(message, sender, receiver))
           yield [message.atMs, `${receiver.name} got neither the ${message.channel} message ${message.id} nor a gap`]
     }
@@ -60,6 +60,8 @@ const invariants = {
   /** An outage of at most 30 s is within the retention time, and an ordinary crash or deploy loses nothing. */
   *'no-needless-gap'({ case: { outage }, replicas }) {
     for (const [receiver, sender] of pairs(replicas)) {
+      // A subscription that is made during an outage does miss messages.
+      if (receiver.subscribesLate) continue
       if (outage !== undefined && (sender.state !== 'running' || receiver.state !== 'running')) continue
       for (const { from, atMs } of receiver.gaps)
         if (from === sender.name) yield [atMs, `${receiver.name} got a gap from ${from}`]
@@ -78,6 +80,13 @@ const invariants = {
   *'store-survives'({ case: { slowValueCount }, successor }) {
     const count = successor?.countValues(slowValueCount) ?? 0
     if (count < slowValueCount) yield [0, `only ${count} of ${slowValueCount} values reached the successor`]
+  },
+
+  *'last-write-survives'({ case: { complication }, replicas }) {
+    if (!complication || replicas.some((each) => each.state === 'running' && each.countValues(1) > 0)) return
+    const writers = replicas.filter(({ state, subscribesLate }) => state === 'left' && !subscribesLate)
+    if (writers.length > 0 && !writers.some(({ warnings }) => warnings.has('HEARSAY_STORE_NOT_TRANSFERRED')))
+      yield [0, 'a write before a leave was lost without a warning']
   },
 
   *converges({ replicas, successor }) {
@@ -104,9 +113,10 @@ const pairs = (replicas: readonly Replica[]): (readonly [Replica, Replica])[] =>
   replicas.flatMap((a) => replicas.flatMap((b) => (a === b ? [] : [[a, b] as const])))
 
 /** Returns the pairs that a probe could connect throughout: by UDP, by TCP, or through a third member. */
-function connectedPairs({ case: { outage }, replicas }: Outcome): (readonly [Replica, Replica])[] {
-  const isIsolated = outage?.protocol === 'both' && !outage.isOneLink
-  return pairs(isIsolated ? replicas.slice(0, -1) : replicas)
+function connectedPairs({ case: { outage, complication }, replicas }: Outcome): (readonly [Replica, Replica])[] {
+  const isIsolated = outage?.protocol === 'both' && (!outage.isOneLink || complication !== undefined)
+  const split = isIsolated ? -(complication?.cutOffCount ?? 1) : 0
+  return [...pairs(replicas.slice(0, split)), ...pairs(replicas.slice(split))]
 }
 
 const hasGap = ({ channel, atMs }: Sent, sender: Replica, { gaps }: Replica): boolean =>

@@ -10,8 +10,8 @@ const DIAL_RETRY_MS = 1000
 const REFUSAL_MS = 0.1
 
 interface Fault extends Outage {
-  /** The member whose network fails. */
-  readonly address: Address
+  /** The members whose network fails. */
+  readonly addresses: readonly Address[]
   /** The other end of the link, if only one fails. */
   readonly peer: Address
 }
@@ -71,9 +71,9 @@ export class Proxies {
     const fault = this.#fault
     if (fault === undefined || (fault.protocol !== protocol && fault.protocol !== 'both')) return undefined
     if (fault.isOneLink && from !== fault.peer && to !== fault.peer) return undefined
-    const isOutbound = from === fault.address && fault.direction !== 'inbound'
-    const isInbound = to === fault.address && fault.direction !== 'outbound'
-    return isOutbound || isInbound ? fault.mode : undefined
+    const isOutbound = fault.addresses.includes(from)
+    if (isOutbound === fault.addresses.includes(to)) return undefined
+    return fault.direction === (isOutbound ? 'inbound' : 'outbound') ? undefined : fault.mode
   }
 
   #wrap(inner: TransportStream, dialer: Address, acceptor: Address): TransportStream {

@@ -31,6 +31,9 @@ export class Replica {
   readonly warnings = new Set<string>()
   /** The number of members that the node knew when `createNode` resolved. */
   firstMemberCount = 0
+  /** Such a replica does not broadcast, because that would reveal the outage to it. */
+  subscribesLate = false
+  subscribedAtMs = Number.POSITIVE_INFINITY
   state: 'starting' | 'running' | 'leaving' | 'left' | 'crashed' = 'starting'
   node!: HearsayNode
   readonly #world: World
@@ -68,10 +71,15 @@ export class Replica {
     })
     node.on('message', ({ data }) => this.received.add(data as string))
     node.on('gap', ({ member }) => this.#gap('broadcast', member))
-    const onGap = ({ member }: { readonly member: string }): void => this.#gap('topic', member)
-    await node.topic<string>('news').subscribe((id) => this.received.add(id), { onGap })
+    if (!this.subscribesLate) await this.subscribe()
     await node.announce()
     this.state = 'running'
+  }
+
+  async subscribe(): Promise<void> {
+    const onGap = ({ member }: { readonly member: string }): void => this.#gap('topic', member)
+    await this.node.topic<string>('news').subscribe((id) => this.received.add(id), { onGap })
+    this.subscribedAtMs = this.#world.now
   }
 
   /** Publishes and broadcasts until {@link rest}. */
@@ -122,6 +130,7 @@ export class Replica {
   }
 
   async #send(channel: Channel): Promise<void> {
+    if (this.subscribesLate && channel === 'broadcast') return
     const id = `${this.name}/${++this.#lastId}`
     const atMs = this.#world.now
     try {

@@ -31,7 +31,7 @@ export interface OutageResult {
 }
 
 export async function outageTrial(each: OutageCase): Promise<OutageResult> {
-  const { outage, ending, endingAfterMs, slowValueCount } = each
+  const { outage, complication, ending, endingAfterMs, slowValueCount } = each
   const world = new World({ seed: each.seed })
   const random = world.random('network')
   const network = world.network({ delayMs: () => 0.1 + random() * each.maxDelayMs })
@@ -53,6 +53,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
         : { join: each.isBalanced ? [BALANCER] : seeds, requireJoin: seeds.length > 0 && slowValueCount === 0 }
     for (;;) {
       const replica = new Replica(world, host, name, trace)
+      replica.subscribesLate = complication?.subscribeAfterMs !== undefined
       try {
         await replica.start(proxies, options)
         return replica
@@ -69,6 +70,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     // An orchestrator stops the old replica once it sees the new one, which may still be fetching the store.
     while (starting && replica.node.member('successor') === undefined)
       await new Promise<void>((resolve) => world.schedule(100, resolve))
+    if (complication && ending === 'leave' && complication.subscribeAfterMs === undefined) await replica.fill(1)
     if (ending === 'crash') replica.crash()
     else if (ending !== 'stay') await replica.leave()
     successor = await starting
@@ -96,8 +98,20 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     await advance(world, CALM_MS)
 
     trace('OUTAGE BEGINS')
-    proxies.set(outage && { ...outage, address: affected.address, peer: replicas[0]!.address })
-    const ended = end(affected)
+    const cutOff = replicas.slice(-(complication?.cutOffCount ?? 1))
+    const others = replicas.slice(0, -cutOff.length)
+    proxies.set(outage && { ...outage, addresses: cutOff.map(({ address }) => address), peer: replicas[0]!.address })
+    const groups = {
+      'one cut off': [affected],
+      'all cut off': cutOff,
+      'one other': others.slice(-1),
+      'all others': others,
+    }
+    const stopping = groups[complication?.stopping ?? 'one cut off']
+    for (const replica of replicas)
+      if (replica.subscribesLate && !stopping.includes(replica))
+        world.schedule(complication!.subscribeAfterMs!, () => void replica.subscribe())
+    const ended = Promise.all(stopping.map(end))
     ended.catch(() => {})
     await runUntil(world, () => outage?.endsAtVerdict === true && affected.deaths.length > 0, outage?.durationMs ?? 0)
     proxies.set(undefined)
@@ -119,6 +133,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     [`members: ${String(each.size).padStart(2)}`]: 1,
     [`outage: ${outage ? `${outage.mode} ${outage.protocol}` : 'none'}`]: 1,
     [`ending: ${ending}`]: 1,
+    complications: Number(complication !== undefined),
     'balanced seeds': Number(each.isBalanced),
     'slow links': Number(slowValueCount > 0),
     'messages received': sum(({ received }) => received.size),
