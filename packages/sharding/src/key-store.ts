@@ -142,9 +142,8 @@ export class KeyStore {
   /** Ensures that there is a copy on which methods may run. Rejects if `load` fails. */
   async open(): Promise<void> {
     const { settings, partitions } = this.#host
-    const mayHaveRival = partitions.isSplit || partitions.isAlone
     // A durable copy has nothing to lose. No save would expose a stale one on which a call changes nothing.
-    if (settings.durable && this.copy && (this.doubt() > Doubt.none || mayHaveRival) && !this.copy.isDirty())
+    if (settings.durable && this.copy && (this.doubt() > Doubt.none || partitions.mayHaveRival) && !this.copy.isDirty())
       this.copy = undefined
     const { epoch } = partitions
     if (this.copy === undefined) this.install(await this.#load(), epoch)

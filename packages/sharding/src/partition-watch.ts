@@ -30,6 +30,8 @@ export class PartitionWatch {
   #polledAtMs = Number.POSITIVE_INFINITY
   #polledAtWallMs = Number.POSITIVE_INFINITY
   #absenceEpoch = 0
+  /** Until when a suspected member, or a host that failed before this one started, may mean a partition. */
+  #uncertainUntilMs = 0
   #aloneAtMs = Number.NEGATIVE_INFINITY
   /** Increases with each event that puts all copies in doubt. */
   epoch = 0
@@ -52,6 +54,11 @@ export class PartitionWatch {
       if (this.#system.now() < untilMs) return true
       else this.#failed.delete(name)
     return this.#placement.hasSuspects
+  }
+
+  /** Like {@link isSplit}, but on any sign of a partition, whose other side may have hosts that are unknown here. */
+  get mayHaveRival(): boolean {
+    return this.isSplit || this.isAlone || this.#system.now() < this.#uncertainUntilMs
   }
 
   /** Whether at most half of the hosts are left since a failure. */
@@ -80,11 +87,16 @@ export class PartitionWatch {
     const gapMs = Math.max(now - this.#polledAtMs, wallNow - this.#polledAtWallMs)
     this.#polledAtMs = now
     if (!this.#placement.hasHadPeers) this.#aloneAtMs = now
+    if (this.#placement.hasAbsentHosts && this.failedAtMs === Number.NEGATIVE_INFINITY) this.#doubtFor(FAILED_HOST_MS)
     this.#polledAtWallMs = wallNow
     if (gapMs <= PAUSE_MS || !this.#placement.hasHadPeers) return // mutant: notice-pause
     if (gapMs > ABSENCE_MS) this.#absenceEpoch = ++this.epoch
     else this.verdictAtMs = now + VERDICT_MS
     this.#returned(false)
+  }
+
+  #doubtFor(durationMs: number): void {
+    this.#uncertainUntilMs = Math.max(this.#uncertainUntilMs, this.#system.now() + durationMs)
   }
 
   declaredDead(): void {
@@ -96,6 +108,8 @@ export class PartitionWatch {
   memberChanged({ type, member: { name, incarnation } }: TaggedMemberEvent): void {
     const { hosts } = this.#placement
     const failure = this.#failed.get(name)
+    if (type === 'suspect') this.#doubtFor(STOPPED_HOST_MS)
+    else if (type === 'fail' && !this.#placement.isInRing(name)) this.#doubtFor(FAILED_HOST_MS)
     if (type === 'fail' && this.#placement.isInRing(name)) {
       const hostCount = new Set([...hosts, name]).size
       const untilMs =

@@ -28,6 +28,8 @@ export class Placement {
   /** The live members in the ring, including those that are leaving. */
   hosts: readonly string[] = []
   hasSuspects = false
+  /** Whether the ring lists a host that has not left and that this member has no contact with. */
+  hasAbsentHosts = false
   /** Whether this member has ever seen another one. */
   hasHadPeers = false
 
@@ -47,6 +49,9 @@ export class Placement {
     this.#owners = new Array(SHARD_COUNT)
     this.hosts = hosts.map(({ id }) => id)
     this.hasSuspects = this.#callable.size < hosts.length
+    this.hasAbsentHosts = this.#ring
+      .instances()
+      .some(({ id }) => !this.isLive(id) && this.#node.member(id)?.status !== 'left')
     this.hasHadPeers ||= this.liveMembers().length > 1
     this.hasJoined ||= this.#node.joined || this.hasHadPeers
     this.hasQuorum = this.hasJoined && hosts.length >= this.#minMembers // mutant: require-quorum

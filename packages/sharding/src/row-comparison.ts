@@ -158,14 +158,16 @@ export class RowComparison {
     const { updates, unexplained } = comparison
     const versions = unexplained.filter(this.isVersion)
     const data = unexplained.filter((each) => !this.isVersion(each) && !isTime(each))
-    const isFrom = (written: unknown, each: Difference): boolean =>
-      isEqual(each.after, written) || (!isContended && includesAll(written, each.after))
+    // A list that has lost items needs a version that the attempt can have raised, or the row may be a missing one.
+    const mayHaveDeleted = (value: unknown): boolean =>
+      versions.some((each) => !this.isVersioned || isSameIn(value, each))
+    const isFrom = (value: unknown, each: Difference): boolean =>
+      isEqual(each.after, at(value, each.path)) ||
+      (!isContended && (hasGrown(each) || mayHaveDeleted(value)) && includesAll(at(value, each.path), each.after))
     const isWritten = (each: Difference): boolean =>
-      (hasEvictedAttempt && !isContended && !isSameIn(current, each)) ||
-      attempts.some(({ value, isRefused }) => !isRefused && isFrom(at(value, each.path), each))
-    // Without a new version, a row that has only lost data may be a missing one.
-    const isMissing = versions.length === 0 && data.some(({ after }) => isEmpty(after) && !isScalar(after))
-    if (data.length === 0 || isMissing || !data.every(isWritten)) return undefined
+      (hasEvictedAttempt && !isContended && versions.length > 0 && !isSameIn(current, each)) ||
+      attempts.some(({ value, isRefused }) => !isRefused && isFrom(value, each))
+    if (data.length === 0 || !data.every(isWritten)) return undefined
     return { ...comparison, showsWrite: true, isIncomplete: true, updates: [...updates, ...versions], unexplained: [] }
   }
 
@@ -223,7 +225,7 @@ export class RowComparison {
 
   #hasSameVersion(row: unknown, base: unknown): boolean {
     const versions = Array.from(this.#setBySave, (path) => [base, row].map((each) => at(each, path.split('.')))).filter(
-      ([own]) => own && isScalar(own),
+      ([own]) => (own || own === 0) && isScalar(own),
     )
     const isNotLater = ([own, found]: unknown[]): boolean =>
       isEqual(found, own) || (Boolean(found) && numberOf(found) < numberOf(own))

@@ -1,6 +1,6 @@
 /** Loads the row of a live copy, and separates what `load` itself changes from what a writer has changed. */
 import type { Copy } from './copy.ts'
-import { applyDifferences, at, type Difference, differences, isEqual, numberOf } from './differences.ts'
+import { applyDifferences, at, type Difference, differences, isEqual, lengthOf, numberOf } from './differences.ts'
 import { type Comparison, isSameIn, isStep, isTime, type RowComparison } from './row-comparison.ts'
 import { isSameBytes } from './snapshots.ts'
 
@@ -54,20 +54,22 @@ export async function readRow(
   // Otherwise a write has committed between the two loads.
   const isOfLoad = (each: Difference): boolean =>
     (isUntouched(each) || isTime(each)) && !isEqual(each.before, at(known.loaded, each.path))
+  const isRegenerated = ({ before, after }: Difference): boolean =>
+    typeof after === 'string' || (Array.isArray(after) && after.length === lengthOf(before))
   const encodings = between.filter(
-    (each) =>
-      each.after instanceof Uint8Array || (typeof each.after === 'string' && !isUntouched(each) && !isTime(each)),
+    (each) => each.after instanceof Uint8Array || (isRegenerated(each) && !isUntouched(each) && !isTime(each)),
   )
   const others = between.filter((each) => !encodings.includes(each))
-  const isRenewed = (each: Difference): boolean => isOfLoad(each) || isTime(each)
-  // A write would not change the same data again, but a load that rebuilds a document does.
-  if (encodings.length > 0 && others.every(isRenewed) && !between.some(rows.isVersion)) {
+  const mayBeOfLoad = others.every((each) => isOfLoad(each) || isTime(each))
+  // A single write would not change the same data again, but `load` does.
+  if (mayBeOfLoad && !between.every(isTime)) {
     row = await load()
     last = copy.fields(row.base!)
   }
-  const isRebuilt = encodings.length > 0 && encodings.every(({ path, after }) => !isEqual(after, at(last, path)))
+  const isRepeated = between.every((each) => isTime(each) || !isEqual(each.after, at(last, each.path)))
+  const isRebuilt = isRepeated && encodings.length > 0 && !between.some(rows.isVersion)
   if (isRebuilt) known = { ...known, isPartial: true }
-  const renewed = isRebuilt || between.every(isRenewed) ? between : []
+  const renewed = isRebuilt || (isRepeated && encodings.every(isOfLoad)) ? between : []
   const adopted = (each: Difference): Difference => ({
     ...fromBase(each),
     after: at(copy.fields(row.base!), each.path),

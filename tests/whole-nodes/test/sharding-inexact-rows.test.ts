@@ -146,3 +146,33 @@ it.each([
   await cluster.wait(30_000)
   expect(database.get('x')?.ops).toEqual(ops.map(convert))
 })
+
+it('a pause costs no call of a new key whose initial list differs in every load', async () => {
+  const { cluster, database, start, saveIfCurrent, finish } = scene()
+  let loadCount = 0
+  const load = (key: string) => structuredClone(database.get(key) ?? { ops: [{ id: ++loadCount }] })
+  const { rooms, process } = await start('a', { load, save: saveIfCurrent })
+  await start('client', { host: false })
+  await cluster.wait(3000)
+  await finish(rooms.for('x').append(1))
+  process.pause(20_000)
+  await cluster.wait(30_000)
+  expect(database.get('x')?.ops).toEqual([{ id: 1 }, 1])
+})
+
+it('a durable call that restores the cached value is saved on either side of a replaced host', async () => {
+  const { cluster, database, start, saveIfCurrent, job, finish } = scene()
+  const client = await start('client', { host: false })
+  const options = { durable: true, save: saveIfCurrent }
+  const a = await start('a', options)
+  await cluster.wait(5000)
+  cluster.isolate(a, [client])
+  await cluster.wait(30_000)
+  const b = await start('b', options, { join: [client.node.address] })
+  cluster.isolate(a, [b])
+  await cluster.wait(20_000)
+  for (const { rooms, node } of [a, b, a, b]) {
+    await finish(rooms.for('x').run(job((room) => (room.ops = [node.name]))))
+    expect(database.get('x')?.ops).toEqual([node.name])
+  }
+})

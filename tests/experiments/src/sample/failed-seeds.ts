@@ -136,6 +136,11 @@ export const failedSeeds: readonly FailedSeeds[] = [
     reason: 'a host that had never saved overwrote the late commit of a conditional save',
   },
   {
+    command: 'durability --level saved --seed SEED',
+    seeds: [523, 921],
+    reason: "another holder's write was attributed to load, or to a failed save",
+  },
+  {
     command: 'durability --level memory --seed SEED',
     seeds: [507],
     reason: 'an empty copy that was loaded just after a lone start won its conflict',
