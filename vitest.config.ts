@@ -24,10 +24,10 @@ const simulations = [
   'packages/membership/test/{forged-members,forged-suspicions,invariants}.test.ts',
   'packages/simulator/test/{bytes,checkers/laws,determinism}.test.ts',
 ]
-/** Simulations that only a full run includes: tests of the simulators themselves, large tables and long churn. */
+/** Simulations that only a full run includes: tests of the simulators themselves, large data and long churn. */
 const longSimulations = [
   'tests/experiments/test/{kv/trial,ticks,workers}.test.ts',
-  'tests/whole-nodes/test/presence-cost.test.ts',
+  'tests/whole-nodes/test/{presence-cost,store-handover}.test.ts',
   'packages/membership/test/{forged-members,forged-suspicions}.test.ts',
   'packages/simulator/test/{bytes,determinism}.test.ts',
 ]

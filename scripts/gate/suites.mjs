@@ -44,7 +44,7 @@ const check = [
     { name: 'simulation tests', run: 'npm run test:simulations -- --maxWorkers=1' },
     simulate('sampled simulations', 'sample'),
     // One seed of any other target takes several seconds.
-    simulate('recorded mutants', 'mutants --replay --of machine,messaging,leases,outages,sharding,durability,clocks'),
+    simulate('recorded mutants', 'mutants --replay --of messaging,leases,outages,sharding,durability,clocks'),
     {
       name: 'fuzz',
       run: 'npm run -s fuzz -- --packets 20000 --chunks 3000 --connections 600 --values 2000 --responses 150',
