@@ -37,10 +37,8 @@ async function setUp(version: EtcdVersion, { onTestFinished }: TestContext, flag
     network.close()
     await server.stop('SIGKILL')
   })
-  // etcd accepts connections before it has created its files, which can take seconds on a busy disk. A client rightly
-  // reconnects to such a silent member, so the wait for start-up bypasses `network`, whose connections tests count.
-  await open({ endpoints: [urlOf(server)] }).range({ key: 'ready' }, { timeoutMs: 60_000 })
   const client = open()
+  // etcd accepts connections before it has created its files, which can take seconds on a busy disk.
   await client.range({ key: 'ready' }, { timeoutMs: 60_000 })
   const watchers = () => metricOf(server, 'etcd_debugging_mvcc_watcher_total')
   return { server, network, etcd3, open, client, watchers }
@@ -132,9 +130,9 @@ describe.concurrent.each(etcdVersions)('etcd %s', (version) => {
     await expect.poll(() => log).toEqual(['snapshot [w/a=1]', 'put w/b=2', 'delete w/a=', 'put w/b=3'])
   })
 
-  it('keeps one connection for an idle watch, and cancels the watch when the loop is left', async (context) => {
+  it('keeps an idle watch open, and cancels it when the loop is left', async (context) => {
     const { expect } = context
-    const { client, etcd3, network, watchers } = await setUp(version, context)
+    const { server, client, etcd3, watchers } = await setUp(version, context)
     const first = (async () => {
       for await (const update of client.watch({ key: 'k' }))
         if (update.type === 'changes') return update.changes.map(({ entry }) => pairOf(entry))
@@ -144,7 +142,9 @@ describe.concurrent.each(etcdVersions)('etcd %s', (version) => {
     await etcd3.put('k').value('v')
     expect(await first).toEqual(['k=v'])
     await expect.poll(watchers).toBe(0)
-    expect(network.connections).toBe(1)
+    // Streams are counted instead of connections, because the client opens a spare connection if etcd stalls for a
+    // second, as it does on a busy machine.
+    expect(await metricOf(server, 'grpc_server_started_total.grpc_method="Watch"\\S+')).toBe(1)
   })
 
   it.for([0, 1])(
