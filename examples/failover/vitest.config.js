@@ -1,4 +1,4 @@
 import { defineProject } from 'vitest/config'
-import { shared } from '../../vitest.shared.ts'
+import { nativeSources, shared } from '../../vitest.shared.ts'
 
-export default defineProject({ ...shared, test: { name: 'failover' } })
+export default defineProject({ ...shared, test: { ...nativeSources, name: 'failover' } })

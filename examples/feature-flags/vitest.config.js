@@ -1,4 +1,7 @@
 import { defineProject } from 'vitest/config'
-import { shared } from '../../vitest.shared.ts'
+import { nativeSources, shared } from '../../vitest.shared.ts'
 
-export default defineProject({ ...shared, test: { name: 'feature-flags', testTimeout: 300_000, hookTimeout: 300_000 } })
+export default defineProject({
+  ...shared,
+  test: { ...nativeSources, name: 'feature-flags', testTimeout: 300_000, hookTimeout: 300_000 },
+})

@@ -1,7 +1,13 @@
 import { defineProject } from 'vitest/config'
-import { shared } from '../../vitest.shared.ts'
+import { nativeSources, shared } from '../../vitest.shared.ts'
 
 export default defineProject({
   ...shared,
-  test: { name: 'socket.io-chat', include: ['test/*.test.js'], testTimeout: 300_000, hookTimeout: 300_000 },
+  test: {
+    ...nativeSources,
+    name: 'socket.io-chat',
+    include: ['test/*.test.js'],
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
+  },
 })

@@ -1,8 +1,14 @@
 // Tests that need Chromium. They are not part of `npm test`; tests/browser/main.mjs runs them.
 import { defineConfig } from 'vitest/config'
-import { shared } from '../../../vitest.shared.ts'
+import { nativeSources, shared } from '../../../vitest.shared.ts'
 
 export default defineConfig({
   ...shared,
-  test: { name: 'chat in a browser', include: ['*.test.js'], testTimeout: 300_000, hookTimeout: 300_000 },
+  test: {
+    ...nativeSources,
+    name: 'chat in a browser',
+    include: ['*.test.js'],
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
+  },
 })

@@ -1,9 +1,16 @@
 // Configuration of the tests that need Chromium. tests/browser/main.mjs runs them; `npm test` does not.
 import { defineConfig } from 'vitest/config'
-import { shared } from '../../../vitest.shared.ts'
+import { nativeSources, shared } from '../../../vitest.shared.ts'
 
 export default defineConfig({
   ...shared,
   // Use one browser and one page at a time, to limit the load on the machine.
-  test: { name: 'browser', include: ['*.test.ts'], testTimeout: 300_000, hookTimeout: 300_000, fileParallelism: false },
+  test: {
+    ...nativeSources,
+    name: 'browser',
+    include: ['*.test.ts'],
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
+    fileParallelism: false,
+  },
 })

@@ -62,7 +62,7 @@ export class ChaosMember extends GoPeer {
     const { program, args: all } =
       side === 'go'
         ? network.commandIn(port, goBinary('memberlist-peer'), args)
-        : network.commandIn(port, process.execPath, ['--enable-source-maps', ourProgram, ...args])
+        : network.commandIn(port, process.execPath, [ourProgram, ...args])
     const member = new ChaosMember(spawn(program, all, { stdio: ['pipe', 'pipe', 'inherit'] }), options)
     await member.ready()
     return member

@@ -20,7 +20,6 @@ async function built(source: string): Promise<string> {
     format: 'esm',
     target: 'node20',
     conditions: ['@hearsay/source'],
-    sourcemap: 'inline',
     write: false,
     logLevel: 'silent',
   })

@@ -36,8 +36,6 @@ async function bundle(version: Version): Promise<string> {
     format: 'esm',
     target: 'node20',
     conditions: ['@hearsay/source'],
-    sourcemap: 'inline',
-    sourcesContent: false,
     write: false,
     logLevel: 'silent',
   })

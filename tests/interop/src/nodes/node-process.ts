@@ -47,11 +47,7 @@ export class NodeProcess extends GoPeer {
     const bind = place
       ? { bindAddress: place.network.host(place.port), bindPort: memberPort }
       : { bindAddress: '127.0.0.1', bindPort: 0 }
-    const args = [
-      '--enable-source-maps',
-      await nodeProgram(version),
-      JSON.stringify({ name, ...bind, ...withPatience(options) }),
-    ]
+    const args = [await nodeProgram(version), JSON.stringify({ name, ...bind, ...withPatience(options) })]
     const command = place
       ? place.network.commandIn(place.port, process.execPath, args)
       : { program: process.execPath, args }

@@ -55,7 +55,7 @@ export class KvMember extends GoPeer {
   static async start(options: KvMemberOptions): Promise<KvMember> {
     const { network, port, isOurs, ourProgram } = options
     const { program, args } = isOurs
-      ? network.commandIn(port, process.execPath, ['--enable-source-maps', ourProgram, ...ourFlags(options)])
+      ? network.commandIn(port, process.execPath, [ourProgram, ...ourFlags(options)])
       : network.commandIn(port, goBinary('dskit-peer'), goFlags(options))
     const member = new KvMember(spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] }), options)
     await member.ready()
