@@ -18,31 +18,38 @@ const simulations = [
   'tests/whole-nodes/test/{absence,callbacks,clock-jumps,delivery,mass-crash}.test.ts',
   'tests/whole-nodes/test/{presence,presence-cost,ring-restarts,topic-laws,topic-stalls,topics}.test.ts',
   'tests/whole-nodes/test/{broken-zones,cut-off-sender,large-packets,store-handover}.test.ts',
-  'tests/whole-nodes/test/{broken-links,clock-skew,gaps,reused-address}.test.ts',
+  'tests/whole-nodes/test/{broken-links,clock-skew,gaps,leaving,reused-address}.test.ts',
   'tests/whole-nodes/test/sharding{,-calls,-moves,-saves}.test.ts',
-  'packages/kv/test/{anti-entropy,dissemination}.test.ts',
-  'packages/membership/test/{forged-members,forged-suspicions,invariants}.test.ts',
+  'packages/kv/test/{anti-entropy,deletion-log,dissemination}.test.ts',
+  'packages/membership/test/{forged-members,forged-suspicions,invariants,probe-schedule}.test.ts',
+  'packages/messaging/test/{connections,presence-receivers}.test.ts',
   'packages/simulator/test/{bytes,checkers/laws,determinism}.test.ts',
 ]
-/** Simulations that only a full run includes: tests of the simulators themselves, large data and long churn. */
-const longSimulations = [
-  'tests/experiments/test/{kv/trial,ticks,workers}.test.ts',
-  'tests/whole-nodes/test/{presence-cost,store-handover}.test.ts',
-  'packages/membership/test/{forged-members,forged-suspicions}.test.ts',
-  'packages/simulator/test/{bytes,determinism}.test.ts',
-]
-/** Floods, size limits, and outages and restarts that take seconds of real time. */
+/** Floods, size limits, outages, restarts and other tests that take seconds of real time. */
 const load = [
-  'apps/daemon/test/daemon.test.ts',
-  'apps/node/test/{carried-packets,data-dir-lock,label-change,seed-restart}.test.ts',
+  'apps/daemon/test/{config-file,daemon,key-file}.test.ts',
+  'apps/node/test/{carried-packets,data-dir-lock,label-change,observe,rings,seed-restart}.test.ts',
   'apps/node/test/{leaving,overload,silent-connections,store-input,topics}.test.ts',
   'packages/admin/test/mounting.test.ts',
-  'packages/kv/test/{accepted-writes,expiry-cost,large-values,size-limits,values-in-parts}.test.ts',
+  'packages/encoding/test/lzw-oracle.test.ts',
+  'packages/kv/test/{accepted-writes,expiry-cost,large-maps,large-values,size-limits,values-in-parts}.test.ts',
   'packages/lease/test/leases.test.ts',
   'packages/membership/test/{broadcast-queue-scale,reading-turns}.test.ts',
-  'packages/socket.io-adapter/test/losses.test.ts',
-  'packages/transport/test/accept-backlog.test.ts',
+  'packages/socket.io-adapter/test/{losses,servers}.test.ts',
+  'packages/transport/test/{accept-backlog,contract,tls-contract}.test.ts',
+  'packages/wire/test/{received-states.property,stream}.test.ts',
 ]
+/** Files of the three lists above that take too much CPU time for the gate. */
+const nightlyFiles = [
+  'apps/daemon/test/{clocks,doctor,key-rotation,reach}.test.ts',
+  'apps/node/test/{overload,silent-connections,topics}.test.ts',
+  'packages/kv/test/{accepted-writes,large-values}.test.ts',
+  'packages/membership/test/{broadcast-queue-scale,forged-members,forged-suspicions,reading-turns}.test.ts',
+  'packages/simulator/test/{bytes,determinism}.test.ts',
+  'tests/experiments/test/{command-line,kv/trial,messaging,replay,results,ticks,workers}.test.ts',
+  'tests/whole-nodes/test/{absence,callbacks,clock-jumps,presence-cost,store-handover,topic-stalls}.test.ts',
+]
+const exclude = isFull ? [] : nightlyFiles
 /**
  * Unit tests that need their own worker. They force garbage collections, which are slow in a large heap, or count all
  * timers, including those that other files start.
@@ -108,14 +115,14 @@ export default defineConfig({
         ],
       }),
       project('heap', { include: heap, isolate: true }),
-      project('programs', { include: programs }),
+      project('programs', { include: programs, exclude }),
       project('simulations', {
         include: simulations,
-        exclude: isFull ? [] : longSimulations,
+        exclude,
         execArgv: largeHeap,
         testTimeout: 60_000,
       }),
-      project('load', { include: load }),
+      project('load', { include: load, exclude }),
       project('docs', { include: ['docs/test/*.test.ts'] }),
       'examples/*',
     ],

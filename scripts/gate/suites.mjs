@@ -37,18 +37,13 @@ const check = [
     { name: 'bundled programs', run: 'npm run test:programs' },
     { name: 'load tests', run: 'npm run test:load' },
     { name: 'demo', run: 'npm run demo -- --once', shown: 60 },
-    { name: 'demo as JSON', run: 'npm run -s demo -- --once --json' },
   ]),
   ...inLane('computing', [
     { name: 'generated files', run: 'npm run -s generate -- --check' },
     { name: 'simulation tests', run: 'npm run test:simulations -- --maxWorkers=1' },
     simulate('sampled simulations', 'sample'),
-    // One seed of any other target takes several seconds.
-    simulate('recorded mutants', 'mutants --replay --of messaging,leases,outages,sharding,durability,clocks'),
-    {
-      name: 'fuzz',
-      run: 'npm run -s fuzz -- --packets 20000 --chunks 3000 --connections 600 --values 2000 --responses 150',
-    },
+    // The nightly stage replays the other targets, which would add minutes.
+    simulate('recorded mutants', 'mutants --replay --of messaging,leases,outages'),
   ]),
 ]
 
@@ -98,6 +93,7 @@ const nightly = [
   ]),
   ...inLane('alone', [
     { name: 'unit tests in full', run: `${inFull} npm test`, shown: 30 },
+    { name: 'bundled programs in full', run: `${inFull} npm run test:programs` },
     { name: 'load tests in full', run: `${inFull} npm run test:load` },
     { name: 'simulation tests in full', run: `${inFull} npm run test:simulations` },
     ...shortened.map(({ name, run }) => ({ name: `${name} in full`, run: `HEARSAY_TEST_RUNS=full ${run}` })),
@@ -137,6 +133,7 @@ const nightly = [
     simulate('experiments', 'all --smoke'),
     { name: 'leases under faults, measured', run: 'HEARSAY_LEASES=full npm run leases -- faults', shown: 30 },
     { name: 'a week of ordinary operation', run: 'npm run -s scale -- week', shown: 30 },
+    { name: 'demo as JSON', run: 'npm run -s demo -- --once --json' },
     { name: 'site', run: 'node scripts/site.mjs' },
     { name: 'completion in shells', run: 'node tests/terminal/completion.mjs' },
     { name: '100 members on one machine', run: 'npm run -s scale -- crowd --nodes 100 --processes 4 --minutes 5' },

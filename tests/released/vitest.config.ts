@@ -41,8 +41,8 @@ const oldTests = RELEASES.flatMap((release) => {
   const tests = files
     .filter((file) => /^(docs|examples\/[^/]+)\/test\/.*\.test\.[jt]s$/.test(file) && !(file in LEFT_OUT))
     .map((file) => `.build/${release}/${file}`)
-  // Each release repeats most tests of the one before.
-  return release === RELEASES.at(-1) ? tests : nightlyOnly(...tests)
+  // Each release repeats most tests of the one before, and today's examples repeat most of the latest release's.
+  return tests.flatMap((file) => (release === RELEASES.at(-1) && file.includes('/docs/') ? file : nightlyOnly(file)))
 })
 
 export default defineConfig({
