@@ -59,8 +59,11 @@ export function migrated(bytes: Uint8Array, key: string, settings: Settings): Ui
   }
 }
 
-/** Sets those of the flags that are `false` in the state, for the duration of `run`. */
-export function withFlagsSet<T>(state: object, flags: readonly Difference[], run: () => Promise<T>): Promise<T> {
+/**
+ * Sets those of the flags that are `false` in the state, for the duration of `save`. One that `save` does not clear may
+ * be data rather than a dirty flag, so the save is then repeated without it.
+ */
+export async function withFlagsSet<T>(state: object, flags: readonly Difference[], save: () => Promise<T>): Promise<T> {
   const cleared = flags.filter(({ path }) => at(state, path) === false)
   const set = (after: boolean): void =>
     applyDifferences(
@@ -68,7 +71,12 @@ export function withFlagsSet<T>(state: object, flags: readonly Difference[], run
       cleared.map((each) => ({ ...each, after })),
     )
   set(true)
-  return run().finally(() => set(false))
+  let dirtyFlags = cleared
+  const result = await save().finally(() => {
+    dirtyFlags = cleared.filter(({ path }) => !at(state, path))
+    set(false)
+  })
+  return result === false || dirtyFlags.length === cleared.length ? result : withFlagsSet(state, dirtyFlags, save)
 }
 
 /** Whether this snapshot may hide a version or a token. */

@@ -11,7 +11,15 @@ import type { Settings } from './options.ts'
 import type { PartitionWatch } from './partition-watch.ts'
 import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
-import { hasAdvanced, hasOtherData, isEmpty, isSameIn, isTime, type RowComparison } from './row-comparison.ts'
+import {
+  hasAdvanced,
+  hasOnlyFewerItems,
+  hasOtherData,
+  isEmpty,
+  isSameIn,
+  isTime,
+  type RowComparison,
+} from './row-comparison.ts'
 import { type Reading, readRow } from './row-reading.ts'
 import { isOutline, isPartial, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
@@ -434,7 +442,12 @@ export class KeyStore {
     const { row, ambiguous, unexplained } = reading
     this.#hasReadOtherData = hasOtherData(reading)
     const hasFailed = this.#refusals !== undefined || this.#wasUnreachable
-    if (this.#isStale(copy, reading, hadRival)) {
+    const isStale = this.#isStale(copy, reading, hadRival)
+    const isUnproven = reading.isUndecided || (hadRival && !reading.isNewer && hasOnlyFewerItems(reading))
+    if (isStale && isUnproven && !settings.onConflict && copy.isDirty() && (await this.#trySave(copy))) {
+      reports.possibleOverwrite(this.#entry.key)
+      copy.doubt = Doubt.none
+    } else if (isStale) {
       // Only a member that was declared dead has certainly shared its keys.
       if (doubt < Doubt.absence) copy.isContested = false
       this.install(row, epoch)
@@ -447,7 +460,7 @@ export class KeyStore {
       )
         reports.possibleConflict(this.#entry.key, doubt > Doubt.none || wasRefused ? -1 : epoch)
       const isUndecided = reading.isRebuilt || (copy.base === undefined && unexplained.length > 0)
-      if (hadRival && isUndecided && !rows.isVersioned && reading.tokens.length === 0)
+      if (reading.isAssumed || (hadRival && isUndecided && !rows.isVersioned && reading.tokens.length === 0))
         reports.possibleOverwrite(this.#entry.key)
       const rolledBack = hasFailed && !hadRival ? rows.rolledBack(copy.fields(row.base!), copy.known()) : []
       const isInexact = ambiguous.length + unexplained.length > 0
@@ -462,6 +475,14 @@ export class KeyStore {
     }
     // The process may have been paused during the check.
     return this.doubt() === Doubt.absence && doubt !== Doubt.absence ? this.#check() : reading
+  }
+
+  /** Lets the database judge a copy that only seems stale. A conditional `save` may refuse it by throwing. */
+  #trySave(copy: Copy): Promise<boolean> {
+    return this.#save(copy.snapshot()).then(
+      () => true,
+      (error: unknown) => (error instanceof TimeoutError ? Promise.reject(error) : false),
+    )
   }
 
   /** Takes a row as the result of the copy's own write, and adopts its version and token. */

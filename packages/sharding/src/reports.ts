@@ -38,7 +38,7 @@ export class Reports {
   possibleOverwrite(key: string): void {
     const { logger, name } = this.#settings
     logger.warn(
-      "a key may overwrite another holder's changes, because its row cannot be compared with what it loaded; keep a version in the state",
+      "a key may overwrite another writer's changes, because its row does not show who wrote it; save in one transaction that checks a version",
       { state: name, key, code: 'HEARSAY_SHARDING_CONFLICT' },
     )
   }

@@ -42,6 +42,8 @@ export interface Comparison {
   readonly showsWrite: boolean
   /** Whether a failed save has written only some of its data, so that the row has to be written again. */
   readonly isIncomplete?: boolean
+  /** Whether no remembered save has that data, so that the row could also be another writer's. */
+  readonly isAssumed?: boolean
   /** Scalars that have advanced in the row only, as a version does. Adopting them overwrites nobody's change. */
   readonly updates: readonly Difference[]
   /** Fields that either are not stored intact, or were reverted by another writer. */
@@ -168,7 +170,17 @@ export class RowComparison {
       (hasEvictedAttempt && !isContended && versions.length > 0 && !isSameIn(current, each)) ||
       attempts.some(({ value, isRefused }) => !isRefused && isFrom(value, each))
     if (data.length === 0 || !data.every(isWritten)) return undefined
-    return { ...comparison, showsWrite: true, isIncomplete: true, updates: [...updates, ...versions], unexplained: [] }
+    const isRemembered = ({ path, after }: Difference): boolean =>
+      attempts.some(({ value }) => isEqual(after, at(value, path)))
+    const isAssumed = versions.length > 0 && !data.every(isRemembered)
+    return {
+      ...comparison,
+      showsWrite: true,
+      isIncomplete: true,
+      isAssumed,
+      updates: [...updates, ...versions],
+      unexplained: [],
+    }
   }
 
   #compareWith(attempt: number, row: unknown, known: Known, hadRival: boolean): Comparison {
@@ -272,6 +284,10 @@ export class RowComparison {
 /** Whether a row differs without having lost a whole field, as a missing row would have. */
 export const hasOtherData = ({ unexplained }: Comparison): boolean =>
   unexplained.length > 0 && !unexplained.some(({ after }) => isEmpty(after))
+
+/** Whether a row differs only in lacking items of lists, as when `load` filters out those that have expired. */
+export const hasOnlyFewerItems = ({ unexplained }: Comparison): boolean =>
+  unexplained.length > 0 && unexplained.every(({ before, after }) => includesAll(before, after))
 
 export const isEmpty = (value: unknown): boolean =>
   !value || includesAll([], value) || (value instanceof Uint8Array && !value.some(Boolean))

@@ -8,6 +8,8 @@ export interface Reading extends Comparison {
   readonly row: Copy
   /** Whether the row proves another writer. */
   readonly isNewer: boolean
+  /** Whether the only sign of another holder is a random value, which may be a token or just an id. */
+  readonly isUndecided?: boolean
   /** Whether every load encodes some data differently, so that it proves neither a change nor its absence. */
   readonly isRebuilt: boolean
   /** Counters that every load increments: fencing tokens. */
@@ -54,8 +56,10 @@ export async function readRow(
   // Otherwise a write has committed between the two loads.
   const isOfLoad = (each: Difference): boolean =>
     (isUntouched(each) || isTime(each)) && !isEqual(each.before, at(known.loaded, each.path))
-  const isRegenerated = ({ before, after }: Difference): boolean =>
-    typeof after === 'string' || (Array.isArray(after) && after.length === lengthOf(before))
+  const isRegenerated = (each: Difference): boolean =>
+    typeof each.after === 'string' ||
+    (typeof each.after === 'number' && !isStep(each)) ||
+    (Array.isArray(each.after) && each.after.length === lengthOf(each.before))
   const encodings = between.filter(
     (each) => each.after instanceof Uint8Array || (isRegenerated(each) && !isUntouched(each) && !isTime(each)),
   )
@@ -88,11 +92,13 @@ export async function readRow(
       ? !isSoleHolder && !mayHaveFencedItself
       : hadRival && !(isRebuilt ? others : renewed).every(isTime)
   const isNewer = rows.isNewer(comparison, known) || (isFenced && (unexplained.length > 0 || known.isPartial))
+  const isUndecided = isFenced && isNewer && tokens.length + unexplained.length === 0
   return {
     ...comparison,
     ...(isSoleHolder && !isNewer && { ambiguous: [...ambiguous, ...unexplained], unexplained: [] }),
     row,
     isNewer,
+    isUndecided,
     isRebuilt,
     tokens: tokens.map(adopted),
     volatile: renewed.filter((each) => !isStep(each) && isUntouched(each)).map(adopted),
