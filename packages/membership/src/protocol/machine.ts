@@ -341,6 +341,7 @@ export class Machine {
     const { table, policy, tuning } = this.#context
     const peer = probeSuspect(this.#context, this.#suspectSeqNo, now)
     if (peer === undefined || !policy.verifiedDeaths || !tuning.probe.streamFallback) return
+    // mutant: refute-over-stream
     if (!this.#detector.lacksPackets(peer)) return
     const exchange = { to: table.endpoint(peer), membersOnly: true }
     this.#pushPulls.begin({ ...exchange, onEnd: ({ ok }) => ok && this.#pushPulls.begin(exchange) })

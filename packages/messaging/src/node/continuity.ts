@@ -133,6 +133,7 @@ export class Continuity {
     const close = this.#closes.get(member)
     this.#closes.delete(member)
     if (close?.run === run) this.#majorityCloses.delete(member)
+    // mutant: doubt-simultaneous
     if (close?.run === run) this.#resumed(close)
     if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
     if (this.#endings.delete(keyOf(member, run))) this.witness.retract(member, run)
@@ -167,6 +168,7 @@ export class Continuity {
     if (!this.#liveMembers().some((other) => messaging.isConnected(other)))
       this.#alone = { sinceMs: this.#isCatchingUp ? this.#alone!.sinceMs : closedAtMs, asksUntilMs: Infinity }
     // A member that was already suspect may have been sending into a broken network.
+    // mutant: doubt-suspect
     if (memberlist.member(member)?.status === 'suspect') return void remember(this.#doubtedCloses, member, closedAtMs)
     const isStillClosedAfter = async (delayMs: number): Promise<boolean> => {
       await pause(system, delayMs, signal, false)
@@ -389,6 +391,7 @@ export class Continuity {
     const atMs = this.#host.system.now()
     // The leave message is a sign of life, so the process could send while this member could not receive.
     const wasCutOff = closedAtMs !== undefined || (this.#wasPausedAt(atMs) && this.#host.messaging.isConnected(member))
+    // mutant: doubt-leave
     if (wasCutOff && !this.#hasLeft) this.senderGone(member, run)
     this.witness.departed({ member, run, cause: 'left', atMs }, hasSent)
   }

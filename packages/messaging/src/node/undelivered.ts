@@ -147,6 +147,7 @@ export class Undelivered {
     const live = this.#liveMembers()
     // With up to three members, any recipient's acknowledgement is the answer of a majority.
     const isAcknowledged = live.length <= 2 && system.now() - this.#unsentAtMs >= UNNOTICED_MS
+    // mutant: confirm-contact
     if (isAcknowledged || this.#settledCount === topics.publishedCount || signal.aborted) return
     this.#settledCount = topics.publishedCount
     // The leave may end before the poll does.
@@ -307,6 +308,7 @@ export class Undelivered {
 
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
     const { memberlist, messaging, topics } = this.#host
+    // mutant: test-reachability
     if (type === 'suspect' && this.#hasAddressed) void this.#reachability.test()
     if (isSelf || (type !== 'join' && type !== 'fail' && type !== 'leave')) return
     this.#cutOffFrom = undefined

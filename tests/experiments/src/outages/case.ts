@@ -1,5 +1,6 @@
 /** Generates a case from a seed: a cluster, an outage of its last member's network, and what that member does in it. */
 import { randomFrom, seedOf } from '../statistics/random.ts'
+import { edgeCases } from './edge-cases.ts'
 
 export interface Outage {
   /** With the `tcp` transport, a fault of TCP affects packets too, which corresponds to `both`. */
@@ -13,6 +14,8 @@ export interface Outage {
   readonly durationMs: number
   /** Whether it ends early, just as the member declares another one dead. Random durations rarely hit that moment. */
   readonly endsAtVerdict?: boolean
+  /** Whether the members that are cut off lose each other too. */
+  readonly splitsNeighbors?: boolean
 }
 
 /** Further faults that coincide with an outage. */
@@ -44,6 +47,10 @@ export interface OutageCase {
   readonly ending: 'stay' | 'leave' | 'crash' | 'replace'
   /** Delay of the ending from the start of the outage. For `replace`, delay of the leave from the successor's start. */
   readonly endingAfterMs: number
+  readonly leaveTimeoutMs?: number
+  readonly senderCount?: number
+  /** The only packets that pass between any members once the cluster has formed. A leave is sent as a death. */
+  readonly passingPackets?: 'none' | 'deaths'
   /** Limits the connections to {@link SLOW_BYTES_PER_MS}, and fills the store with this many values first. */
   readonly slowValueCount: number
 }
@@ -53,6 +60,7 @@ export const SLOW_BYTES_PER_MS = 62.5
 export const MAX_NODES = 20
 /** The seeds whose outages have a complication. */
 const COMPLICATED_SEEDS = { first: 1001, last: 1500 }
+const EDGE_SEEDS = { first: 2001, last: 2300 }
 
 const MIN_OUTAGE_MS = 1000
 const MAX_OUTAGE_MS = 30_000
@@ -67,6 +75,8 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   const between = (min: number, max: number): number => min + Math.floor(random() * (max - min + 1))
   const oneOf = <const Item>(...items: Item[]): Item => items[between(0, items.length - 1)]!
   const common = { seed, maxDelayMs: between(1, 10), isBalanced: random() < 0.25, slowValueCount: 0, dnsLagMs: 0 }
+  if (seed >= EDGE_SEEDS.first && seed <= EDGE_SEEDS.last)
+    return { ...common, ...edgeCases[(seed - EDGE_SEEDS.first) % edgeCases.length]!(between) }
   const size = Math.min(maxNodes, random() < 0.03 ? MAX_NODES : oneOf(2, 2, 2, 3, 3, 4, 5, 5, 6))
   const kind = oneOf('slow', 'calm', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage')
   if (kind === 'slow') {

@@ -5,6 +5,8 @@ import type { Replica, Sent } from './replica.ts'
 
 /** Time for a member to notice that its network has recovered. */
 const RECOVERY_MS = 600
+/** Time for a sender to notice that all of its traffic is lost. */
+const NOTICE_MS = 6000
 
 export interface Outcome {
   readonly case: OutageCase
@@ -48,7 +50,7 @@ const invariants = {
 
   *'delivered-or-reported'({ case: { outage }, replicas }) {
     // A process that loses packets and connections at once looks like a crashed one, so only it can know of the loss.
-    const isLikeCrash = outage?.protocol === 'both' && outage.mode === 'refuse'
+    const isLikeCrash = outage?.protocol === 'both' && outage.mode === 'refuse' && !outage.splitsNeighbors
     for (const [receiver, sender] of pairs(replicas)) {
       if (receiver.state !== 'running' || ((isLikeCrash || receiver.subscribesLate) && wasWarned(sender))) continue
       for (const message of sender.sent.filter(({ atMs }) => atMs > receiver.subscribedAtMs))
@@ -57,8 +59,20 @@ const invariants = {
     }
   },
 
+  /** Its subscription tables are stale, and a subscriber that it has never met could get no gap. */
+  *'isolated-publisher-warned'({ case: { outage, complication, ending, endingAfterMs }, replicas }) {
+    if (outage?.protocol !== 'both' || outage.direction !== 'both' || outage.isOneLink) return
+    if (complication?.subscribeAfterMs === undefined || complication.stopping !== 'one cut off') return
+    const isNoticeable =
+      ending === 'leave' ? outage.durationMs - endingAfterMs > 3 * NOTICE_MS : endingAfterMs >= NOTICE_MS
+    if (complication.cutOffCount === 1 && isNoticeable && !wasWarned(replicas.at(-1)!))
+      yield [0, 'a publisher that was cut off stopped without a warning']
+  },
+
   /** An outage of at most 30 s is within the retention time, and an ordinary crash or deploy loses nothing. */
-  *'no-needless-gap'({ case: { outage }, replicas }) {
+  *'no-needless-gap'({ case: { outage, passingPackets }, replicas }) {
+    // Without packets, a refutation can take longer than a member waits for it before it raises a gap.
+    if (passingPackets) return
     for (const [receiver, sender] of pairs(replicas)) {
       // A subscription that is made during an outage does miss messages.
       if (receiver.subscribesLate) continue

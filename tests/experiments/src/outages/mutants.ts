@@ -67,6 +67,20 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'store-survives',
   },
   {
+    name: 'unconfirmed leave trusted',
+    wrong: 'a leave that follows a broken connection causes no gap',
+    at: 'doubt-leave',
+    change: condition(false),
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'crash of a suspect trusted',
+    wrong: 'a sender that crashes while its packets are dropped causes no gap',
+    at: 'doubt-suspect',
+    change: condition(false),
+    invariant: 'delivered-or-reported',
+  },
+  {
     name: 'own network not doubted',
     wrong: 'a receiver that is cut off from every witness takes a close for a crash',
     at: 'doubt-own-network',
@@ -77,6 +91,13 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     name: 'minority not doubted',
     wrong: 'a receiver trusts a neighbor that is cut off with it',
     at: 'doubt-minority',
+    change: drop,
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'simultaneous closes trusted',
+    wrong: 'a close counts as a crash although another process has outlived the same fault',
+    at: 'doubt-simultaneous',
     change: drop,
     invariant: 'delivered-or-reported',
   },
@@ -109,6 +130,20 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'delivered-or-reported',
   },
   {
+    name: 'reachability not tested',
+    wrong: 'a publisher without known subscribers does not notice dropped packets',
+    at: 'test-reachability',
+    change: drop,
+    invariant: 'isolated-publisher-warned',
+  },
+  {
+    name: 'contact not confirmed',
+    wrong: 'a publisher leaves silently before it has noticed an outage',
+    at: 'confirm-contact',
+    change: condition(true),
+    invariant: 'isolated-publisher-warned',
+  },
+  {
     name: 'lost store not reported',
     wrong: 'a member that is cut off leaves with its last write, and without a warning',
     at: 'report-store',
@@ -121,5 +156,12 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     at: 'count-missing-peers',
     change: code('staying'),
     invariant: 'last-write-survives',
+  },
+  {
+    name: 'no refutation over a stream',
+    wrong: "two members that only TCP connects believe a third one's accusation",
+    at: 'refute-over-stream',
+    change: condition(true),
+    invariant: 'no-false-death',
   },
 ]

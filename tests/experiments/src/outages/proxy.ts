@@ -1,7 +1,8 @@
 /** A proxy in front of each simulated process, which fails TCP and UDP separately and limits the bandwidth. */
 import type { HostProcess, World } from '@hearsay/simulator'
 import { type Address, type Transport, TransportError, type TransportStream } from '@hearsay/transport'
-import type { Outage } from './case.ts'
+import { decodePacket } from '@hearsay/wire'
+import type { Outage, OutageCase } from './case.ts'
 
 /** Size of the pieces in which a slow link delivers a write. */
 const SEGMENT_BYTES = 4096
@@ -19,6 +20,7 @@ interface Fault extends Outage {
 export class Proxies {
   /** The bandwidth of each direction of a connection. */
   bytesPerMs = Number.POSITIVE_INFINITY
+  passingPackets: OutageCase['passingPackets']
   readonly #world: World
   readonly #streams = new Set<ProxiedStream>()
   #fault: Fault | undefined
@@ -52,7 +54,7 @@ export class Proxies {
           onStream: (stream) => handler.onStream(this.#wrap(stream, stream.remote, address)),
         }),
       send: (to, packet, lane) => {
-        if (this.#modeOf('udp', address, to) === undefined) inner.send(to, packet, lane)
+        if (this.#passes(packet) && this.#modeOf('udp', address, to) === undefined) inner.send(to, packet, lane)
       },
       dial: async (to, options) => {
         for (let leftMs = options.timeoutMs; this.#modeOf('tcp', address, to) === 'drop'; leftMs -= DIAL_RETRY_MS) {
@@ -67,12 +69,17 @@ export class Proxies {
     }
   }
 
+  #passes(packet: Uint8Array): boolean {
+    if (this.passingPackets === 'deaths') return decodePacket(packet).messages.some(({ type }) => type === 'dead')
+    return this.passingPackets !== 'none'
+  }
+
   #modeOf(protocol: 'tcp' | 'udp', from: Address, to: Address): Outage['mode'] | undefined {
     const fault = this.#fault
     if (fault === undefined || (fault.protocol !== protocol && fault.protocol !== 'both')) return undefined
     if (fault.isOneLink && from !== fault.peer && to !== fault.peer) return undefined
     const isOutbound = fault.addresses.includes(from)
-    if (isOutbound === fault.addresses.includes(to)) return undefined
+    if (isOutbound === fault.addresses.includes(to) && !(isOutbound && fault.splitsNeighbors)) return undefined
     return fault.direction === (isOutbound ? 'inbound' : 'outbound') ? undefined : fault.mode
   }
 

@@ -109,13 +109,13 @@ export class Replica {
   }
 
   /** Awaits a last message on each channel, as a job does, and leaves. */
-  async leave(): Promise<void> {
+  async leave(timeoutMs: number | undefined): Promise<void> {
     this.rest()
     this.state = 'leaving'
     await this.#send('topic')
     await this.#send('broadcast')
     this.#trace('begins to leave')
-    await this.node.leave()
+    await this.node.leave({ timeoutMs })
     this.#end('left')
   }
 

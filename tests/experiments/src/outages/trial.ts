@@ -72,7 +72,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
       await new Promise<void>((resolve) => world.schedule(100, resolve))
     if (complication && ending === 'leave' && complication.subscribeAfterMs === undefined) await replica.fill(1)
     if (ending === 'crash') replica.crash()
-    else if (ending !== 'stay') await replica.leave()
+    else if (ending !== 'stay') await replica.leave(each.leaveTimeoutMs)
     successor = await starting
   }
 
@@ -94,7 +94,8 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     await finish(world, 'the writes', affected.fill(slowValueCount))
     if (slowValueCount > 0) proxies.bytesPerMs = SLOW_BYTES_PER_MS
     await advance(world, CALM_MS)
-    for (const replica of replicas.slice(-SENDERS)) replica.work()
+    proxies.passingPackets = each.passingPackets
+    for (const replica of replicas.slice(-(each.senderCount ?? SENDERS))) replica.work()
     await advance(world, CALM_MS)
 
     trace('OUTAGE BEGINS')
