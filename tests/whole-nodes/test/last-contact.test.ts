@@ -171,3 +171,21 @@ describe('a member that hands over its store', () => {
     },
   )
 })
+
+it('a publisher that closes while it tests its reachability causes no unhandled rejection', async (context) => {
+  const rejections: unknown[] = []
+  const record = (error: unknown) => void rejections.push(error)
+  process.on('unhandledRejection', record)
+  context.onTestFinished(() => void process.off('unhandledRejection', record))
+  const { cluster, first, others } = await setUp(4)
+  await cluster.publish(first, 'news', 'without subscribers')
+  await cluster.wait(1000)
+  await cluster.publish(first, 'news', 'without subscribers')
+  cluster.isolate(first, others)
+  await cluster.finish(
+    new Promise((resolve) => first.node.on('member', ({ type }) => type === 'suspect' && resolve(0))),
+  )
+  await cluster.finish(first.node.close())
+  await cluster.wait(2000)
+  expect(rejections).toEqual([])
+})

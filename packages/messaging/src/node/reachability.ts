@@ -41,6 +41,7 @@ export class Reachability {
 
   async #isCutOff(): Promise<boolean> {
     const { isMajority, unreached } = await this.poll(ANSWER_TIMEOUT_MS, this.#host.closed)
+    if (this.#host.closed.aborted) return false
     const before = this.unreached
     this.unreached = unreached
     this.#host.changed(isMajority ? before : [])
