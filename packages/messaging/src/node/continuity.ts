@@ -377,6 +377,10 @@ export class Continuity {
     system.arm(REFUTATION_MS, () => {
       const isRefuted = this.#isLive(member) && messaging.process(member)?.run === run
       if (isRefuted) return void this.#endings.delete(keyOf(member, run))
+      // A process that still reports its backlog is running, and retains those messages.
+      const reportedAtMs = this.#backlogs.get(keyOf(member, run)) ?? -Infinity
+      // mutant: await-reporting-sender
+      if (system.now() - reportedAtMs < REFUTATION_MS) return this.#reportUnlessRefuted(departure, process)
       if (this.#isCloseDoubted(member, process)) this.#raise(member, run)
       this.witness.departed(departure, process.hasSent)
     })

@@ -164,4 +164,11 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     change: condition(true),
     invariant: 'no-false-death',
   },
+  {
+    name: 'returning sender presumed stopped',
+    wrong: 'a sender whose notice arrives before its refutation causes a gap',
+    at: 'await-reporting-sender',
+    change: condition(false),
+    invariant: 'no-needless-gap',
+  },
 ]

@@ -26,6 +26,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: 'outages --seed SEED', seeds: [7, 10], reason: 'a sender whose proxy had stopped lost messages silently' },
   { command: 'outages --seed SEED', seeds: [14, 18], reason: 'a node joined itself through a load balancer' },
   { command: 'outages --seed SEED', seeds: [564, 836], reason: 'a stalled sender crashed, and caused no gap' },
+  { command: 'outages --seed SEED', seeds: [1657], reason: 'a sender caused a gap just before it refuted its death' },
   { command: 'outages --seed SEED', seeds: [34], reason: 'a single replica left while its store was in transit' },
   {
     command: swarm,
