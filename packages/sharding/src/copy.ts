@@ -114,11 +114,15 @@ export class Copy {
     return copy
   }
 
+  get lineage(): Lineage {
+    return [this.#origin, this.#settings.system.now() - this.#syncedAtMs, this.callCount]
+  }
+
   /** Returns the form in which a detached copy is handed over. */
   delivered(isLegacy: boolean): DeliveredKey {
     const key = this.#key
     const now = this.#settings.system.now()
-    const lineage: Lineage = [this.#origin, now - this.#syncedAtMs, this.callCount]
+    const { lineage } = this
     const isDirty = this.isDirty()
     // The first release would let a doubtful copy without changes win a conflict.
     if (isLegacy) return isDirty || this.doubt === Doubt.none ? [key, this.#bytes!, lineage] : [key]

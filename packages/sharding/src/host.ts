@@ -14,7 +14,7 @@ import type { Settings } from './options.ts'
 import { Outgoing } from './outgoing.ts'
 import type { Placement } from './placement.ts'
 import { type Problem, problemsOf } from './problems.ts'
-import { parseTransferId, type RequestKind, requestName } from './protocol.ts'
+import { parseRivalQuery, parseTransferId, type RequestKind, requestName } from './protocol.ts'
 import { Shards } from './shards.ts'
 import { Unloading } from './unloading.ts'
 
@@ -39,7 +39,9 @@ export class Host {
   readonly #unloading: Unloading
 
   constructor(node: HearsayNode, settings: Settings, placement: Placement, closed: AbortSignal) {
-    const shards = new Shards(settings, placement, closed, () => detached(() => queueMicrotask(() => this.rebalance())))
+    const shards = new Shards(node, settings, placement, closed, () =>
+      detached(() => queueMicrotask(() => this.rebalance())),
+    )
     this.shards = shards
     this.#node = node
     this.#settings = settings
@@ -63,6 +65,7 @@ export class Host {
       deliver: (body) => this.#incoming.delivered(body),
       piece: (body) => this.#incoming.piece(body),
       status: (body) => this.#outgoing.has(parseTransferId(body)),
+      saved: (body) => this.shards.rivals.answer(parseRivalQuery(body)),
       leaving: async (_, { from, signal }) => {
         caller.avoid(from)
         const isInFlight = (): boolean => caller.isCalling(from) || this.#outgoing.isSendingTo(from)

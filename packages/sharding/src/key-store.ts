@@ -11,15 +11,8 @@ import type { Settings } from './options.ts'
 import type { PartitionWatch } from './partition-watch.ts'
 import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
-import {
-  hasAdvanced,
-  hasOnlyFewerItems,
-  hasOtherData,
-  isEmpty,
-  isSameIn,
-  isTime,
-  type RowComparison,
-} from './row-comparison.ts'
+import type { Rivals } from './rivals.ts'
+import { hasAdvanced, hasOtherData, isEmpty, isSameIn, isStep, isTime, type RowComparison } from './row-comparison.ts'
 import { type Reading, readRow } from './row-reading.ts'
 import { isOutline, isPartial, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
@@ -41,6 +34,7 @@ export interface StoreHost {
   readonly settings: Settings
   readonly reports: Reports
   readonly partitions: PartitionWatch
+  readonly rivals: Rivals
   readonly rows: RowComparison
   /** The objects whose latest save has failed. A `load` with a cache may return one. */
   readonly unsavedStates: WeakSet<object>
@@ -108,7 +102,16 @@ export class KeyStore {
   get isTrusted(): boolean {
     const { settings, partitions } = this.#host
     if (this.isHeldBySave) return false
-    return settings.save === undefined || (this.#epoch === partitions.epoch && this.copy!.doubt < Doubt.partition)
+    if (settings.save === undefined) return true
+    return this.#epoch === partitions.epoch && this.copy!.doubt < Doubt.partition && !this.#mayBeOutdated()
+  }
+
+  /** Whether a missing host may have saved the key while this copy was unchanged. That host need never return. */
+  #mayBeOutdated(): boolean {
+    const { settings, partitions } = this.#host
+    const copy = this.copy!
+    if (copy.changedAtMs !== undefined || !partitions.hasFailedHost || this.isWatching || settings.durable) return false
+    return copy.lineage[1] >= settings.saveIntervalMs && !isPartial(copy.snapshot())
   }
 
   /** Whether no method may run on the copy's object, because a save could mark its changes as written. */
@@ -159,7 +162,11 @@ export class KeyStore {
       const { attempts } = this.copy
       this.install(Object.assign(await this.#load(), { attempts }), epoch)
     }
-    if (settings.save && this.doubt() >= Doubt.partition) await this.#check() // mutant: check-before-serving
+    if (settings.save && this.doubt() >= Doubt.partition)
+      await this.#check() // mutant: check-before-serving
+    // The host has more likely crashed, so a failing database does not stop the key.
+    else if (settings.save && this.#mayBeOutdated())
+      await this.#check().catch((error: unknown) => this.#host.reports.callback('load', this.#entry.key, error))
     if (settings.system.now() < this.#host.unsettledUntilMs) this.doubt(Doubt.partition)
   }
 
@@ -197,10 +204,17 @@ export class KeyStore {
       copy.changedAtMs = undefined
     } catch (error) {
       this.copy = undefined // mutant: reset-durable
-      if (!(error instanceof RefusedError))
-        this.#host.unsettledUntilMs = this.#host.settings.system.now() + MAX_UNSETTLED_MS
+      if (error instanceof RefusedError) await this.#assertUnsaved(copy, snapshot)
+      else this.#host.unsettledUntilMs = this.#host.settings.system.now() + MAX_UNSETTLED_MS
       throw error
     }
+  }
+
+  /** A database client that resends a write after a lost reply is refused by its own commit. */
+  async #assertUnsaved(copy: Copy, snapshot: Uint8Array): Promise<void> {
+    const row = await this.#load()
+    if (this.#host.rows.mayContainChanges(row.fields(), copy.fields(copy.base), copy.fields(snapshot)))
+      throw new Error('save() returned false, but the row may contain its changes')
   }
 
   /** A `save` that raises the version only in the row outdates its own copy, which the first refusal reveals. */
@@ -229,7 +243,10 @@ export class KeyStore {
       await this.#save(copy.snapshot())
     }
     if (host.isVersionInRow) this.copy = undefined
-    else if (!isSameBytes(snapshot, copy.base)) host.isVersionInRow = false
+    else if (host.isVersionInRow === undefined && !isSameBytes(snapshot, copy.base)) {
+      const changes = differences(copy.fields(snapshot), copy.fields(copy.base))
+      if (changes.some((each) => host.rows.isVersion(each) || isStep(each))) host.isVersionInRow = false
+    }
   }
 
   /** Resolves the conflict with a second copy, which a handover has delivered. */
@@ -358,6 +375,7 @@ export class KeyStore {
     copy.hasUnreadSave = true
     if (durable) copy.loaded = copy.base
     copy.isContested ||= !durable && host.partitions.isSplit
+    if (!durable && host.partitions.mayHaveRival) host.rivals.record(key, copy)
     host.checkpoints.saveMs = system.now() - startMs
     host.savedAtMs = Math.max(host.savedAtMs, startMs)
     this.#refusals = this.#guesses = this.#unstoredFlags = undefined
@@ -442,12 +460,9 @@ export class KeyStore {
     const { row, ambiguous, unexplained } = reading
     this.#hasReadOtherData = hasOtherData(reading)
     const hasFailed = this.#refusals !== undefined || this.#wasUnreachable
-    const isStale = this.#isStale(copy, reading, hadRival)
-    const isUnproven = reading.isUndecided || (hadRival && !reading.isNewer && hasOnlyFewerItems(reading))
-    if (isStale && isUnproven && !settings.onConflict && copy.isDirty() && (await this.#trySave(copy))) {
-      reports.possibleOverwrite(this.#entry.key)
-      copy.doubt = Doubt.none
-    } else if (isStale) {
+    const verdict = await this.#judge(copy, reading, hadRival)
+    if (verdict === 'current') copy.doubt = Doubt.none
+    else if (verdict === 'stale') {
       // Only a member that was declared dead has certainly shared its keys.
       if (doubt < Doubt.absence) copy.isContested = false
       this.install(row, epoch)
@@ -477,12 +492,33 @@ export class KeyStore {
     return this.doubt() === Doubt.absence && doubt !== Doubt.absence ? this.#check() : reading
   }
 
-  /** Lets the database judge a copy that only seems stale. A conditional `save` may refuse it by throwing. */
-  #trySave(copy: Copy): Promise<boolean> {
-    return this.#save(copy.snapshot()).then(
-      () => true,
-      (error: unknown) => (error instanceof TimeoutError ? Promise.reject(error) : false),
-    )
+  /** Where the data of a row can mislead, the other hosts or the database decide. */
+  async #judge(copy: Copy, reading: Reading, hadRival: boolean): Promise<'stale' | 'current' | 'compatible'> {
+    const { rivals, rows, partitions } = this.#host
+    const { row, attempt, updates } = reading
+    const isDirty = copy.isDirty()
+    const haveSaved = (): Promise<boolean | undefined> => rivals.haveSaved(this.#entry.key, copy, this.#epoch)
+    if (this.#isStale(copy, reading, hadRival)) {
+      const isUnproven = hadRival && isDirty && !this.#refusals && (!reading.isNewer || reading.isUndecided)
+      if (!isUnproven || (await haveSaved()) !== false) return 'stale'
+      // The ring of a minority may have forgotten the other hosts.
+      if (partitions.isMinority) return 'stale'
+      if (reading.volatile.length > 0) this.#guesses = reading.volatile
+      return 'current'
+    }
+    if (isSameBytes(row.base!, copy.base)) return 'compatible'
+    const mayBeTheirs = !isDirty || attempt >= 0 || reading.isIncomplete || updates.some(rows.isVersion)
+    if (copy.doubt > Doubt.none && mayBeTheirs && (await haveSaved())) return 'stale'
+    if (!this.isWatching || !rows.matchesOvertakenSave(reading, row.fields(), copy.known())) return 'compatible'
+    // A conditional save cannot have committed that late, and is refused now. Any other save repairs the row.
+    try {
+      await this.#save(copy.snapshot())
+      return 'current'
+    } catch (error) {
+      // Some clients refuse by throwing, which only its repetition tells from a failure.
+      const isRefused = error instanceof RefusedError || (this.#wasUnreachable && !(error instanceof TimeoutError))
+      return isRefused ? 'stale' : Promise.reject(error)
+    }
   }
 
   /** Takes a row as the result of the copy's own write, and adopts its version and token. */
@@ -525,10 +561,12 @@ export class KeyStore {
     // Either may hide what another holder has changed.
     const isHidden = isPartial(snapshot) || reading.isRebuilt
     if (reading.isNewer) return true
-    const differs = unexplained.length > 0
-    if (!differs && !isHidden && (attempt >= 0 || ambiguous.length === 0)) return false
     // A client that returns `false` while its server is down may also report every row as missing.
     const isReliable = refusedAtMs <= savedAtMs
+    const isRewritten = hasOtherData(reading) || reading.updates.some(this.#host.rows.isVersion)
+    if (isRewritten && isReliable && this.#mayBeOutdated() && !copy.isDirty(snapshot)) return true
+    const differs = unexplained.length > 0
+    if (!differs && !isHidden && (attempt >= 0 || ambiguous.length === 0)) return false
     if (!copy.isDirty(snapshot))
       return copy.doubt === Doubt.absence || (copy.doubt > Doubt.none && isReliable && (differs || isHidden))
     const isConclusive = (this.#refusals?.count ?? 0) >= CONCLUSIVE_REFUSALS

@@ -50,10 +50,14 @@ export class PartitionWatch {
 
   /** Whether a host that this member cannot reach may be serving the same keys now. */
   get isSplit(): boolean {
+    return this.hasFailedHost || this.#placement.hasSuspects
+  }
+
+  get hasFailedHost(): boolean {
     for (const [name, { untilMs }] of this.#failed)
       if (this.#system.now() < untilMs) return true
       else this.#failed.delete(name)
-    return this.#placement.hasSuspects
+    return false
   }
 
   /** Like {@link isSplit}, but on any sign of a partition, whose other side may have hosts that are unknown here. */

@@ -67,8 +67,13 @@ export class Placement {
     return this.owner(shard) === this.#node.name
   }
 
+  /** Returns the hosts, including those that have failed. */
+  ringMembers(): string[] {
+    return this.#ring.instances().map(({ id }) => id)
+  }
+
   isInRing(member: string): boolean {
-    return this.hosts.includes(member) || this.#ring.instances().some(({ id }) => id === member)
+    return this.hosts.includes(member) || this.ringMembers().includes(member)
   }
 
   /** Whether a member is in the ring and not suspected. */

@@ -273,6 +273,28 @@ export class RowComparison {
     return shared.length > 0 && shared.every((each) => typeof each.after === 'number' && !isTime(each))
   }
 
+  /** Whether a row has data of an unsaved change, or may hide it. */
+  mayContainChanges(row: unknown, base: unknown, changed: unknown): boolean {
+    const changes = differences(base, changed).filter((each) => !this.isVersion(each))
+    const isInRow = ({ path, before, after }: Difference): boolean => {
+      const found = at(row, path)
+      const hasGrownSince = lengthOf(after) > 0 && includesAll(found, after)
+      return !isEqual(found, before) && (isPartOf(found, after) || hasGrownSince)
+    }
+    return changes.length === 0 ? !isEqual(row, base) : changes.some(isInRow)
+  }
+
+  /** Whether a row has a later version than the base, but matches a failed save that started from an earlier one. */
+  matchesOvertakenSave({ attempt, isIncomplete }: Comparison, row: unknown, { base, attempts }: Known): boolean {
+    const isAfter = (earlier: unknown, later: unknown): boolean =>
+      differences(earlier, later).some(
+        (each) =>
+          hasAdvanced(each) && [this.#setBySave, this.#timesSetBySave].some((set) => set.has(each.path.join('.'))),
+      )
+    const matching = attempts.filter((_, index) => index === attempt || isIncomplete)
+    return matching.length > 0 && matching.every(({ value }) => isAfter(value, base)) && isAfter(base, row)
+  }
+
   /** Whether `kept` has all data of `other`, apart from versions and times. */
   covers(kept: unknown, other: unknown): boolean {
     return differences(other, kept).every(
@@ -284,10 +306,6 @@ export class RowComparison {
 /** Whether a row differs without having lost a whole field, as a missing row would have. */
 export const hasOtherData = ({ unexplained }: Comparison): boolean =>
   unexplained.length > 0 && !unexplained.some(({ after }) => isEmpty(after))
-
-/** Whether a row differs only in lacking items of lists, as when `load` filters out those that have expired. */
-export const hasOnlyFewerItems = ({ unexplained }: Comparison): boolean =>
-  unexplained.length > 0 && unexplained.every(({ before, after }) => includesAll(before, after))
 
 export const isEmpty = (value: unknown): boolean =>
   !value || includesAll([], value) || (value instanceof Uint8Array && !value.some(Boolean))

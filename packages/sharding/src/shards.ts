@@ -1,4 +1,5 @@
 /** The shards of this member, and their keys. */
+import type { HearsayNode } from '@hearsay/node'
 import { Checkpoints } from './checkpoints.ts'
 import { Entry, type EntryHost, type EntryShard } from './entry.ts'
 import type { Settings } from './options.ts'
@@ -6,6 +7,7 @@ import { PartitionWatch } from './partition-watch.ts'
 import type { Placement } from './placement.ts'
 import { type Refusal, SHARD_COUNT, shardOf } from './protocol.ts'
 import { Reports } from './reports.ts'
+import { Rivals } from './rivals.ts'
 import { RowComparison } from './row-comparison.ts'
 
 export class Shard implements EntryShard {
@@ -93,6 +95,7 @@ export class Shards implements EntryHost {
   readonly reports: Reports
   readonly checkpoints: Checkpoints
   readonly partitions: PartitionWatch
+  readonly rivals: Rivals
   readonly all: readonly Shard[]
   readonly rows: RowComparison = new RowComparison()
   readonly unsavedStates: WeakSet<object> = new WeakSet()
@@ -114,12 +117,13 @@ export class Shards implements EntryHost {
   admits: 'all' | 'nested' | 'none' = 'all'
 
   /** `released` is called when all shards have to be acquired again. */
-  constructor(settings: Settings, placement: Placement, closed: AbortSignal, released: () => void) {
+  constructor(node: HearsayNode, settings: Settings, placement: Placement, closed: AbortSignal, released: () => void) {
     this.settings = settings
     this.placement = placement
     this.closed = closed
     this.reports = new Reports(settings)
     this.checkpoints = new Checkpoints(settings, this.reports, closed)
+    this.rivals = new Rivals(node, settings, placement, closed)
     this.all = Array.from({ length: SHARD_COUNT }, (_, index) => new Shard(index, this))
     this.partitions = new PartitionWatch(settings, placement, (wasDead) => {
       if (this.isDraining) return

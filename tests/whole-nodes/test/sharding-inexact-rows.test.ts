@@ -98,7 +98,8 @@ it('a durable call stays refused if another writer has changed data that is name
   const next = () => finish(codeOf(rooms.for('x').run(job((room) => (room.revision = Number(room.revision) + 1)))))
   expect(await next()).toBe(1)
   row = { revision: 2, version: 3 }
-  expect([await next(), await next()]).toEqual(['NOT_SAVED', 3])
+  // The call would have written the same, so its own resent write could have caused the refusal.
+  expect([await next(), await next()]).toEqual(['OUTCOME_UNKNOWN', 3])
 })
 
 it('a lagging replica does not undo a counter that has gone up and down', async () => {

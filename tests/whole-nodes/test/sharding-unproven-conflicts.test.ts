@@ -1,19 +1,35 @@
 // Goal: a row that differs without proving another writer costs no acknowledged call, and is never overwritten
 // silently. Method: whole nodes on virtual time, with a `load` whose result changes by itself.
 import { expect, it } from 'vitest'
-import { fail, type Room, scene } from './sharding-scene.ts'
+import { codeOf, fail, type Room, scene } from './sharding-scene.ts'
 import { upTo } from './topic-cluster.ts'
 
-/** Appends 1, and pauses the holder before it saves, for long enough to be declared dead. */
-async function appendAndPause(stage: ReturnType<typeof scene>, options: Record<string, unknown>, meanwhile = () => {}) {
-  const a = await stage.start('a', options)
-  await stage.start('b', { host: false })
-  await stage.cluster.wait(2000)
-  await stage.finish(a.rooms.for('x').append(1))
-  a.process.pause(20_000)
-  meanwhile()
-  await stage.cluster.wait(40_000)
-  return a
+type Stage = ReturnType<typeof scene>
+
+/** Starts two hosts, and loads the key `x`. */
+async function startPair({ cluster, start, job, finish }: Stage, options: Record<string, unknown>) {
+  const hosts = [await start('a', { idleMs: 10_000, ...options }), await start('b', { idleMs: 10_000, ...options })]
+  await cluster.wait(2000)
+  if ((await finish(hosts[0]!.rooms.for('x').run(job((_, host) => host)))) === 'b') hosts.reverse()
+  const [holder, other] = [hosts[0]!, hosts[1]!]
+  /** Pauses the holder until the other host has taken over, run `meanwhile`, and unloaded the key again. */
+  const pause = async (meanwhile: (successor: typeof other) => unknown = () => {}) => {
+    holder.process.pause(40_000)
+    await cluster.wait(15_000)
+    await finish(Promise.resolve(meanwhile(other)))
+    await cluster.wait(70_000)
+  }
+  return { holder, other, pause }
+}
+
+type Meanwhile = Parameters<Awaited<ReturnType<typeof startPair>>['pause']>[0]
+
+/** Appends 1, and pauses the holder before it saves. */
+async function appendAndPause(stage: Stage, options: Record<string, unknown>, meanwhile?: Meanwhile) {
+  const { holder, pause } = await startPair(stage, options)
+  await stage.finish(holder.rooms.for('x').append(1))
+  await pause(meanwhile)
+  return holder
 }
 
 it.each([[['expired']], [['expired', 'valid']]])('a pause loses no call if load filters %j', async (ops) => {
@@ -24,8 +40,7 @@ it.each([[['expired']], [['expired', 'valid']]])('a pause loses no call if load 
   const load = () => ({ ops: database.get('x')!.ops.filter((op) => op !== filtered) })
   const { warnings } = await appendAndPause(stage, { load, save }, () => (filtered = 'expired'))
   expect(database.get('x')!.ops).toContain(1)
-  // Another holder could have removed the item just as well.
-  expect(warnings).toContain('HEARSAY_SHARDING_CONFLICT')
+  expect(warnings).not.toContain('HEARSAY_SHARDING_CONFLICT')
 })
 
 it('a pause loses no call if a new key starts from a random number', async () => {
@@ -56,7 +71,7 @@ class PrivateRoom {
 it.each([
   ['is not checked', false, [1]],
   ['is a fencing token', true, ['theirs']],
-])('save decides about a private state with a random id that %s', async (_, isToken, expected) => {
+])('a private state with a random id that %s yields only to another holder', async (_, isToken, expected) => {
   const stage = scene()
   const { database } = stage
   let token = ''
@@ -66,7 +81,11 @@ it.each([
     return room
   }
   const save = (key: string, { id, ops }: PrivateRoom) => (isToken && id !== token ? false : stage.save(key, { ops }))
-  const { rooms } = await appendAndPause(stage, { load, save }, () => isToken && database.set('x', { ops: ['theirs'] }))
+  const { rooms } = await appendAndPause(
+    stage,
+    { load, save },
+    ({ rooms }) => isToken && rooms.for('x').append('theirs'),
+  )
   expect([database.get('x')?.ops, rooms.metrics().discardedKeys]).toEqual([expected, Number(isToken)])
 })
 
@@ -116,4 +135,79 @@ it('durable keys stay loaded after a rolling deploy', async () => {
   await cluster.wait(5000)
   for (const op of upTo(3)) await finish(Promise.all(upTo(20).map((key) => hosts[0]!.rooms.for(`${key}`).append(op))))
   expect(loadCount).toBe(20)
+})
+
+it("a paused copy does not undo its successor's removals", async () => {
+  const stage = scene()
+  stage.database.set('x', { ops: ['taken', 'waiting'] })
+  const take = stage.job((room) => room.ops.shift())
+  const { rooms } = await appendAndPause(stage, { save: stage.save }, ({ rooms }) => rooms.for('x').run(take))
+  expect([stage.database.get('x'), rooms.metrics().discardedKeys]).toEqual([{ ops: ['waiting'] }, 1])
+})
+
+it("a paused copy does not overwrite its successor's null entry", async () => {
+  const stage = scene()
+  const { holder, pause } = await startPair(stage, { save: stage.saveIfCurrent, idleMs: 300_000 })
+  const join = stage.job((room) => Object.assign(room, { voter: null }))
+  await pause(({ rooms }) =>
+    rooms
+      .for('x')
+      .run(join)
+      .then(() => rooms.unload('x')),
+  )
+  expect(await stage.finish(holder.rooms.for('x').run(stage.job((room) => 'voter' in room)))).toBe(true)
+})
+
+it.each(['a successor', 'an outside writer'])(
+  'the row of %s is not taken for an earlier failed save',
+  async (writer) => {
+    const stage = scene()
+    const { cluster, database, job, finish } = stage
+    const isOutside = writer === 'an outside writer'
+    database.set('x', isOutside ? { ops: [], version: 1 } : { ops: [] })
+    let isDown = true
+    const save = (key: string, room: Room) =>
+      isDown ? fail() : (isOutside ? stage.saveIfCurrent : stage.save)(key, room)
+    const { holder, pause } = await startPair(stage, { save })
+    const setTo = (status: string) => job((room) => Object.assign(room, { status }))
+    await finish(holder.rooms.for('x').run(setTo('booked')))
+    await cluster.wait(6000)
+    await finish(holder.rooms.for('x').run(setTo('free')))
+    isDown = false
+    await cluster.wait(6000)
+    expect(database.get('x')).toMatchObject({ status: 'free' })
+    if (isOutside) database.set('x', { ops: [], status: 'booked', version: database.get('x')!.version! + 1 } as Room)
+    await (isOutside ? cluster.wait(30_000) : pause(({ rooms }) => rooms.for('x').run(setTo('booked'))))
+    expect(database.get('x')).toMatchObject({ status: 'booked' })
+  },
+)
+
+it.each(['save', 'saveIfCurrent'] as const)('with %s, a host that never returns leaves no stale copy', async (save) => {
+  const stage = scene()
+  const { cluster, finish } = stage
+  const { holder, other } = await startPair(stage, { save: stage[save], idleMs: 300_000 })
+  cluster.isolate(other, [holder])
+  await cluster.wait(20_000)
+  await finish(other.rooms.for('x').append(1))
+  await finish(other.node.leave())
+  expect(await finish(holder.rooms.for('x').append(2))).toBe(2)
+})
+
+it('a durable call whose resent write is refused has an unknown outcome', async () => {
+  const { database, start, save, finish } = scene()
+  const { rooms } = await start('a', { durable: true, save: (key: string, room: Room) => save(key, room) ?? false })
+  expect([await finish(codeOf(rooms.for('x').append(1))), database.get('x')]).toEqual(['OUTCOME_UNKNOWN', { ops: [1] }])
+})
+
+it('a durable save may set a time in the state, and the version only in the row', async () => {
+  const { cluster, start, saveIfCurrent, finish } = scene()
+  const save = (key: string, room: Room) =>
+    saveIfCurrent(key, { ...Object.assign(room, { updatedAt: 1.8e12 + cluster.world.now }) })
+  const { rooms } = await start('a', { durable: true, save })
+  const results = []
+  for (const op of upTo(8)) {
+    await cluster.wait(3000)
+    results.push(await finish(codeOf(rooms.for('x').append(op))))
+  }
+  expect(results).toEqual(upTo(8).map((op) => op + 1))
 })

@@ -1,0 +1,84 @@
+/**
+ * Asks the hosts whether they have saved a key during a partition or a pause. The row alone cannot show that: `load`
+ * may filter or generate data, and two holders may write the same.
+ */
+import type { HearsayNode, MessagingError, TaggedMemberEvent } from '@hearsay/node'
+import { pause } from '@hearsay/runtime/internal'
+import type { Copy } from './copy.ts'
+import type { Settings } from './options.ts'
+import type { Placement } from './placement.ts'
+import { type RivalQuery, requestName } from './protocol.ts'
+
+/** How long the checks of one epoch wait for hosts that this member has yet to meet again. */
+const REUNION_MS = 5000
+const RETRY_MS = 250
+const ANSWER_TIMEOUT_MS = 1000
+
+export class Rivals {
+  readonly #node: HearsayNode
+  readonly #settings: Settings
+  readonly #placement: Placement
+  readonly #closed: AbortSignal
+  /** The latest save of each key while it may have had another holder, oldest first. Limited to `maxKeys`. */
+  readonly #saves = new Map<string, { readonly origin: number; readonly atMs: number }>()
+  /** Earlier saves may have been forgotten, by this host or with one that has left. */
+  #completeSinceMs: number
+  #reunion = { epoch: -1, untilMs: 0 }
+
+  constructor(node: HearsayNode, settings: Settings, placement: Placement, closed: AbortSignal) {
+    this.#node = node
+    this.#settings = settings
+    this.#placement = placement
+    this.#closed = closed
+    this.#completeSinceMs = settings.system.now()
+  }
+
+  record(key: string, copy: Copy): void {
+    this.#saves.delete(key)
+    this.#saves.set(key, { origin: copy.lineage[0], atMs: this.#settings.system.now() })
+    if (this.#saves.size <= this.#settings.maxKeys) return
+    const [oldest, { atMs }] = this.#saves.entries().next().value!
+    this.#saves.delete(oldest)
+    this.#completeSinceMs = Math.max(this.#completeSinceMs, atMs)
+  }
+
+  memberChanged({ type, member }: TaggedMemberEvent): void {
+    if (type === 'leave' && !member.isSelf) this.#completeSinceMs = this.#settings.system.now()
+  }
+
+  /** Whether this host has saved the key since the asking copy was last loaded or saved, or `undefined` if unknown. */
+  answer([key, origin, ageMs]: RivalQuery): boolean | undefined {
+    // The millisecond excludes the copy's own save, whatever the rounding.
+    const sinceMs = this.#settings.system.now() - ageMs + 1
+    const save = this.#saves.get(key)
+    // A copy of the same origin is left from a handover, and may have saved the asking copy's own changes.
+    if (save && save.atMs > sinceMs) return save.origin === origin ? undefined : true
+    return this.#completeSinceMs < sinceMs ? false : undefined
+  }
+
+  /** Resolves with true if any host says so, and with false only if every host in the ring denies it. */
+  async haveSaved(key: string, copy: Copy, epoch: number): Promise<boolean | undefined> {
+    if (epoch > this.#reunion.epoch) this.#reunion = { epoch, untilMs: this.#settings.system.now() + REUNION_MS }
+    const hosts = this.#placement.ringMembers()
+    const answers = await Promise.all(hosts.map((host) => this.#ask(host, key, copy)))
+    if (answers.includes(true)) return true
+    // A lone host may have lost the others from its ring.
+    return hosts.length > 1 && answers.every((answer) => answer === false) ? false : undefined
+  }
+
+  async #ask(host: string, key: string, copy: Copy): Promise<unknown> {
+    const { name, system } = this.#settings
+    for (;;) {
+      const [origin, ageMs] = copy.lineage
+      const query: RivalQuery = [key, origin, ageMs]
+      if (host === this.#node.name) return this.answer(query)
+      try {
+        return await this.#node.request(host, requestName(name, 'saved'), query, { timeoutMs: ANSWER_TIMEOUT_MS })
+      } catch (error) {
+        const isOver = this.#closed.aborted || system.now() >= this.#reunion.untilMs
+        if (isOver || (error as MessagingError).code === 'NO_HANDLER') return undefined
+      }
+      await pause(system, RETRY_MS, this.#closed)
+    }
+  }
+}
