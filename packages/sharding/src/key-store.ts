@@ -110,7 +110,7 @@ export class KeyStore {
   #mayBeOutdated(): boolean {
     const { settings, partitions } = this.#host
     const copy = this.copy!
-    if (copy.changedAtMs !== undefined || !partitions.hasFailedHost || this.isWatching || settings.durable) return false
+    if (copy.changedAtMs !== undefined || !partitions.lacksHost || this.isWatching || settings.durable) return false
     return copy.lineage[1] >= settings.saveIntervalMs && !isPartial(copy.snapshot())
   }
 
@@ -563,8 +563,12 @@ export class KeyStore {
     if (reading.isNewer) return true
     // A client that returns `false` while its server is down may also report every row as missing.
     const isReliable = refusedAtMs <= savedAtMs
-    const isRewritten = hasOtherData(reading) || reading.updates.some(this.#host.rows.isVersion)
-    if (isRewritten && isReliable && this.#mayBeOutdated() && !copy.isDirty(snapshot)) return true
+    if (isReliable && this.#mayBeOutdated() && !copy.isDirty(snapshot)) {
+      const loaded = copy.fields(copy.loaded)
+      // Neither a missing row nor a field that `save` omits has a new value.
+      const isNew = ({ path, after }: Difference): boolean => !isEmpty(after) && !isEqual(after, at(loaded, path))
+      if ([...reading.updates, ...ambiguous, ...unexplained].some(isNew)) return true
+    }
     const differs = unexplained.length > 0
     if (!differs && !isHidden && (attempt >= 0 || ambiguous.length === 0)) return false
     if (!copy.isDirty(snapshot))

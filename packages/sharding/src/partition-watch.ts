@@ -50,10 +50,15 @@ export class PartitionWatch {
 
   /** Whether a host that this member cannot reach may be serving the same keys now. */
   get isSplit(): boolean {
-    return this.hasFailedHost || this.#placement.hasSuspects
+    return this.#hasFailedHost() || this.#placement.hasSuspects
   }
 
-  get hasFailedHost(): boolean {
+  /** Whether a host has failed and not returned, possibly before this member started. */
+  get lacksHost(): boolean {
+    return this.#hasFailedHost() || this.#placement.hasAbsentHosts
+  }
+
+  #hasFailedHost(): boolean {
     for (const [name, { untilMs }] of this.#failed)
       if (this.#system.now() < untilMs) return true
       else this.#failed.delete(name)

@@ -67,6 +67,8 @@ export class RowComparison {
   readonly #stored = new Map<string, number>()
   /** Whether `save` has set a version in a state, and so is presumably conditional. */
   isVersioned = false
+  /** The path of the fencing token, once a check has found one. */
+  tokenPath: string | undefined
 
   /** Records fields that `save` is known to set, so that versions of any name are recognized. */
   learn(found: readonly Difference[]): void {
@@ -295,10 +297,15 @@ export class RowComparison {
     return matching.length > 0 && matching.every(({ value }) => isAfter(value, base)) && isAfter(base, row)
   }
 
-  /** Whether `kept` has all data of `other`, apart from versions and times. */
+  /** Whether `kept` has all data of `other`, apart from versions, tokens and times. */
   covers(kept: unknown, other: unknown): boolean {
     return differences(other, kept).every(
-      (each) => this.isVersion(each) || isTime(each) || each.before === undefined || hasGrown(each),
+      (each) =>
+        this.isVersion(each) ||
+        isTime(each) ||
+        each.path.join('.') === this.tokenPath ||
+        each.before === undefined ||
+        hasGrown(each),
     )
   }
 }

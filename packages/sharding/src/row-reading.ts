@@ -84,6 +84,7 @@ export async function readRow(
   )
   comparison = rows.compare(last, known, hadRival, isContended)
   const tokens = renewed.filter(isStep)
+  rows.tokenPath ??= tokens[0]?.path.join('.')
   // Another holder would have taken a token too.
   const isSoleHolder = tokens.some(({ path, before }) => numberOf(before) === numberOf(at(known.base, path)) + 1)
   const { ambiguous, unexplained } = comparison
