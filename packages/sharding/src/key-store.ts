@@ -103,15 +103,7 @@ export class KeyStore {
     const { settings, partitions } = this.#host
     if (this.isHeldBySave) return false
     if (settings.save === undefined) return true
-    return this.#epoch === partitions.epoch && this.copy!.doubt < Doubt.partition && !this.#mayBeOutdated()
-  }
-
-  /** Whether a missing host may have saved the key while this copy was unchanged. That host need never return. */
-  #mayBeOutdated(): boolean {
-    const { settings, partitions } = this.#host
-    const copy = this.copy!
-    if (copy.changedAtMs !== undefined || !partitions.lacksHost || this.isWatching || settings.durable) return false
-    return copy.lineage[1] >= settings.saveIntervalMs && !isPartial(copy.snapshot())
+    return this.#epoch === partitions.epoch && this.copy!.doubt < Doubt.partition
   }
 
   /** Whether no method may run on the copy's object, because a save could mark its changes as written. */
@@ -162,11 +154,7 @@ export class KeyStore {
       const { attempts } = this.copy
       this.install(Object.assign(await this.#load(), { attempts }), epoch)
     }
-    if (settings.save && this.doubt() >= Doubt.partition)
-      await this.#check() // mutant: check-before-serving
-    // The host has more likely crashed, so a failing database does not stop the key.
-    else if (settings.save && this.#mayBeOutdated())
-      await this.#check().catch((error: unknown) => this.#host.reports.callback('load', this.#entry.key, error))
+    if (settings.save && this.doubt() >= Doubt.partition) await this.#check() // mutant: check-before-serving
     if (settings.system.now() < this.#host.unsettledUntilMs) this.doubt(Doubt.partition)
   }
 
@@ -375,7 +363,7 @@ export class KeyStore {
     copy.hasUnreadSave = true
     if (durable) copy.loaded = copy.base
     copy.isContested ||= !durable && host.partitions.isSplit
-    if (!durable && host.partitions.mayHaveRival) host.rivals.record(key, copy)
+    if (!durable) host.rivals.record(key, copy)
     host.checkpoints.saveMs = system.now() - startMs
     host.savedAtMs = Math.max(host.savedAtMs, startMs)
     this.#refusals = this.#guesses = this.#unstoredFlags = undefined
@@ -501,8 +489,8 @@ export class KeyStore {
     if (this.#isStale(copy, reading, hadRival)) {
       const isUnproven = hadRival && isDirty && !this.#refusals && (!reading.isNewer || reading.isUndecided)
       if (!isUnproven || (await haveSaved()) !== false) return 'stale'
-      // The ring of a minority may have forgotten the other hosts.
-      if (partitions.isMinority) return 'stale'
+      // The ring of a minority may have forgotten the other hosts, and the age of a copy omits a suspension.
+      if (partitions.isMinority || partitions.wasSuspendedWithin(copy.lineage[1])) return 'stale'
       if (reading.volatile.length > 0) this.#guesses = reading.volatile
       return 'current'
     }
@@ -563,12 +551,6 @@ export class KeyStore {
     if (reading.isNewer) return true
     // A client that returns `false` while its server is down may also report every row as missing.
     const isReliable = refusedAtMs <= savedAtMs
-    if (isReliable && this.#mayBeOutdated() && !copy.isDirty(snapshot)) {
-      const loaded = copy.fields(copy.loaded)
-      // Neither a missing row nor a field that `save` omits has a new value.
-      const isNew = ({ path, after }: Difference): boolean => !isEmpty(after) && !isEqual(after, at(loaded, path))
-      if ([...reading.updates, ...ambiguous, ...unexplained].some(isNew)) return true
-    }
     const differs = unexplained.length > 0
     if (!differs && !isHidden && (attempt >= 0 || ambiguous.length === 0)) return false
     if (!copy.isDirty(snapshot))

@@ -30,6 +30,7 @@ export class PartitionWatch {
   #polledAtMs = Number.POSITIVE_INFINITY
   #polledAtWallMs = Number.POSITIVE_INFINITY
   #absenceEpoch = 0
+  #suspendedAtMs = Number.NEGATIVE_INFINITY
   /** Until when a suspected member, or a host that failed before this one started, may mean a partition. */
   #uncertainUntilMs = 0
   #aloneAtMs = Number.NEGATIVE_INFINITY
@@ -50,19 +51,10 @@ export class PartitionWatch {
 
   /** Whether a host that this member cannot reach may be serving the same keys now. */
   get isSplit(): boolean {
-    return this.#hasFailedHost() || this.#placement.hasSuspects
-  }
-
-  /** Whether a host has failed and not returned, possibly before this member started. */
-  get lacksHost(): boolean {
-    return this.#hasFailedHost() || this.#placement.hasAbsentHosts
-  }
-
-  #hasFailedHost(): boolean {
     for (const [name, { untilMs }] of this.#failed)
       if (this.#system.now() < untilMs) return true
       else this.#failed.delete(name)
-    return false
+    return this.#placement.hasSuspects
   }
 
   /** Like {@link isSplit}, but on any sign of a partition, whose other side may have hosts that are unknown here. */
@@ -81,6 +73,11 @@ export class PartitionWatch {
     return !this.#placement.hasHadPeers || this.#system.now() - this.#aloneAtMs < MERGE_MS
   }
 
+  /** Whether the monotonic clock has stood still during the last `durationMs` that it has counted. */
+  wasSuspendedWithin(durationMs: number): boolean {
+    return this.#system.now() - this.#suspendedAtMs <= durationMs
+  }
+
   doubtSince(epoch: number): number {
     this.poll()
     return this.#absenceEpoch > epoch ? Doubt.absence : this.epoch > epoch ? Doubt.partition : Doubt.none
@@ -94,6 +91,7 @@ export class PartitionWatch {
     const now = this.#system.now()
     const wallNow = this.#system.wallNow?.() ?? now
     const gapMs = Math.max(now - this.#polledAtMs, wallNow - this.#polledAtWallMs)
+    if (gapMs > now - this.#polledAtMs + PAUSE_MS) this.#suspendedAtMs = now
     this.#polledAtMs = now
     if (!this.#placement.hasHadPeers) this.#aloneAtMs = now
     if (this.#placement.hasAbsentHosts && this.failedAtMs === Number.NEGATIVE_INFINITY) this.#doubtFor(FAILED_HOST_MS)

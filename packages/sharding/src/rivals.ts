@@ -19,7 +19,7 @@ export class Rivals {
   readonly #settings: Settings
   readonly #placement: Placement
   readonly #closed: AbortSignal
-  /** The latest save of each key while it may have had another holder, oldest first. Limited to `maxKeys`. */
+  /** The latest save of each key, oldest first. Limited to `maxKeys`. */
   readonly #saves = new Map<string, { readonly origin: number; readonly atMs: number }>()
   /** Earlier saves may have been forgotten, by this host or with one that has left. */
   #completeSinceMs: number

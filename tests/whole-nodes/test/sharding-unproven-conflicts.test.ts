@@ -182,17 +182,6 @@ it.each(['a successor', 'an outside writer'])(
   },
 )
 
-it.each(['save', 'saveIfCurrent'] as const)('with %s, a host that never returns leaves no stale copy', async (save) => {
-  const stage = scene()
-  const { cluster, finish } = stage
-  const { holder, other } = await startPair(stage, { save: stage[save], idleMs: 300_000 })
-  cluster.isolate(other, [holder])
-  await cluster.wait(20_000)
-  await finish(other.rooms.for('x').append(1))
-  await finish(other.node.leave())
-  expect(await finish(holder.rooms.for('x').append(2))).toBe(2)
-})
-
 it('a durable call whose resent write is refused has an unknown outcome', async () => {
   const { database, start, save, finish } = scene()
   const { rooms } = await start('a', { durable: true, save: (key: string, room: Room) => save(key, room) ?? false })
