@@ -390,7 +390,8 @@ export class KvStore {
       },
       peersChanged: () => this.#peers?.membersChanged(),
       keepsUp: (member) => this.#peers?.isReplicatedDirectly(member) ?? false,
-      needsState: () => this.#machine.staleData.isWithheld(this.#system.now()),
+      // The push/pulls of a handover are joins, which would omit a state that was exchanged recently.
+      needsState: () => this.#peers?.isHandingOver || this.#machine.staleData.isWithheld(this.#system.now()),
       onMessage: (payload, { member }) => {
         if (!this.closing.aborted) this.#receiver.broadcast(payload, member && propagations.processOf(member))
       },
@@ -400,7 +401,7 @@ export class KvStore {
         if (this.closing.aborted) return
         if (member) {
           this.#sent.answered(member)
-          this.#peers?.holdsStore(member)
+          this.#peers?.pushPullAnswered(member, state)
         }
         this.#peers?.stateArrived(member)
         const process = member && propagations.processOf(member)
@@ -555,9 +556,15 @@ export class KvStore {
 
   /** @internal Whether the store has anything that other members need: a value, a tombstone or a logged deletion. */
   hasReplicatedData(): boolean {
+    return !this.codecIdsOfData().next().done
+  }
+
+  /** @internal Yields the codec id of each item that {@link hasReplicatedData} counts. */
+  *codecIdsOfData(): Generator<string, void> {
     const { maySend = () => true } = this.#options
-    for (const { type, isExpired } of this.#machine.entries()) if (!isExpired && maySend(type.codecId)) return true
-    return !this.#machine.staleData.log.isEmpty && maySend(register.codecId)
+    for (const { type, isExpired } of this.#machine.entries())
+      if (!isExpired && maySend(type.codecId)) yield type.codecId
+    if (!this.#machine.staleData.log.isEmpty && maySend(register.codecId)) yield register.codecId
   }
 
   /** @internal Rejects further writes, so that a leaving member can deliver all that have resolved. */

@@ -50,6 +50,8 @@ export class StoreHandover {
   readonly #limit: TimeLimit
   readonly #startedAtMs: number
   #bulkBytes: number
+  /** The types of the values and deletions that a Go member would have to keep. */
+  #codecIds: readonly string[] = []
   /** The members that have confirmed the store after the announcement. Unset if there was no time to ask. */
   #reconfirmed: ReadonlySet<string> | undefined
   /** The push/pulls with Go members, oldest first. `isAnswered` is unset while one is in flight. */
@@ -116,7 +118,8 @@ export class StoreHandover {
     const { timers } = this.#limit
     const { replicator, stateBytes } = this.#store
     if (replicator === undefined) return
-    const hasData = this.#store.hasReplicatedData()
+    this.#codecIds = [...new Set(this.#store.codecIdsOfData())]
+    const hasData = this.#codecIds.length > 0
     replicator.requireTypes(this.#store.replicatedCodecIds())
     replicator.confirmLatestEdits()
     const startedAtMs = timers.now()
@@ -172,21 +175,31 @@ export class StoreHandover {
     if (this.#store.replicator!.haveTypes(running)) return true
     // A Go member does not report what it rejects, so it cannot vouch for a value that another member has rejected.
     if (rejecting.length > 0) return false
-    const answered = this.#exchanges.find(({ isAnswered }) => isAnswered)
-    return gossipOnly.length > 0 && answered !== undefined && this.#members.member(answered.member)?.status !== 'dead'
+    const keeper = this.#keeper()
+    return gossipOnly.length > 0 && keeper !== undefined && this.#members.member(keeper)?.status !== 'dead'
+  }
+
+  /** Returns a member that has answered a push/pull and has the codecs. Go members discard values of other codecs. */
+  #keeper(): string | undefined {
+    return this.#exchanges.find(
+      ({ member, isAnswered }) => isAnswered && this.#store.replicator!.hasShownTypes(member, this.#codecIds),
+    )?.member
   }
 
   /**
    * Starts a push/pull, which is all that a Go member can confirm, with the next of these members. Does nothing if one
-   * has answered, or a recent one is in flight.
+   * has the store, or a recent one is in flight.
    */
   #exchange(members: readonly string[]): void {
     const exchanges = this.#exchanges
     const now = this.#limit.timers.now()
     if (this.#limit.atMost(POLL_MS) === 0) return
-    if (exchanges.some(({ isAnswered, atMs }) => isAnswered ?? now - atMs < QUIET_MS)) return
+    if (this.#keeper() !== undefined) return
+    if (exchanges.some(({ isAnswered, atMs }) => isAnswered === undefined && now - atMs < QUIET_MS)) return
+    // An answer precedes the merge, so only a second one shows that the member lacks a codec.
+    const answered = exchanges.find(({ isAnswered }) => isAnswered)
     const attempts = (name: string): number => exchanges.filter(({ member }) => member === name).length
-    const [member] = members.toSorted(
+    const [member] = (answered ? [answered.member] : members).toSorted(
       (a, b) => attempts(a) - attempts(b) || Number(this.#isAlive(b)) - Number(this.#isAlive(a)),
     )
     if (member === undefined || attempts(member) >= MAX_EXCHANGES) return

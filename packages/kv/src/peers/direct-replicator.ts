@@ -6,6 +6,7 @@
 import { Driver, unlessAborted, whenAborted } from '@hearsay/runtime'
 import type { KvHost, KvPeers } from '../delegate.ts'
 import type { Counters } from '../metrics.ts'
+import { FullStateReader, MAX_STATE_PAIRS } from '../replication/codec.ts'
 import { digestOf } from '../replication/digests.ts'
 import type { KvBroadcast } from '../replication/inputs-effects.ts'
 import type { Disarm, KvSystem } from '../system.ts'
@@ -100,6 +101,8 @@ interface Handover {
   readonly unasked: Set<string>
   /** The number of comparisons that each member has answered. */
   readonly replies: Map<string, number>
+  /** For each member, the codec ids in its latest answer to a push/pull. */
+  readonly shownCodecIds: Map<string, ReadonlySet<string>>
   /** The digests of the codec ids in use. */
   codecs: readonly number[]
 }
@@ -202,8 +205,24 @@ export class DirectReplicator {
       for (const member of table.keys()) if (!names.has(member)) table.delete(member)
   }
 
+  /** Called with a member's answer to a push/pull. `state` is borrowed. */
+  pushPullAnswered(member: string, state: Uint8Array): void {
+    this.#holdsStore(member)
+    if (this.#handover === undefined) return
+    const codecIds = new Set<string>()
+    const reader = new FullStateReader(state, MAX_STATE_PAIRS)
+    for (let pair = reader.next(); pair; pair = reader.next()) codecIds.add(pair.codecId)
+    this.#handover.shownCodecIds.set(member, codecIds)
+  }
+
+  /** Whether a member has answered a push/pull during the leave with a value of each of these types. */
+  hasShownTypes(member: string, codecIds: readonly string[]): boolean {
+    const shown = this.#handover?.shownCodecIds.get(member)
+    return codecIds.every((codecId) => shown?.has(codecId))
+  }
+
   /** Records that a member has received the whole store, which does not prove that it has accepted it. */
-  holdsStore(member: string): void {
+  #holdsStore(member: string): void {
     if (!this.#hadStore(member)) this.#handover?.confirmed.delete(member)
     this.#holders.set(member, this.#options.host.incarnationOf?.(member))
     this.#handover?.responded.add(member)
@@ -221,7 +240,7 @@ export class DirectReplicator {
     const { confirmed, incomplete } = this.#handover ?? {}
     this.#comparedEdits.delete(member)
     if (isInSync) {
-      this.holdsStore(member)
+      this.#holdsStore(member)
       confirmed?.set(member, Math.max(editCount, confirmed.get(member) ?? -1))
       incomplete?.delete(member)
       this.#handover?.reconfirmed?.add(member)
@@ -246,6 +265,7 @@ export class DirectReplicator {
       incomplete: new Map(),
       stale: new Set(),
       replies: new Map(),
+      shownCodecIds: new Map(),
       codecs: [],
     }
     this.requireTypes(codecIds)
@@ -254,6 +274,10 @@ export class DirectReplicator {
     // Makes the comparisons strict from now on, even if no holder can be asked yet.
     this.compareNow([])
     this.#askHolders()
+  }
+
+  get isHandingOver(): boolean {
+    return this.#handover !== undefined
   }
 
   /** Asks the peers whose confirmation predates a local edit to confirm again, because they may have rejected it. */
