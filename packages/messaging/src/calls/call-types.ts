@@ -45,7 +45,7 @@ export interface NotifyOptions extends Abortable {
 
 /** Broadcasts from a member may have been lost. Reload any state that depends on them, such as a cache. */
 export interface GapEvent {
-  /** The sender. */
+  /** The sender, or a Go member through which an unknown sender may have come and gone. */
   readonly member: string
 }
 

@@ -451,6 +451,11 @@ export class Messaging {
     return this.#machine.peer(member)?.process
   }
 
+  /** @internal Whether a member is known to have no messaging, as a Go program. It can be no witness of a loss. */
+  isMemberlistOnly(member: string): boolean {
+    return this.#machine.peer(member)?.isMemberlistOnly ?? false
+  }
+
   /** Marks a member as a sender of messages, even if none is addressed to this member. */
   noteSender(member: string): void {
     const session = this.#machine.peer(member)?.session

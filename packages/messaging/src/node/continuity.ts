@@ -336,6 +336,7 @@ export class Continuity {
     // Connects, because the handshake shows whether the member has restarted.
     else if (this.#silent.has(member) || this.#isCatchingUp) messaging.open(member)
     this.witness.joined(member, Array.from(this.#silent.values()))
+    if (messaging.isMemberlistOnly(member)) return
     // Assumes that this member is rejoining, because no member that declared it dead may remain to report that.
     const wasAlone = this.#silent.size > 0 && this.#liveMembers().length === 1
     const isDue = ({ member, isPresumedStopped }: Silent): boolean =>
@@ -483,8 +484,12 @@ export class Continuity {
     return status === 'alive' || status === 'suspect'
   }
 
+  /** The other live members that may be senders or witnesses. */
   #liveMembers(): string[] {
-    return this.#host.memberlist.members().flatMap(({ name, isSelf }) => (!isSelf && this.#isLive(name) ? [name] : []))
+    const { memberlist, messaging } = this.#host
+    return memberlist
+      .members()
+      .flatMap(({ name, isSelf }) => (!isSelf && this.#isLive(name) && !messaging.isMemberlistOnly(name) ? [name] : []))
   }
 }
 

@@ -49,6 +49,7 @@ import { MessageReaders } from './message-readers.ts'
 import { ReceivedMessage } from './node-message.ts'
 import { Reports } from './reports.ts'
 import { Undelivered } from './undelivered.ts'
+import { UnwitnessedAbsence } from './unwitnessed-absence.ts'
 
 /** Bytes queued for listeners, above which acknowledgements are delayed. */
 const MAX_UNDELIVERED_BYTES = 256 * 1024
@@ -94,6 +95,7 @@ export class MessagingFacade {
   readonly continuity: Continuity
   readonly #memberlist: Memberlist
   readonly #announcements: Announcements
+  readonly #absence: UnwitnessedAbsence
   readonly #undelivered: Undelivered
   readonly #validation: BodyValidation
   readonly #payloadError: FacadeOptions['payloadError']
@@ -169,6 +171,7 @@ export class MessagingFacade {
       owed: () => [...messaging.owed(), ...this.topics.owed()],
       tell: (member, notice, signal) => this.#announcements.tell(member, notice, signal),
     })
+    this.#absence = new UnwitnessedAbsence({ memberlist, messaging, system, gap: (member) => gap(member, false) })
     this.#undelivered = new Undelivered({
       ...{ memberlist, messaging, system, reports, topics: this.topics },
       isResponsive: (member, signal) => this.#announcements.tell(member, {}, signal),
@@ -188,6 +191,7 @@ export class MessagingFacade {
   /** Reports the messages that can no longer be delivered, and closes all connections. */
   close(): void {
     this.presences.close()
+    this.#absence.close()
     this.continuity.close(this.#undelivered.close())
     this.messaging.close()
   }
@@ -299,6 +303,7 @@ export class MessagingFacade {
     this.reports.rejoin(by)
     void this.#announcements.returned()
     this.continuity.returned()
+    this.#absence.returned(by)
   }
 
   #deliver(messages: ReceivedMessages): void {

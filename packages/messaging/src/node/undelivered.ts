@@ -314,7 +314,7 @@ export class Undelivered {
     this.#cutOffFrom = undefined
     if (type === 'leave') this.#addressedWhileCutOff.delete(name)
     if (type !== 'fail') this.#dead.delete(name)
-    else if (messaging.process(name)) {
+    else if (!messaging.isMemberlistOnly(name)) {
       remember(this.#dead, name, topics.publishedCount)
       this.#missing.add(name)
     }
@@ -339,10 +339,14 @@ export class Undelivered {
     for (const member of this.#missing) if (!absent.has(member)) this.#missing.delete(member)
   }
 
+  /** The other live members that may be receivers or witnesses. */
   #liveMembers(): string[] {
-    return this.#host.memberlist
+    const { memberlist, messaging } = this.#host
+    return memberlist
       .members()
-      .flatMap(({ name, isSelf, status }) => (!isSelf && isLive(status) ? [name] : []))
+      .flatMap(({ name, isSelf, status }) =>
+        !isSelf && isLive(status) && !messaging.isMemberlistOnly(name) ? [name] : [],
+      )
   }
 }
 

@@ -207,7 +207,7 @@ export class Connections<Call> {
     return this.#peers.all().flatMap((peer) => (this.#retention.owes(peer) ? [peer.name] : []))
   }
 
-  peer(member: string): Pick<Peer<Call>, 'process' | 'session'> | undefined {
+  peer(member: string): Pick<Peer<Call>, 'process' | 'session' | 'isMemberlistOnly'> | undefined {
     return this.#peers.find(member)
   }
 
@@ -482,6 +482,7 @@ export class Connections<Call> {
     const peer = this.#peers.get(member)
     const wasConnected = peer.open.size > 0
     peer.memberlistOnlyUntilMs = 0
+    peer.isMemberlistOnly = false
     if (attempt === peer.attempt) peer.attempt = undefined
     if (peer.run !== run) this.#onNewProcess(peer, run)
     peer.closedAtMs = undefined
@@ -577,6 +578,7 @@ export class Connections<Call> {
       const isUnreachable = problem === 'unreachable'
       if (problem === 'memberlist-only') {
         peer.memberlistOnlyUntilMs = this.#now + MEMBERLIST_ONLY_MS
+        peer.isMemberlistOnly = true
         peer.run = ''
       }
       const retains =

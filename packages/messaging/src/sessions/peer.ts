@@ -54,6 +54,8 @@ export class Peer<Call> {
   replacement: Replacement<Call> | undefined
   /** Until this time, the member is assumed to support only the memberlist protocol. Reset when it restarts. */
   memberlistOnlyUntilMs = 0
+  /** Whether the member's latest handshake showed only the memberlist protocol. */
+  isMemberlistOnly = false
   /** The ID of the most recently connected process, or an empty string if there was none. */
   run = ''
   /** See {@link RemoteProcess}. */

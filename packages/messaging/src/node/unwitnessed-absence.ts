@@ -1,0 +1,76 @@
+/**
+ * Raises a gap after this member was absent from a cluster with memberlist-only members, such as Go programs. A sender
+ * can join through them, publish and leave, and they cannot report that afterwards.
+ */
+import type { MemberEvent, Memberlist } from '@hearsay/membership'
+import type { Messaging } from '../calls/messaging.ts'
+import type { MessagingSystem } from '../system.ts'
+import { remember } from './departures.ts'
+
+/** Delay of the gap, so that it follows the time in which other members may still list this one as dead. */
+const SETTLING_MS = 10_000
+/** Deaths that follow each other within this time may be due to one partition. */
+const PARTITION_MS = 120_000
+
+interface AbsenceHost {
+  readonly memberlist: Memberlist
+  readonly messaging: Pick<Messaging, 'isMemberlistOnly' | 'open' | 'process'>
+  readonly system: MessagingSystem
+  gap(member: string): void
+}
+
+export class UnwitnessedAbsence {
+  readonly #host: AbsenceHost
+  /** The time of death of each member that has not returned. */
+  readonly #deaths = new Map<string, number>()
+  /** The members whose deaths left this one without a majority. They may have forgotten it when they return. */
+  #cutOffFrom: ReadonlySet<string> = new Set()
+  #disarm: (() => void) | undefined
+
+  constructor(host: AbsenceHost) {
+    this.#host = host
+    host.memberlist.on('member', (event) => this.#memberChanged(event))
+  }
+
+  /** Called when this member is in contact again with one that had declared it dead, or may have. */
+  returned(member: string): void {
+    const { messaging, system, gap } = this.#host
+    // The handshake shows whether the member is memberlist-only.
+    if (!messaging.process(member) && !messaging.isMemberlistOnly(member)) messaging.open(member)
+    this.#disarm ??= system.arm(SETTLING_MS, () => {
+      this.#disarm = undefined
+      const named = this.#liveNames().find((name) => messaging.isMemberlistOnly(name))
+      if (named !== undefined) gap(named)
+    })
+  }
+
+  close(): void {
+    this.#disarm?.()
+    // Keeps later events from starting the timer.
+    this.#disarm = () => {}
+  }
+
+  #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
+    if (isSelf) return
+    if (type === 'fail') this.#died(name)
+    if (type !== 'join') return
+    this.#deaths.delete(name)
+    if (this.#cutOffFrom.size === 0) return
+    // A new name may be on either side, so the partition ends with a known one, or once the dead are outnumbered.
+    if (this.#cutOffFrom.has(name) || this.#liveNames().length > this.#cutOffFrom.size) this.#cutOffFrom = new Set()
+    this.returned(name)
+  }
+
+  #died(name: string): void {
+    const now = remember(this.#deaths, name, this.#host.system.now())
+    for (const [member, atMs] of this.#deaths) if (now - atMs > PARTITION_MS) this.#deaths.delete(member)
+    if (this.#deaths.size >= this.#liveNames().length) this.#cutOffFrom = new Set(this.#deaths.keys())
+  }
+
+  /** The live members, including this one. */
+  #liveNames(): string[] {
+    return this.#host.memberlist
+      .members()
+      .flatMap(({ name, status }) => (status === 'alive' || status === 'suspect' ? [name] : []))
+  }
+}

@@ -1,0 +1,134 @@
+// Goal: a member that speaks only the memberlist protocol is taken neither for a witness of messages nor for a holder
+// of hearsay's value types. Method: whole nodes beside bare memberlists, on virtual time.
+import { Memberlist } from '@hearsay/membership'
+import { register } from '@hearsay/node'
+import { Host } from '@hearsay/simulator'
+import { describe, expect, it } from 'vitest'
+import { Sidecar } from './sidecar.ts'
+import { Cluster, type Member, upTo } from './topic-cluster.ts'
+
+const NOT_TRANSFERRED = 'HEARSAY_STORE_NOT_TRANSFERRED'
+
+async function setUp() {
+  const cluster = new Cluster()
+  const logger = { debug() {}, info() {}, warn() {}, error() {} }
+  const join = ['10.0.1.1:7946']
+  const hosts = upTo(3).map((at) => new Host(cluster.world, cluster.network, `10.0.1.${at + 1}:7946`))
+  const startGo = async (at: number) => {
+    const process = hosts[at]!.spawn()
+    const memberlist = new Memberlist({ name: `go-${at}`, logger, ...process.options })
+    await cluster.finish(memberlist.start())
+    if (at > 0) await cluster.finish(memberlist.join(join))
+    return process
+  }
+  const go = [await startGo(0), await startGo(1), await startGo(2)]
+  const sidecar = new Sidecar()
+  const proxied = await cluster.start('proxied', undefined, { join, sidecar })
+  const start = (name: string) => cluster.start(name, undefined, { join })
+  const leave = ({ node, process }: Member) => cluster.finish(node.leave().then(() => process.crash()))
+  await cluster.wait(2000)
+  return { cluster, go, startGo, sidecar, proxied, start, leave }
+}
+
+describe('a member that leaves its store among Go members', () => {
+  async function withSuspectSuccessor(change: 'write' | 'deletion') {
+    const scene = await setUp()
+    const { cluster, sidecar, start } = scene
+    const old = await start('old')
+    const write = () => cluster.finish(old.node.kv.update('key', register, (held) => held.set(1)))
+    if (change === 'deletion') await write()
+    await cluster.wait(2000)
+    sidecar.stop('refused', false)
+    await (change === 'write' ? write() : cluster.finish(old.node.kv.delete('key')))
+    while (old.node.member('proxied')?.status === 'alive') await cluster.wait(50)
+    return { ...scene, old }
+  }
+
+  it.each(['write', 'deletion'] as const)('reports a %s that its only hearsay peer lacks', async (change) => {
+    const { old, leave } = await withSuspectSuccessor(change)
+    await leave(old)
+    expect(old.warnings).toContain(NOT_TRANSFERRED)
+  })
+
+  it('waits for a suspect successor', async () => {
+    const { cluster, sidecar, proxied, old, leave } = await withSuspectSuccessor('write')
+    cluster.world.schedule(2500, () => sidecar.start())
+    await leave(old)
+    expect(proxied.node.kv.keys()).toEqual(['key'])
+    expect(old.warnings).not.toContain(NOT_TRANSFERRED)
+  })
+})
+
+describe('a subscriber among Go members', () => {
+  const outages = (['refused', 'dropped'] as const).flatMap((how) => [15_000, 90_000].map((ms) => ({ how, ms })))
+
+  it.each(outages)('gets a gap if a job came and went while it was $how for $ms ms', async ({ how, ms }) => {
+    const { cluster, sidecar, proxied, start, leave } = await setUp()
+    const heard = await cluster.listen(proxied, 'news')
+    sidecar.stop(how, false)
+    await cluster.wait(ms)
+    const job = await start('job')
+    await cluster.publish(job, 'news', 'lost')
+    await leave(job)
+    sidecar.start()
+    await cluster.wait(90_000)
+    expect(heard).toEqual([expect.stringMatching(/^gap of /)])
+  })
+
+  it('gets the retained messages of a running publisher before the gap', async () => {
+    const { cluster, sidecar, proxied, start } = await setUp()
+    const peer = await start('peer')
+    const heard = await cluster.listen(proxied, 'news')
+    await cluster.publish(peer, 'news', 1)
+    sidecar.stop('dropped', false)
+    await cluster.wait(15_000)
+    await cluster.publish(peer, 'news', 2)
+    sidecar.start()
+    await cluster.wait(60_000)
+    expect(heard).toEqual([1, 2, expect.stringMatching(/^gap of go-/)])
+  })
+
+  it('gets no gap if a Go member crashes and restarts', async () => {
+    const { cluster, go, startGo, proxied } = await setUp()
+    const heard = await cluster.listen(proxied, 'news')
+    go[2]!.crash()
+    await cluster.wait(20_000)
+    await startGo(2)
+    await cluster.wait(30_000)
+    expect(heard).toEqual([])
+  })
+})
+
+describe('a publisher among Go members', () => {
+  it('warns if the only other hearsay member died before they were ever connected', async () => {
+    const { cluster, sidecar, start, leave } = await setUp()
+    sidecar.stop('dropped', false)
+    const job = await start('job')
+    await cluster.wait(20_000)
+    await cluster.publish(job, 'news', 'lost')
+    await leave(job)
+    expect(job.warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
+  })
+
+  it('warns if only Go members answer when it leaves', async () => {
+    const { cluster, sidecar, proxied, start, leave } = await setUp()
+    const job = await start('job')
+    await cluster.publish(job, 'news', 'before')
+    await cluster.wait(1000)
+    sidecar.stop('dropped', false)
+    void proxied.node.topic('news').subscribe(() => {})
+    await cluster.publish(job, 'news', 'lost')
+    await leave(job)
+    expect(job.warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
+  })
+
+  it('is silent if Go members crash', async () => {
+    const { cluster, go, proxied, leave } = await setUp()
+    await cluster.publish(proxied, 'news', 1)
+    for (const process of go.slice(1)) process.crash()
+    await cluster.wait(30_000)
+    await cluster.publish(proxied, 'news', 2)
+    await leave(proxied)
+    expect(proxied.warnings.filter((code) => code.startsWith('HEARSAY_MESSAGES'))).toEqual([])
+  })
+})
