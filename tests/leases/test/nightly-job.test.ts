@@ -6,6 +6,7 @@
 //   HEARSAY_NIGHTS=1000 npm run leases -- nightly-job   a thousand
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { EventEmitter, once } from 'node:events'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -35,12 +36,14 @@ afterAll(() => server.stop('SIGINT'))
 
 /** A line of a worker's log. */
 interface Entry {
-  readonly at: number
   readonly event: string
   readonly tick: string
   readonly attempt: number
   readonly fence: number
 }
+
+/** Emits `night` with the member that has just started the job. */
+const starts = new EventEmitter()
 
 /** One process of the example, and those that followed it after a kill. */
 class Member {
@@ -64,6 +67,7 @@ class Member {
     createInterface(child.stdout).on('line', (line) => {
       const entry = JSON.parse(line) as Entry
       if (entry.event === 'night') this.begun.push(entry)
+      if (entry.event === 'night' && !this.isPaused) starts.emit('night', this)
       if (entry.event === 'night-done') this.completed.push(entry)
     })
     child.stderr.on('data', (text) => {
@@ -95,7 +99,7 @@ const anyOf = <T>(values: readonly T[]): T | undefined => values[Math.floor(Math
 
 it(`a cluster completes ${NIGHTS} runs of the nightly job, none of them twice`, {
   timeout: 60_000 + NIGHTS * 5000,
-}, async () => {
+}, async ({ signal }) => {
   const ports = await Promise.all(Array.from({ length: MEMBERS }, () => freePort()))
   const database = `postgres://${USER}@${HOST}:${server.port}/postgres`
   const started = performance.now()
@@ -114,8 +118,9 @@ it(`a cluster completes ${NIGHTS} runs of the nightly job, none of them twice`, 
     while (completed().length < NIGHTS || completedRetries() === 0) {
       await sleep(between(300, 3000))
       const running = members.filter(({ isPaused }) => !isPaused)
-      const working = running.toSorted((a, b) => (b.begun.at(-1)?.at ?? 0) - (a.begun.at(-1)?.at ?? 0))[0]
-      const victim = Math.random() < 0.5 ? working : anyOf(running)
+      // A fault at a random time seldom falls within a job, least of all on a busy machine.
+      const victim: Member | undefined =
+        Math.random() < 0.5 ? (await once(starts, 'night', { signal }))[0] : anyOf(running)
       if (Math.random() < 0.5) pauses.push(victim?.pause(between(1.2, 3) * LEASE_MS) ?? Promise.resolve())
       else {
         victim?.restart()
