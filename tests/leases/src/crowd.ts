@@ -21,6 +21,22 @@ async function settled(count: () => Promise<number>): Promise<void> {
   }
 }
 
+/** Resolves when the store has reported a lease to a watcher. */
+function whenWatching(store: LeaseStore): Promise<void> {
+  const watch = store.watch!.bind(store)
+  return new Promise((resolve) => {
+    store.watch = (lease, onChange, signal) =>
+      watch(
+        lease,
+        (state) => {
+          resolve()
+          onChange(state)
+        },
+        signal,
+      )
+  })
+}
+
 /**
  * Measures the request rate while a hundred members wait for a held lease, then the median latency of several
  * handovers. `count` returns the total number of requests so far.
@@ -30,11 +46,15 @@ export async function crowd(
   count: () => Promise<number>,
   { durationMs, observeMs }: { readonly durationMs: number; readonly observeMs: number },
 ): Promise<{ requestsPerSecond: number; handOverMs: number; bestHandOverMs: number }> {
-  const members = Array.from({ length: MEMBERS }, () => createLeases({ store: open(), durationMs, logger: false }))
+  const stores = Array.from({ length: MEMBERS }, () => open())
+  const watches = stores.slice(1).map(whenWatching)
+  const members = stores.map((store) => createLeases({ store, durationMs, logger: false }))
   try {
     let held = await members[0]!.hold('crowd')
     const waiting = members.slice(1).map((member) => member.hold('crowd'))
     for (const one of waiting) one.catch(() => {})
+    // The store is quiet too while the members are still connecting.
+    await Promise.all(watches)
     await settled(count)
     const [before, started] = [await count(), performance.now()]
     await pause(observeMs)

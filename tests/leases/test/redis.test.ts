@@ -88,13 +88,14 @@ describe('Redis', () => {
       const stats = await admin.info('commandstats')
       return Number(/cmdstat_eval:calls=(\d+)/.exec(stats)?.[1])
     }
-    const durationMs = 3000
+    // All members share this process, so a stall of half this time would cost the holder its lease.
+    const durationMs = 6000
     const { requestsPerSecond, handOverMs } = await crowd(() => redisLeases(admin), count, {
       durationMs,
-      observeMs: 5000,
+      observeMs: 7000,
     })
-    expect(requestsPerSecond).toBeLessThanOrEqual(2)
-    expect(handOverMs).toBeLessThan(durationMs / 10)
+    expect(requestsPerSecond).toBeLessThanOrEqual(1)
+    expect(handOverMs).toBeLessThan(durationMs / 20)
   })
 
   it('reports a client that is not connected', async () => {
