@@ -201,7 +201,8 @@ export class KeyStore {
   /** A database client that resends a write after a lost reply is refused by its own commit. */
   async #assertUnsaved(copy: Copy, snapshot: Uint8Array): Promise<void> {
     const row = await this.#load()
-    if (this.#host.rows.mayContainChanges(row.fields(), copy.fields(copy.base), copy.fields(snapshot)))
+    const versionLag = Number(copy.hasUnreadSave && this.#host.isVersionInRow === true)
+    if (this.#host.rows.mayContainChanges(row.fields(), copy.fields(copy.base), copy.fields(snapshot), versionLag))
       throw new Error('save() returned false, but the row may contain its changes')
   }
 
@@ -269,10 +270,15 @@ export class KeyStore {
     return copy
   }
 
+  /** Whether another host may have saved the key since this copy was last loaded or saved. */
+  #isContended(): boolean {
+    return this.doubt() > Doubt.none || this.#host.partitions.wasSplitWithin(this.copy!.lineage[1])
+  }
+
   async #synchronize(): Promise<void> {
     let snapshot = this.copy!.snapshot()
     const isDirty = this.copy!.isDirty(snapshot)
-    const isContended = isDirty && (this.doubt() > Doubt.none || this.#host.partitions.isSplit)
+    const isContended = isDirty && this.#isContended()
     // A load may renew a token that a partial outline hides, so such a copy is checked only with good reason.
     const isCheckable = !isPartial(snapshot) || this.isNeeded || this.copy!.doubt > Doubt.none
     // A refused save is retried before the next load, so that only the database's own answer counts against the copy.
@@ -346,6 +352,7 @@ export class KeyStore {
     const copy = this.copy!
     const state = copy.restore()
     const startMs = system.now()
+    if (!durable) host.rivals.record(key, copy, false)
     try {
       const write = (): Promise<unknown> => this.#entry.callBack(() => save!(key, state))
       const result = await (this.#unstoredFlags ? withFlagsSet(state, this.#unstoredFlags, write) : write())
@@ -363,7 +370,7 @@ export class KeyStore {
     copy.hasUnreadSave = true
     if (durable) copy.loaded = copy.base
     copy.isContested ||= !durable && host.partitions.isSplit
-    if (!durable) host.rivals.record(key, copy)
+    if (!durable) host.rivals.record(key, copy, true)
     host.checkpoints.saveMs = system.now() - startMs
     host.savedAtMs = Math.max(host.savedAtMs, startMs)
     this.#refusals = this.#guesses = this.#unstoredFlags = undefined
@@ -401,8 +408,7 @@ export class KeyStore {
     this.#refusals = { firstAtMs, lastAtMs: now, count: this.#host.savedAtMs > lastAtMs ? count + 1 : count }
     // Without a version, a brief failure of the database is the likelier cause, and only a retry can show it.
     const isUnversioned = !this.#host.rows.isVersioned && this.#host.isVersionInRow === false
-    const isUncontended = this.doubt() === Doubt.none && !this.#host.partitions.isSplit
-    if (!isUnversioned || !isUncontended || now - firstAtMs >= UNCHECKED_RETRY_MS) await this.#check()
+    if (!isUnversioned || this.#isContended() || now - firstAtMs >= UNCHECKED_RETRY_MS) await this.#check()
     if (!this.copy!.isDirty()) return
     if (this.#refusals) {
       this.#host.refusedAtMs = now
@@ -438,7 +444,7 @@ export class KeyStore {
     const copy = this.copy!
     const doubt = this.doubt()
     const epoch = this.#epoch
-    const isContended = doubt > Doubt.none || partitions.isSplit
+    const isContended = this.#isContended()
     // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.
     const wasCutOff = this.#wasUnreachable && partitions.isMinority && this.#host.savedAtMs < partitions.failedAtMs
     const hadRival = doubt === Doubt.absence || wasCutOff

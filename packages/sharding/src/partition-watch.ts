@@ -33,6 +33,8 @@ export class PartitionWatch {
   #suspendedAtMs = Number.NEGATIVE_INFINITY
   /** Until when a suspected member, or a host that failed before this one started, may mean a partition. */
   #uncertainUntilMs = 0
+  /** When a failed host was last missing. */
+  #lackedHostAtMs = Number.NEGATIVE_INFINITY
   #aloneAtMs = Number.NEGATIVE_INFINITY
   /** Increases with each event that puts all copies in doubt. */
   epoch = 0
@@ -55,6 +57,11 @@ export class PartitionWatch {
       if (this.#system.now() < untilMs) return true
       else this.#failed.delete(name)
     return this.#placement.hasSuspects
+  }
+
+  /** Like {@link isSplit}, but also for a host that has stopped since, or that failed before this member started. */
+  wasSplitWithin(durationMs: number): boolean {
+    return this.isSplit || this.#system.now() - this.#lackedHostAtMs < durationMs
   }
 
   /** Like {@link isSplit}, but on any sign of a partition, whose other side may have hosts that are unknown here. */
@@ -95,6 +102,7 @@ export class PartitionWatch {
     this.#polledAtMs = now
     if (!this.#placement.hasHadPeers) this.#aloneAtMs = now
     if (this.#placement.hasAbsentHosts && this.failedAtMs === Number.NEGATIVE_INFINITY) this.#doubtFor(FAILED_HOST_MS)
+    if (this.#placement.hasAbsentHosts) this.#lackedHostAtMs = now
     this.#polledAtWallMs = wallNow
     if (gapMs <= PAUSE_MS || !this.#placement.hasHadPeers) return // mutant: notice-pause
     if (gapMs > ABSENCE_MS) this.#absenceEpoch = ++this.epoch

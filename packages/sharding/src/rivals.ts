@@ -2,7 +2,7 @@
  * Asks the hosts whether they have saved a key during a partition or a pause. The row alone cannot show that: `load`
  * may filter or generate data, and two holders may write the same.
  */
-import type { HearsayNode, MessagingError, TaggedMemberEvent } from '@hearsay/node'
+import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { pause } from '@hearsay/runtime/internal'
 import type { Copy } from './copy.ts'
 import type { Settings } from './options.ts'
@@ -14,15 +14,21 @@ const REUNION_MS = 5000
 const RETRY_MS = 250
 const ANSWER_TIMEOUT_MS = 1000
 
+interface Save {
+  readonly origin: number
+  readonly atMs: number
+}
+
 export class Rivals {
   readonly #node: HearsayNode
   readonly #settings: Settings
   readonly #placement: Placement
   readonly #closed: AbortSignal
-  /** The latest save of each key, oldest first. Limited to `maxKeys`. */
-  readonly #saves = new Map<string, { readonly origin: number; readonly atMs: number }>()
-  /** Earlier saves may have been forgotten, by this host or with one that has left. */
+  /** The latest save of each key, with its latest successful one, oldest first. Limited to `maxKeys`. */
+  readonly #saves = new Map<string, Save & { readonly success: Save | undefined }>()
+  /** Earlier saves may have been forgotten, by this host or with one that is no longer in the ring. */
   #completeSinceMs: number
+  #hosts: readonly string[] = []
   #reunion = { epoch: -1, untilMs: 0 }
 
   constructor(node: HearsayNode, settings: Settings, placement: Placement, closed: AbortSignal) {
@@ -33,27 +39,35 @@ export class Rivals {
     this.#completeSinceMs = settings.system.now()
   }
 
-  record(key: string, copy: Copy): void {
+  /** Called when a save starts, since it may commit without a reply, and with `isCertain` when it has succeeded. */
+  record(key: string, copy: Copy, isCertain: boolean): void {
+    const save = { origin: copy.lineage[0], atMs: this.#settings.system.now() }
+    const success = isCertain ? save : this.#saves.get(key)?.success
     this.#saves.delete(key)
-    this.#saves.set(key, { origin: copy.lineage[0], atMs: this.#settings.system.now() })
+    this.#saves.set(key, { ...save, success })
     if (this.#saves.size <= this.#settings.maxKeys) return
-    const [oldest, { atMs }] = this.#saves.entries().next().value!
+    const [oldest, forgotten] = this.#saves.entries().next().value!
     this.#saves.delete(oldest)
-    this.#completeSinceMs = Math.max(this.#completeSinceMs, atMs)
+    this.#completeSinceMs = Math.max(this.#completeSinceMs, forgotten.atMs)
   }
 
-  memberChanged({ type, member }: TaggedMemberEvent): void {
-    if (type === 'leave' && !member.isSelf) this.#completeSinceMs = this.#settings.system.now()
+  ringChanged(): void {
+    const hosts = new Set(this.#placement.ringMembers())
+    if (this.#hosts.some((host) => !hosts.has(host))) this.#completeSinceMs = this.#settings.system.now()
+    this.#hosts = [...hosts]
   }
 
   /** Whether this host has saved the key since the asking copy was last loaded or saved, or `undefined` if unknown. */
   answer([key, origin, ageMs]: RivalQuery): boolean | undefined {
     // The millisecond excludes the copy's own save, whatever the rounding.
     const sinceMs = this.#settings.system.now() - ageMs + 1
-    const save = this.#saves.get(key)
+    const saves = this.#saves.get(key)
+    const success = saves?.success
+    // The asking copy knows its own attempts.
+    const triedAtMs = saves && saves.origin !== origin ? saves.atMs : Number.NEGATIVE_INFINITY
     // A copy of the same origin is left from a handover, and may have saved the asking copy's own changes.
-    if (save && save.atMs > sinceMs) return save.origin === origin ? undefined : true
-    return this.#completeSinceMs < sinceMs ? false : undefined
+    if (success && success.atMs > sinceMs) return success.origin === origin ? undefined : true
+    return Math.max(this.#completeSinceMs, triedAtMs) < sinceMs ? false : undefined
   }
 
   /** Resolves with true if any host says so, and with false only if every host in the ring denies it. */

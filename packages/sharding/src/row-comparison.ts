@@ -275,8 +275,12 @@ export class RowComparison {
     return shared.length > 0 && shared.every((each) => typeof each.after === 'number' && !isTime(each))
   }
 
-  /** Whether a row has data of an unsaved change, or may hide it. */
-  mayContainChanges(row: unknown, base: unknown, changed: unknown): boolean {
+  /** Whether a row has data of an unsaved change, or may hide it. The base's version omits `versionLag` saves. */
+  mayContainChanges(row: unknown, base: unknown, changed: unknown, versionLag: number): boolean {
+    // After two writes, the second may have covered up the first.
+    const isTwoAhead = (each: Difference): boolean =>
+      this.isVersion(each) && !isTime(each) && numberOf(each.after) > numberOf(each.before ?? 0) + versionLag + 1
+    if (differences(base, row).some(isTwoAhead)) return true
     const changes = differences(base, changed).filter((each) => !this.isVersion(each))
     const isInRow = ({ path, before, after }: Difference): boolean => {
       const found = at(row, path)

@@ -134,12 +134,12 @@ async function start(node: HearsayNode & NodeInternals, settings: Settings): Pro
   const changes = ring.changes({ signal: closed.signal })
   const changed = (): void => {
     placement.refresh()
+    shards.rivals.ringChanged()
     host.rebalance()
   }
   const memberChanged = (event: TaggedMemberEvent): void => {
     const { type, member } = event
     shards.partitions.memberChanged(event)
-    shards.rivals.memberChanged(event)
     if (type === 'leave' || type === 'fail') for (const part of [host, caller]) part.forget(member.name)
     changed()
   }

@@ -200,3 +200,60 @@ it('a durable save may set a time in the state, and the version only in the row'
   }
   expect(results).toEqual(upTo(8).map((op) => op + 1))
 })
+
+it('a pause loses no call if load filters, and a member that is no host leaves', async () => {
+  const stage = scene()
+  const { cluster, database, save } = stage
+  database.set('x', { ops: ['expired', 'valid'] })
+  let filtered = ''
+  const load = () => ({ ops: database.get('x')!.ops.filter((op) => op !== filtered) })
+  await appendAndPause(stage, { load, save }, async (other) => {
+    filtered = 'expired'
+    await (await cluster.spawn('caller', other)).node.leave()
+  })
+  expect(database.get('x')!.ops).toContain(1)
+})
+
+it('a paused copy does not undo a removal whose save has lost its reply', async () => {
+  const stage = scene()
+  const { database, job } = stage
+  database.set('x', { ops: ['taken', 'waiting'] })
+  const save = (key: string, room: Room) => stage.save(key, room) ?? (room.ops.includes('taken') || fail())
+  await appendAndPause(stage, { save }, async ({ rooms }) => {
+    await rooms.for('x').run(job((room) => room.ops.shift()))
+    await stage.sleep(6000)
+    await rooms.for('x').discard()
+  })
+  expect(database.get('x')).toEqual({ ops: ['waiting'] })
+})
+
+it('the row of a host that was cut off and restarted long ago is not overwritten', async () => {
+  const stage = scene()
+  const { cluster, database, save, finish } = stage
+  const onConflict = (_: string, kept: Room, discarded: Room) => kept.ops.push(...discarded.ops)
+  const options = { save, onConflict, idleMs: 3_600_000 }
+  const { holder, other } = await startPair(stage, options)
+  cluster.isolate(other, [holder])
+  await cluster.wait(20_000)
+  await finish(other.rooms.for('x').append('theirs'))
+  await cluster.wait(6000)
+  other.process.crash()
+  cluster.network.heal()
+  await cluster.start(other.node.name, holder)
+  await cluster.wait(400_000)
+  await finish(holder.rooms.for('x').append('ours'))
+  await cluster.wait(6000)
+  expect(database.get('x')!.ops).toEqual(['theirs', 'ours'])
+})
+
+it('a durable call has an unknown outcome if another writer comes between its write and the resend', async () => {
+  const { database, start, saveIfCurrent, job, finish } = scene()
+  database.set('x', { ops: [], balance: 0, version: 1 } as Room)
+  const save = (key: string, room: Room) => {
+    saveIfCurrent(key, { ...room })
+    database.set(key, { ops: [], balance: 15, version: 3 } as Room)
+    return saveIfCurrent(key, room)
+  }
+  const { rooms } = await start('a', { durable: true, save })
+  expect(await finish(codeOf(rooms.for('x').run(job((room) => (room.balance = 10)))))).toBe('OUTCOME_UNKNOWN')
+})
