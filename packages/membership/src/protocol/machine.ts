@@ -357,6 +357,8 @@ export class Machine {
     this.#sweeps.heardFrom(from, now)
     for (const message of messages) {
       if (pingsLast && message.type === 'ping') continue
+      if (message.type === 'ack' || message.type === 'nack')
+        this.#context.suspicions.answered(now, this.#context.tuning)
       this.#message(message, from, now)
       isAccused ||= (message.type === 'suspect' || message.type === 'dead') && message.node === this.#context.self.name
     }

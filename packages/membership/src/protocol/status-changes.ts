@@ -169,7 +169,7 @@ export class StatusChanges {
     if (isHearsay && !(suspicion && hasIgnoredProbe(suspicion, tuning, now)))
       return this.suspect({ ...message, type: 'suspect' }, source, now, from, true)
     // mutant: keep-verdict-local
-    const isLocal = source === 'suspicion-timeout' && suspicions.isShortened(suspicion!, now)
+    const isLocal = source === 'suspicion-timeout' && this.#isUnproven(suspicion!, now)
     suspicions.end(peer)
     if (!isLocal) queue.control(peer, new Part(message)) // mutant: pass-on-verdict
     this.#raise(peer, message.incarnation)
@@ -180,6 +180,14 @@ export class StatusChanges {
     const evidence = left ? { source } : { ...suspected(message.from, source, suspicion, now), ...sender(from) }
     // mutant: tell-verdict
     out.event(left ? 'leave' : 'fail', peer, evidence)
+  }
+
+  /** Whether a verdict may be due to the local network. Go members would accept it without a check. */
+  #isUnproven(suspicion: Suspicion, now: number): boolean {
+    const { suspicions, policy, table, tuning } = this.#context
+    if (suspicions.isShortened(suspicion, now)) return true
+    // In a pair, only the accused can receive the verdict.
+    return policy.verifiedDeaths === true && table.size > 2 && suspicions.wasIsolated(suspicion, now, tuning)
   }
 
   /** Records that a member has acknowledged a probe. */

@@ -104,6 +104,9 @@ const PROBE_SHARE = 0.5
 /** The same for a shortened suspicion. An answer is the earliest sign that the local network has recovered. */
 const SHORTENED_PROBE_SHARE = 0.125
 
+/** Probe intervals without any ack or nack, after which the local network may be at fault. */
+const SILENT_INTERVALS = 3
+
 const none: readonly string[] = []
 
 /** Returns when a suspicion ends, given only its confirmations. */
@@ -122,6 +125,8 @@ export class Suspicions {
   readonly #probesSuspects: boolean
   /** Suspicions that will end early because the suspect refused a connection. */
   readonly #shortened = new Set<Suspicion>()
+  #answeredAtMs = Number.POSITIVE_INFINITY
+  #silenceEndedAtMs = Number.NEGATIVE_INFINITY
 
   /** `probesSuspects`: whether to probe suspects again before they are declared dead. */
   constructor(probesSuspects = false, deadlines?: Deadlines) {
@@ -186,6 +191,21 @@ export class Suspicions {
   /** Whether a suspicion would still be running at `now` without {@link shorten}. */
   isShortened(suspicion: Suspicion, now: number): boolean {
     return this.#shortened.has(suspicion) && now < regularEndOf(suspicion)
+  }
+
+  /** Records an ack or nack from any member, which shows that the local network works in both directions. */
+  answered(now: number, tuning: Tuning): void {
+    if (this.#isSilent(now, tuning)) this.#silenceEndedAtMs = now
+    this.#answeredAtMs = now
+  }
+
+  /** Whether no member answered for a part of the suspicion, so that the suspect may not have learned of it. */
+  wasIsolated({ startedAtMs }: Suspicion, now: number, tuning: Tuning): boolean {
+    return this.#isSilent(now, tuning) || this.#silenceEndedAtMs > startedAtMs
+  }
+
+  #isSilent(now: number, { probe }: Tuning): boolean {
+    return probe.intervalMs > 0 && now - this.#answeredAtMs >= SILENT_INTERVALS * probe.intervalMs
   }
 
   /** Reverts every {@link shorten}, and probes those suspects now. Returns false if there were none. */
