@@ -1,6 +1,7 @@
 /** Flushes a member's last changes before it leaves the cluster. */
 import { pause, type Timers } from '@hearsay/runtime/internal'
 import type { KvStore } from './kv-store.ts'
+import { wouldDelayHandover } from './store-handover.ts'
 
 /**
  * How long a leaving member waits for gossip before it falls back to a full-state exchange. Gossip sends a few hundred
@@ -27,7 +28,7 @@ export async function flushBeforeLeaving(
   ])
   gossipOnly.abort()
   if (isRepairPending) return store.sendTo(otherMembers(), signal)
-  if (isFlushed) return
+  if (isFlushed || wouldDelayHandover(store)) return
   const sent = store.sendTo(otherMembers(), signal)
   // Stop waiting for an unresponsive member once gossip has sent everything.
   await Promise.race([sent, store.flushed(signal).then((isComplete) => (isComplete ? undefined : sent))])

@@ -25,6 +25,8 @@ const POLL_MS = 10
 const COMPARE_EVERY_MS = 250
 /** Maximum number of push/pulls with one Go member during a leave. */
 const MAX_EXCHANGES = 2
+/** Size from which a push/pull with a Go member would noticeably delay the transfer to other members. */
+const LARGE_STATE_BYTES = 256 * 1024
 /** Maximum number of peers in one log line. */
 const MAX_LOGGED_PEERS = 10
 
@@ -44,6 +46,25 @@ interface HandoverMembers {
   member(name: string): { readonly status: string; readonly address: string } | undefined
 }
 
+interface Exchange {
+  readonly member: string
+  readonly atMs: number
+  /** The number of local edits at its start. */
+  readonly editCount: number
+  /** Unset while it is in flight. */
+  isAnswered?: boolean
+}
+
+/** Whether a type is one of hearsay's own, which no Go member can keep. */
+const isBuiltIn = (codecId: string): boolean => codecId.startsWith('hearsay.')
+
+/** Whether full states for Go members would take the link from a handover to the members that can keep the store. */
+export function wouldDelayHandover(store: KvStore): boolean {
+  if (!store.replicator?.isHandingOver || store.stateBytes < LARGE_STATE_BYTES) return false
+  const { gossipOnly, staying } = store.replicator.copies()
+  return gossipOnly.length > 0 && staying.length > gossipOnly.length && store.replicatedCodecIds().some(isBuiltIn)
+}
+
 export class StoreHandover {
   readonly #store: KvStore
   readonly #members: HandoverMembers
@@ -54,8 +75,8 @@ export class StoreHandover {
   #codecIds: readonly string[] = []
   /** The members that have confirmed the store after the announcement. Unset if there was no time to ask. */
   #reconfirmed: ReadonlySet<string> | undefined
-  /** The push/pulls with Go members, oldest first. `isAnswered` is unset while one is in flight. */
-  readonly #exchanges: { readonly member: string; readonly atMs: number; isAnswered?: boolean }[] = []
+  /** The push/pulls with Go members, oldest first. */
+  #exchanges: Exchange[] = []
 
   /** Create it when the leave begins. `limit` holds the timeouts that the user has set. */
   constructor(store: KvStore, members: HandoverMembers, limit: TimeLimit) {
@@ -69,7 +90,8 @@ export class StoreHandover {
     store.replicator?.beginHandover(codecIds, suspects)
     // The flush may use up a short timeout.
     const copies = store.replicator?.copies()
-    if (copies && (store.hasReplicatedData() || !copies.isDelivered)) this.#exchange(copies.gossipOnly)
+    if (copies === undefined || (this.#isLarge && copies.lacking.length > 0)) return
+    if (store.hasReplicatedData() || !copies.isDelivered) this.#exchange(copies.gossipOnly)
   }
 
   /** Waits, before the leave is announced, until transfers have finished and the peers have the store. */
@@ -85,6 +107,7 @@ export class StoreHandover {
     const { timers } = this.#limit
     const startedAtMs = timers.now()
     this.#store.rejectWrites()
+    this.#repeatOutdatedExchange()
     await this.#reconfirm()
     // A confirmation from before a long wait, as for a joiner, does not show that its member is still running.
     if (this.#reconfirmed?.size && timers.now() - startedAtMs > QUIET_MS) await this.#reconfirm()
@@ -161,8 +184,10 @@ export class StoreHandover {
         const uploads = new Set(transfers.map(({ peer }) => peer))
         replicator.compareNow(awaited.filter((name) => !uploads.has(this.#members.member(name)?.address ?? '')))
       }
-      // Even if the store is held, because its holders may leave after the announcement, when it is too late.
-      if (!isAnnounced && !hasNothing && !isTransferring) this.#exchange(gossipOnly)
+      // Hearsay members come first. Once they hold the store, they may still leave after the announcement.
+      const isPostponed =
+        this.#isLarge && (this.#codecIds.every(isBuiltIn) ? isHeld || missing.length > 0 : missing.some(isResponsive))
+      if (!isAnnounced && !hasNothing && !isTransferring && !isPostponed) this.#exchange(gossipOnly)
       const isExchanging = this.#exchanges.some(({ isAnswered }) => isAnswered === undefined)
       const isWaiting = awaited.length > 0 || (isExchanging && (!isHeld || now - startedAtMs < QUIET_MS))
       return isTransferring || (isWaiting && now < dueAtMs)
@@ -203,11 +228,37 @@ export class StoreHandover {
       (a, b) => attempts(a) - attempts(b) || Number(this.#isAlive(b)) - Number(this.#isAlive(a)),
     )
     if (member === undefined || attempts(member) >= MAX_EXCHANGES) return
-    const index = exchanges.push({ member, atMs: now }) - 1
+    this.#track(member, this.#members.exchangeWith(member))
+  }
+
+  /** A push/pull confirms no later write. */
+  #repeatOutdatedExchange(): void {
+    const store = this.#store
+    const member = this.#keeper()
+    this.#exchanges = this.#exchanges.filter(({ editCount }) => editCount === store.replicator!.dissemination.editCount)
+    if (member === undefined || this.#keeper() !== undefined) return
+    // Twice, because the first answer may be to a push/pull that was already in flight.
+    const send = (): Promise<void> => store.sendTo([member], store.closing)
+    this.#track(
+      member,
+      send()
+        .then(send)
+        .then(() => true),
+    )
+  }
+
+  #track(member: string, answer: Promise<boolean>): void {
+    const { editCount } = this.#store.replicator!.dissemination
+    const exchange: Exchange = { member, editCount, atMs: this.#limit.timers.now() }
     const end = (isAnswered: boolean): void => {
-      exchanges[index]!.isAnswered = isAnswered
+      exchange.isAnswered = isAnswered
     }
-    this.#members.exchangeWith(member).then(end, () => end(false))
+    this.#exchanges.push(exchange)
+    answer.then(end, () => end(false))
+  }
+
+  get #isLarge(): boolean {
+    return this.#store.stateBytes >= LARGE_STATE_BYTES
   }
 
   /**

@@ -1,5 +1,6 @@
 // Goal: a member that speaks only the memberlist protocol is taken neither for a witness of messages nor for a holder
 // of hearsay's value types. Method: whole nodes beside bare memberlists, on virtual time.
+import { randomBytes } from 'node:crypto'
 import { Memberlist } from '@hearsay/membership'
 import { register } from '@hearsay/node'
 import { Host } from '@hearsay/simulator'
@@ -9,25 +10,34 @@ import { Cluster, type Member, upTo } from './topic-cluster.ts'
 
 const NOT_TRANSFERRED = 'HEARSAY_STORE_NOT_TRANSFERRED'
 
-async function setUp() {
-  const cluster = new Cluster()
+async function setUp(goCount = 3, seed = 1) {
+  const cluster = new Cluster(seed)
+  /** The members that a Go member has declared dead. */
+  const deaths: string[] = []
   const logger = { debug() {}, info() {}, warn() {}, error() {} }
   const join = ['10.0.1.1:7946']
-  const hosts = upTo(3).map((at) => new Host(cluster.world, cluster.network, `10.0.1.${at + 1}:7946`))
+  const hosts = upTo(goCount).map((at) => new Host(cluster.world, cluster.network, `10.0.1.${at + 1}:7946`))
   const startGo = async (at: number) => {
     const process = hosts[at]!.spawn()
-    const memberlist = new Memberlist({ name: `go-${at}`, logger, ...process.options })
+    const memberlist = new Memberlist({
+      name: `go-${at}`,
+      logger,
+      policy: { verifiedDeaths: false },
+      ...process.options,
+    })
+    memberlist.on('member', ({ type, member }) => type === 'fail' && deaths.push(member.name))
     await cluster.finish(memberlist.start())
     if (at > 0) await cluster.finish(memberlist.join(join))
     return process
   }
-  const go = [await startGo(0), await startGo(1), await startGo(2)]
+  const go = []
+  for (const at of upTo(goCount)) go.push(await startGo(at))
   const sidecar = new Sidecar()
   const proxied = await cluster.start('proxied', undefined, { join, sidecar })
   const start = (name: string) => cluster.start(name, undefined, { join })
   const leave = ({ node, process }: Member) => cluster.finish(node.leave().then(() => process.crash()))
   await cluster.wait(2000)
-  return { cluster, go, startGo, sidecar, proxied, start, leave }
+  return { cluster, deaths, go, startGo, sidecar, proxied, start, leave }
 }
 
 describe('a member that leaves its store among Go members', () => {
@@ -131,4 +141,33 @@ describe('a publisher among Go members', () => {
     await leave(proxied)
     expect(proxied.warnings.filter((code) => code.startsWith('HEARSAY_MESSAGES'))).toEqual([])
   })
+})
+
+it.each([5000, 6000, 7000, 12_000])('two Go members stay alive after a third was refused for %i ms', async (ms) => {
+  for (const seed of upTo(4)) {
+    const { cluster, sidecar, deaths } = await setUp(2, seed)
+    sidecar.stop('refused', false)
+    await cluster.wait(ms)
+    sidecar.start()
+    await cluster.wait(10_000)
+    expect(deaths.filter((name) => name !== 'proxied')).toEqual([])
+  }
+})
+
+it('a large store crosses a slow link only once, although Go members are present', async () => {
+  const { cluster, sidecar, proxied, start, leave } = await setUp(1)
+  for (const key of upTo(160))
+    await cluster.finish(
+      proxied.node.kv.update(`${key}`, register, (held) => held.set(new Uint8Array(randomBytes(10_000)))),
+    )
+  // Gossip that is still queued would share the link too.
+  await cluster.finish(proxied.node.kv.flushed())
+  const transferMs = 8000
+  sidecar.bytesPerMs = 1_600_000 / transferMs
+  const successor = await start('new')
+  await cluster.wait(1000)
+  const startedAtMs = cluster.world.now
+  await leave(proxied)
+  expect(successor.node.kv.keys()).toHaveLength(160)
+  expect(cluster.world.now - startedAtMs).toBeLessThan(1.5 * transferMs)
 })

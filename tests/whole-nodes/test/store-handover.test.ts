@@ -553,6 +553,21 @@ it.each([300, undefined])('a leave with timeoutMs %s repairs a Go member that ha
   expect([peers[0]!.store.keys().length, old.warnings]).toEqual([1, []])
 })
 
+it.each([false, true])('a write during a leave reaches a Go member or is reported (cut off: %s)', async (isCutOff) => {
+  const { cluster, sidecar, old, peers, leave } = await amongGoMembers(1)
+  await writeOne(cluster, old)
+  await cluster.wait(2000)
+  old.node.handle('late', async () => {
+    await new Promise<void>((resolve) => cluster.world.schedule(500, resolve))
+    if (isCutOff) sidecar.stop('refused', false)
+    await old.node.kv.update('late', register, (held) => held.set(1))
+  })
+  void old.node.request('old', 'late')
+  await cluster.wait(5)
+  await leave()
+  expect([peers[0]!.store.keys().includes('late'), old.warnings.includes(LOSS)]).toEqual([!isCutOff, isCutOff])
+})
+
 /** Returns a key in one of four buckets, so that few differences make a comparison exceed its key limit. */
 function crowded(name: string): string {
   for (let suffix = 0; ; suffix++) if (bucketOf(placeOf(`${name}-${suffix}`)) < 4) return `${name}-${suffix}`
