@@ -154,7 +154,7 @@ it.each([5000, 6000, 7000, 12_000])('two Go members stay alive after a third was
   }
 })
 
-it('a large store crosses a slow link only once, although Go members are present', async () => {
+it('a leave sends no copy of a large store to Go members over a slow link', async () => {
   const { cluster, sidecar, proxied, start, leave } = await setUp(1)
   for (const key of upTo(160))
     await cluster.finish(
@@ -169,5 +169,6 @@ it('a large store crosses a slow link only once, although Go members are present
   const startedAtMs = cluster.world.now
   await leave(proxied)
   expect(successor.node.kv.keys()).toHaveLength(160)
-  expect(cluster.world.now - startedAtMs).toBeLessThan(1.5 * transferMs)
+  // One periodic push/pull with the Go member shares the link.
+  expect(cluster.world.now - startedAtMs).toBeLessThan(2.5 * transferMs)
 })
