@@ -81,9 +81,13 @@ export const newsQueued = law(
   (beliefs, check) => ({
     afterInput(node, input, effects) {
       if (beliefs.view.stopped || input.kind === 'start') return
+      // A member that may be isolated keeps its own verdicts local.
+      const mayBeLocal = input.kind === 'deadline' && beliefs.policyOf(node).verifiedDeaths
       const news = beliefs.touched.filter(
         ({ before, after }) =>
-          after !== undefined && (after.status !== before?.status || after.incarnation !== before.incarnation),
+          after !== undefined &&
+          !(mayBeLocal && after.status === 'dead') &&
+          (after.status !== before?.status || after.incarnation !== before.incarnation),
       )
       if (news.length === 0) return
       const { items } = node.machine.queueDepths().control
