@@ -8,7 +8,7 @@ import { fieldsOf, migrated, withFields } from './fields.ts'
 import { hasHiddenProperties } from './hidden-state.ts'
 import type { Settings } from './options.ts'
 import { type Attempt, type DeliveredKey, Doubt, type History, type Lineage, MAX_SAVE_ATTEMPTS } from './protocol.ts'
-import type { Known } from './row-comparison.ts'
+import { isRemoval, type Known } from './row-comparison.ts'
 import {
   decodeSnapshot,
   encodeOutline,
@@ -63,6 +63,8 @@ export class Copy {
   doubt: number = Doubt.none
   /** Whether the copy was saved during a partition, so that the other side may have overwritten its changes. */
   isContested = false
+  /** Whether such a save has removed data, so that a row with more data need not include its changes. */
+  hasRemovals = false
   /** Whether the copy has been saved since `loaded`, so that the exact row is unknown. */
   hasUnreadSave = false
   /** Whether a check has ended without a result. Its loads may have raised the fencing token. */
@@ -101,6 +103,7 @@ export class Copy {
     copy.#revision = history?.revision ?? copy.callCount
     copy.#isLoadedAlone = history?.isLoadedAlone === true
     copy.isContested = history?.isContested === true
+    copy.hasRemovals = history?.hasRemovals === true
     copy.hasUnreadSave = history?.hasUnreadSave === true
     copy.doubt = history?.doubt ?? Doubt.none
     copy.attempts = history?.attempts ?? NO_ATTEMPTS
@@ -134,6 +137,7 @@ export class Copy {
       attempts: this.attempts.length > 0 ? this.attempts : undefined,
       doubt: this.doubt || undefined,
       isContested: this.isContested || undefined,
+      hasRemovals: this.hasRemovals || undefined,
       hasUnreadSave: this.hasUnreadSave || undefined,
       isLoadedAlone: this.#isLoadedAlone || undefined,
     }
@@ -179,6 +183,12 @@ export class Copy {
     this.#syncedAtMs = this.#settings.system.now()
     this.changedAtMs = this.#inherited = undefined
     this.isUnconfirmed = this.#hasEvictedAttempt = false
+  }
+
+  /** Records a save during a partition. Call it before {@link markSaved}. */
+  markContested(saved: Uint8Array): void {
+    this.isContested = true
+    this.hasRemovals ||= differences(this.fields(this.base), this.fields(saved)).some(isRemoval)
   }
 
   /** Keeps the first attempts, which a conditional save commits, and the last, which any other save leaves behind. */

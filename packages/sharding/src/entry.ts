@@ -15,6 +15,8 @@ export interface EntryHost extends StoreHost {
   readonly checkpoints: Checkpoints
   /** The duration of each method whose latest call was long enough to delay a save beyond its deadline. */
   readonly slowMethods: Map<unknown, number>
+  /** The methods that are known to have changed a durable state. */
+  readonly writingMethods: Set<unknown>
   /** Number of unsettled calls that callbacks have made. */
   nestedCallCount: number
 }
@@ -50,7 +52,9 @@ interface Waiting {
 
 /** Durable calls that have run, and whose replies wait for one save. */
 interface Batch {
-  readonly replies: { send(): void; reject(error: Error): void }[]
+  readonly replies: { readonly method: unknown; readonly isVoid: boolean; send(): void; reject(error: Error): void }[]
+  /** Whether the copy was loaded before the first call arrived. */
+  readonly isCached: boolean
   closesAtMs: number
 }
 
@@ -289,20 +293,23 @@ export class Entry implements CallSource {
     }
     if (this.#wouldDelaySave(invocation))
       await this.store.checkpoint().catch((error: unknown) => this.#host.checkpoints.failed(this, error))
+    const cached = this.store.copy
     const state = await this.#open()
     const hadChanges = this.#begin(frame)
     let send: () => void
+    let isVoid = false
     try {
       const reply = await this.#replyOf(frames.run(frame, method, state, ...args), invocation)
       if (durable && frame.isDiscarding && this.store.copy?.isDirty()) throw notSaved(DISCARDED)
       send = () => resolve(reply)
+      isVoid = Array.isArray(reply) && reply.length === 0
     } catch (error) {
       send = () => reject(error)
     }
     this.#end(frame, hadChanges)
     if (!durable || frame.isDiscarding) return send() // mutant: await-commit
-    this.#batch ??= { replies: [], closesAtMs: this.usedAtMs + BATCH_MS }
-    this.#batch.replies.push({ send, reject })
+    this.#batch ??= { replies: [], isCached: this.store.copy === cached, closesAtMs: this.usedAtMs + BATCH_MS }
+    this.#batch.replies.push({ method, isVoid, send, reject })
     // The next method could await the key that is waiting for this reply.
     if (chain) this.#batch.closesAtMs = Number.NEGATIVE_INFINITY
   }
@@ -429,9 +436,14 @@ export class Entry implements CallSource {
   }
 
   async #commit(): Promise<void> {
-    const { replies } = this.#batch!
+    const { replies, isCached } = this.#batch!
     try {
-      await this.store.commit()
+      const { writingMethods } = this.#host
+      const { method } = replies[0]!
+      if (await this.store.commit()) {
+        if (replies.every((each) => each.method === method)) writingMethods.add(method)
+      } else if (isCached && replies.some((each) => each.isVoid || writingMethods.has(each.method)))
+        await this.store.assertCurrent()
       for (const { send } of replies) send()
     } catch (error) {
       const isRefused = error instanceof RefusedError

@@ -12,7 +12,16 @@ import type { PartitionWatch } from './partition-watch.ts'
 import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
 import type { Rivals } from './rivals.ts'
-import { hasAdvanced, hasOtherData, isEmpty, isSameIn, isStep, isTime, type RowComparison } from './row-comparison.ts'
+import {
+  hasAdvanced,
+  hasOtherData,
+  isEmpty,
+  isRemoval,
+  isSameIn,
+  isStep,
+  isTime,
+  type RowComparison,
+} from './row-comparison.ts'
 import { type Reading, readRow } from './row-reading.ts'
 import { isOutline, isPartial, isSameBytes } from './snapshots.ts'
 import { TimeoutError } from './time-limit.ts'
@@ -58,8 +67,8 @@ interface StoreEntry {
 }
 
 export class RefusedError extends Error {
-  constructor() {
-    super('save() returned false')
+  constructor(message = 'save() returned false') {
+    super(message)
   }
 }
 
@@ -182,20 +191,38 @@ export class KeyStore {
     if (this.isWatching && now >= this.#watchedUntilMs) this.copy.attempts = []
   }
 
-  /** Saves the changes of durable calls. None of them has been acknowledged, so a failure discards the copy. */
-  async commit(): Promise<void> {
+  /**
+   * Saves the changes of durable calls, and resolves with whether there were any. None of the calls has been
+   * acknowledged, so a failure discards the copy.
+   */
+  async commit(): Promise<boolean> {
     const { copy } = this
     if (copy === undefined) throw new Error('the holder has left')
     const snapshot = copy.snapshot()
     try {
-      if (copy.isDirty(snapshot)) await this.#saveDurably(copy, snapshot) // mutant: commit-durable
+      const isDirty = copy.isDirty(snapshot)
+      if (isDirty) await this.#saveDurably(copy, snapshot) // mutant: commit-durable
       copy.changedAtMs = undefined
+      return isDirty
     } catch (error) {
       this.copy = undefined // mutant: reset-durable
       if (error instanceof RefusedError) await this.#assertUnsaved(copy, snapshot)
       else this.#host.unsettledUntilMs = this.#host.settings.system.now() + MAX_UNSETTLED_MS
       throw error
     }
+  }
+
+  /** A durable write that changes nothing has no save to expose an outdated copy, so this reads the row instead. */
+  async assertCurrent(): Promise<void> {
+    const { rows, partitions } = this.#host
+    const { epoch } = partitions
+    const copy = this.copy!
+    this.copy = undefined
+    const { row, isNewer, unexplained } = await readRow(copy, () => this.#load(), rows, false)
+    const found = differences(copy.fields(), row.fields())
+    if (isNewer || unexplained.length > 0 || (found.some(rows.isVersion) && !found.every(rows.isVersion)))
+      throw new RefusedError('another writer has changed the row')
+    this.install(row, epoch)
   }
 
   /** A database client that resends a write after a lost reply is refused by its own commit. */
@@ -341,6 +368,7 @@ export class KeyStore {
       isEqual(at(row, path), at(saved, path)) && !isEqual(at(row, path), after)
     if (![...suspect.ambiguous, ...suspect.unexplained].some(isOverwritten)) return
     suspect.row.isContested = true
+    suspect.row.hasRemovals = [...suspect.ambiguous, ...suspect.unexplained].some(isRemoval)
     await this.#discard(suspect.row)
     if (copy.isDirty()) await this.#saveFully(copy.snapshot())
   }
@@ -366,10 +394,10 @@ export class KeyStore {
       throw error
     }
     host.unsavedStates.delete(state)
+    if (!durable && host.partitions.isSplit) copy.markContested(snapshot)
     copy.markSaved()
     copy.hasUnreadSave = true
     if (durable) copy.loaded = copy.base
-    copy.isContested ||= !durable && host.partitions.isSplit
     if (!durable) host.rivals.record(key, copy, true)
     host.checkpoints.saveMs = system.now() - startMs
     host.savedAtMs = Math.max(host.savedAtMs, startMs)
@@ -477,7 +505,10 @@ export class KeyStore {
       // A repeated save could overwrite what another holder has added to the row.
       if (doubt > Doubt.none || (isContended && isInexact)) copy.isUnconfirmed = false
       if (rolledBack.length > 0) this.#guesses = rolledBack
-      if (isInexact && (isContended || reading.updates.some(rows.isVersion)) && copy.base) this.#suspect = reading
+      // The next save overwrites the updates that were not adopted.
+      const skipped = isContended ? reading.updates.filter((each) => isSameIn(copy.fields(), each)) : []
+      if ((isInexact || skipped.length > 0) && (isContended || reading.updates.some(rows.isVersion)) && copy.base)
+        this.#suspect = { ...reading, ambiguous: [...ambiguous, ...skipped] }
       else if (unexplained.length === 0 && hasFailed) copy.moveInto(row)
       if (copy.isDirty()) copy.changedAtMs ??= settings.system.now()
       copy.doubt = Doubt.none
@@ -491,6 +522,7 @@ export class KeyStore {
     const { rivals, rows, partitions } = this.#host
     const { row, attempt, updates } = reading
     const isDirty = copy.isDirty()
+    if (this.#host.settings.durable && !isDirty) return 'stale'
     const haveSaved = (): Promise<boolean | undefined> => rivals.haveSaved(this.#entry.key, copy, this.#epoch)
     if (this.#isStale(copy, reading, hadRival)) {
       const isUnproven = hadRival && isDirty && !this.#refusals && (!reading.isNewer || reading.isUndecided)
@@ -575,7 +607,7 @@ export class KeyStore {
     const { onConflict } = settings
     const { key } = this.#entry
     const kept = this.copy!
-    const isKept = (): boolean => rows.covers(kept.fields(), discarded.fields())
+    const isKept = (): boolean => rows.covers(kept.fields(), discarded.fields(), discarded.hasRemovals)
     if (!discarded.isDirty() && (!discarded.isContested || isKept())) return
     if (onConflict === undefined) return reports.conflict(key)
     try {

@@ -128,6 +128,7 @@ export interface History {
   readonly attempts?: readonly Attempt[] | undefined
   readonly doubt?: number | undefined
   readonly isContested?: boolean | undefined
+  readonly hasRemovals?: boolean | undefined
   readonly hasUnreadSave?: boolean | undefined
   readonly isLoadedAlone?: boolean | undefined
 }

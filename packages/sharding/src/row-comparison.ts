@@ -135,7 +135,9 @@ export class RowComparison {
       if (!isRefused && !hadRival && isDistinctive) next = this.#asCommitted(next, fromBase, known)
       // A client that retries is refused by its own commit. But another holder may have made the same change.
       if (isRefused && (hadRival || isContended || next.ambiguous.length > 0)) continue
-      if (next.unexplained.length > 0 || (closest.unexplained.length === 0 && length >= distance)) continue
+      // Of two attempts that match equally well, the later one is the likelier to have committed.
+      const isCloser = length < distance || (length === distance && closest.attempt >= 0)
+      if (next.unexplained.length > 0 || (closest.unexplained.length === 0 && !isCloser)) continue
       closest = next
       distance = length
     }
@@ -301,15 +303,14 @@ export class RowComparison {
     return matching.length > 0 && matching.every(({ value }) => isAfter(value, base)) && isAfter(base, row)
   }
 
-  /** Whether `kept` has all data of `other`, apart from versions, tokens and times. */
-  covers(kept: unknown, other: unknown): boolean {
+  /** Whether `kept` has all data of `other`, apart from versions and tokens. It may have more, unless `isExact`. */
+  covers(kept: unknown, other: unknown, isExact: boolean): boolean {
     return differences(other, kept).every(
       (each) =>
         this.isVersion(each) ||
-        isTime(each) ||
+        this.#timesSetBySave.has(each.path.join('.')) ||
         each.path.join('.') === this.tokenPath ||
-        each.before === undefined ||
-        hasGrown(each),
+        (!isExact && isAddition(each)),
     )
   }
 }
@@ -335,3 +336,7 @@ export const hasAdvanced = ({ path, before, after }: Difference): boolean =>
   !isEmpty(after) &&
   !(numberOf(after) < numberOf(before))
 const hasGrown = ({ before, after }: Difference): boolean => includesAll(after, before)
+const isAddition = (each: Difference): boolean =>
+  each.before === undefined || hasGrown(each) || (isTime(each) && hasAdvanced(each))
+export const isRemoval = ({ path, before, after }: Difference): boolean =>
+  isAddition({ path, before: after, after: before })

@@ -108,6 +108,8 @@ export class Shards implements EntryHost {
   isVersionInRow: boolean | undefined
   isRowConverted = false
   readonly slowMethods = new Map<unknown, number>()
+  readonly writingMethods = new Set<unknown>()
+  readonly #name: string
   /** Whether this member has joined the ring. Until then it takes no shards, as `leave()` would not hand them over. */
   isHosting = false
   isLeaving = false
@@ -118,6 +120,7 @@ export class Shards implements EntryHost {
 
   /** `released` is called when all shards have to be acquired again. */
   constructor(node: HearsayNode, settings: Settings, placement: Placement, closed: AbortSignal, released: () => void) {
+    this.#name = node.name
     this.settings = settings
     this.placement = placement
     this.closed = closed
@@ -145,7 +148,9 @@ export class Shards implements EntryHost {
    * Returns why a call can neither run nor wait on this member. A shard's owner queues calls until the shard arrives.
    */
   refusalFor(shard: Shard): Refusal | undefined {
-    if (!shard.isHeld && !this.placement.isOwner(shard.index)) return { refused: 'moved', to: shard.givenTo }
+    // Callers retry here until the copies have been offered, or their calls would overtake them.
+    if (!shard.isHeld && !this.placement.isOwner(shard.index))
+      return { refused: 'moved', to: shard.isPresent ? this.#name : shard.givenTo }
     if (!shard.isHeld && shard.keptBy !== undefined) return { refused: 'moved', to: shard.keptBy }
     if (this.placement.hasQuorum) return undefined
     return { refused: this.placement.hasJoined ? 'minority' : 'unjoined' }

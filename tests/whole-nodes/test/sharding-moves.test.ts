@@ -29,7 +29,7 @@ it('the copies that an isolated member has only read lose to those with changes'
   await finish(appendAll(a, 1))
   await finish(Promise.all(KEYS.map((key) => c.rooms.for(key).read())))
   cluster.network.heal()
-  await finish(new Promise((resolve) => c.node.once('member', resolve)))
+  await finish(new Promise((resolve) => c.node.on('member', ({ type }) => type === 'join' && resolve(0))))
   expect(await finish(appendAll(c, 2))).toEqual([2])
   expect([a, b, c].map(({ rooms }) => rooms.metrics().discardedKeys)).toEqual([0, 0, 0])
 })

@@ -1,0 +1,96 @@
+// Goal: a second holder, known or not, costs no acknowledged call that could be kept, and none silently. Method: whole
+// nodes on virtual time, and edits of the database that stand for a host outside the cluster.
+import { expect, it } from 'vitest'
+import { codeOf, fail, type Room, scene } from './sharding-scene.ts'
+import { Cluster, upTo } from './topic-cluster.ts'
+
+/** Starts a durable host that has saved `value: 5e9`, after which an unknown host has saved `value: 3e9`. */
+async function outdated() {
+  const stage = scene()
+  const { cluster, database, start, saveIfCurrent, finish } = stage
+  const methods = { append: (room: Room, fields: object) => Boolean(Object.assign(room, fields)) }
+  const room = (await start('a', { durable: true, save: saveIfCurrent, methods })).rooms.for('x')
+  await cluster.wait(5000)
+  await finish(room.append({ value: 5e9 }))
+  database.set('x', { ops: [], value: 3e9, version: 2 } as Room)
+  return { ...stage, room }
+}
+
+it('a durable copy does not take the version of another host after a method has rejected', async () => {
+  const { database, room, finish } = await outdated()
+  await finish(codeOf(room.throws()))
+  await finish(room.append({ note: 1 }))
+  expect(database.get('x')).toMatchObject({ value: 3e9, note: 1 })
+})
+
+it('a durable write that equals an outdated copy is not acknowledged', async () => {
+  const { database, room, finish } = await outdated()
+  const results = []
+  for (const _ of upTo(3)) results.push(await finish(codeOf(room.append({ value: 5e9 }))))
+  expect(results).toEqual(['NOT_SAVED', true, true])
+  expect(database.get('x')).toMatchObject({ value: 5e9, version: 3 })
+})
+
+it.each(upTo(24))('the only writer loses no call when its isolation ends (seed %i)', async (seed) => {
+  const { cluster, start, sleep, finish } = scene(new Cluster(seed))
+  const others = [await start('a'), await start('b')]
+  const writer = await start('c')
+  await cluster.wait(5000)
+  cluster.isolate(writer, others)
+  await cluster.wait(25_000)
+  let isWriting = true
+  const lostCounts = upTo(10).map(async (key) => {
+    const room = writer.rooms.for(`${key}`)
+    let count = 0
+    for (; isWriting; await sleep(50)) await room.append(count++)
+    return count - (await room.read()).length
+  })
+  await cluster.wait(500)
+  cluster.network.heal()
+  await cluster.wait(6000)
+  isWriting = false
+  expect(Math.max(...(await finish(Promise.all(lostCounts))))).toBe(0)
+})
+
+it('a lost reply is not taken for an earlier failed save of the same data', async () => {
+  const { cluster, start, job, finish } = scene()
+  let row = { count: 0, updatedAt: 1.8e12 }
+  let saveCount = 0
+  const add = (amount: number) => rooms.for('x').run(job((room) => ((room.count as number) += amount)))
+  const save = (_: string, state: typeof row) => {
+    if (++saveCount === 2) fail()
+    if (state.updatedAt !== row.updatedAt) return false
+    row = { ...state, updatedAt: 1.8e12 + Math.round(cluster.world.now) }
+    if (saveCount !== 5) return Object.assign(state, row)
+    cluster.world.schedule(1, () => void add(100))
+    return fail()
+  }
+  const { rooms } = await start('a', { load: () => ({ ...row }), save })
+  for (const amount of [1, 1, 1, -1]) {
+    await finish(add(amount))
+    await cluster.wait(6000)
+  }
+  await cluster.wait(6000)
+  expect(row.count).toBe(102)
+})
+
+it.each([
+  { before: [1, 2], after: [1] },
+  { before: { x: 1, y: 1 }, after: { x: 1 } },
+  { before: 1.8e12, after: 1.7e12 },
+  { before: 1.8e12, after: 1.9e12 },
+])('a change from $before to $after that the other side overwrites is reported', async ({ before, after }) => {
+  const { cluster, database, start, save, job, finish } = scene()
+  database.set('x', { ops: [], value: before } as Room)
+  const [a, b] = [await start('a', { save }), await start('b', { save })]
+  await cluster.wait(5000)
+  cluster.isolate(a, [b])
+  await cluster.wait(25_000)
+  await finish(b.rooms.for('x').read())
+  await finish(a.rooms.for('x').run(job((room) => (room.value = after))))
+  await cluster.wait(8000)
+  await finish(b.rooms.for('x').append(1))
+  await cluster.wait(8000)
+  expect(database.get('x')).toEqual({ ops: [1], value: before })
+  expect(b.warnings).toContain('HEARSAY_SHARDING_CONFLICT')
+})
