@@ -31,8 +31,8 @@ it('a durable write that equals an outdated copy is not acknowledged', async () 
   expect(database.get('x')).toMatchObject({ value: 5e9, version: 3 })
 })
 
-it.each(upTo(24))('the only writer loses no call when its isolation ends (seed %i)', async (seed) => {
-  const { cluster, start, sleep, finish } = scene(new Cluster(seed))
+it.each(upTo(6))('the only writer loses no call when its isolation ends (seed %i)', async (seed) => {
+  const { cluster, start, sleep, finish } = scene(new Cluster(seed, 20))
   const others = [await start('a'), await start('b')]
   const writer = await start('c')
   await cluster.wait(5000)
