@@ -14,6 +14,8 @@ const FIRST_RETRY_MS = 10
 const LAST_RETRY_MS = 500
 /** Time within which running members find a seed that has restarted. They retry it every two seconds. */
 const DISCOVERY_MS = 3000
+/** How long a leaving host that cannot save its keys waits for a host that has been declared dead. */
+const RETURN_MS = 15_000
 
 /** The reply assumed for a member that has not registered this sharded state. */
 const uninvolved: ClaimReply = { busy: [], bootId: '', version: 0, isHost: false, isStarting: true }
@@ -77,11 +79,14 @@ export class Claims {
    * just joined.
    */
   async isLastHost(): Promise<boolean> {
+    const { save, system } = this.#settings
+    const { keyCount, partitions } = this.#shards
+    if (!save && keyCount > 0 && system.now() < partitions.failedAtMs + RETURN_MS) return false
     const members = this.#shards.placement.liveMembers()
     const others = members.filter((member) => member !== this.#node.name)
     const replies = await Promise.all(others.map((member) => this.#request(member, { shards: [], members })))
     // With `save`, ignoring an unresponsive member loses no state.
-    return replies.every((reply) => (reply ? !reply.isHost : this.#settings.save !== undefined))
+    return replies.every((reply) => (reply ? !reply.isHost : save !== undefined))
   }
 
   /**

@@ -198,6 +198,7 @@ export class Entry implements CallSource {
   /** Saves the copy if it has changed, and drops it if `isUnwanted` says so afterwards. Rejects if saving fails. */
   checkpoint(isUnwanted?: () => boolean): Promise<void> {
     const run = async (): Promise<void> => {
+      if (isUnwanted || this.isDraining) await this.store.findLateCommit()
       await this.store.checkpoint()
       if (isUnwanted?.() && this.waitingCount === 0 && !this.#isStuck) this.store.copy = undefined
     }

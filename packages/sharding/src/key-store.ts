@@ -9,7 +9,7 @@ import { isOpaque, withFields, withFlagsSet } from './fields.ts'
 import { hasHiddenProperties } from './hidden-state.ts'
 import type { Settings } from './options.ts'
 import type { PartitionWatch } from './partition-watch.ts'
-import { Doubt } from './protocol.ts'
+import { type Attempt, Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
 import type { Rivals } from './rivals.ts'
 import {
@@ -83,6 +83,8 @@ export class KeyStore {
   /** The objects that timed-out saves are still using, and that have no snapshot for methods to continue on. */
   #held: object[] | undefined
   #watchedUntilMs = 0
+  /** The unconditional saves with an unknown outcome for which the row is no longer checked periodically. */
+  #unwatched: readonly Attempt[] | undefined
   /** Whether the last checkpoint has thrown or timed out, rather than being refused. */
   #wasUnreachable = false
   /** The current series of refused saves. `count` counts those that each followed a save of another key. */
@@ -147,7 +149,7 @@ export class KeyStore {
   install(copy: Copy, epoch: number): void {
     this.copy = copy
     this.#epoch = epoch
-    this.#refusals = this.#suspect = this.#guesses = this.#unstoredFlags = undefined
+    this.#refusals = this.#suspect = this.#guesses = this.#unstoredFlags = this.#unwatched = undefined
     if (this.isWatching) this.#watch()
   }
 
@@ -188,7 +190,21 @@ export class KeyStore {
     }
     this.hasFailedMethod = this.#wasUnreachable = false
     this.copy.changedAtMs = undefined
-    if (this.isWatching && now >= this.#watchedUntilMs) this.copy.attempts = []
+    if (!this.isWatching || now < this.#watchedUntilMs) return
+    if (this.isNeeded && !this.#host.rows.isVersioned) this.#unwatched = this.copy.attempts
+    this.copy.attempts = []
+  }
+
+  /** Call it before the last checkpoint of a copy, which then repairs a save that has committed very late. */
+  async findLateCommit(): Promise<void> {
+    const { copy } = this
+    const attempts = this.#unwatched
+    if (!attempts || !copy || copy.isDirty() || this.doubt() > Doubt.none) return
+    copy.hasUnfinishedCheck = true
+    const row = await this.#load().catch(() => undefined)
+    if (row === undefined || isSameBytes(row.base!, copy.base)) return
+    copy.isUnconfirmed = attempts.some(([bytes]) => differences(copy.fields(bytes), row.fields()).length === 0)
+    if (copy.isUnconfirmed) copy.changedAtMs ??= this.#host.settings.system.now()
   }
 
   /**
@@ -218,9 +234,10 @@ export class KeyStore {
     const { epoch } = partitions
     const copy = this.copy!
     this.copy = undefined
-    const { row, isNewer, unexplained } = await readRow(copy, () => this.#load(), rows, false)
+    const { row, isNewer, unexplained, updates } = await readRow(copy, () => this.#load(), rows, false)
     const found = differences(copy.fields(), row.fields())
-    if (isNewer || unexplained.length > 0 || (found.some(rows.isVersion) && !found.every(rows.isVersion)))
+    const isChanged = unexplained.length > 0 || updates.some((each) => !isTime(each) && !rows.isVersion(each))
+    if (isNewer || isChanged || (found.some(rows.isVersion) && !found.every(rows.isVersion)))
       throw new RefusedError('another writer has changed the row')
     this.install(row, epoch)
   }
@@ -380,6 +397,7 @@ export class KeyStore {
     const copy = this.copy!
     const state = copy.restore()
     const startMs = system.now()
+    if (startMs > this.#watchedUntilMs + MAX_UNSETTLED_MS) this.#unwatched = undefined
     if (!durable) host.rivals.record(key, copy, false)
     try {
       const write = (): Promise<unknown> => this.#entry.callBack(() => save!(key, state))

@@ -94,3 +94,47 @@ it.each([
   expect(database.get('x')).toEqual({ ops: [1], value: before })
   expect(b.warnings).toContain('HEARSAY_SHARDING_CONFLICT')
 })
+
+it('a durable write that equals an outdated copy is not acknowledged, whatever the name of the version', async () => {
+  const { cluster, start, job, finish } = scene()
+  let row = { status: 'new', seq: 0 }
+  const save = (_: string, state: typeof row) =>
+    state.seq === row.seq && Object.assign(row, state, { seq: ++state.seq })
+  const { rooms } = await start('a', { durable: true, load: () => ({ ...row }), save })
+  const lock = () => finish(codeOf(rooms.for('x').run(job((room) => (room.status = 'locked')))))
+  await cluster.wait(5000)
+  await lock()
+  row = { status: 'open', seq: 2 }
+  expect([await lock(), await lock(), row]).toEqual(['NOT_SAVED', 'locked', { status: 'locked', seq: 3 }])
+})
+
+it.each(['idle', 'leave'])('a commit that is 100 s late is repaired before the copy is dropped (%s)', async (end) => {
+  const { cluster, database, start, save, finish } = scene()
+  let saveCount = 0
+  const commitLate = (key: string, room: Room) => {
+    if (saveCount++ > 0) return save(key, room)
+    const written = structuredClone(room)
+    cluster.world.schedule(100_000, () => save(key, written))
+    fail()
+  }
+  const { node, rooms } = await start('a', { save: commitLate })
+  for (const op of upTo(2)) {
+    await finish(rooms.for('x').append(op))
+    await cluster.wait(6000)
+  }
+  await cluster.wait(110_000)
+  await (end === 'idle' ? cluster.wait(300_000) : finish(node.leave()))
+  expect(database.get('x')).toEqual({ ops: [0, 1] })
+})
+
+it('a host without save that leaves during a short outage waits for the others', async () => {
+  const { cluster, start, finish } = scene()
+  const [a, b] = [await start('a'), await start('b')]
+  await cluster.wait(5000)
+  await finish(Promise.all(upTo(10).map((key) => a.rooms.for(`${key}`).append(key))))
+  cluster.isolate(a, [b])
+  cluster.world.schedule(10_000, () => cluster.network.heal())
+  await finish(a.node.leave())
+  await cluster.wait(5000)
+  expect((await finish(Promise.all(upTo(10).map((key) => b.rooms.for(`${key}`).read())))).flat()).toEqual(upTo(10))
+})
