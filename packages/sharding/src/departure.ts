@@ -83,6 +83,7 @@ export class Departure {
   #beginDrain(entries: readonly Entry[], now: number): void {
     this.#lowest = { count: Number.POSITIVE_INFINITY, atMs: now }
     this.#activeAtMs = now
+    this.#shards.admits = 'nested'
     // Every copy is examined, since the application may have changed it outside of a method.
     for (const entry of entries) {
       const { copy, isWatching } = entry.store
