@@ -172,3 +172,19 @@ it('a leave sends no copy of a large store to Go members over a slow link', asyn
   // One periodic push/pull with the Go member shares the link.
   expect(cluster.world.now - startedAtMs).toBeLessThan(2.5 * transferMs)
 })
+
+it.each(upTo(4))('Go members stay alive after a minority was cut off together (seed %i)', async (seed) => {
+  const { cluster, deaths, proxied, start } = await setUp(4, seed)
+  const minority = [proxied, await start('b'), await start('c')]
+  await cluster.wait(3000)
+  for (const { node } of minority)
+    for (const at of upTo(4)) cluster.network.cut(node.address, `10.0.1.${at + 1}:7946`, 'both')
+  await cluster.finish(
+    new Promise((resolve) => {
+      for (const { node } of minority) node.on('member', ({ type }) => type === 'fail' && resolve(0))
+    }),
+  )
+  cluster.network.heal()
+  await cluster.wait(10_000)
+  expect(deaths.filter((name) => name.startsWith('go-'))).toEqual([])
+})

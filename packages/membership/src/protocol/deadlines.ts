@@ -103,6 +103,10 @@ export class DeadlineHeap<Entry extends Timed> {
     this.#kind = kind
   }
 
+  get size(): number {
+    return this.#entries.length
+  }
+
   /** When the first entry is due; {@link NEVER} when there is none. */
   get nextAt(): number {
     return this.#entries.length === 0 ? NEVER : this.#entries[0]!.at

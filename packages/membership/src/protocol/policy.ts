@@ -83,7 +83,7 @@ export interface Policy {
   readonly guardedGossip?: boolean
   /**
    * Treats a gossiped dead message as a suspicion with the minimum timeout, unless the member has already ignored a
-   * local probe, or probing is off. Keeps a verdict local if no member has answered for a part of the suspicion.
+   * local probe, or probing is off. Keeps a verdict local if this member may have been cut off.
    */
   readonly verifiedDeaths?: boolean
 }

@@ -187,7 +187,10 @@ export class StatusChanges {
     const { suspicions, policy, table, tuning } = this.#context
     if (suspicions.isShortened(suspicion, now)) return true
     // In a pair, only the accused can receive the verdict.
-    return policy.verifiedDeaths === true && table.size > 2 && suspicions.wasIsolated(suspicion, now, tuning)
+    if (!policy.verifiedDeaths || table.size <= 2) return false
+    // Members that are cut off together answer and confirm each other.
+    const isOutnumbered = 2 * (table.liveCount - suspicions.size) <= table.size
+    return isOutnumbered || suspicions.wasIsolated(suspicion, now, tuning)
   }
 
   /** Records that a member has acknowledged a probe. */

@@ -140,6 +140,10 @@ export class Suspicions {
     return this.#timeouts.first
   }
 
+  get size(): number {
+    return this.#timeouts.size
+  }
+
   get(peer: PeerIndex): Suspicion | undefined {
     return this.#byPeer.get(peer)
   }
