@@ -3,7 +3,7 @@
 import { register } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { Sidecar } from './sidecar.ts'
-import { Cluster, type Member, upTo } from './topic-cluster.ts'
+import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
 
 async function setUp(size: number) {
   const cluster = new Cluster()
@@ -188,4 +188,19 @@ it('a publisher that closes while it tests its reachability causes no unhandled 
   await cluster.finish(first.node.close())
   await cluster.wait(2000)
   expect(rejections).toEqual([])
+})
+
+it.each(upTo(4))('a gap from early in an outage does not replace the gap for a later loss (seed %i)', async (seed) => {
+  const { cluster, a, b, c } = await trio(seed)
+  const heard = await cluster.listen(c, 'news')
+  await cluster.publish(a, 'news', 'before')
+  for (const { node } of [a, b]) cluster.network.cut(c.node.address, node.address)
+  await cluster.wait(28_000)
+  heard.length = 0
+  await cluster.publish(a, 'news', 'lost')
+  a.process.crash()
+  await cluster.wait(2000)
+  cluster.network.heal()
+  await cluster.wait(30_000)
+  expect(heard).toContain('gap of a')
 })

@@ -18,7 +18,7 @@ export interface Abortable {
 
 /** The delivery result of a broadcast to all members. */
 export interface BroadcastResult {
-  /** Members that acknowledged the message. */
+  /** Members that acknowledged the message. A Go member cannot, and counts once the message has been written. */
   readonly reached: readonly string[]
   /** Members that did not acknowledge the message. They may still have received it. */
   readonly missed: readonly string[]

@@ -59,8 +59,8 @@ interface Ending {
   /** Whether the process confirmed, before leaving, that this member had received all of its messages. */
   isComplete?: boolean
   closedAtMs?: number | undefined
-  /** Whether a gap event was emitted for the process. Several members may report the same departure. */
-  isRaised?: boolean
+  /** When a gap event was last emitted for the process. Several members may report the same departure. */
+  raisedAtMs?: number
 }
 
 /** A process that was declared dead but may still be running, because this member did not see it end. */
@@ -294,8 +294,8 @@ export class Continuity {
   }
 
   /** Raises a gap for a sender that stopped during this member's absence, unless it confirmed complete delivery. */
-  senderGone(member: string, run: string): void {
-    if (!this.#endings.get(keyOf(member, run))?.isComplete) this.#raise(member, run)
+  senderGone(member: string, run: string, stoppedAtMs?: number): void {
+    if (!this.#endings.get(keyOf(member, run))?.isComplete) this.#raise(member, run, stoppedAtMs)
   }
 
   /** Processes a departure notice, sent either by a member that saw a process stop or by a member that is leaving. */
@@ -435,8 +435,8 @@ export class Continuity {
   async #evaluateDeparture({ member, run, cause, atMs }: Departure): Promise<void> {
     const { memberlist, messaging, tell } = this.#host
     if (atMs < this.#startedAtMs || member === memberlist.name) return
-    if (cause === 'missed') return this.#raise(member, run)
-    if (cause === 'absent') return this.senderGone(member, run)
+    if (cause === 'missed') return this.#raise(member, run, atMs)
+    if (cause === 'absent') return this.senderGone(member, run, atMs)
     // Ignores a crash reported just after start-up: it was observed with a delay, so it may predate this process.
     if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS) return
     const current = (): RemoteProcess | undefined => {
@@ -457,15 +457,16 @@ export class Continuity {
     // Checks whether the process is still running, because the reporting member may have been the one that was
     // disconnected.
     const isRunning = this.#isLive(member) && (await tell(member, {}, this.#closed.signal)) && current() !== undefined
-    if (!isRunning && (cause === 'closed' || !isExplained())) this.#raise(member, run)
+    if (!isRunning && (cause === 'closed' || !isExplained())) this.#raise(member, run, atMs)
   }
 
-  /** Emits a gap event for a stopped process, at most once per process. */
-  #raise(member: string, run: string): void {
+  /** Emits a gap event for a stopped process. Repeats it only if the process has outlived the earlier one. */
+  #raise(member: string, run: string, stoppedAtMs = Number.NEGATIVE_INFINITY): void {
     const ending = this.#ending(member, run)
     if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
-    if (ending.isRaised || this.#closed.signal.aborted) return
-    ending.isRaised = true
+    const isCovered = ending.raisedAtMs !== undefined && stoppedAtMs <= ending.raisedAtMs + LAST_PACKETS_MS
+    if (isCovered || this.#closed.signal.aborted) return
+    ending.raisedAtMs = this.#host.system.now()
     this.#host.gap(member)
   }
 
