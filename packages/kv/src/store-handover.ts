@@ -149,6 +149,7 @@ export class StoreHandover {
     let dueAtMs = Math.max(isAnnounced ? 0 : this.#startedAtMs + STALL_MS, startedAtMs + MIN_COMPARISON_MS)
     // The first comparison waits too, because a joiner may be about to request the state, which would travel twice.
     let comparedAtMs = startedAtMs
+    const earlierHolders = isAnnounced ? replicator.copies().holders : []
     // Keys that keep changing are sent again and again, which is no progress.
     const maxBulkBytes = replicator.bulkBytes + MAX_STATE_COPIES * stateBytes
     await this.#while(() => {
@@ -169,8 +170,8 @@ export class StoreHandover {
       this.#bulkBytes = bulkBytes
       if (isTransferring || isSending) dueAtMs = now + STALL_MS
       else if (!isHeld && trailing.length > 0) dueAtMs = Math.max(dueAtMs, startedAtMs + STALL_MS)
-      // A comparison during a transfer would send the same data again.
-      if (isMoving) comparedAtMs = now
+      // A comparison during a transfer would send the same data again, except to a member that already has it.
+      if (isMoving && earlierHolders.length === 0) comparedAtMs = now
       const isResponsive = (name: string): boolean =>
         this.#isAlive(name) && (now - this.#startedAtMs < UNREACHABLE_MS || !unreachable.includes(name))
       const awaited = hasNothing ? [] : missing.filter((name) => !isHeld || isResponsive(name))
@@ -182,7 +183,8 @@ export class StoreHandover {
       if (now - comparedAtMs >= COMPARE_EVERY_MS) {
         comparedAtMs = now
         const uploads = new Set(transfers.map(({ peer }) => peer))
-        replicator.compareNow(awaited.filter((name) => !uploads.has(this.#members.member(name)?.address ?? '')))
+        const due = isMoving ? awaited.filter((name) => earlierHolders.includes(name)) : awaited
+        replicator.compareNow(due.filter((name) => !uploads.has(this.#members.member(name)?.address ?? '')))
       }
       // Hearsay members come first. Once they hold the store, they may still leave after the announcement.
       const isPostponed =
