@@ -63,8 +63,8 @@ export class Copy {
   doubt: number = Doubt.none
   /** Whether the copy was saved during a partition, so that the other side may have overwritten its changes. */
   isContested = false
-  /** Whether such a save has removed data, so that a row with more data need not include its changes. */
-  hasRemovals = false
+  /** The base before the latest such save that has removed data, which shows whether a row has undone that. */
+  beforeRemoval: Uint8Array | undefined
   /** Whether the copy has been saved since `loaded`, so that the exact row is unknown. */
   hasUnreadSave = false
   /** Whether a check has ended without a result. Its loads may have raised the fencing token. */
@@ -103,7 +103,7 @@ export class Copy {
     copy.#revision = history?.revision ?? copy.callCount
     copy.#isLoadedAlone = history?.isLoadedAlone === true
     copy.isContested = history?.isContested === true
-    copy.hasRemovals = history?.hasRemovals === true
+    copy.beforeRemoval = history?.beforeRemoval
     copy.hasUnreadSave = history?.hasUnreadSave === true
     copy.doubt = history?.doubt ?? Doubt.none
     copy.attempts = history?.attempts ?? NO_ATTEMPTS
@@ -137,7 +137,7 @@ export class Copy {
       attempts: this.attempts.length > 0 ? this.attempts : undefined,
       doubt: this.doubt || undefined,
       isContested: this.isContested || undefined,
-      hasRemovals: this.hasRemovals || undefined,
+      beforeRemoval: this.beforeRemoval,
       hasUnreadSave: this.hasUnreadSave || undefined,
       isLoadedAlone: this.#isLoadedAlone || undefined,
     }
@@ -188,7 +188,7 @@ export class Copy {
   /** Records a save during a partition. Call it before {@link markSaved}. */
   markContested(saved: Uint8Array): void {
     this.isContested = true
-    this.hasRemovals ||= differences(this.fields(this.base), this.fields(saved)).some(isRemoval)
+    if (differences(this.fields(this.base), this.fields(saved)).some(isRemoval)) this.beforeRemoval = this.base
   }
 
   /** Keeps the first attempts, which a conditional save commits, and the last, which any other save leaves behind. */

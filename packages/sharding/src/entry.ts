@@ -52,7 +52,7 @@ interface Waiting {
 
 /** Durable calls that have run, and whose replies wait for one save. */
 interface Batch {
-  readonly replies: { readonly method: unknown; readonly isVoid: boolean; send(): void; reject(error: Error): void }[]
+  readonly replies: { readonly method: unknown; readonly isWrite: boolean; send(): void; reject(error: Error): void }[]
   /** Whether the copy was loaded before the first call arrived. */
   readonly isCached: boolean
   closesAtMs: number
@@ -287,6 +287,7 @@ export class Entry implements CallSource {
     const frame = new Frame(this, invocation)
     this.#frame = frame
     if (method === undefined) {
+      await this.store.findLateCommit()
       await this.#saveFirst()
       if (this.store.isNeeded) throw notSaved('a save that failed within the last minute may still overwrite the row')
       this.store.copy = undefined
@@ -298,19 +299,19 @@ export class Entry implements CallSource {
     const state = await this.#open()
     const hadChanges = this.#begin(frame)
     let send: () => void
-    let isVoid = false
+    let isWrite = false
     try {
       const reply = await this.#replyOf(frames.run(frame, method, state, ...args), invocation)
       if (durable && frame.isDiscarding && this.store.copy?.isDirty()) throw notSaved(DISCARDED)
       send = () => resolve(reply)
-      isVoid = Array.isArray(reply) && reply.length === 0
+      isWrite = (Array.isArray(reply) && reply.length === 0) || this.#host.writingMethods.has(method)
     } catch (error) {
       send = () => reject(error)
     }
     this.#end(frame, hadChanges)
     if (!durable || frame.isDiscarding) return send() // mutant: await-commit
     this.#batch ??= { replies: [], isCached: this.store.copy === cached, closesAtMs: this.usedAtMs + BATCH_MS }
-    this.#batch.replies.push({ method, isVoid, send, reject })
+    this.#batch.replies.push({ method, isWrite, send, reject })
     // The next method could await the key that is waiting for this reply.
     if (chain) this.#batch.closesAtMs = Number.NEGATIVE_INFINITY
   }
@@ -443,8 +444,7 @@ export class Entry implements CallSource {
       const { method } = replies[0]!
       if (await this.store.commit()) {
         if (replies.every((each) => each.method === method)) writingMethods.add(method)
-      } else if (isCached && replies.some((each) => each.isVoid || writingMethods.has(each.method)))
-        await this.store.assertCurrent()
+      } else if (isCached && replies.some((each) => each.isWrite)) await this.store.assertCurrent()
       for (const { send } of replies) send()
     } catch (error) {
       const isRefused = error instanceof RefusedError

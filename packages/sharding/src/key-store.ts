@@ -2,9 +2,9 @@
  * Loads, saves and checks the copy of one key, and decides when a copy may be discarded. The key's entry runs these
  * operations one at a time.
  */
-import { pause } from '@hearsay/runtime/internal'
+import { messageOf, pause } from '@hearsay/runtime/internal'
 import { Copy } from './copy.ts'
-import { at, type Difference, differences, isEqual } from './differences.ts'
+import { at, type Difference, differences, isEqual, numberOf } from './differences.ts'
 import { isOpaque, withFields, withFlagsSet } from './fields.ts'
 import { hasHiddenProperties } from './hidden-state.ts'
 import type { Settings } from './options.ts'
@@ -203,7 +203,8 @@ export class KeyStore {
     copy.hasUnfinishedCheck = true
     const row = await this.#load().catch(() => undefined)
     if (row === undefined || isSameBytes(row.base!, copy.base)) return
-    copy.isUnconfirmed = attempts.some(([bytes]) => differences(copy.fields(bytes), row.fields()).length === 0)
+    copy.isUnconfirmed = attempts.some(([bytes]) => differences(copy.fields(bytes), row.fields()).every(isTime))
+    copy.isUnconfirmed &&= !differences(copy.fields(), row.fields()).every(isTime)
     if (copy.isUnconfirmed) copy.changedAtMs ??= this.#host.settings.system.now()
   }
 
@@ -230,14 +231,18 @@ export class KeyStore {
 
   /** A durable write that changes nothing has no save to expose an outdated copy, so this reads the row instead. */
   async assertCurrent(): Promise<void> {
-    const { rows, partitions } = this.#host
+    const { rows, partitions, isVersionInRow } = this.#host
     const { epoch } = partitions
     const copy = this.copy!
     this.copy = undefined
-    const { row, isNewer, unexplained, updates } = await readRow(copy, () => this.#load(), rows, false)
-    const found = differences(copy.fields(), row.fields())
-    const isChanged = unexplained.length > 0 || updates.some((each) => !isTime(each) && !rows.isVersion(each))
-    if (isNewer || isChanged || (found.some(rows.isVersion) && !found.every(rows.isVersion)))
+    const { row, hasSkippedToken } = await readRow(copy, () => this.#load(), rows, false).catch((error: unknown) =>
+      Promise.reject(new RefusedError(`load() failed: ${messageOf(error)}`)),
+    )
+    // Other data alone proves nothing, since `save` may omit fields and `load` may derive some.
+    const lag = Number(copy.hasUnreadSave && isVersionInRow !== false)
+    const isAhead = (each: Difference): boolean =>
+      rows.isVersion(each) && (lag === 0 || (!isTime(each) && numberOf(each.after) > numberOf(each.before ?? 0) + lag))
+    if (hasSkippedToken || differences(copy.fields(), row.fields()).some(isAhead))
       throw new RefusedError('another writer has changed the row')
     this.install(row, epoch)
   }
@@ -279,6 +284,7 @@ export class KeyStore {
     else if (host.isVersionInRow === undefined && !isSameBytes(snapshot, copy.base)) {
       const changes = differences(copy.fields(snapshot), copy.fields(copy.base))
       if (changes.some((each) => host.rows.isVersion(each) || isStep(each))) host.isVersionInRow = false
+      host.rows.learn(changes.filter(isStep))
     }
   }
 
@@ -316,7 +322,10 @@ export class KeyStore {
 
   /** Whether another host may have saved the key since this copy was last loaded or saved. */
   #isContended(): boolean {
-    return this.doubt() > Doubt.none || this.#host.partitions.wasSplitWithin(this.copy!.lineage[1])
+    const { partitions } = this.#host
+    if (this.doubt() > Doubt.none || partitions.isSplit) return true
+    // After an unsuccessful save, that save is the likelier cause of a changed row.
+    return !this.isWatching && partitions.lackedHostWithin(this.copy!.lineage[1])
   }
 
   async #synchronize(): Promise<void> {
@@ -385,7 +394,7 @@ export class KeyStore {
       isEqual(at(row, path), at(saved, path)) && !isEqual(at(row, path), after)
     if (![...suspect.ambiguous, ...suspect.unexplained].some(isOverwritten)) return
     suspect.row.isContested = true
-    suspect.row.hasRemovals = [...suspect.ambiguous, ...suspect.unexplained].some(isRemoval)
+    if ([...suspect.ambiguous, ...suspect.unexplained].some(isRemoval)) suspect.row.beforeRemoval = copy.base
     await this.#discard(suspect.row)
     if (copy.isDirty()) await this.#saveFully(copy.snapshot())
   }
@@ -625,7 +634,8 @@ export class KeyStore {
     const { onConflict } = settings
     const { key } = this.#entry
     const kept = this.copy!
-    const isKept = (): boolean => rows.covers(kept.fields(), discarded.fields(), discarded.hasRemovals)
+    const isKept = (): boolean =>
+      rows.covers(kept.fields(), discarded.fields(), discarded.fields(discarded.beforeRemoval))
     if (!discarded.isDirty() && (!discarded.isContested || isKept())) return
     if (onConflict === undefined) return reports.conflict(key)
     try {

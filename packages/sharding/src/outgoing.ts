@@ -320,6 +320,11 @@ function withdraw(entries: readonly Entry[]): void {
 function sizeOf([key, snapshot, , history]: DeliveredKey): number {
   const attemptBytes = history?.attempts?.reduce((sum, [{ length }]) => sum + length, 0) ?? 0
   return (
-    key.length + (snapshot?.length ?? 0) + (history?.base?.length ?? 0) + (history?.loaded?.length ?? 0) + attemptBytes
+    key.length +
+    (snapshot?.length ?? 0) +
+    (history?.base?.length ?? 0) +
+    (history?.loaded?.length ?? 0) +
+    (history?.beforeRemoval?.length ?? 0) +
+    attemptBytes
   )
 }

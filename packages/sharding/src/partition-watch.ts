@@ -59,9 +59,9 @@ export class PartitionWatch {
     return this.#placement.hasSuspects
   }
 
-  /** Like {@link isSplit}, but also for a host that has stopped since, or that failed before this member started. */
-  wasSplitWithin(durationMs: number): boolean {
-    return this.isSplit || this.#system.now() - this.#lackedHostAtMs < durationMs
+  /** Whether the ring has listed a failed host in this time, even one that failed before this member started. */
+  lackedHostWithin(durationMs: number): boolean {
+    return this.#system.now() - this.#lackedHostAtMs < durationMs
   }
 
   /** Like {@link isSplit}, but on any sign of a partition, whose other side may have hosts that are unknown here. */

@@ -128,7 +128,7 @@ export interface History {
   readonly attempts?: readonly Attempt[] | undefined
   readonly doubt?: number | undefined
   readonly isContested?: boolean | undefined
-  readonly hasRemovals?: boolean | undefined
+  readonly beforeRemoval?: Uint8Array | undefined
   readonly hasUnreadSave?: boolean | undefined
   readonly isLoadedAlone?: boolean | undefined
 }
@@ -198,10 +198,10 @@ export function parseDelivery(body: unknown): Delivery {
 }
 
 function isHistory(value: unknown): boolean {
-  const { revision, unsavedMs = 0, doubt = 0, base, loaded, attempts = [] } = Object(value) as History
+  const { revision, unsavedMs = 0, doubt = 0, base, loaded, beforeRemoval, attempts = [] } = Object(value) as History
   const isAttempt = (attempt: Attempt): boolean => Array.isArray(attempt) && attempt[0] instanceof Uint8Array
   const hasSnapshots =
-    [base, loaded].every((bytes) => bytes === undefined || bytes instanceof Uint8Array) &&
+    [base, loaded, beforeRemoval].every((bytes) => bytes === undefined || bytes instanceof Uint8Array) &&
     isListOf(attempts, isAttempt, MAX_SAVE_ATTEMPTS)
   return hasSnapshots && [revision, unsavedMs, doubt].every(Number.isFinite)
 }

@@ -2,7 +2,7 @@
  * Asks the hosts whether they have saved a key during a partition or a pause. The row alone cannot show that: `load`
  * may filter or generate data, and two holders may write the same.
  */
-import type { HearsayNode, MessagingError } from '@hearsay/node'
+import type { HearsayNode, MessagingError, TaggedMemberEvent } from '@hearsay/node'
 import { pause } from '@hearsay/runtime/internal'
 import type { Copy } from './copy.ts'
 import type { Settings } from './options.ts'
@@ -26,9 +26,10 @@ export class Rivals {
   readonly #closed: AbortSignal
   /** The latest save of each key, with its latest successful one, oldest first. Limited to `maxKeys`. */
   readonly #saves = new Map<string, Save & { readonly success: Save | undefined }>()
-  /** Earlier saves may have been forgotten, by this host or with one that is no longer in the ring. */
+  /** Earlier saves may have been forgotten, by this host or with one that has left. */
   #completeSinceMs: number
-  #hosts: readonly string[] = []
+  /** The members that have been hosts. A host leaves the ring before it leaves the cluster. */
+  readonly #hosts = new Set<string>()
   #reunion = { epoch: -1, untilMs: 0 }
 
   constructor(node: HearsayNode, settings: Settings, placement: Placement, closed: AbortSignal) {
@@ -52,9 +53,12 @@ export class Rivals {
   }
 
   ringChanged(): void {
-    const hosts = new Set(this.#placement.ringMembers())
-    if (this.#hosts.some((host) => !hosts.has(host))) this.#completeSinceMs = this.#settings.system.now()
-    this.#hosts = [...hosts]
+    for (const host of this.#placement.hosts) this.#hosts.add(host)
+  }
+
+  memberChanged({ type, member: { name, isSelf } }: TaggedMemberEvent): void {
+    if (type === 'leave' && !isSelf && this.#hosts.has(name)) this.#completeSinceMs = this.#settings.system.now()
+    if (type === 'reap') this.#hosts.delete(name)
   }
 
   /** Whether this host has saved the key since the asking copy was last loaded or saved, or `undefined` if unknown. */

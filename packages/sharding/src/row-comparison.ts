@@ -303,14 +303,18 @@ export class RowComparison {
     return matching.length > 0 && matching.every(({ value }) => isAfter(value, base)) && isAfter(base, row)
   }
 
-  /** Whether `kept` has all data of `other`, apart from versions and tokens. It may have more, unless `isExact`. */
-  covers(kept: unknown, other: unknown, isExact: boolean): boolean {
+  /** Whether `kept` has all data of `other`, apart from versions and tokens, and lacks what it has removed. */
+  covers(kept: unknown, other: unknown, beforeRemoval: unknown): boolean {
+    const isBack = ({ path, before }: Difference): boolean =>
+      isEqual(at(kept, path), before) || includesAll(at(kept, path), before)
+    // No conditional save can have overwritten a removal.
+    if (!this.isVersioned && differences(beforeRemoval, other).filter(isRemoval).some(isBack)) return false
     return differences(other, kept).every(
       (each) =>
         this.isVersion(each) ||
         this.#timesSetBySave.has(each.path.join('.')) ||
         each.path.join('.') === this.tokenPath ||
-        (!isExact && isAddition(each)),
+        isAddition(each),
     )
   }
 }

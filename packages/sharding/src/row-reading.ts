@@ -10,6 +10,8 @@ export interface Reading extends Comparison {
   readonly isNewer: boolean
   /** Whether the only sign of another holder is a random value, which may be a token or just an id. */
   readonly isUndecided?: boolean
+  /** Whether another holder has taken a fencing token. */
+  readonly hasSkippedToken?: boolean
   /** Whether every load encodes some data differently, so that it proves neither a change nor its absence. */
   readonly isRebuilt: boolean
   /** Counters that every load increments: fencing tokens. */
@@ -100,6 +102,7 @@ export async function readRow(
     row,
     isNewer,
     isUndecided,
+    hasSkippedToken: tokens.length > 0 && isFenced,
     isRebuilt,
     tokens: tokens.map(adopted),
     volatile: renewed.filter((each) => !isStep(each) && isUntouched(each)).map(adopted),

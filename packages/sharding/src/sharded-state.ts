@@ -140,6 +140,7 @@ async function start(node: HearsayNode & NodeInternals, settings: Settings): Pro
   const memberChanged = (event: TaggedMemberEvent): void => {
     const { type, member } = event
     shards.partitions.memberChanged(event)
+    shards.rivals.memberChanged(event)
     if (type === 'leave' || type === 'fail') for (const part of [host, caller]) part.forget(member.name)
     changed()
   }

@@ -138,3 +138,29 @@ it('a host without save that leaves during a short outage waits for the others',
   await cluster.wait(5000)
   expect((await finish(Promise.all(upTo(10).map((key) => b.rooms.for(`${key}`).read())))).flat()).toEqual(upTo(10))
 })
+
+it('a repeated durable write succeeds if the row omits a field', async () => {
+  const { cluster, database, start, saveIfCurrent, job, finish } = scene()
+  const load = () => ({ ops: [], version: database.get('x')?.version })
+  const { rooms } = await start('a', { durable: true, load, save: saveIfCurrent })
+  const set = () => finish(codeOf(rooms.for('x').run(job((room) => (room.unstored = 1)))))
+  await cluster.wait(5000)
+  expect([await set(), await set(), await set()]).toEqual([1, 1, 1])
+})
+
+it('a saved removal is no conflict with the additions of a successor', async () => {
+  const { cluster, database, start, save, job, finish } = scene()
+  const keys = upTo(8).map(String)
+  for (const key of keys) database.set(key, { ops: [1, 2] })
+  const [a, b, c] = [await start('a', { save }), await start('b', { save }), await start('c', { save })]
+  await cluster.wait(5000)
+  c.process.crash()
+  await cluster.wait(20_000)
+  await finish(Promise.all(keys.map((key) => a.rooms.for(key).run(job((room) => room.ops.pop())))))
+  await cluster.wait(6000)
+  a.process.pause(60_000)
+  await cluster.wait(30_000)
+  await finish(Promise.all(keys.map((key) => b.rooms.for(key).append(3))))
+  await cluster.wait(60_000)
+  expect([...a.warnings, ...b.warnings]).not.toContain('HEARSAY_SHARDING_CONFLICT')
+})
