@@ -191,6 +191,7 @@ export class StoreHandover {
         this.#isLarge && (this.#codecIds.every(isBuiltIn) ? isHeld || missing.length > 0 : missing.some(isResponsive))
       if (!isAnnounced && !hasNothing && !isTransferring && !isPostponed) this.#exchange(gossipOnly)
       const isExchanging = this.#exchanges.some(({ isAnswered }) => isAnswered === undefined)
+      if (isAnnounced && isExchanging && !isHeld) dueAtMs = Math.max(dueAtMs, startedAtMs + RECONFIRM_MS)
       const isWaiting = awaited.length > 0 || (isExchanging && (!isHeld || now - startedAtMs < QUIET_MS))
       return isTransferring || (isWaiting && now < dueAtMs)
     })
@@ -233,11 +234,17 @@ export class StoreHandover {
     this.#track(member, this.#members.exchangeWith(member))
   }
 
-  /** A push/pull confirms no later write. */
+  /** A push/pull confirms no later write, and an old one does not show that its member is still running. */
   #repeatOutdatedExchange(): void {
     const store = this.#store
     const member = this.#keeper()
-    this.#exchanges = this.#exchanges.filter(({ editCount }) => editCount === store.replicator!.dissemination.editCount)
+    const replicator = store.replicator
+    if (replicator === undefined) return
+    const mustBeRecent = replicator.copies().holders.length === 0 && this.#limit.atMost(RECONFIRM_MS) === RECONFIRM_MS
+    const sinceMs = mustBeRecent ? this.#limit.timers.now() - QUIET_MS : Number.NEGATIVE_INFINITY
+    this.#exchanges = this.#exchanges.filter(
+      ({ editCount, atMs }) => editCount === replicator.dissemination.editCount && atMs >= sinceMs,
+    )
     if (member === undefined || this.#keeper() !== undefined) return
     // Twice, because the first answer may be to a push/pull that was already in flight.
     const send = (): Promise<void> => store.sendTo([member], store.closing)

@@ -568,6 +568,18 @@ it.each([false, true])('a write during a leave reaches a Go member or is reporte
   expect([peers[0]!.store.keys().includes('late'), old.warnings.includes(LOSS)]).toEqual([!isCutOff, isCutOff])
 })
 
+it.each([false, true])('a long leave asks its Go member again (crashed: %s)', async (hasCrashed) => {
+  const { cluster, old, peers, leave } = await amongGoMembers(1)
+  await writeOne(cluster, old)
+  await cluster.wait(2000)
+  old.node.handle('slow', () => new Promise<void>((resolve) => cluster.world.schedule(3000, resolve)))
+  void old.node.request('old', 'slow')
+  await cluster.wait(5)
+  if (hasCrashed) cluster.world.schedule(1500, () => peers[0]!.process.crash())
+  await leave()
+  expect(old.warnings.includes(LOSS)).toBe(hasCrashed)
+})
+
 /** Returns a key in one of four buckets, so that few differences make a comparison exceed its key limit. */
 function crowded(name: string): string {
   for (let suffix = 0; ; suffix++) if (bucketOf(placeOf(`${name}-${suffix}`)) < 4) return `${name}-${suffix}`
