@@ -17,6 +17,7 @@ async function setUp(goCount = 3, seed = 1) {
   const logger = { debug() {}, info() {}, warn() {}, error() {} }
   const join = ['10.0.1.1:7946']
   const hosts = upTo(goCount).map((at) => new Host(cluster.world, cluster.network, `10.0.1.${at + 1}:7946`))
+  const lists: Memberlist[] = []
   const startGo = async (at: number) => {
     const process = hosts[at]!.spawn()
     const memberlist = new Memberlist({
@@ -28,6 +29,7 @@ async function setUp(goCount = 3, seed = 1) {
     memberlist.on('member', ({ type, member }) => type === 'fail' && deaths.push(member.name))
     await cluster.finish(memberlist.start())
     if (at > 0) await cluster.finish(memberlist.join(join))
+    lists.push(memberlist)
     return process
   }
   const go = []
@@ -37,7 +39,7 @@ async function setUp(goCount = 3, seed = 1) {
   const start = (name: string) => cluster.start(name, undefined, { join })
   const leave = ({ node, process }: Member) => cluster.finish(node.leave().then(() => process.crash()))
   await cluster.wait(2000)
-  return { cluster, deaths, go, startGo, sidecar, proxied, start, leave }
+  return { cluster, lists, deaths, go, startGo, sidecar, proxied, start, leave }
 }
 
 describe('a member that leaves its store among Go members', () => {
@@ -187,4 +189,17 @@ it.each(upTo(4))('Go members stay alive after a minority was cut off together (s
   cluster.network.heal()
   await cluster.wait(10_000)
   expect(deaths.filter((name) => name.startsWith('go-'))).toEqual([])
+})
+
+it('a subscriber gets a gap if a job came and went while Go members only suspected it', async () => {
+  const { cluster, sidecar, proxied, start, leave, deaths, lists } = await setUp()
+  const heard = await cluster.listen(proxied, 'news')
+  sidecar.stop('dropped', false)
+  while (lists[0]!.member('proxied')?.status === 'alive') await cluster.wait(20)
+  const job = await start('job')
+  await cluster.publish(job, 'news', 'lost')
+  await leave(job)
+  sidecar.start()
+  await cluster.wait(20_000)
+  expect([deaths, heard]).toEqual([[], [expect.stringMatching(/^gap of /)]])
 })

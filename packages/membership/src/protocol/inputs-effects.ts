@@ -163,6 +163,8 @@ export type Effect =
   | { readonly kind: 'declared-dead'; readonly by: string; readonly incarnation: number }
   /** Two clusters have merged. */
   | { readonly kind: 'clusters-merged'; readonly other: OtherCluster }
+  /** The local member has refuted a suspect or dead message about its current incarnation. */
+  | { readonly kind: 'suspected'; readonly by: string }
   /** The local member's reachability has changed. */
   | { readonly kind: 'reach'; readonly reach: Reach }
   /** A direct ping was acknowledged within the probe timeout. */

@@ -450,6 +450,8 @@ export class StatusChanges {
     if (localMember.hasLeft || incarnation < localMember.incarnation)
       return out.ignored(type === 'suspect' ? 'stale-suspect' : 'stale-dead', from)
     reachability.missed(now)
+    if (incarnation === localMember.incarnation && this.#context.policy.verifiedDeaths)
+      out.push({ kind: 'suspected', by })
     localMember.refute(incarnation)
   }
 

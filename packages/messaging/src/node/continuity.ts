@@ -112,6 +112,10 @@ export class Continuity {
       isLive: (member) => this.#isLive(member),
       isConnected: (member) => messaging.isConnected(member),
       isBroken: (member) => messaging.process(member)?.closedAtMs !== undefined,
+      hasLostSender: (member, sinceMs) =>
+        Array.from(this.#closes).some(
+          ([sender, { atMs }]) => sender !== member && atMs >= sinceMs && messaging.process(sender)?.hasSent,
+        ),
       sendLossNotice: (member) => memberlist.sendNotice(member, messaging.notice('loss')),
     })
     memberlist.onNotice((from, notice) => {

@@ -30,13 +30,16 @@ export class UnwitnessedAbsence {
   constructor(host: AbsenceHost) {
     this.#host = host
     host.memberlist.on('member', (event) => this.#memberChanged(event))
+    // A joiner does not list the members that its seed suspects.
+    host.memberlist.onSuspected = (by) => this.returned(by)
   }
 
-  /** Called when this member is in contact again with one that had declared it dead, or may have. */
+  /** Called when this member is in contact again with one that had suspected it, or may have. */
   returned(member: string): void {
     const { messaging, system, gap } = this.#host
     // The handshake shows whether the member is memberlist-only.
-    if (!messaging.process(member) && !messaging.isMemberlistOnly(member)) messaging.open(member)
+    if (member !== this.#host.memberlist.name && !messaging.process(member) && !messaging.isMemberlistOnly(member))
+      messaging.open(member)
     this.#disarm ??= system.arm(SETTLING_MS, () => {
       this.#disarm = undefined
       const named = this.#liveNames().find((name) => messaging.isMemberlistOnly(name))

@@ -45,6 +45,8 @@ export interface WitnessHost {
   isConnected(member: string): boolean
   /** Whether the last connection to the member was closed abruptly. */
   isBroken(member: string): boolean
+  /** Whether the connection of a sender other than `member` has closed abruptly since a time, and is still closed. */
+  hasLostSender(member: string, sinceMs: number): boolean
   /** Notifies a member by packet that it lacks messages, for the case that only connections fail. */
   sendLossNotice(member: string): void
   /** Returns the members that have not acknowledged this member's broadcasts, topic messages or gaps. */
@@ -261,9 +263,11 @@ export class Witness {
     const { liveMembers, isLive, isConnected, tell } = this.#host
     const isLoss = ({ cause }: Departure): boolean => cause !== 'left' && cause !== 'vanished'
     const unnotified = Array.from(this.#pending).flatMap(([member, notices]) => (notices.some(isLoss) ? [member] : []))
-    const absent = Array.from(this.#absences).flatMap(([member, { hasMissedDeparture }]) =>
-      hasMissedDeparture && !isLive(member) ? [member] : [],
-    )
+    const absent = Array.from(this.#absences).flatMap(([member, { hasMissedDeparture, sinceMs, untilMs }]) => {
+      // This member will be gone before it can declare that sender dead.
+      const isPending = untilMs === Infinity && this.#host.hasLostSender(member, sinceMs)
+      return isPending || (hasMissedDeparture && !isLive(member)) ? [member] : []
+    })
     const owed = new Set([...lacking, ...unnotified.filter(isLive), ...absent]) // mutant: hand-over-debts
     this.#handover = owed.size === 0 ? 'done' : 'sent'
     if (owed.size === 0) return
