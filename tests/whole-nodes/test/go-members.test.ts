@@ -203,3 +203,14 @@ it('a subscriber gets a gap if a job came and went while Go members only suspect
   await cluster.wait(20_000)
   expect([deaths, heard]).toEqual([[], [expect.stringMatching(/^gap of /)]])
 })
+
+it('joins cause no gap long after most hearsay members have crashed', async () => {
+  const { cluster, proxied, start } = await setUp(1)
+  const crashing = [await start('a'), await start('b'), await start('c')]
+  const heard = await cluster.listen(proxied, 'news')
+  for (const { process } of crashing) process.crash()
+  await cluster.wait(300_000)
+  await start('new')
+  await cluster.wait(20_000)
+  expect(heard.filter((each) => String(each).startsWith('gap of go-'))).toEqual([])
+})

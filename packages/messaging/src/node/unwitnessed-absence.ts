@@ -40,9 +40,11 @@ export class UnwitnessedAbsence {
     // The handshake shows whether the member is memberlist-only.
     if (member !== this.#host.memberlist.name && !messaging.process(member) && !messaging.isMemberlistOnly(member))
       messaging.open(member)
+    const find = (): string | undefined => this.#liveNames().find((name) => messaging.isMemberlistOnly(name))
+    const known = find()
     this.#disarm ??= system.arm(SETTLING_MS, () => {
       this.#disarm = undefined
-      const named = this.#liveNames().find((name) => messaging.isMemberlistOnly(name))
+      const named = known ?? find()
       if (named !== undefined) gap(named)
     })
   }
@@ -67,7 +69,10 @@ export class UnwitnessedAbsence {
   #died(name: string): void {
     const now = remember(this.#deaths, name, this.#host.system.now())
     for (const [member, atMs] of this.#deaths) if (now - atMs > PARTITION_MS) this.#deaths.delete(member)
-    if (this.#deaths.size >= this.#liveNames().length) this.#cutOffFrom = new Set(this.#deaths.keys())
+    if (this.#deaths.size < this.#liveNames().length) return
+    const dead = [...this.#deaths.keys()]
+    // A side that consists of hearsay members has witnesses.
+    if (!dead.every((member) => this.#host.messaging.process(member))) this.#cutOffFrom = new Set(dead)
   }
 
   /** The live members, including this one. */
