@@ -297,7 +297,9 @@ export class KeyStore {
     if (arrived.isDuplicateOf(own)) return
     const loser = isReplaced ? own : arrived
     // Its changes are merged or reported now, so their late commit must not cost the winner's changes too.
-    if (loser.isDirty() && !this.#host.rows.hasVersion(loser.fields()))
+    const { rows, isVersionInRow } = this.#host
+    const mayBeConditional = isVersionInRow === false ? rows.isVersioned : rows.hasVersion(loser.fields())
+    if (loser.isDirty() && !mayBeConditional)
       for (const attempt of loser.attempts) this.copy!.addAttempt(...attempt, LATE_COMMIT_MS)
     if (this.isWatching) this.#watch()
     await this.#discard(loser)

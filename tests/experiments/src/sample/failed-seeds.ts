@@ -146,4 +146,9 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [507],
     reason: 'an empty copy that was loaded just after a lone start won its conflict',
   },
+  {
+    command: 'durability --level saved --seed SEED',
+    seeds: [15],
+    reason: "a field named version made a discarded copy's late commit count as another writer's",
+  },
 ]
