@@ -171,8 +171,10 @@ describe('an address that two members advertise', () => {
   })
 
   it('is assigned to the new member once the previous Go member is dead, in both implementations', async () => {
-    // Only hearsay probes, so it detects the death and gossips it to the others.
-    await using go = await MemberlistPeer.start({ name: 'go-1', ...seldomProbing })
+    // Only hearsay probes, so it detects the death and gossips it to the others. A relay sends its nack after its own
+    // probe timeout. Without nacks, hearsay could take itself for isolated, and would keep the verdict local.
+    const relaying = { ...seldomProbing, probeTimeoutMs: 100 }
+    await using go = await MemberlistPeer.start({ name: 'go-1', ...relaying })
     const bindPort = await freePort()
     await using former = await MemberlistPeer.start({ name: 'go-2', ...seldomProbing, bindPort })
     await former.join(go.address)
@@ -182,7 +184,7 @@ describe('an address that two members advertise', () => {
     const heard = hearing(node)
     expect(statusOf(node, 'go-2')).toBe('alive')
     await former.kill()
-    await using heir = await MemberlistPeer.start({ name: 'go-3', ...seldomProbing, bindPort })
+    await using heir = await MemberlistPeer.start({ name: 'go-3', ...relaying, bindPort })
     expect(heir.address).toBe(former.address)
     await heir.join(node.address)
     await agreed(
