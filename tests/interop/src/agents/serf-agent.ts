@@ -30,7 +30,7 @@ export interface SerfAgentOptions {
  * Matches warnings and errors, except for a CLI client that disconnects before the last query response, which affects
  * no member.
  */
-const complaint = /\[(WARN|ERR|ERROR)\](?! agent\.ipc: Failed to stream \w+ to ipc\.client)|panic/
+const complaint = /\[(WARN|ERR|ERROR)\](?! agent\.ipc: Failed to stream [\w ]+ to ipc\.client)|panic/
 
 export class SerfAgent extends Agent {
   readonly name: string
