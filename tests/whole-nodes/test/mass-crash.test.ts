@@ -17,8 +17,8 @@ const workingAt = ({ node }: Member): string[] =>
     .map(({ id }) => id)
     .sort()
 
-async function ringOf(size: number, survivorCount: number) {
-  const cluster = new Cluster()
+async function ringOf(size: number, survivorCount: number, seed = 1) {
+  const cluster = new Cluster(seed)
   const members: Member[] = []
   for (const index of upTo(size)) members.push(await cluster.start(`m${index}`, members[0]))
   await cluster.finish(Promise.all(members.map(({ node }) => node.ring('work').join({ tokens: 8 }))))
@@ -89,6 +89,19 @@ describe('when processes are killed', () => {
 })
 
 describe('when hosts vanish', () => {
+  it('the remaining half does not wait for confirmations that were gossiped to the dead', async () => {
+    const timesMs: number[] = []
+    for (const seed of upTo(5)) {
+      const { cluster, survivors, victims, vanish } = await ringOf(16, 8, seed)
+      const startMs = cluster.world.now
+      const isDetected = ({ node }: Member) => namesOf(victims).every((name) => node.member(name)?.status === 'dead')
+      vanish()
+      while (!survivors.every(isDetected) && cluster.world.now - startMs < 30_000) await cluster.wait(250)
+      timesMs.push(cluster.world.now - startMs)
+    }
+    expect(timesMs.sort((a, b) => a - b)[2]).toBeLessThanOrEqual(KILLED_WITHIN_MS)
+  })
+
   it.each([
     [4, 1],
     [10, 2],

@@ -15,12 +15,14 @@ import {
 import { startedAtMs } from './clock-incarnation.ts'
 import type { ClusterMerges } from './cluster-merges.ts'
 import type { Context } from './context.ts'
+import { pickPeers } from './gossip.ts'
 import type { LocalMember } from './local-member.ts'
 import { sameVersions } from './member-table.ts'
 import {
   type Evidence,
   type FailedProbe,
   indices,
+  isAlivePeer,
   isLive,
   type Member,
   type MemberStatus,
@@ -172,6 +174,7 @@ export class StatusChanges {
     const isLocal = source === 'suspicion-timeout' && this.#isUnproven(suspicion!, now)
     suspicions.end(peer)
     if (!isLocal) queue.control(peer, new Part(message)) // mutant: pass-on-verdict
+    if (isLocal) this.#shareConfirmations(message, suspicion!)
     this.#raise(peer, message.incarnation)
     table.setStatus(peer, left ? 'left' : 'dead', now)
     this.#claims.settle(peer, false)
@@ -189,8 +192,30 @@ export class StatusChanges {
     // In a pair, only the accused can receive the verdict.
     if (!policy.verifiedDeaths || table.size <= 2) return false
     // Members that are cut off together answer and confirm each other.
-    const isOutnumbered = 2 * (table.liveCount - suspicions.size) <= table.size
-    return isOutnumbered || suspicions.wasIsolated(suspicion, now, tuning)
+    // mutant: doubt-outnumbered
+    if (this.#isOutnumbered()) return true
+    return suspicions.wasIsolated(suspicion, now, tuning) // mutant: doubt-isolated
+  }
+
+  /** Whether the suspect and dead members are at least as many as the alive ones. */
+  #isOutnumbered(): boolean {
+    const { table, suspicions } = this.#context
+    const aliveCount = table.liveCount - suspicions.size
+    if (2 * aliveCount > table.size) return false
+    if (suspicions.size >= aliveCount) return true
+    return 2 * aliveCount <= [...indices(table)].filter((peer) => table.status(peer) !== 'left').length
+  }
+
+  /**
+   * After a mass failure, most gossip goes to dead members, so survivors miss confirmations. Unlike the verdict, these
+   * can be refuted.
+   */
+  #shareConfirmations({ node, incarnation }: Dead, { accuser, confirmedBy }: Suspicion): void {
+    if (confirmedBy.length === 0) return
+    const { table, tuning, out, random } = this.#context
+    const messages = [accuser, ...confirmedBy].map((from): Suspect => ({ type: 'suspect', incarnation, node, from }))
+    for (const peer of pickPeers(table, tuning.gossip.nodes, (each) => isAlivePeer(table, each), random))
+      out.send(table.endpoint(peer), messages, 'gossip')
   }
 
   /** Records that a member has acknowledged a probe. */
