@@ -18,10 +18,10 @@ async function setUp(goCount = 3, seed = 1) {
   const join = ['10.0.1.1:7946']
   const hosts = upTo(goCount).map((at) => new Host(cluster.world, cluster.network, `10.0.1.${at + 1}:7946`))
   const lists: Memberlist[] = []
-  const startGo = async (at: number) => {
+  const startGo = async (at: number, name = `go-${at}`) => {
     const process = hosts[at]!.spawn()
     const memberlist = new Memberlist({
-      name: `go-${at}`,
+      name,
       logger,
       policy: { verifiedDeaths: false },
       ...process.options,
@@ -100,12 +100,12 @@ describe('a subscriber among Go members', () => {
     expect(heard).toEqual([1, 2, expect.stringMatching(/^gap of go-/)])
   })
 
-  it('gets no gap if a Go member crashes and restarts', async () => {
+  it('gets no gap if a Go member crashes and is replaced', async () => {
     const { cluster, go, startGo, proxied } = await setUp()
     const heard = await cluster.listen(proxied, 'news')
     go[2]!.crash()
     await cluster.wait(20_000)
-    await startGo(2)
+    await startGo(2, 'replacement')
     await cluster.wait(30_000)
     expect(heard).toEqual([])
   })
@@ -213,4 +213,20 @@ it('joins cause no gap long after most hearsay members have crashed', async () =
   await start('new')
   await cluster.wait(20_000)
   expect(heard.filter((each) => String(each).startsWith('gap of go-'))).toEqual([])
+})
+
+it('a subscriber gets a gap if a job came and went beside a Go minority that has forgotten it', async () => {
+  const { cluster, proxied, start, leave } = await setUp(1)
+  const majority = [proxied, await start('b'), await start('c')]
+  const heard = await cluster.listen(proxied, 'news')
+  for (const { node } of majority)
+    for (const address of ['10.0.1.1:7946', '10.0.0.4:7946']) cluster.network.cut(node.address, address, 'both')
+  await cluster.wait(90_000)
+  const job = await start('job')
+  await cluster.publish(job, 'news', 'lost')
+  await leave(job)
+  await cluster.wait(400_000)
+  cluster.network.heal()
+  await cluster.wait(120_000)
+  expect(heard).toEqual(['gap of go-0'])
 })

@@ -59,7 +59,9 @@ export class UnwitnessedAbsence {
     if (isSelf) return
     if (type === 'fail') this.#died(name)
     if (type !== 'join') return
-    this.#deaths.delete(name)
+    // A memberlist-only member does not say whether it has restarted, or has had other company meanwhile.
+    // mutant: doubt-returned-go-member
+    if (this.#deaths.delete(name) && !this.#host.messaging.process(name)) this.returned(name)
     if (this.#cutOffFrom.size === 0) return
     // A new name may be on either side, so the partition ends with a known one, or once the dead are outnumbered.
     if (this.#cutOffFrom.has(name) || this.#liveNames().length > this.#cutOffFrom.size) this.#cutOffFrom = new Set()
@@ -68,9 +70,8 @@ export class UnwitnessedAbsence {
 
   #died(name: string): void {
     const now = remember(this.#deaths, name, this.#host.system.now())
-    for (const [member, atMs] of this.#deaths) if (now - atMs > PARTITION_MS) this.#deaths.delete(member)
-    if (this.#deaths.size < this.#liveNames().length) return
-    const dead = [...this.#deaths.keys()]
+    const dead = [...this.#deaths].flatMap(([member, atMs]) => (now - atMs <= PARTITION_MS ? [member] : []))
+    if (dead.length < this.#liveNames().length) return
     // A side that consists of hearsay members has witnesses.
     if (!dead.every((member) => this.#host.messaging.process(member))) this.#cutOffFrom = new Set(dead)
   }
