@@ -64,7 +64,7 @@ describe('a subscriber that joins during an outage', () => {
     expect(heard).toContain('gap of first')
   })
 
-  it('gets a gap if its own proxy was down, and the publisher crashes', async () => {
+  it.each(['crashes', 'restarts'])('gets a gap if its own proxy was down, and the publisher %s', async (how) => {
     const { cluster, first, second } = await setUp(3)
     const sidecar = new Sidecar()
     const heard: string[] = []
@@ -78,8 +78,9 @@ describe('a subscriber that joins during an outage', () => {
     await cluster.finish(publishAndCrash())
     await cluster.wait(1000)
     sidecar.start()
+    if (how === 'restarts') await cluster.start('first', second)
     await cluster.wait(12_000)
-    expect(heard).toEqual(['first'])
+    expect(new Set(heard)).toEqual(new Set(['first']))
   })
 })
 
@@ -221,4 +222,27 @@ it('a witness that is replaced right after a sender has crashed passes that on',
   await cluster.finish(first.node.join([successor.node.address]))
   await cluster.wait(5000)
   expect(heard).toContainEqual(expect.stringMatching(/^gap of /))
+})
+
+describe('a job that joins one of a pair after the other was declared dead', () => {
+  async function runJob(meanwhile: 'nothing' | 'return' | 'replacement', waitMs: number) {
+    const { cluster, sidecar, second, leave } = await setUp(2)
+    sidecar.stop('refused', false)
+    await cluster.wait(10_000)
+    if (meanwhile === 'return') sidecar.start()
+    if (meanwhile === 'replacement') await cluster.start('replacement', second)
+    await cluster.wait(waitMs)
+    const job = await cluster.start('job', second)
+    await cluster.publish(job, 'news', 1)
+    await leave(job)
+    return job.warnings
+  }
+
+  it.each([0, 90_000])('is warned, because its only witness may crash (%i ms later)', async (waitMs) => {
+    expect(await runJob('nothing', waitMs)).toEqual(['HEARSAY_MESSAGES_UNDELIVERED'])
+  })
+
+  it.each(['return', 'replacement'] as const)("is silent after that member's %s", async (meanwhile) => {
+    expect(await runJob(meanwhile, 30_000)).toEqual([])
+  })
 })

@@ -14,7 +14,7 @@ import type { Presences } from '../presence/presences.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Body } from '../wire/bodies.ts'
 import { decodeBody, encodeBody } from '../wire/bodies.ts'
-import { type DepartureNotice, REFUTATION_MS, remember } from './departures.ts'
+import { type DepartureNotice, decodeNames, REFUTATION_MS, remember } from './departures.ts'
 
 /** How long a member waits for gossip about an announced member before replying that the member is unknown. */
 const GOSSIP_WAIT_MS = 1000
@@ -53,6 +53,8 @@ interface Reply {
   readonly members?: readonly string[]
   /** Whether the replying member tracks presence entries. Omitted by older releases. */
   readonly hasPresence?: boolean
+  /** See {@link AnnouncementsHost.missingHalf}. */
+  readonly missing?: readonly string[]
 }
 
 /** Members that may have presence entries. The value is `undefined` if the member's release does not report this. */
@@ -68,6 +70,8 @@ export interface AnnouncementsHost {
   /** Reports that broadcasts from a running member did not include this one. */
   skipped(member: string): void
   receiveNotice(from: string, notice: DepartureNotice): void
+  /** Dead members that may be running beyond a partition, and that a recent joiner has never listed. */
+  missingHalf(): readonly string[]
 }
 
 /** When a member was first seen, whether or not it is still alive. */
@@ -149,23 +153,26 @@ export class Announcements {
 
   /**
    * Fetches the joins that gossip has not delivered, as after a short outage. Each new member is then told that
-   * earlier messages have skipped it.
+   * earlier messages have skipped it. Returns the members that peers are missing, and that this one has never listed.
    */
-  async refreshMembers(signal: AbortSignal): Promise<void> {
+  async refreshMembers(signal: AbortSignal): Promise<string[]> {
     const { memberlist, messaging, system } = this.#host
     const digest = digestOf(this.#liveNames())
     const isUnlisted = (name: string): boolean => {
       const member = memberlist.member(name)
       return !member || (!isLive(member) && system.now() - member.statusSinceMs > GOSSIP_WAIT_MS)
     }
+    const unknown = new Set<string>()
     const compare = async (name: string, limit: AbortSignal): Promise<void> => {
-      const { members } = await this.#request(name, { digest }, limit)
+      const { members, missing } = await this.#request(name, { digest }, limit)
+      for (const member of decodeNames(missing)) unknown.add(member)
       if (Array.isArray(members) && members.some(isUnlisted)) await memberlist.exchangeWith(name, { signal: limit })
     }
     const asked = messaging.promptMembers().slice(0, COMPARED_LISTS)
     await withTimeout(system, COMPARE_TIMEOUT_MS, signal, (limit) =>
       Promise.allSettled(asked.map((name) => compare(name, limit))),
     )
+    return [...unknown].filter((member) => !this.wasMember(member))
   }
 
   /** Called after this member was declared dead. Finds the senders that cannot redeliver the messages it missed. */
@@ -347,10 +354,12 @@ export class Announcements {
     const members = digest === undefined ? [] : this.#liveNames()
     const isSame = digest === undefined || digest === digestOf(members)
     const hasPresence = this.#host.presences.announced(from)
+    const missing = this.#host.missingHalf()
     return encodeBody({
       knowsYou: this.#notifiedLive.has(from),
       hasPresence,
       ...(!isSame && { members }),
+      ...(missing.length > 0 && { missing }),
     } satisfies Reply)
   }
 

@@ -50,6 +50,7 @@ export interface ContinuityHost extends Pick<WitnessHost, 'owed' | 'tell'> {
   readonly messaging: Messaging
   readonly system: MessagingSystem
   gap(member: string): void
+  wasUnreachable(member: string): boolean
 }
 
 /** The information that this member has about how a remote process stopped. */
@@ -140,6 +141,9 @@ export class Continuity {
     // mutant: doubt-simultaneous
     if (close?.run === run) this.#resumed(close)
     if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
+    const { hasLeft, isComplete } = this.#endings.get(keyOf(member, run)) ?? {}
+    // The successor of a process that has left can join before the old connection has closed.
+    if (hasLeft && isComplete) return
     if (this.#endings.delete(keyOf(member, run))) this.witness.retract(member, run)
   }
 
@@ -305,7 +309,7 @@ export class Continuity {
   /** Processes a departure notice, sent either by a member that saw a process stop or by a member that is leaving. */
   receive(from: string, { departures, owed, isComplete, senders, aloneMs }: DepartureNotice): void {
     const { memberlist, messaging, system } = this.#host
-    for (const departure of decodeDepartures(departures, system.now())) void this.#evaluateDeparture(departure)
+    for (const departure of decodeDepartures(departures, system.now())) void this.#evaluateDeparture(departure, from)
     this.witness.rememberSenders(decodeDepartures(senders, system.now()))
     if (typeof aloneMs === 'number') this.witness.reportSenders(from, system.now() - aloneMs)
     const run = messaging.process(from)?.run
@@ -436,13 +440,14 @@ export class Continuity {
     return isClosed ? { member, run, cause: 'closed', atMs: closedAtMs } : { member, run, cause: 'vanished', atMs: now }
   }
 
-  async #evaluateDeparture({ member, run, cause, atMs }: Departure): Promise<void> {
-    const { memberlist, messaging, tell } = this.#host
+  async #evaluateDeparture({ member, run, cause, atMs }: Departure, witness: string): Promise<void> {
+    const { memberlist, messaging, tell, wasUnreachable } = this.#host
     if (atMs < this.#startedAtMs || member === memberlist.name) return
     if (cause === 'missed') return this.#raise(member, run, atMs)
     if (cause === 'absent') return this.senderGone(member, run, atMs)
-    // Ignores a crash reported just after start-up: it was observed with a delay, so it may predate this process.
-    if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS) return
+    // A crash is observed with a delay, so one just after start-up may predate this process. It counts only if the
+    // local network has failed too.
+    if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS && !wasUnreachable(witness)) return
     const current = (): RemoteProcess | undefined => {
       const process = messaging.process(member)
       return process?.run === run ? process : undefined

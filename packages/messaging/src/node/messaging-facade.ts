@@ -163,11 +163,13 @@ export class MessagingFacade {
       ...{ memberlist, messaging, system, presences: this.presences },
       senderGone: (member, run) => this.continuity.senderGone(member, run),
       skipped: (member) => gap(member, false),
+      missingHalf: () => this.#undelivered.missingHalf,
       receiveNotice: (from, notice) => this.continuity.receive(from, notice),
     })
     this.continuity = new Continuity({
       ...{ memberlist, messaging, system },
       gap: (member) => gap(member, false),
+      wasUnreachable: (member) => this.topics.wasUnreachable(member),
       owed: () => [...messaging.owed(), ...this.topics.owed()],
       tell: (member, notice, signal) => this.#announcements.tell(member, notice, signal),
     })
@@ -184,7 +186,7 @@ export class MessagingFacade {
   /** Called during a leave. Tests whether the last messages were routed with a current view of the cluster. */
   async confirmContact(signal: AbortSignal): Promise<void> {
     if (!this.#undelivered.isSender) return
-    this.#refreshed ??= this.#announcements.refreshMembers(signal)
+    this.#refreshed ??= this.#announcements.refreshMembers(signal).then((missing) => this.#undelivered.skipped(missing))
     await Promise.all([this.#refreshed, this.#undelivered.confirmContact(signal)])
   }
 

@@ -50,6 +50,9 @@ export class Undelivered {
   #cutOffFrom: readonly string[] | undefined
   /** Whether the missing members are at least half of the cluster. */
   #isOutnumbered = false
+  /** The missing members of a time without a majority, for as long as the majority depends on a single joiner. */
+  missingHalf: readonly string[] = []
+  #skipped: readonly string[] = []
   readonly #closed = new AbortController()
   readonly #reachability: Reachability
   /** Only senders test their reachability. */
@@ -117,6 +120,11 @@ export class Undelivered {
     // mutant: count-unknown-subscribers
     for (const member of this.#cutOffFrom) remember(counts, member, (counts.get(member) ?? 0) + 1)
     this.#checkMajority()
+  }
+
+  /** Records members that were cut off before this one joined. All witnesses may crash before they return. */
+  skipped(members: readonly string[]): void {
+    this.#skipped = members // mutant: warn-skipped-half
   }
 
   /** Whether this member has ever broadcast or published. */
@@ -271,7 +279,7 @@ export class Undelivered {
   close(): string[] {
     this.#closed.abort()
     const counts = this.#counts()
-    for (const member of this.#unconfirmed)
+    for (const member of [...this.#unconfirmed, ...this.#skipped])
       if (!counts.has(member) && this.#host.memberlist.member(member)?.status !== 'left') counts.set(member, 1)
     if (counts.size > 0) this.#host.reports.undelivered(counts)
     return Array.from(counts.keys())
@@ -318,7 +326,7 @@ export class Undelivered {
       remember(this.#dead, name, topics.publishedCount)
       this.#missing.add(name)
     }
-    if (this.#missing.size === 0) return
+    if (this.#missing.size + this.missingHalf.length === 0) return
     for (const member of this.#missing) if (!this.#dead.has(member)) this.#missing.delete(member)
     const liveCount = this.#liveMembers().length
     const reached = messaging.promptMembers().filter((member) => memberlist.member(member)?.status === 'alive')
@@ -327,6 +335,8 @@ export class Undelivered {
     // A member that leaves was on this side until now.
     else if (type !== 'fail') this.#forgetExpired(liveCount + Number(type === 'leave'))
     this.#isOutnumbered = !this.#isMajority(liveCount, liveCount)
+    const half = this.#isOutnumbered ? [...this.#missing] : this.missingHalf.filter((member) => this.#dead.has(member))
+    this.missingHalf = liveCount > half.length ? [] : half
   }
 
   /**

@@ -45,6 +45,7 @@ class Feed {
   /** The highest topic version that the member has acknowledged. */
   confirmed = 0
   failures = 0
+  hasEverFailed = false
   sawLoss = false
   /** Whether the member has requested a snapshot, and is holding its messages until the snapshot is complete. */
   isAwaited = false
@@ -124,6 +125,10 @@ export class InterestFeeds {
    */
   unwanted(member: string): void {
     if (!this.#feeds.has(member)) this.restart(member)
+  }
+
+  wasUnreachable(member: string): boolean {
+    return this.#feeds.get(member)?.hasEverFailed === true
   }
 
   joined(member: string): void {
@@ -236,6 +241,7 @@ export class InterestFeeds {
 
   #failed(feed: Feed, round: Round, error: MessagingError): void {
     if (this.#host.isLive(feed.member)) feed.failures = Math.min(feed.failures + 1, BACKOFF_STEPS)
+    feed.hasEverFailed = true
     if (feed.round !== round) return
     if (isUnsupported(error)) return this.#reset(feed, 'unsupported')
     if (!this.#host.isLive(feed.member)) return this.died(feed.member)

@@ -119,6 +119,11 @@ export class Topics implements TopicsPort {
     this.#routes.replaced(member)
   }
 
+  /** Whether an update of the local subscriptions has ever failed to reach the member. */
+  wasUnreachable(member: string): boolean {
+    return this.#subscriptions.feeds.wasUnreachable(member)
+  }
+
   /** The number of messages that this member has published. */
   get publishedCount(): number {
     return this.#counters.topicMessagesPublished

@@ -78,6 +78,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: nodes, seeds: [8], reason: 'a reused address revived a dead instance; a silent connection lasted 30 s' },
   { command: nodes, seeds: [9], reason: 'an old snapshot resurrected deleted keys' },
   { command: delivery, seeds: [395, 409, 437, 489], reason: 'needless gaps, and a slow dial delayed every publish' },
+  { command: delivery, seeds: [812], reason: 'a quick restart erased the record of a complete leave' },
   { command: clocks, seeds: [1], reason: 'a value from another key was lost in a key that had been deleted' },
   { command: clocks, seeds: [3, 25], reason: 'a deleted counter could not be written back' },
   { command: clocks, seeds: [5, 146], reason: 'a replaced value returned when its replacement expired' },
