@@ -58,6 +58,8 @@ export class Copy {
   loaded: Uint8Array | undefined
   /** The recent saves that did not succeed, and may have committed or still commit. */
   attempts = NO_ATTEMPTS
+  /** The unconditional saves with an unknown outcome for which the row is no longer checked periodically. */
+  oldAttempts: readonly Attempt[] | undefined
   /** When the first method since the last checkpoint started. */
   changedAtMs: number | undefined
   doubt: number = Doubt.none
@@ -134,7 +136,7 @@ export class Copy {
       unsavedMs: isDirty ? now - (this.changedAtMs ?? now) : undefined,
       base: isDirty ? this.base : undefined,
       loaded: this.loaded === this.base ? undefined : this.loaded,
-      attempts: this.attempts.length > 0 ? this.attempts : undefined,
+      attempts: this.attempts.length > 0 ? this.attempts : this.oldAttempts,
       doubt: this.doubt || undefined,
       isContested: this.isContested || undefined,
       beforeRemoval: this.beforeRemoval,

@@ -287,7 +287,7 @@ export class Entry implements CallSource {
     const frame = new Frame(this, invocation)
     this.#frame = frame
     if (method === undefined) {
-      await this.store.findLateCommit()
+      await this.store.findLateCommit().catch((error: unknown) => Promise.reject(notSaved(error)))
       await this.#saveFirst()
       if (this.store.isNeeded) throw notSaved('a save that failed within the last minute may still overwrite the row')
       this.store.copy = undefined

@@ -9,12 +9,13 @@ import { isOpaque, withFields, withFlagsSet } from './fields.ts'
 import { hasHiddenProperties } from './hidden-state.ts'
 import type { Settings } from './options.ts'
 import type { PartitionWatch } from './partition-watch.ts'
-import { type Attempt, Doubt } from './protocol.ts'
+import { Doubt } from './protocol.ts'
 import type { Reports } from './reports.ts'
 import type { Rivals } from './rivals.ts'
 import {
   hasAdvanced,
   hasOtherData,
+  hasOtherItems,
   isEmpty,
   isRemoval,
   isSameIn,
@@ -83,8 +84,6 @@ export class KeyStore {
   /** The objects that timed-out saves are still using, and that have no snapshot for methods to continue on. */
   #held: object[] | undefined
   #watchedUntilMs = 0
-  /** The unconditional saves with an unknown outcome for which the row is no longer checked periodically. */
-  #unwatched: readonly Attempt[] | undefined
   /** Whether the last checkpoint has thrown or timed out, rather than being refused. */
   #wasUnreachable = false
   /** The current series of refused saves. `count` counts those that each followed a save of another key. */
@@ -149,7 +148,7 @@ export class KeyStore {
   install(copy: Copy, epoch: number): void {
     this.copy = copy
     this.#epoch = epoch
-    this.#refusals = this.#suspect = this.#guesses = this.#unstoredFlags = this.#unwatched = undefined
+    this.#refusals = this.#suspect = this.#guesses = this.#unstoredFlags = undefined
     if (this.isWatching) this.#watch()
   }
 
@@ -191,21 +190,36 @@ export class KeyStore {
     this.hasFailedMethod = this.#wasUnreachable = false
     this.copy.changedAtMs = undefined
     if (!this.isWatching || now < this.#watchedUntilMs) return
-    if (this.isNeeded && !this.#host.rows.isVersioned) this.#unwatched = this.copy.attempts
+    if (this.isNeeded && !this.#host.rows.isVersioned) this.copy.oldAttempts = this.copy.attempts
     this.copy.attempts = []
   }
 
-  /** Call it before the last checkpoint of a copy, which then repairs a save that has committed very late. */
+  /**
+   * Call it before the last checkpoint of a copy, which then repairs a save that has committed very late: its own, or
+   * that of a failed host. Rejects if the row cannot be read, unless the process has to end.
+   */
   async findLateCommit(): Promise<void> {
     const { copy } = this
-    const attempts = this.#unwatched
-    if (!attempts || !copy || copy.isDirty() || this.doubt() > Doubt.none) return
-    copy.hasUnfinishedCheck = true
-    const row = await this.#load().catch(() => undefined)
-    if (row === undefined || isSameBytes(row.base!, copy.base)) return
-    copy.isUnconfirmed = attempts.some(([bytes]) => differences(copy.fields(bytes), row.fields()).every(isTime))
-    copy.isUnconfirmed &&= !differences(copy.fields(), row.fields()).every(isTime)
-    if (copy.isUnconfirmed) copy.changedAtMs ??= this.#host.settings.system.now()
+    const { settings, rows, reports, partitions, isDraining } = this.#host
+    if (!copy || rows.isVersioned) return
+    const savedAtMs = settings.system.now() - copy.lineage[1]
+    const followsFailure = copy.isContested && savedAtMs < partitions.failedAtMs + LATE_COMMIT_MS
+    if (!(copy.oldAttempts || followsFailure) || copy.isDirty() || this.doubt() > Doubt.none) return
+    try {
+      const { row, unexplained } = await readRow(copy, () => this.#load(), rows, false)
+      const matches = (bytes: Uint8Array): boolean => differences(copy.fields(bytes), row.fields()).every(isTime)
+      if (matches(copy.snapshot())) return
+      if (copy.oldAttempts?.some(([bytes]) => matches(bytes))) {
+        copy.isUnconfirmed = true
+        copy.changedAtMs ??= settings.system.now()
+      } else if (followsFailure && unexplained.some(hasOtherItems)) {
+        this.install(row, this.#epoch)
+        await this.#discard(copy)
+      }
+    } catch (error) {
+      if (!isDraining) throw error
+      reports.unsettled(this.#entry.key)
+    }
   }
 
   /**
@@ -408,7 +422,7 @@ export class KeyStore {
     const copy = this.copy!
     const state = copy.restore()
     const startMs = system.now()
-    if (startMs > this.#watchedUntilMs + MAX_UNSETTLED_MS) this.#unwatched = undefined
+    if (startMs > this.#watchedUntilMs + MAX_UNSETTLED_MS) copy.oldAttempts = undefined
     if (!durable) host.rivals.record(key, copy, false)
     try {
       const write = (): Promise<unknown> => this.#entry.callBack(() => save!(key, state))

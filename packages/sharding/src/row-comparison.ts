@@ -132,9 +132,9 @@ export class RowComparison {
       let next = this.#compareWith(attempt, row, known, hadRival)
       // Another holder could arrive at the same scalar, but hardly at the same list.
       const isDistinctive = !isContended || fromBase.some((each) => isFromAttempt(each) && lengthOf(each.after) > 0)
-      if (!isRefused && !hadRival && isDistinctive) next = this.#asCommitted(next, fromBase, known)
+      if (!isRefused && !hadRival) next = this.#asCommitted(next, fromBase, known)
       // A client that retries is refused by its own commit. But another holder may have made the same change.
-      if (isRefused && (hadRival || isContended || next.ambiguous.length > 0)) continue
+      if (isRefused && (hadRival || !isDistinctive || next.ambiguous.length > 0)) continue
       // Of two attempts that match equally well, the later one is the likelier to have committed.
       const isCloser = length < distance || (length === distance && closest.attempt >= 0)
       if (next.unexplained.length > 0 || (closest.unexplained.length === 0 && !isCloser)) continue
@@ -322,6 +322,10 @@ export class RowComparison {
 /** Whether a row differs without having lost a whole field, as a missing row would have. */
 export const hasOtherData = ({ unexplained }: Comparison): boolean =>
   unexplained.length > 0 && !unexplained.some(({ after }) => isEmpty(after))
+
+/** Whether a list has items that neither filtering nor truncating the saved one can have produced. */
+export const hasOtherItems = ({ before, after }: Difference): boolean =>
+  Array.isArray(after) && after.length > 0 && !isPartOf(after, before)
 
 export const isEmpty = (value: unknown): boolean =>
   !value || includesAll([], value) || (value instanceof Uint8Array && !value.some(Boolean))

@@ -108,7 +108,7 @@ it('a durable write that equals an outdated copy is not acknowledged, whatever t
   expect([await lock(), await lock(), row]).toEqual(['NOT_SAVED', 'locked', { status: 'locked', seq: 3 }])
 })
 
-it.each(['idle', 'leave'])('a commit that is 100 s late is repaired before the copy is dropped (%s)', async (end) => {
+it.each(['idle', 'leave', 'move', 'outage'])('a commit that is 100 s late is repaired (%s)', async (end) => {
   const { cluster, database, start, save, finish } = scene()
   let saveCount = 0
   const commitLate = (key: string, room: Room) => {
@@ -117,13 +117,17 @@ it.each(['idle', 'leave'])('a commit that is 100 s late is repaired before the c
     cluster.world.schedule(100_000, () => save(key, written))
     fail()
   }
-  const { node, rooms } = await start('a', { save: commitLate })
+  const isDown = () => end === 'outage' && cluster.world.now > 200_000 && cluster.world.now < 400_000
+  const load = () => (isDown() ? fail() : structuredClone(database.get('x') ?? { ops: [] }))
+  const { node, rooms } = await start('a', { load, save: commitLate })
   for (const op of upTo(2)) {
     await finish(rooms.for('x').append(op))
     await cluster.wait(6000)
   }
   await cluster.wait(110_000)
-  await (end === 'idle' ? cluster.wait(300_000) : finish(node.leave()))
+  if (end === 'move') await start('b', { save })
+  if (end === 'leave' || end === 'move') await finish(node.leave())
+  await cluster.wait(400_000)
   expect(database.get('x')).toEqual({ ops: [0, 1] })
 })
 
