@@ -111,6 +111,6 @@ export const writtenCases: readonly ClocksCase[] = [
   ...[481, 694, 893, 914].map((seed) => drawClocksCase(seed)),
   // Three cases depend on message order. These world seeds produce the orders that expose their bugs.
   { ...drawClocksCase(694), seed: 1 },
-  { ...drawClocksCase(893), seed: 5 },
+  { ...drawClocksCase(893), seed: 4 },
   { ...drawClocksCase(3, 4), seed: 7 },
 ]
