@@ -1,6 +1,6 @@
 /** Generates a case from a seed: a cluster, an outage of its last member's network, and what that member does in it. */
 import { randomFrom, seedOf } from '../statistics/random.ts'
-import { edgeCases } from './edge-cases.ts'
+import { edgeCases, witnessCases } from './edge-cases.ts'
 
 export interface Outage {
   /** With the `tcp` transport, a fault of TCP affects packets too, which corresponds to `both`. */
@@ -14,6 +14,10 @@ export interface Outage {
   readonly durationMs: number
   /** Whether it ends early, just as the member declares another one dead. Random durations rarely hit that moment. */
   readonly endsAtVerdict?: boolean
+  /** Whether the network drops the outbound traffic instead of the proxy, which stalls inbound connections too. */
+  readonly isBlackhole?: boolean
+  /** Whether it starts as soon as the member has joined. A member that crashes then publishes once first. */
+  readonly startsAtJoin?: boolean
   /** Whether the members that are cut off lose each other too. */
   readonly splitsNeighbors?: boolean
 }
@@ -28,9 +32,19 @@ export interface Complication {
   readonly subscribeAfterMs: number | undefined
 }
 
+/** A process that joins the healthy side, publishes and stops. The ending follows it, and the outage outlasts both. */
+export interface Job {
+  /** Delay of its start from the moment at which its seed suspects the last member. */
+  readonly afterMs: number
+  readonly ending: 'leave' | 'crash'
+}
+
 export interface OutageCase {
   readonly seed: number
   readonly size: number
+  /** The number of additional, memberlist-only members. They are never cut off, and never stop. */
+  readonly goCount?: number
+  readonly job?: Job
   readonly maxDelayMs: number
   /** Whether the only seed is a load balancer, which may send a connection back to its origin. */
   readonly isBalanced: boolean
@@ -47,7 +61,12 @@ export interface OutageCase {
   readonly ending: 'stay' | 'leave' | 'crash' | 'replace'
   /** Delay of the ending from the start of the outage. For `replace`, delay of the leave from the successor's start. */
   readonly endingAfterMs: number
+  /** If set, the member restarts under the same name this long after it has stopped. */
+  readonly restartAfterMs?: number
+  /** If set, the time within which every survivor must declare a crashed member dead. */
+  readonly detectionLimitMs?: number
   readonly leaveTimeoutMs?: number
+  /** The number of members with steady traffic. With 0, a member sends nothing before it leaves either. */
   readonly senderCount?: number
   /** The only packets that pass between any members once the cluster has formed. A leave is sent as a death. */
   readonly passingPackets?: 'none' | 'deaths'
@@ -61,6 +80,7 @@ export const MAX_NODES = 20
 /** The seeds whose outages have a complication. */
 const COMPLICATED_SEEDS = { first: 1001, last: 1500 }
 const EDGE_SEEDS = { first: 2001, last: 2300 }
+const WITNESS_SEEDS = { first: 2301, last: 2500 }
 
 const MIN_OUTAGE_MS = 1000
 const MAX_OUTAGE_MS = 30_000
@@ -77,6 +97,10 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   const common = { seed, maxDelayMs: between(1, 10), isBalanced: random() < 0.25, slowValueCount: 0, dnsLagMs: 0 }
   if (seed >= EDGE_SEEDS.first && seed <= EDGE_SEEDS.last)
     return { ...common, ...edgeCases[(seed - EDGE_SEEDS.first) % edgeCases.length]!(between) }
+  if (seed >= WITNESS_SEEDS.first && seed <= WITNESS_SEEDS.last) {
+    const draw = witnessCases[(seed - WITNESS_SEEDS.first) % witnessCases.length]!
+    return { ...common, isBalanced: false, ...draw(between) }
+  }
   const size = Math.min(maxNodes, random() < 0.03 ? MAX_NODES : oneOf(2, 2, 2, 3, 3, 4, 5, 5, 6))
   const kind = oneOf('slow', 'calm', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage', 'outage')
   if (kind === 'slow') {

@@ -64,3 +64,110 @@ export const edgeCases: readonly ((between: Between) => EdgeCase)[] = [
     passingPackets: 'none',
   }),
 ]
+
+const staying = { ending: 'stay', endingAfterMs: 0 } as const
+const cutOff = (cutOffCount: number, stopping: Complication['stopping'] = 'one other'): Complication => ({
+  cutOffCount,
+  stopping,
+  subscribeAfterMs: undefined,
+})
+const totalOutage = (between: Between, durationMs: number): Outage => ({
+  ...outageOf(between(0, 1) === 1 ? 'drop' : 'refuse', 'both'),
+  durationMs,
+})
+const blackhole = (durationMs: number): Outage => ({
+  ...outageOf('drop', 'both'),
+  direction: 'outbound',
+  isBlackhole: true,
+  durationMs,
+})
+
+/** Cases without a reliable witness: the other members are Go programs, have just joined, or stop too. */
+export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
+  // A suspicion from the outage times out just after it, and Go members would accept the verdict.
+  (between) => ({ ...staying, size: 1, goCount: 2, outage: totalOutage(between, between(4000, 7000)) }),
+  // The members of a minority confirm each other's suspicions.
+  () => ({
+    ...staying,
+    size: 3,
+    goCount: 4,
+    outage: { ...outageOf('drop', 'both'), endsAtVerdict: true },
+    complication: cutOff(3),
+  }),
+  // A job meets only Go members, which suspect the subscriber or have declared it dead.
+  (between) => ({
+    ...staying,
+    size: 1,
+    goCount: between(2, 3),
+    outage: totalOutage(between, 0),
+    job: { afterMs: between(0, 1) * between(0, 90_000), ending: 'leave' },
+  }),
+  // A job meets a single Go member, which has forgotten the majority.
+  (between) => ({
+    ...staying,
+    size: 3,
+    goCount: 1,
+    senderCount: 0,
+    outage: totalOutage(between, 500_000),
+    complication: cutOff(3),
+    job: { afterMs: between(60_000, 90_000), ending: 'leave' },
+  }),
+  // A writer, or a publisher without known subscribers, reaches only Go members when it leaves.
+  (between) => ({
+    size: 2,
+    goCount: 3,
+    outage: totalOutage(between, 30_000),
+    complication: { ...cutOff(1), subscribeAfterMs: between(0, 1) === 1 ? 0 : undefined },
+    ending: 'leave',
+    endingAfterMs: between(0, 1) * between(0, 5000),
+  }),
+  // The only witness of a job crashes.
+  (between) => ({
+    size: 2,
+    outage: totalOutage(between, 0),
+    complication: cutOff(1),
+    job: { afterMs: between(0, 20_000), ending: 'leave' },
+    ending: 'crash',
+    endingAfterMs: between(0, 1000),
+  }),
+  // The only witness of a crashed job is replaced before it can declare the job dead.
+  (between) => ({
+    size: 2,
+    senderCount: 0,
+    outage: totalOutage(between, 30_000),
+    complication: cutOff(1),
+    job: { afterMs: between(0, 12_000), ending: 'crash' },
+    ending: 'replace',
+    endingAfterMs: between(200, 1000),
+  }),
+  // A sender outlives the gap from early in a one-way outage.
+  (between) => ({
+    size: 3,
+    outage: blackhole(between(8600, 9000)),
+    complication: cutOff(1),
+    ending: 'crash',
+    endingAfterMs: between(8300, 8600),
+  }),
+  // A publisher crashes within a second of the start of a subscriber that is refused, and restarts.
+  (between) => ({
+    size: 3,
+    senderCount: 0,
+    outage: { ...outageOf('refuse', 'both'), durationMs: between(1000, 2000), startsAtJoin: true },
+    complication: { ...cutOff(1), subscribeAfterMs: 0 },
+    ending: 'crash',
+    endingAfterMs: between(10, 500),
+    restartAfterMs: between(1000, 3000),
+  }),
+  // A one-way outage may outlast the verdicts of both sides, and every member keeps running.
+  (between) => ({ ...staying, size: 3, outage: blackhole(between(5000, 30_000)) }),
+  // Half of the hosts vanish, so the verdicts of the survivors stay local.
+  () => ({
+    size: 10,
+    senderCount: 0,
+    outage: outageOf('drop', 'both'),
+    complication: cutOff(5, 'all cut off'),
+    ending: 'crash',
+    endingAfterMs: 0,
+    detectionLimitMs: 15_000,
+  }),
+]

@@ -1,6 +1,7 @@
 /** Checks what the applications observed against the outage that was injected, without inspecting node internals. */
 import type { Violation } from '@hearsay/simulator'
 import { isBrief, type OutageCase } from './case.ts'
+import type { GoMember } from './go-member.ts'
 import type { Replica, Sent } from './replica.ts'
 
 /** Time for a member to notice that its network has recovered. */
@@ -12,6 +13,8 @@ export interface Outcome {
   readonly case: OutageCase
   /** The members that ran from the start. The last is the affected one. */
   readonly replicas: readonly Replica[]
+  readonly goMembers: readonly GoMember[]
+  readonly job: Replica | undefined
   readonly successor: Replica | undefined
   /** The end of the outage. */
   readonly healMs: number
@@ -23,6 +26,7 @@ export interface OutageViolation extends Violation {
   readonly checker: keyof typeof invariants | 'no-exception'
 }
 
+type Pair<Member> = readonly [Member, Member]
 type Finding = readonly [atMs: number, what: string]
 
 const invariants = {
@@ -48,6 +52,16 @@ const invariants = {
       if (atMs > healMs + RECOVERY_MS) yield [atMs, `${observer} declared ${name} dead after its network had recovered`]
   },
 
+  *'crash-detected'({ case: { detectionLimitMs }, replicas }) {
+    if (detectionLimitMs === undefined) return
+    for (const [observer, other] of pairs(replicas)) {
+      if (observer.state !== 'running' || other.state !== 'crashed') continue
+      const dueMs = other.stoppedAtMs + detectionLimitMs
+      if (!observer.deaths.some(({ name, atMs }) => name === other.name && atMs <= dueMs))
+        yield [dueMs, `${observer.name} has not declared ${other.name} dead`]
+    }
+  },
+
   *'delivered-or-reported'({ case: { outage }, replicas }) {
     // A process that loses packets and connections at once looks like a crashed one, so only it can know of the loss.
     const isLikeCrash = outage?.protocol === 'both' && outage.mode === 'refuse' && !outage.splitsNeighbors
@@ -59,13 +73,27 @@ const invariants = {
     }
   },
 
+  /** A subscriber may never learn the job's name, so any later gap counts. A warning counts if no witness is left. */
+  *'job-delivered-or-reported'({ replicas, goMembers, job, successor }) {
+    const running = replicas.filter(({ state }) => state === 'running')
+    const hasWitness = goMembers.length > 0 || successor !== undefined || running.length > 1
+    if (job === undefined || (!hasWitness && wasWarned(job))) return
+    for (const { name, received, gaps } of running)
+      for (const { id, channel, atMs } of job.sent)
+        if (!received.has(id) && !gaps.some((gap) => gap.channel === channel && gap.atMs >= atMs))
+          yield [atMs, `${name} got neither the ${channel} message ${id} nor a gap`]
+  },
+
   /** Its subscription tables are stale, and a subscriber that it has never met could get no gap. */
-  *'isolated-publisher-warned'({ case: { outage, complication, ending, endingAfterMs }, replicas }) {
+  *'isolated-publisher-warned'({ case: { goCount, outage, complication, ending, endingAfterMs }, replicas }) {
     if (outage?.protocol !== 'both' || outage.direction !== 'both' || outage.isOneLink) return
-    if (complication?.subscribeAfterMs === undefined || complication.stopping !== 'one cut off') return
+    if (complication?.subscribeAfterMs === undefined) return
+    // A publisher that reaches only Go members is isolated too.
+    const isAmongGo = goCount !== undefined && replicas.length === 2 && complication.stopping === 'one other'
+    if (!isAmongGo && complication.stopping !== 'one cut off') return
     const isNoticeable =
       ending === 'leave' ? outage.durationMs - endingAfterMs > 3 * NOTICE_MS : endingAfterMs >= NOTICE_MS
-    if (complication.cutOffCount === 1 && isNoticeable && !wasWarned(replicas.at(-1)!))
+    if (complication.cutOffCount === 1 && isNoticeable && !wasWarned(replicas.at(isAmongGo ? 0 : -1)!))
       yield [0, 'a publisher that was cut off stopped without a warning']
   },
 
@@ -96,15 +124,18 @@ const invariants = {
     if (count < slowValueCount) yield [0, `only ${count} of ${slowValueCount} values reached the successor`]
   },
 
-  *'last-write-survives'({ case: { complication }, replicas }) {
-    if (!complication || replicas.some((each) => each.state === 'running' && each.countValues(1) > 0)) return
+  *'last-write-survives'({ case: { complication, ending }, replicas }) {
+    if (!complication || ending !== 'leave') return
+    if (replicas.some((each) => each.state === 'running' && each.countValues(1) > 0)) return
     const writers = replicas.filter(({ state, subscribesLate }) => state === 'left' && !subscribesLate)
     if (writers.length > 0 && !writers.some(({ warnings }) => warnings.has('HEARSAY_STORE_NOT_TRANSFERRED')))
       yield [0, 'a write before a leave was lost without a warning']
   },
 
-  *converges({ replicas, successor }) {
-    const running = [...replicas, ...(successor ? [successor] : [])].filter(({ state }) => state === 'running')
+  *converges({ replicas, goMembers, successor }) {
+    const running = [...replicas, ...goMembers, ...(successor ? [successor] : [])].filter(
+      ({ state }) => state === 'running',
+    )
     const expected = running.map(({ name }) => name).join()
     for (const { name, node } of running) {
       const live = node.members().filter(({ status }) => status === 'alive' || status === 'suspect')
@@ -123,14 +154,15 @@ export function judge(outcome: Outcome): OutageViolation[] {
   })
 }
 
-const pairs = (replicas: readonly Replica[]): (readonly [Replica, Replica])[] =>
-  replicas.flatMap((a) => replicas.flatMap((b) => (a === b ? [] : [[a, b] as const])))
+const pairs = <Member>(members: readonly Member[]): Pair<Member>[] =>
+  members.flatMap((a) => members.flatMap((b) => (a === b ? [] : [[a, b] as const])))
 
 /** Returns the pairs that a probe could connect throughout: by UDP, by TCP, or through a third member. */
-function connectedPairs({ case: { outage, complication }, replicas }: Outcome): (readonly [Replica, Replica])[] {
+function connectedPairs({ case: { outage, complication }, replicas, goMembers }: Outcome): Pair<Replica | GoMember>[] {
   const isIsolated = outage?.protocol === 'both' && (!outage.isOneLink || complication !== undefined)
   const split = isIsolated ? -(complication?.cutOffCount ?? 1) : 0
-  return [...pairs(replicas.slice(0, split)), ...pairs(replicas.slice(split))]
+  const members = [...goMembers, ...replicas]
+  return [...pairs(members.slice(0, split)), ...pairs(members.slice(split))]
 }
 
 const hasGap = ({ channel, atMs }: Sent, sender: Replica, { gaps }: Replica): boolean =>

@@ -33,7 +33,9 @@ export class Replica {
   firstMemberCount = 0
   /** Such a replica does not broadcast, because that would reveal the outage to it. */
   subscribesLate = false
+  announces = true
   subscribedAtMs = Number.POSITIVE_INFINITY
+  stoppedAtMs = Number.POSITIVE_INFINITY
   state: 'starting' | 'running' | 'leaving' | 'left' | 'crashed' = 'starting'
   node!: HearsayNode
   readonly #world: World
@@ -72,7 +74,7 @@ export class Replica {
     node.on('message', ({ data }) => this.received.add(data as string))
     node.on('gap', ({ member }) => this.#gap('broadcast', member))
     if (!this.subscribesLate) await this.subscribe()
-    await node.announce()
+    if (this.announces) await node.announce()
     this.state = 'running'
   }
 
@@ -108,15 +110,19 @@ export class Replica {
     return Array.from({ length: count }, (_, index) => this.node.kv.get(`value/${index}`, bytes)).filter(Boolean).length
   }
 
-  /** Awaits a last message on each channel, as a job does, and leaves. */
-  async leave(timeoutMs: number | undefined): Promise<void> {
+  /** Awaits a last message on each channel, as a job does, unless `isQuiet`. Then leaves. */
+  async leave(timeoutMs: number | undefined, isQuiet: boolean = false): Promise<void> {
     this.rest()
     this.state = 'leaving'
-    await this.#send('topic')
-    await this.#send('broadcast')
+    if (!isQuiet) for (const channel of ['topic', 'broadcast'] as const) await this.#send(channel)
     this.#trace('begins to leave')
     await this.node.leave({ timeoutMs })
     this.#end('left')
+  }
+
+  async publishAndCrash(): Promise<void> {
+    await this.#send('topic')
+    this.crash()
   }
 
   crash(): void {
@@ -125,6 +131,7 @@ export class Replica {
 
   #end(state: 'left' | 'crashed'): void {
     this.state = state
+    this.stoppedAtMs = this.#world.now
     this.#trace(`has ${state}`)
     this.#process.crash()
   }

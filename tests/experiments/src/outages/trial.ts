@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto'
 import { inspect } from 'node:util'
 import { Host, LoadBalancer, World } from '@hearsay/simulator'
 import { advance, finish, runUntil } from '../nodes/time.ts'
-import { type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
+import { type Job, type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
+import { GoMember } from './go-member.ts'
 import { judge, type OutageViolation } from './invariants.ts'
 import { Proxies } from './proxy.ts'
 import { Replica } from './replica.ts'
@@ -40,20 +41,29 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
   const trace = (text: string): void => void lines.push({ atMs: world.now, text })
   const replicas: Replica[] = []
   let successor: Replica | undefined
-  let hostCount = 0
+  let job: Replica | undefined
+  const goMembers: GoMember[] = []
+  const hosts = new Map<string, Host>()
+  const sleep = (durationMs: number): Promise<void> => new Promise((resolve) => world.schedule(durationMs, resolve))
 
   /** Starts a replica, and starts it again, as an orchestrator would, if it could not join. */
-  async function start(name: string): Promise<Replica> {
-    const host = new Host(world, network, `10.0.0.${++hostCount}:7946`)
+  async function start(name: string, seed: string | undefined = replicas[0]?.address): Promise<Replica> {
+    const host = hosts.get(name) ?? new Host(world, network, `10.0.0.${hosts.size + 1}:7946`)
+    hosts.set(name, host)
+    const isLast = replicas.length === each.size - 1
+    if (isLast && outage?.startsAtJoin) await sleep(CALM_MS)
     network.cut(host.address, SILENT_SEED)
-    const seeds = replicas.slice(0, 1).map(({ address }) => address)
+    const seeds = seed === undefined ? [] : [seed]
+    // `requireJoin` prolongs the start, during which the member would connect to its peers.
+    const requireJoin = seeds.length > 0 && slowValueCount === 0 && !outage?.startsAtJoin
     const options =
-      each.dnsLagMs > 0 && hostCount === each.size
+      each.dnsLagMs > 0 && isLast
         ? { join: [`${SEED_NAME}:7946`, ...(each.lateJoin === 'silent-seed' ? [SILENT_SEED] : [])] }
-        : { join: each.isBalanced ? [BALANCER] : seeds, requireJoin: seeds.length > 0 && slowValueCount === 0 }
+        : { join: each.isBalanced ? [BALANCER] : seeds, requireJoin }
     for (;;) {
       const replica = new Replica(world, host, name, trace)
       replica.subscribesLate = complication?.subscribeAfterMs !== undefined
+      replica.announces = !outage?.startsAtJoin
       try {
         await replica.start(proxies, options)
         return replica
@@ -64,16 +74,33 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     }
   }
 
+  async function startGoMember(index: number): Promise<GoMember> {
+    const host = new Host(world, network, `10.0.2.${index + 1}:7946`)
+    const member = new GoMember(world, host, `go${index}`, proxies, trace)
+    await member.node.start()
+    await member.node.join([replicas[0]!.address])
+    return member
+  }
+
+  async function runJob({ afterMs, ending }: Job): Promise<void> {
+    const { node, address } = goMembers[0] ?? replicas[0]!
+    while (node.member(replicas.at(-1)!.name)?.status === 'alive') await sleep(20)
+    await sleep(afterMs)
+    job = await start('job', address)
+    await (ending === 'leave' ? job.leave(undefined) : job.publishAndCrash())
+  }
+
   async function end(replica: Replica): Promise<void> {
     const starting = ending === 'replace' ? start('successor') : undefined
-    await new Promise<void>((resolve) => world.schedule(endingAfterMs, resolve))
+    await sleep(endingAfterMs)
     // An orchestrator stops the old replica once it sees the new one, which may still be fetching the store.
-    while (starting && replica.node.member('successor') === undefined)
-      await new Promise<void>((resolve) => world.schedule(100, resolve))
+    while (starting && replica.node.member('successor') === undefined) await sleep(100)
     if (complication && ending === 'leave' && complication.subscribeAfterMs === undefined) await replica.fill(1)
-    if (ending === 'crash') replica.crash()
-    else if (ending !== 'stay') await replica.leave(each.leaveTimeoutMs)
-    successor = await starting
+    if (ending === 'crash' && outage?.startsAtJoin) await replica.publishAndCrash()
+    else if (ending === 'crash') replica.crash()
+    else if (ending !== 'stay') await replica.leave(each.leaveTimeoutMs, each.senderCount === 0)
+    if (each.restartAfterMs !== undefined) await sleep(each.restartAfterMs)
+    successor = await (each.restartAfterMs === undefined ? starting : start(replica.name))
   }
 
   async function run(): Promise<OutageViolation[]> {
@@ -84,24 +111,29 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
         return random() < 0.5 ? client : (backends[Math.floor(random() * backends.length)] ?? client)
       })
     while (replicas.length < each.size) replicas.push(await finish(world, 'a start', start(`m${replicas.length}`)))
+    while (goMembers.length < (each.goCount ?? 0))
+      goMembers.push(await finish(world, 'a start', startGoMember(goMembers.length)))
     const affected = replicas.at(-1)!
     await advance(world, each.dnsLagMs)
     world.names.set(SEED_NAME, [replicas[0]!.address.split(':')[0]!])
     if (each.lateJoin === 'inbound') await finish(world, 'a join', replicas[0]!.node.join([affected.address]))
     await runUntil(world, () => each.size === 1 || affected.node.members().length > 1, RECOVERY_MS)
-    await advance(world, JOIN_MS)
+    const settle = (durationMs: number): Promise<void> => advance(world, outage?.startsAtJoin ? 0 : durationMs)
+    await settle(JOIN_MS)
     const wasReady = affected.node.joined
     await finish(world, 'the writes', affected.fill(slowValueCount))
     if (slowValueCount > 0) proxies.bytesPerMs = SLOW_BYTES_PER_MS
-    await advance(world, CALM_MS)
+    await settle(CALM_MS)
     proxies.passingPackets = each.passingPackets
-    for (const replica of replicas.slice(-(each.senderCount ?? SENDERS))) replica.work()
-    await advance(world, CALM_MS)
+    for (const replica of replicas.slice(Math.max(0, each.size - (each.senderCount ?? SENDERS)))) replica.work()
+    await settle(CALM_MS)
 
     trace('OUTAGE BEGINS')
     const cutOff = replicas.slice(-(complication?.cutOffCount ?? 1))
     const others = replicas.slice(0, -cutOff.length)
-    proxies.set(outage && { ...outage, addresses: cutOff.map(({ address }) => address), peer: replicas[0]!.address })
+    if (outage?.isBlackhole) for (const { address } of others) network.cut(affected.address, address)
+    else if (outage)
+      proxies.set({ ...outage, addresses: cutOff.map(({ address }) => address), peer: replicas[0]!.address })
     const groups = {
       'one cut off': [affected],
       'all cut off': cutOff,
@@ -112,17 +144,22 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     for (const replica of replicas)
       if (replica.subscribesLate && !stopping.includes(replica))
         world.schedule(complication!.subscribeAfterMs!, () => void replica.subscribe())
-    const ended = Promise.all(stopping.map(end))
+    const endAll = (): Promise<unknown> => Promise.all(stopping.map(end))
+    const ended = each.job ? runJob(each.job).then(endAll) : endAll()
     ended.catch(() => {})
     await runUntil(world, () => outage?.endsAtVerdict === true && affected.deaths.length > 0, outage?.durationMs ?? 0)
+    if (each.job) await finish(world, 'the job', ended, SILENCE_MS)
     proxies.set(undefined)
+    if (outage?.isBlackhole) network.heal()
     const healMs = world.now
     trace('OUTAGE ENDS')
     await finish(world, 'the ending', ended, SILENCE_MS)
+    // The two have never met, so only service discovery can introduce them.
+    if (job && successor) await finish(world, 'a join', affected.node.join([successor.address]))
     await advance(world, CALM_MS)
     for (const replica of replicas) replica.rest()
     await advance(world, ending === 'stay' ? RECOVERY_MS : SILENCE_MS)
-    return judge({ case: each, replicas, successor, healMs, wasReady })
+    return judge({ case: each, replicas, goMembers, job, successor, healMs, wasReady })
   }
 
   const violations = await run().catch((error: unknown): OutageViolation[] => [
@@ -135,6 +172,8 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     [`outage: ${outage ? `${outage.mode} ${outage.protocol}` : 'none'}`]: 1,
     [`ending: ${ending}`]: 1,
     complications: Number(complication !== undefined),
+    'Go members': goMembers.length,
+    jobs: Number(job !== undefined),
     'balanced seeds': Number(each.isBalanced),
     'slow links': Number(slowValueCount > 0),
     'messages received': sum(({ received }) => received.size),

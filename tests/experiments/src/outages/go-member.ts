@@ -1,0 +1,29 @@
+/** A member that speaks only the memberlist protocol and accepts every gossiped death, as a Go program does. */
+import { Memberlist } from '@hearsay/membership'
+import type { Host, World } from '@hearsay/simulator'
+import type { Proxies } from './proxy.ts'
+
+export class GoMember {
+  readonly name: string
+  readonly address: string
+  readonly state = 'running'
+  readonly deaths: { readonly name: string; readonly atMs: number }[] = []
+  readonly node: Memberlist
+
+  constructor(world: World, host: Host, name: string, proxies: Proxies, trace: (text: string) => void) {
+    const process = host.spawn()
+    this.name = name
+    this.address = host.address
+    this.node = new Memberlist({
+      name,
+      policy: { verifiedDeaths: false },
+      system: process.options.system,
+      transport: proxies.transport(host.address, process, () => {}),
+      logger: { debug() {}, info() {}, warn() {}, error() {} },
+    })
+    this.node.on('member', ({ type, member }) => {
+      if (type === 'fail') this.deaths.push({ name: member.name, atMs: world.now })
+      trace(`${name} sees ${type} of ${member.name}`)
+    })
+  }
+}
