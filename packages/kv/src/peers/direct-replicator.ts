@@ -218,6 +218,7 @@ export class DirectReplicator {
   /** Whether a member has answered a push/pull during the leave with a value of each of these types. */
   hasShownTypes(member: string, codecIds: readonly string[]): boolean {
     const shown = this.#handover?.shownCodecIds.get(member)
+    // mutant: require-shown-types
     return codecIds.every((codecId) => shown?.has(codecId))
   }
 

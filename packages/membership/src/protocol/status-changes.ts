@@ -174,7 +174,7 @@ export class StatusChanges {
     const isLocal = source === 'suspicion-timeout' && this.#isUnproven(suspicion!, now)
     suspicions.end(peer)
     if (!isLocal) queue.control(peer, new Part(message)) // mutant: pass-on-verdict
-    if (isLocal) this.#shareConfirmations(message, suspicion!)
+    if (isLocal) this.#shareConfirmations(message, suspicion!) // mutant: share-confirmations
     this.#raise(peer, message.incarnation)
     table.setStatus(peer, left ? 'left' : 'dead', now)
     this.#claims.settle(peer, false)

@@ -143,6 +143,7 @@ export class Continuity {
     if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
     const { hasLeft, isComplete } = this.#endings.get(keyOf(member, run)) ?? {}
     // The successor of a process that has left can join before the old connection has closed.
+    // mutant: keep-complete-leave
     if (hasLeft && isComplete) return
     if (this.#endings.delete(keyOf(member, run))) this.witness.retract(member, run)
   }
@@ -473,6 +474,7 @@ export class Continuity {
   #raise(member: string, run: string, stoppedAtMs = Number.NEGATIVE_INFINITY): void {
     const ending = this.#ending(member, run)
     if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
+    // mutant: repeat-gap
     const isCovered = ending.raisedAtMs !== undefined && stoppedAtMs <= ending.raisedAtMs + LAST_PACKETS_MS
     if (isCovered || this.#closed.signal.aborted) return
     ending.raisedAtMs = this.#host.system.now()

@@ -352,11 +352,10 @@ export class Undelivered {
   /** The other live members that may be receivers or witnesses. */
   #liveMembers(): string[] {
     const { memberlist, messaging } = this.#host
-    return memberlist
-      .members()
-      .flatMap(({ name, isSelf, status }) =>
-        !isSelf && isLive(status) && !messaging.isMemberlistOnly(name) ? [name] : [],
-      )
+    return memberlist.members().flatMap(({ name, isSelf, status }) =>
+      // mutant: exclude-go-witnesses
+      !isSelf && isLive(status) && !messaging.isMemberlistOnly(name) ? [name] : [],
+    )
   }
 }
 

@@ -31,6 +31,7 @@ export class UnwitnessedAbsence {
     this.#host = host
     host.memberlist.on('member', (event) => this.#memberChanged(event))
     // A joiner does not list the members that its seed suspects.
+    // mutant: doubt-refuted-suspicion
     host.memberlist.onSuspected = (by) => this.returned(by)
   }
 
@@ -45,6 +46,7 @@ export class UnwitnessedAbsence {
     this.#disarm ??= system.arm(SETTLING_MS, () => {
       this.#disarm = undefined
       const named = known ?? find()
+      // mutant: gap-among-go-members
       if (named !== undefined) gap(named)
     })
   }

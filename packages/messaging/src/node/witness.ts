@@ -265,6 +265,7 @@ export class Witness {
     const unnotified = Array.from(this.#pending).flatMap(([member, notices]) => (notices.some(isLoss) ? [member] : []))
     const absent = Array.from(this.#absences).flatMap(([member, { hasMissedDeparture, sinceMs, untilMs }]) => {
       // This member will be gone before it can declare that sender dead.
+      // mutant: pass-on-lost-sender
       const isPending = untilMs === Infinity && this.#host.hasLostSender(member, sinceMs)
       return isPending || (hasMissedDeparture && !isLive(member)) ? [member] : []
     })

@@ -1,4 +1,4 @@
-/** Searches for a case that catches a mutant of delivery. The fixed case runs first, then the seeds from 1. */
+/** Searches for a case that catches a mutant of delivery. The fixed cases run first, then the seeds from 1. */
 import { answerSearch } from '../mutants/search.ts'
 import { type DeliveryCase, drawDeliveryCase, MAX_NODES } from './case.ts'
 import { deliveryTrial } from './trial.ts'
@@ -23,7 +23,10 @@ const timedOutLeave: DeliveryCase = {
   ],
 }
 
+/** Seed 812 is a regression seed beyond the range of a short search. */
+const fixedCases: readonly DeliveryCase[] = [timedOutLeave, drawDeliveryCase(812)]
+
 answerSearch(async (number, maxNodes) => {
-  const each = number === 1 ? timedOutLeave : drawDeliveryCase(number - 1, Math.min(maxNodes, MAX_NODES))
+  const each = fixedCases[number - 1] ?? drawDeliveryCase(number - fixedCases.length, Math.min(maxNodes, MAX_NODES))
   return (await deliveryTrial(each)).violations
 })

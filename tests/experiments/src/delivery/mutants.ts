@@ -82,4 +82,11 @@ export const deliveryMutants: readonly (Mutant & { readonly invariant: DeliveryV
     change: code('this.#subscribe(name, schema, listener as TopicListener, options)'),
     invariant: 'no-exception',
   },
+  {
+    name: 'complete leave forgotten',
+    wrong: 'a quick restart under the same name causes a gap',
+    at: 'keep-complete-leave',
+    change: drop,
+    invariant: 'no-needless-gap',
+  },
 ]

@@ -1,5 +1,5 @@
 /** Mutants of the handling of outages. Each names the invariant that must catch it. */
-import { code, condition, drop, type Mutant } from '../mutants/mutant.ts'
+import { code, condition, drop, leftOf, type Mutant } from '../mutants/mutant.ts'
 import type { OutageViolation } from './invariants.ts'
 
 export const outageMutants: readonly (Mutant & { readonly invariant: OutageViolation['checker'] })[] = [
@@ -170,5 +170,89 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     at: 'await-reporting-sender',
     change: condition(false),
     invariant: 'no-needless-gap',
+  },
+  {
+    name: 'verdict after isolation gossiped',
+    wrong: 'a member that was cut off tells one Go member that another is dead',
+    at: 'doubt-isolated',
+    change: code('false'),
+    invariant: 'no-false-death',
+  },
+  {
+    name: 'verdict of a minority gossiped',
+    wrong: 'members that were cut off together tell Go members that one of them is dead',
+    at: 'doubt-outnumbered',
+    change: condition(false),
+    invariant: 'no-false-death',
+  },
+  {
+    name: 'Go member counted as a holder',
+    wrong: 'a leaving member entrusts its store to a member that discards the values',
+    at: 'require-shown-types',
+    change: code('true'),
+    invariant: 'last-write-survives',
+  },
+  {
+    name: 'Go member counted as a witness',
+    wrong: 'a sender that reaches only Go members leaves without a warning',
+    at: 'exclude-go-witnesses',
+    change: leftOf('&&'),
+    invariant: 'isolated-publisher-warned',
+  },
+  {
+    name: 'absence among Go members ignored',
+    wrong: 'a job that has met only Go members causes no gap',
+    at: 'gap-among-go-members',
+    change: drop,
+    invariant: 'job-delivered-or-reported',
+  },
+  {
+    name: 'refuted suspicion ignored',
+    wrong: 'a job that ran while Go members only suspected the subscriber causes no gap',
+    at: 'doubt-refuted-suspicion',
+    change: drop,
+    invariant: 'job-delivered-or-reported',
+  },
+  {
+    name: 'returning Go member trusted',
+    wrong: 'a job that ran beside a Go minority causes no gap in the majority',
+    at: 'doubt-returned-go-member',
+    change: condition(false),
+    invariant: 'job-delivered-or-reported',
+  },
+  {
+    name: 'job with a single witness not warned',
+    wrong: 'a job that has joined one of a separated pair leaves without a warning',
+    at: 'warn-skipped-half',
+    change: drop,
+    invariant: 'job-delivered-or-reported',
+  },
+  {
+    name: 'lost sender not passed on',
+    wrong: 'a leaving witness omits a sender that it has not yet declared dead',
+    at: 'pass-on-lost-sender',
+    change: code('false'),
+    invariant: 'job-delivered-or-reported',
+  },
+  {
+    name: 'gap not repeated',
+    wrong: 'a gap from early in an outage suppresses the gap for later losses',
+    at: 'repeat-gap',
+    change: leftOf('&&'),
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'crash after start-up ignored',
+    wrong: "a subscriber that is refused in its first second ignores a publisher's crash",
+    at: 'doubt-early-crash',
+    change: code('() => false'),
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'confirmations not shared',
+    wrong: 'the survivors of a mass crash wait for confirmations that were gossiped to the dead',
+    at: 'share-confirmations',
+    change: drop,
+    invariant: 'crash-detected',
   },
 ]
