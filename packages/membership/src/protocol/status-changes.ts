@@ -193,8 +193,14 @@ export class StatusChanges {
     if (!policy.verifiedDeaths || table.size <= 2) return false
     // Members that are cut off together answer and confirm each other.
     // mutant: doubt-outnumbered
-    if (this.#isOutnumbered()) return true
+    if (this.#isOutnumbered() || this.#mayBePartitioned()) return true
     return suspicions.wasIsolated(suspicion, now, tuning) // mutant: doubt-isolated
+  }
+
+  /** Whether several suspects may be beyond one partition, where each could accept the death of another. */
+  #mayBePartitioned(): boolean {
+    const { table, suspicions } = this.#context
+    return suspicions.peakSize > 1 && (4 * suspicions.peakSize >= table.size || this.#isAmongGoMembers())
   }
 
   /** Whether the suspect and dead members are at least as many as the alive ones. */

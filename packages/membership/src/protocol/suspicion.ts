@@ -125,6 +125,8 @@ export class Suspicions {
   readonly #probesSuspects: boolean
   /** Suspicions that will end early because the suspect refused a connection. */
   readonly #shortened = new Set<Suspicion>()
+  /** The highest number of concurrent suspicions since there was none. */
+  peakSize = 0
   #answeredAtMs = Number.POSITIVE_INFINITY
   #silenceEndedAtMs = Number.NEGATIVE_INFINITY
 
@@ -160,6 +162,7 @@ export class Suspicions {
       order: 0,
       position: -1,
     }
+    this.peakSize = this.size === 0 ? 1 : Math.max(this.peakSize, this.size + 1)
     this.#byPeer.set(peer, suspicion)
     this.#timeouts.add(suspicion)
     // Probe every suspect. With a limit, forged names could keep live members from being probed.
