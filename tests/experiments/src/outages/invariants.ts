@@ -101,6 +101,8 @@ const invariants = {
   *'no-needless-gap'({ case: { outage, passingPackets }, replicas }) {
     // Without packets, a refutation can take longer than a member waits for it before it raises a gap.
     if (passingPackets) return
+    // A sender that closes its connection while it is suspect, and is never heard again, may have crashed.
+    if (outage?.isBlackhole) return
     for (const [receiver, sender] of pairs(replicas)) {
       // A subscription that is made during an outage does miss messages.
       if (receiver.subscribesLate) continue
