@@ -143,6 +143,8 @@ export class Messaging {
       guard: (call) => this.#guard(call),
       setFlow: (member, flow) => this.#input({ kind: 'flow', member, flow }),
       isPaused: () => this.#machine.isPaused,
+      isInternal: (frame) =>
+        frame.kind === 'request' && frame.name === SYSTEM_REQUEST && this.#systemHandlers.has(frame.format),
     })
     this.#requests = new Requests({
       ...{ name, handlers, counters, system, localTurns: this.#localTurns, clock: this.#clock },

@@ -28,6 +28,8 @@ export interface ReceiverHost<S extends Source> {
   setFlow(member: string, flow: Flow): void
   /** Whether any member is applying backpressure to this one. */
   isPaused(): boolean
+  /** Whether a request is answered without the application, and so need not wait for its start. */
+  isInternal(frame: ReceivedFrame): boolean
 }
 
 export class Receiver<S extends Source> {
@@ -70,7 +72,7 @@ export class Receiver<S extends Source> {
     return Array.from(names, (handler) => ({ handler }))
   }
 
-  /** Buffers all incoming frames, including requests, until `release()`. */
+  /** Buffers the frames for the application, including requests, until `release()`. */
   hold(): void {
     this.#isHeld = true
   }
@@ -96,7 +98,7 @@ export class Receiver<S extends Source> {
    * of its own.
    */
   receive(source: S, frame: ReceivedFrame): void {
-    if (isCall(frame) && !this.#isHeld) this.#deliver(source, frame)
+    if (isCall(frame) && (!this.#isHeld || this.#host.isInternal(frame))) this.#deliver(source, frame)
     else if (!this.#inbox.add(source, frame)) {
       this.#host.counters.drop('inbox-full')
       this.#host.guard(() => this.#host.options.onGap?.(source.member))

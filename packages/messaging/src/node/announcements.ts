@@ -70,7 +70,7 @@ export interface AnnouncementsHost {
   /** Reports that broadcasts from a running member did not include this one. */
   skipped(member: string): void
   receiveNotice(from: string, notice: DepartureNotice): void
-  /** Dead members that may be running beyond a partition, and that a recent joiner has never listed. */
+  /** Members that may be running beyond a partition, and that a recent joiner has never listed. */
   missingHalf(): readonly string[]
 }
 

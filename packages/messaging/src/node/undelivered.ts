@@ -51,7 +51,7 @@ export class Undelivered {
   /** Whether the missing members are at least half of the cluster. */
   #isOutnumbered = false
   /** The missing members of a time without a majority, for as long as the majority depends on a single joiner. */
-  missingHalf: readonly string[] = []
+  #missingHalf: readonly string[] = []
   #skipped: readonly string[] = []
   readonly #closed = new AbortController()
   readonly #reachability: Reachability
@@ -120,6 +120,14 @@ export class Undelivered {
     // mutant: count-unknown-subscribers
     for (const member of this.#cutOffFrom) remember(counts, member, (counts.get(member) ?? 0) + 1)
     this.#checkMajority()
+  }
+
+  /** The dead and suspect members, if the others have no majority without one of them. A joiner lists neither kind. */
+  get missingHalf(): readonly string[] {
+    const live = this.#liveMembers()
+    const suspects = live.filter((member) => this.#host.memberlist.member(member)?.status === 'suspect')
+    const missing = [...new Set([...this.#missingHalf, ...this.#missing, ...suspects])]
+    return live.length - suspects.length > missing.length ? [] : missing
   }
 
   /** Records members that were cut off before this one joined. All witnesses may crash before they return. */
@@ -326,7 +334,7 @@ export class Undelivered {
       remember(this.#dead, name, topics.publishedCount)
       this.#missing.add(name)
     }
-    if (this.#missing.size + this.missingHalf.length === 0) return
+    if (this.#missing.size + this.#missingHalf.length === 0) return
     for (const member of this.#missing) if (!this.#dead.has(member)) this.#missing.delete(member)
     const liveCount = this.#liveMembers().length
     const reached = messaging.promptMembers().filter((member) => memberlist.member(member)?.status === 'alive')
@@ -335,8 +343,8 @@ export class Undelivered {
     // A member that leaves was on this side until now.
     else if (type !== 'fail') this.#forgetExpired(liveCount + Number(type === 'leave'))
     this.#isOutnumbered = !this.#isMajority(liveCount, liveCount)
-    const half = this.#isOutnumbered ? [...this.#missing] : this.missingHalf.filter((member) => this.#dead.has(member))
-    this.missingHalf = liveCount > half.length ? [] : half
+    const half = this.#isOutnumbered ? [...this.#missing] : this.#missingHalf.filter((member) => this.#dead.has(member))
+    this.#missingHalf = liveCount > half.length ? [] : half
   }
 
   /**

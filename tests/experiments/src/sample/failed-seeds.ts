@@ -27,6 +27,8 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: 'outages --seed SEED', seeds: [14, 18], reason: 'a node joined itself through a load balancer' },
   { command: 'outages --seed SEED', seeds: [564, 836], reason: 'a stalled sender crashed, and caused no gap' },
   { command: 'outages --seed SEED', seeds: [1657], reason: 'a sender caused a gap just before it refuted its death' },
+  { command: 'outages --seed SEED', seeds: [2302, 2324], reason: 'Go members accepted the verdicts of a minority' },
+  { command: 'outages --seed SEED', seeds: [2449, 2460], reason: 'a job skipped a suspect member without a warning' },
   { command: 'outages --seed SEED', seeds: [34], reason: 'a single replica left while its store was in transit' },
   {
     command: swarm,
@@ -78,6 +80,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: nodes, seeds: [8], reason: 'a reused address revived a dead instance; a silent connection lasted 30 s' },
   { command: nodes, seeds: [9], reason: 'an old snapshot resurrected deleted keys' },
   { command: delivery, seeds: [395, 409, 437, 489], reason: 'needless gaps, and a slow dial delayed every publish' },
+  { command: delivery, seeds: [701], reason: 'a publish waited for the start of a member whose join was slow' },
   { command: delivery, seeds: [812], reason: 'a quick restart erased the record of a complete leave' },
   { command: clocks, seeds: [1], reason: 'a value from another key was lost in a key that had been deleted' },
   { command: clocks, seeds: [3, 25], reason: 'a deleted counter could not be written back' },
