@@ -67,6 +67,8 @@ export class Copy {
   isContested = false
   /** The base before the latest such save that has removed data, which shows whether a row has undone that. */
   beforeRemoval: Uint8Array | undefined
+  /** The base before the latest save, if the save of a missing or crashed host may overwrite that. */
+  beforeContest: Uint8Array | undefined
   /** Whether the copy has been saved since `loaded`, so that the exact row is unknown. */
   hasUnreadSave = false
   /** Whether a check has ended without a result. Its loads may have raised the fencing token. */
@@ -105,6 +107,8 @@ export class Copy {
     copy.#revision = history?.revision ?? copy.callCount
     copy.#isLoadedAlone = history?.isLoadedAlone === true
     copy.isContested = history?.isContested === true
+    copy.oldAttempts = history?.oldAttempts
+    copy.beforeContest = history?.beforeContest
     copy.beforeRemoval = history?.beforeRemoval
     copy.hasUnreadSave = history?.hasUnreadSave === true
     copy.doubt = history?.doubt ?? Doubt.none
@@ -136,7 +140,9 @@ export class Copy {
       unsavedMs: isDirty ? now - (this.changedAtMs ?? now) : undefined,
       base: isDirty ? this.base : undefined,
       loaded: this.loaded === this.base ? undefined : this.loaded,
-      attempts: this.attempts.length > 0 ? this.attempts : this.oldAttempts,
+      attempts: this.attempts.length > 0 ? this.attempts : undefined,
+      oldAttempts: this.oldAttempts,
+      beforeContest: this.beforeContest,
       doubt: this.doubt || undefined,
       isContested: this.isContested || undefined,
       beforeRemoval: this.beforeRemoval,
@@ -207,6 +213,12 @@ export class Copy {
   /** Whether a save has an unknown outcome. */
   get hasUnsettledSave(): boolean {
     return this.attempts.some(([, isRefused]) => !isRefused)
+  }
+
+  /** Remembers the attempts beyond the periodic checks, with a few from earlier failures. */
+  retireAttempts(): void {
+    const earlier = this.oldAttempts?.slice(-FEW_ATTEMPTS) ?? []
+    this.oldAttempts = [...earlier, ...this.attempts].slice(-MAX_SAVE_ATTEMPTS)
   }
 
   forgetRefusals(): void {

@@ -51,6 +51,7 @@ export class Departure {
     // A lone process that never saves, such as a test, has no way to keep its state.
     if (hasLeft || settings.save || placement.hasHadPeers) this.#release(all, error, !hasLeft)
     this.#outgoing.reportRest(error)
+    this.#shards.reports.flush(this.#shards.partitions.epoch)
   }
 
   /**

@@ -15,8 +15,8 @@ import type { Rivals } from './rivals.ts'
 import {
   hasAdvanced,
   hasOtherData,
-  hasOtherItems,
   isEmpty,
+  isOverwritten,
   isRemoval,
   isSameIn,
   isStep,
@@ -90,6 +90,8 @@ export class KeyStore {
   #refusals: { readonly firstAtMs: number; readonly lastAtMs: number; readonly count: number } | undefined
   /** Whether the last check has found data in the row that the copy cannot explain. */
   #hasReadOtherData = false
+  /** Whether the last check has found unsaved changes in the row, which another holder may have made too. */
+  #hasSameChange = false
   /** A row that may be another writer's. Only reading back the next save can tell. */
   #suspect: Reading | undefined
   /**
@@ -190,36 +192,33 @@ export class KeyStore {
     this.hasFailedMethod = this.#wasUnreachable = false
     this.copy.changedAtMs = undefined
     if (!this.isWatching || now < this.#watchedUntilMs) return
-    if (this.isNeeded && !this.#host.rows.isVersioned) this.copy.oldAttempts = this.copy.attempts
+    if (this.isNeeded && !this.#host.rows.isVersioned) this.copy.retireAttempts()
     this.copy.attempts = []
   }
 
   /**
-   * Call it before the last checkpoint of a copy, which then repairs a save that has committed very late: its own, or
-   * that of a failed host. Rejects if the row cannot be read, unless the process has to end.
+   * Call it before the last checkpoint of a copy, which then repairs a save of its own that has committed very late.
+   * Another host's save is only reported, since it looks like an operator's correction. Rejects if the row cannot be
+   * read, unless the process has to end.
    */
   async findLateCommit(): Promise<void> {
     const { copy } = this
-    const { settings, rows, reports, partitions, isDraining } = this.#host
-    if (!copy || rows.isVersioned) return
-    const savedAtMs = settings.system.now() - copy.lineage[1]
-    const followsFailure = copy.isContested && savedAtMs < partitions.failedAtMs + LATE_COMMIT_MS
-    if (!(copy.oldAttempts || followsFailure) || copy.isDirty() || this.doubt() > Doubt.none) return
-    try {
-      const { row, unexplained } = await readRow(copy, () => this.#load(), rows, false)
-      const matches = (bytes: Uint8Array): boolean => differences(copy.fields(bytes), row.fields()).every(isTime)
-      if (matches(copy.snapshot())) return
-      if (copy.oldAttempts?.some(([bytes]) => matches(bytes))) {
-        copy.isUnconfirmed = true
-        copy.changedAtMs ??= settings.system.now()
-      } else if (followsFailure && unexplained.some(hasOtherItems)) {
-        this.install(row, this.#epoch)
-        await this.#discard(copy)
-      }
-    } catch (error) {
-      if (!isDraining) throw error
-      reports.unsettled(this.#entry.key)
-    }
+    const { settings, rows, reports, isDraining } = this.#host
+    if (!copy || rows.isVersioned || !(copy.oldAttempts ?? copy.beforeContest)) return
+    if (copy.isDirty() || this.doubt() > Doubt.none) return
+    const { oldAttempts, beforeContest } = copy
+    copy.hasUnfinishedCheck = true
+    const row = await this.#load().catch((error: unknown) => (isDraining ? undefined : Promise.reject(error)))
+    if (row === undefined) return oldAttempts && reports.unsettled(this.#entry.key)
+    const matches = (bytes: Uint8Array): boolean => differences(copy.fields(bytes), row.fields()).every(isTime)
+    const now = settings.system.now()
+    if (!matches(copy.snapshot()) && oldAttempts?.some(([bytes]) => matches(bytes))) {
+      copy.isUnconfirmed = true
+      copy.changedAtMs ??= now
+    } else if (beforeContest && isOverwritten(row.fields(), copy.fields(beforeContest), copy.known()))
+      reports.overwritten(this.#entry.key)
+    else if (oldAttempts && now < this.#watchedUntilMs + MAX_UNSETTLED_MS / 2) reports.unsettled(this.#entry.key)
+    copy.beforeContest = undefined
   }
 
   /**
@@ -406,9 +405,9 @@ export class KeyStore {
     if (suspect === undefined) return
     // A field that is stored intact can only have differed because of another writer.
     const [saved, row] = [copy.base!, reading.row.base!].map((bytes) => copy.fields(bytes))
-    const isOverwritten = ({ path, after }: Difference): boolean =>
+    const isUndone = ({ path, after }: Difference): boolean =>
       isEqual(at(row, path), at(saved, path)) && !isEqual(at(row, path), after)
-    if (![...suspect.ambiguous, ...suspect.unexplained].some(isOverwritten)) return
+    if (![...suspect.ambiguous, ...suspect.unexplained].some(isUndone)) return
     suspect.row.isContested = true
     if ([...suspect.ambiguous, ...suspect.unexplained].some(isRemoval)) suspect.row.beforeRemoval = copy.base
     await this.#discard(suspect.row)
@@ -437,6 +436,9 @@ export class KeyStore {
       throw error
     }
     host.unsavedStates.delete(state)
+    // A check that has found the same change in the row has reported it already.
+    copy.beforeContest = !durable && host.partitions.mayRace && !this.#hasSameChange ? copy.base : undefined
+    this.#hasSameChange = false
     if (!durable && host.partitions.isSplit) copy.markContested(snapshot)
     copy.markSaved()
     copy.hasUnreadSave = true
@@ -534,11 +536,11 @@ export class KeyStore {
       await this.#discard(copy)
     } else {
       const wasRefused = copy.possibleWrites[reading.attempt]?.[1] === true && reading.updates.some(rows.isVersion)
-      if (
+      this.#hasSameChange =
         wasRefused ||
         (isContended && !isSameBytes(row.base!, copy.base) && rows.mayBeCoincidence(row.fields(), copy.known()))
-      )
-        reports.possibleConflict(this.#entry.key, doubt > Doubt.none || wasRefused ? -1 : epoch)
+      if (this.#hasSameChange)
+        reports.possibleConflict(this.#entry.key, doubt > Doubt.none || wasRefused || !this.isNeeded ? -1 : epoch)
       const isUndecided = reading.isRebuilt || (copy.base === undefined && unexplained.length > 0)
       if (reading.isAssumed || (hadRival && isUndecided && !rows.isVersioned && reading.tokens.length === 0))
         reports.possibleOverwrite(this.#entry.key)
@@ -652,7 +654,11 @@ export class KeyStore {
     const kept = this.copy!
     const isKept = (): boolean =>
       rows.covers(kept.fields(), discarded.fields(), discarded.fields(discarded.beforeRemoval))
-    if (!discarded.isDirty() && (!discarded.isContested || isKept())) return
+    if (!discarded.isDirty() && (!discarded.isContested || isKept())) {
+      const hasRaced = kept.beforeContest && isSameBytes(kept.beforeContest, discarded.beforeContest)
+      if (hasRaced && kept.lineage[0] !== discarded.lineage[0]) reports.possibleConflict(key, -1)
+      return
+    }
     if (onConflict === undefined) return reports.conflict(key)
     try {
       kept.changedAtMs ??= settings.system.now()

@@ -18,6 +18,7 @@ import {
   type Delivery,
   Doubt,
   HANDOVER_TIMEOUT_MS,
+  historyBytesOf,
   isShardList,
   malformed,
   type Offer,
@@ -318,13 +319,5 @@ function withdraw(entries: readonly Entry[]): void {
 }
 
 function sizeOf([key, snapshot, , history]: DeliveredKey): number {
-  const attemptBytes = history?.attempts?.reduce((sum, [{ length }]) => sum + length, 0) ?? 0
-  return (
-    key.length +
-    (snapshot?.length ?? 0) +
-    (history?.base?.length ?? 0) +
-    (history?.loaded?.length ?? 0) +
-    (history?.beforeRemoval?.length ?? 0) +
-    attemptBytes
-  )
+  return key.length + (snapshot?.length ?? 0) + historyBytesOf(history)
 }

@@ -3,7 +3,7 @@ import { backoff, pause, TimeLimit } from '@hearsay/runtime/internal'
 import type { Copy } from './copy.ts'
 import type { Entry } from './entry.ts'
 import { MAX_SNAPSHOT_BYTES } from './options.ts'
-import { Doubt, MAX_DELIVERY_BYTES } from './protocol.ts'
+import { Doubt, historyBytesOf, MAX_DELIVERY_BYTES } from './protocol.ts'
 import type { Shards } from './shards.ts'
 import { asPlainData, encodeDegraded, isOutline } from './snapshots.ts'
 
@@ -146,10 +146,7 @@ export class Packing {
     )
       throw new Error('the copy has to be checked against the database, which the release of its next holder cannot do')
     const bytes = this.isLegacy ? asPlainData(snapshot) : snapshot
-    const historyBytes = copy.attempts.reduce(
-      (sum, [{ length }]) => sum + length,
-      (copy.base?.length ?? 0) + (copy.loaded?.length ?? 0),
-    )
+    const historyBytes = historyBytesOf(copy)
     const limit = Math.min(maxBytes, this.isLegacy ? MAX_SNAPSHOT_BYTES : MAX_DELIVERY_BYTES / 2 - historyBytes)
     if (bytes.length > limit) throw new RangeError(`the snapshot has ${bytes.length} bytes, and the limit is ${limit}`)
     return bytes

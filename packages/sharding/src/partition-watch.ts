@@ -49,6 +49,7 @@ export class PartitionWatch {
     this.#minMembers = minMembers
     this.#placement = placement
     this.#returned = returned
+    if (placement.followsCrash) this.#lackedHostAtMs = system.now()
   }
 
   /** Whether a host that this member cannot reach may be serving the same keys now. */
@@ -62,6 +63,11 @@ export class PartitionWatch {
   /** Whether the ring has listed a failed host in this time, even one that failed before this member started. */
   lackedHostWithin(durationMs: number): boolean {
     return this.#system.now() - this.#lackedHostAtMs < durationMs
+  }
+
+  /** Whether a save can race with that of another host, including a crashed one whose save is still queued. */
+  get mayRace(): boolean {
+    return this.isSplit || this.lackedHostWithin(STOPPED_HOST_MS)
   }
 
   /** Like {@link isSplit}, but on any sign of a partition, whose other side may have hosts that are unknown here. */

@@ -32,12 +32,15 @@ export class Placement {
   hasAbsentHosts = false
   /** Whether this member has ever seen another one. */
   hasHadPeers = false
+  /** Whether the ring listed this member before it joined, because its previous process did not leave. */
+  readonly followsCrash: boolean
 
   constructor(node: HearsayNode, ring: Ring, minMembers: number) {
     this.#node = node
     this.#ring = ring
     this.#minMembers = minMembers
     this.refresh()
+    this.followsCrash = this.isInRing(node.name)
   }
 
   /** Recomputes the placement. Call it after every ring or membership change. */

@@ -126,6 +126,8 @@ export interface History {
   /** Absent if it equals the base. */
   readonly loaded?: Uint8Array | undefined
   readonly attempts?: readonly Attempt[] | undefined
+  readonly oldAttempts?: readonly Attempt[] | undefined
+  readonly beforeContest?: Uint8Array | undefined
   readonly doubt?: number | undefined
   readonly isContested?: boolean | undefined
   readonly beforeRemoval?: Uint8Array | undefined
@@ -197,12 +199,20 @@ export function parseDelivery(body: unknown): Delivery {
   throw malformed('delivery')
 }
 
+function snapshotsOf(history: Partial<History>): (Uint8Array | undefined)[] {
+  const { base, loaded, beforeRemoval, beforeContest, attempts = [], oldAttempts = [] } = history
+  return [base, loaded, beforeRemoval, beforeContest, ...[...attempts, ...oldAttempts].map(([bytes]) => bytes)]
+}
+
+export const historyBytesOf = (history: Partial<History> = {}): number =>
+  snapshotsOf(history).reduce((sum, bytes) => sum + (bytes?.length ?? 0), 0)
+
 function isHistory(value: unknown): boolean {
-  const { revision, unsavedMs = 0, doubt = 0, base, loaded, beforeRemoval, attempts = [] } = Object(value) as History
+  const { revision, unsavedMs = 0, doubt = 0, attempts = [], oldAttempts = [] } = Object(value) as History
   const isAttempt = (attempt: Attempt): boolean => Array.isArray(attempt) && attempt[0] instanceof Uint8Array
   const hasSnapshots =
-    [base, loaded, beforeRemoval].every((bytes) => bytes === undefined || bytes instanceof Uint8Array) &&
-    isListOf(attempts, isAttempt, MAX_SAVE_ATTEMPTS)
+    [attempts, oldAttempts].every((list) => isListOf(list, isAttempt, MAX_SAVE_ATTEMPTS)) &&
+    snapshotsOf(Object(value)).every((bytes) => bytes === undefined || bytes instanceof Uint8Array)
   return hasSnapshots && [revision, unsavedMs, doubt].every(Number.isFinite)
 }
 

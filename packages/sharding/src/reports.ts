@@ -43,6 +43,15 @@ export class Reports {
     )
   }
 
+  overwritten(key: string): void {
+    const { logger, name } = this.#settings
+    this.discardedCount++
+    logger.warn(
+      "a key's row has lost saved changes; unless you have edited it, a failed host has overwritten it, so make save conditional",
+      { state: name, key, code: 'HEARSAY_SHARDING_CONFLICT' },
+    )
+  }
+
   /** Defers a warning until the epoch has ended, since a missing host that never returns has presumably crashed. */
   possibleConflict(key: string, epoch: number): void {
     if (this.#possibleConflicts.size < this.#settings.maxKeys) this.#possibleConflicts.add(key)

@@ -130,11 +130,9 @@ export class RowComparison {
         isEqual(after, at(value, path)) || (isPartOf(after, at(value, path)) && !isPartOf(after, before))
       if (!fromBase.some(isFromAttempt)) continue
       let next = this.#compareWith(attempt, row, known, hadRival)
-      // Another holder could arrive at the same scalar, but hardly at the same list.
-      const isDistinctive = !isContended || fromBase.some((each) => isFromAttempt(each) && lengthOf(each.after) > 0)
       if (!isRefused && !hadRival) next = this.#asCommitted(next, fromBase, known)
       // A client that retries is refused by its own commit. But another holder may have made the same change.
-      if (isRefused && (hadRival || !isDistinctive || next.ambiguous.length > 0)) continue
+      if (isRefused && (hadRival || next.ambiguous.length > 0)) continue
       // Of two attempts that match equally well, the later one is the likelier to have committed.
       const isCloser = length < distance || (length === distance && closest.attempt >= 0)
       if (next.unexplained.length > 0 || (closest.unexplained.length === 0 && !isCloser)) continue
@@ -323,9 +321,19 @@ export class RowComparison {
 export const hasOtherData = ({ unexplained }: Comparison): boolean =>
   unexplained.length > 0 && !unexplained.some(({ after }) => isEmpty(after))
 
-/** Whether a list has items that neither filtering nor truncating the saved one can have produced. */
-export const hasOtherItems = ({ before, after }: Difference): boolean =>
-  Array.isArray(after) && after.length > 0 && !isPartOf(after, before)
+/** Whether a row lacks a change that was saved on top of `previous`, and has data from neither. */
+export function isOverwritten(row: unknown, previous: unknown, { base, loaded }: Known): boolean {
+  // The database may add ids and defaults to an item.
+  const isExtended = (saved: unknown, stored: unknown): boolean => differences(saved, stored).every(isAddition)
+  const isIntact = ({ before, after }: Difference): boolean =>
+    Array.isArray(after)
+      ? lengthOf(before) === after.length && includesAll(after, before, isExtended)
+      : isPartOf(after, before)
+  const found = differences(base, row).filter((each) => !isTime(each) && !isIntact(each))
+  const isForeign = ({ path, before, after }: Difference): boolean =>
+    [previous, loaded].every((state) => !isEqual(after, at(state, path))) && !includesAll(before, after)
+  return found.some(isForeign) && found.some((each) => !isSameIn(previous, each) && !isAddition(each))
+}
 
 export const isEmpty = (value: unknown): boolean =>
   !value || includesAll([], value) || (value instanceof Uint8Array && !value.some(Boolean))

@@ -1,5 +1,5 @@
 // Goal: the crash of one host costs no call that its successors have acknowledged. Method: whole nodes on virtual time.
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { fail, type Room, scene } from './sharding-scene.ts'
 import { upTo } from './topic-cluster.ts'
 
@@ -14,20 +14,20 @@ async function survivorOf({ cluster, start }: ReturnType<typeof scene>, options:
 it.each(['throws', 'is resent'])('a save that commits and then %s is not taken for the crashed host', async (how) => {
   const stage = scene()
   const { cluster, job, finish } = stage
-  let row = { count: 0, ops: [] as unknown[], version: 0 }
+  let row = { count: 0, version: 0 }
   let downUntilMs = 0
   const load = () =>
     cluster.world.now < downUntilMs ? fail() : { ...structuredClone(row), left: how === 'throws' ? 99 - row.count : 0 }
   const save = (_: string, state: typeof row) => {
     if (cluster.world.now < downUntilMs) fail()
     if (state.version !== row.version) return false
-    row = { count: state.count, ops: how === 'throws' ? [] : [...state.ops], version: state.version + 1 }
+    row = { count: state.count, version: state.version + 1 }
     if (row.version !== 3) return ++state.version
     downUntilMs = cluster.world.now + 2000
     return how === 'throws' && fail()
   }
   const { rooms } = await survivorOf(stage, { load, save })
-  const add = job((room) => ++(room.count as number) && how !== 'throws' && room.ops.push(room.count))
+  const add = job((room) => ++(room.count as number))
   for (const _ of upTo(50)) {
     await finish(rooms.for('x').run(add))
     await cluster.wait(400)
@@ -36,14 +36,42 @@ it.each(['throws', 'is resent'])('a save that commits and then %s is not taken f
   expect(row.count).toBe(50)
 })
 
-it("a crashed holder's save that overwrites its successor's goes to onConflict", async () => {
-  const stage = scene()
-  const { cluster, database, save, finish } = stage
-  const onConflict = (_: string, kept: Room, discarded: Room) => kept.ops.push(...discarded.ops)
-  const { rooms } = await survivorOf(stage, { save, onConflict })
-  await finish(rooms.for('x').append('successor'))
+const changes = {
+  list: (room: Room, by: string) => room.ops.push(by),
+  dictionary: (room: Room, by: string) => Object.assign(room, { [by]: true }),
+  text: (room: Room, by: string) => Object.assign(room, { text: by }),
+}
+
+describe.each(Object.entries(changes))("a crashed holder's late save of a %s", (_, change) => {
+  it.each([500, 25_000])('is reported if it overwrites the next one (restart after %i ms)', async (downMs) => {
+    const { cluster, database, start, save, job, finish } = scene()
+    const [crashing, peer] = [await start('a', { save }), await start('peer', { save })]
+    await cluster.wait(5000)
+    const keys = upTo(8).map(String)
+    crashing.process.crash()
+    await cluster.wait(downMs)
+    const successor = await start('a', { save })
+    await finish(Promise.all(keys.map((key) => successor.rooms.for(key).run(job((room) => change(room, 'next'))))))
+    const holderOf = (key: string) => finish(peer.rooms.for(key).run(job((_, host) => host)))
+    await cluster.wait(10_000)
+    let key = keys.pop()!
+    while ((await holderOf(key)) !== 'a') key = keys.pop()!
+    const late = { ops: [] }
+    change(late, 'crashed')
+    save(key, late)
+    await cluster.wait(400_000)
+    expect([database.get(key), successor.warnings]).toEqual([late, ['HEARSAY_SHARDING_CONFLICT']])
+  })
+})
+
+it('an isolated host reports an increment that the other side has made too', async () => {
+  const { cluster, database, start, save, job, finish } = scene()
+  const [a, b] = [await start('a', { save }), await start('b', { save })]
+  database.set('x', { ops: [], count: 0 } as Room)
+  await cluster.wait(5000)
+  cluster.isolate(a, [b])
+  await cluster.wait(25_000)
+  for (const { rooms } of [a, b]) await finish(rooms.for('x').run(job((room) => ++(room.count as number))))
   await cluster.wait(10_000)
-  save('x', { ops: ['crashed'] })
-  await cluster.wait(400_000)
-  expect(database.get('x')!.ops.toSorted()).toEqual(['crashed', 'successor'])
+  expect([...a.warnings, ...b.warnings]).toContain('HEARSAY_SHARDING_SAME_CHANGE')
 })
