@@ -185,12 +185,15 @@ export class StatusChanges {
     out.event(left ? 'leave' : 'fail', peer, evidence)
   }
 
-  /** Whether a verdict may be due to the local network. Go members would accept it without a check. */
+  /** Whether a verdict may be due to the local network. Go members and older releases accept it unchecked. */
   #isUnproven(suspicion: Suspicion, now: number): boolean {
     const { suspicions, policy, table, tuning } = this.#context
     if (suspicions.isShortened(suspicion, now)) return true
+    if (!policy.verifiedDeaths) return false
+    // A Go member may be beyond a partition together with the suspect. It has its own suspicion timeout.
+    if (this.#isAmongGoMembers()) return true
     // In a pair, only the accused can receive the verdict.
-    if (!policy.verifiedDeaths || table.size <= 2) return false
+    if (table.size <= 2) return false
     // Members that are cut off together answer and confirm each other.
     // mutant: doubt-outnumbered
     if (this.#isOutnumbered() || this.#mayBePartitioned()) return true
@@ -200,7 +203,7 @@ export class StatusChanges {
   /** Whether several suspects may be beyond one partition, where each could accept the death of another. */
   #mayBePartitioned(): boolean {
     const { table, suspicions } = this.#context
-    return suspicions.peakSize > 1 && (4 * suspicions.peakSize >= table.size || this.#isAmongGoMembers())
+    return suspicions.peakSize > 1 && 4 * suspicions.peakSize >= table.size
   }
 
   /** Whether the suspect and dead members are at least as many as the alive ones. */
@@ -358,7 +361,9 @@ export class StatusChanges {
   #isAmongGoMembers(): boolean {
     const { table } = this.#context
     const isOfHearsay = (peer: PeerIndex): boolean => startedAtMs(table.incarnation(peer)) !== undefined
-    return isOfHearsay(table.selfIndex) && [...indices(table)].some((peer) => isLive(table, peer) && !isOfHearsay(peer))
+    if (!isOfHearsay(table.selfIndex)) return false
+    for (const peer of indices(table)) if (isLive(table, peer) && !isOfHearsay(peer)) return true
+    return false
   }
 
   /**
