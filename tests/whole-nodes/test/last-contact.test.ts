@@ -246,3 +246,16 @@ describe('a job that joins one of a pair after the other was declared dead', () 
     expect(await runJob(meanwhile, 30_000)).toEqual([])
   })
 })
+
+it('deploys are silent once one of a pair has crashed and has been replaced', async () => {
+  const { cluster, first, second, leave } = await setUp(2)
+  first.process.crash()
+  await cluster.wait(10_000)
+  for (const stayMs of [70_000, 1000]) {
+    const replica = await cluster.start(`for-${stayMs}`, second)
+    await cluster.publish(replica, 'news', 1)
+    await cluster.wait(stayMs)
+    await leave(replica)
+    expect(replica.warnings).toEqual([])
+  }
+})

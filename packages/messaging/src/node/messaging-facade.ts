@@ -142,6 +142,7 @@ export class MessagingFacade {
         this.#undelivered.connectionChanged(member, isConnected)
         if (!isConnected) return void this.continuity.disconnected(member)
         this.continuity.connected(member)
+        this.topics.connected(member)
         this.presences.connected(member)
       },
       onProcessReplaced: (member, previous) => {

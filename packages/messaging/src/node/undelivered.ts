@@ -6,6 +6,7 @@
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
 import { pause, withTimeout } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
+import { RETENTION_MS } from '../sessions/retention.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Topics } from '../topics/topics.ts'
 import { TopicReader } from '../topics/wire.ts'
@@ -52,6 +53,8 @@ export class Undelivered {
   #isOutnumbered = false
   /** The missing members of a time without a majority, for as long as the majority depends on a single joiner. */
   #missingHalf: readonly string[] = []
+  /** When that joiner has stayed long enough to count as a replacement. */
+  #replacedAtMs = Number.POSITIVE_INFINITY
   #skipped: readonly string[] = []
   readonly #closed = new AbortController()
   readonly #reachability: Reachability
@@ -126,7 +129,8 @@ export class Undelivered {
   get missingHalf(): readonly string[] {
     const live = this.#liveMembers()
     const suspects = live.filter((member) => this.#host.memberlist.member(member)?.status === 'suspect')
-    const missing = [...new Set([...this.#missingHalf, ...this.#missing, ...suspects])]
+    const half = this.#host.system.now() < this.#replacedAtMs ? this.#missingHalf : []
+    const missing = [...new Set([...half, ...suspects])]
     return live.length - suspects.length > missing.length ? [] : missing
   }
 
@@ -343,6 +347,9 @@ export class Undelivered {
     // A member that leaves was on this side until now.
     else if (type !== 'fail') this.#forgetExpired(liveCount + Number(type === 'leave'))
     this.#isOutnumbered = !this.#isMajority(liveCount, liveCount)
+    const now = this.#host.system.now()
+    if (now >= this.#replacedAtMs) this.#missingHalf = []
+    this.#replacedAtMs = type === 'join' && !this.#isOutnumbered ? now + RETENTION_MS : Infinity
     const half = this.#isOutnumbered ? [...this.#missing] : this.#missingHalf.filter((member) => this.#dead.has(member))
     this.#missingHalf = liveCount > half.length ? [] : half
   }

@@ -10,6 +10,7 @@ import {
   encodeDeparture,
   MAX_DEPARTURES_PER_NOTICE,
   MAX_REMEMBERED_DEPARTURES,
+  REFUTATION_MS,
   remember,
 } from './departures.ts'
 
@@ -230,14 +231,15 @@ export class Witness {
   }
 
   /**
-   * Changes the cause of a crash to `absent` if it happened while the member was suspect or dead. A member that rejoins
-   * just after a crash sees the connection close at about the same time, and would otherwise conclude that it had
-   * missed nothing.
+   * Changes the cause to `absent` if the process stopped while the member was suspect or dead, or just after that. The
+   * member may have connected to it without being in its member list, and would conclude that it had missed nothing.
    */
   #asSeenBy(member: string, departure: Departure): Departure {
     const absence = this.#absences.get(member)
-    const wasAbsent = absence !== undefined && absence.sinceMs <= departure.atMs && departure.atMs <= absence.untilMs
-    return departure.cause === 'closed' && wasAbsent ? { ...departure, cause: 'absent' } : departure
+    const { cause, atMs } = departure
+    const wasAbsent = absence !== undefined && absence.sinceMs <= atMs && atMs <= absence.untilMs + REFUTATION_MS
+    // mutant: report-unlisted
+    return (cause === 'closed' || cause === 'left') && wasAbsent ? { ...departure, cause: 'absent' } : departure
   }
 
   /**

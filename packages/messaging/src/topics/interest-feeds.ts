@@ -139,11 +139,24 @@ export class InterestFeeds {
     const feed = this.#feeds.get(member)
     if (feed === undefined) return
     if (feed.state === 'idle') feed.confirmed = this.#established
-    // The failures may have preceded the crash, so the member may have published without these subscriptions.
-    if (feed.state === 'active' && feed.failures > 0) this.#topics.missed(member, feed.confirmed, this.#disturbed)
+    this.crashed(member)
     this.#reset(feed, 'dead')
     feed.disarm = this.#host.system.arm(RETENTION_MS, () => this.#expire(feed))
     this.#settle()
+  }
+
+  /** Failed updates may have preceded a crash, so that the process has published without these subscriptions. */
+  crashed(member: string): void {
+    const feed = this.#feeds.get(member)
+    if (feed?.state === 'active' && feed.failures > 0) this.#topics.missed(member, feed.confirmed, this.#disturbed)
+  }
+
+  /** Ends the backoff of a member that is reachable again. */
+  connected(member: string): void {
+    const feed = this.#feeds.get(member)
+    if (feed?.state !== 'active' || feed.failures === 0) return
+    this.#disturbed = this.#established
+    if (feed.disarm) this.restart(member)
   }
 
   left(member: string): void {

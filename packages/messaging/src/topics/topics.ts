@@ -117,6 +117,11 @@ export class Topics implements TopicsPort {
   replaced(member: string): void {
     this.#publisher.flush()
     this.#routes.replaced(member)
+    this.#subscriptions.feeds.crashed(member)
+  }
+
+  connected(member: string): void {
+    this.#subscriptions.feeds.connected(member) // mutant: resume-updates
   }
 
   /** Whether an update of the local subscriptions has ever failed to reach the member. */

@@ -1,6 +1,6 @@
 /** Generates a case from a seed: a cluster, an outage of its last member's network, and what that member does in it. */
 import { randomFrom, seedOf } from '../statistics/random.ts'
-import { edgeCases, witnessCases } from './edge-cases.ts'
+import { edgeCases, healCase, witnessCases } from './edge-cases.ts'
 
 export interface Outage {
   /** With the `tcp` transport, a fault of TCP affects packets too, which corresponds to `both`. */
@@ -45,6 +45,13 @@ export interface OutageCase {
   /** The number of additional, memberlist-only members. They are never cut off, and never stop. */
   readonly goCount?: number
   readonly job?: Job
+  /** A single message just after the outage, from the last member or from a job that has joined at its end. */
+  readonly afterHeal?: {
+    readonly sender: 'member' | 'job'
+    readonly delayMs: number
+    readonly channel: 'topic' | 'broadcast'
+    readonly ending: 'leave' | 'crash'
+  }
   readonly maxDelayMs: number
   /** Whether the only seed is a load balancer, which may send a connection back to its origin. */
   readonly isBalanced: boolean
@@ -80,6 +87,7 @@ export const MAX_NODES = 20
 /** The seeds whose outages have a complication. */
 const COMPLICATED_SEEDS = { first: 1001, last: 1500 }
 const EDGE_SEEDS = { first: 2001, last: 2300 }
+const HEAL_SEEDS = { first: 2501, last: 2700 }
 const WITNESS_SEEDS = { first: 2301, last: 2500 }
 
 const MIN_OUTAGE_MS = 1000
@@ -97,6 +105,7 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   const common = { seed, maxDelayMs: between(1, 10), isBalanced: random() < 0.25, slowValueCount: 0, dnsLagMs: 0 }
   if (seed >= EDGE_SEEDS.first && seed <= EDGE_SEEDS.last)
     return { ...common, ...edgeCases[(seed - EDGE_SEEDS.first) % edgeCases.length]!(between) }
+  if (seed >= HEAL_SEEDS.first && seed <= HEAL_SEEDS.last) return { ...common, isBalanced: false, ...healCase(between) }
   if (seed >= WITNESS_SEEDS.first && seed <= WITNESS_SEEDS.last) {
     const draw = witnessCases[(seed - WITNESS_SEEDS.first) % witnessCases.length]!
     return { ...common, isBalanced: false, ...draw(between) }

@@ -171,3 +171,23 @@ export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
     detectionLimitMs: 15_000,
   }),
 ]
+
+/** The network works again, but member lists and subscription tables have not caught up. */
+export function healCase(between: Between): EdgeCase {
+  const common = { ...staying, size: between(3, 5), senderCount: 0 }
+  const last = { delayMs: between(20, 300), ending: between(0, 1) === 1 ? 'leave' : 'crash' } as const
+  if (between(0, 1) === 1) {
+    const channel = between(0, 2) === 0 ? 'topic' : 'broadcast'
+    return {
+      ...common,
+      outage: totalOutage(between, between(2000, 5000)),
+      afterHeal: { ...last, sender: 'job', channel },
+    }
+  }
+  return {
+    ...common,
+    outage: { ...outageOf('refuse', 'tcp'), durationMs: between(1000, 8000) },
+    complication: { ...lateSubscribers, subscribeAfterMs: between(0, 500) },
+    afterHeal: { ...last, sender: 'member', channel: 'topic' },
+  }
+}

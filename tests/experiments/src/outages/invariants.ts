@@ -45,11 +45,12 @@ const invariants = {
         if (name === other.name) yield [atMs, `${observer.name} was told that ${name} is dead`]
   },
 
-  *'no-death-after-recovery'({ case: { size, outage, complication }, replicas, healMs }) {
+  *'no-death-after-recovery'({ case: { size, outage, complication }, replicas, job, healMs }) {
     if (outage === undefined || complication || !isBrief(size, outage)) return
     const { name: observer, deaths } = replicas.at(-1)!
     for (const { name, atMs } of deaths)
-      if (atMs > healMs + RECOVERY_MS) yield [atMs, `${observer} declared ${name} dead after its network had recovered`]
+      if (atMs > healMs + RECOVERY_MS && !(name === job?.name && job.state === 'crashed'))
+        yield [atMs, `${observer} declared ${name} dead after its network had recovered`]
   },
 
   *'crash-detected'({ case: { detectionLimitMs }, replicas }) {

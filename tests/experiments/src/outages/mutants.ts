@@ -255,4 +255,18 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     change: drop,
     invariant: 'crash-detected',
   },
+  {
+    name: 'connected job taken as complete',
+    wrong: 'a job that never listed a suspect member causes no gap, because that member has connected to it',
+    at: 'report-unlisted',
+    change: condition(false),
+    invariant: 'job-delivered-or-reported',
+  },
+  {
+    name: 'subscription update left in its backoff',
+    wrong: 'a publisher that reconnects, publishes and crashes skips a subscription from the outage',
+    at: 'resume-updates',
+    change: drop,
+    invariant: 'delivered-or-reported',
+  },
 ]

@@ -89,7 +89,7 @@ export class Replica {
     const { arm, random } = this.#process.options.system
     this.#stopTicking = arm(TICK_MS * (0.5 + random()), () => {
       this.work()
-      void this.#send(random() < 0.5 ? 'topic' : 'broadcast')
+      void this.send(random() < 0.5 ? 'topic' : 'broadcast')
     })
   }
 
@@ -114,14 +114,14 @@ export class Replica {
   async leave(timeoutMs: number | undefined, isQuiet: boolean = false): Promise<void> {
     this.rest()
     this.state = 'leaving'
-    if (!isQuiet) for (const channel of ['topic', 'broadcast'] as const) await this.#send(channel)
+    if (!isQuiet) for (const channel of ['topic', 'broadcast'] as const) await this.send(channel)
     this.#trace('begins to leave')
     await this.node.leave({ timeoutMs })
     this.#end('left')
   }
 
   async publishAndCrash(): Promise<void> {
-    await this.#send('topic')
+    await this.send('topic')
     this.crash()
   }
 
@@ -136,7 +136,7 @@ export class Replica {
     this.#process.crash()
   }
 
-  async #send(channel: Channel): Promise<void> {
+  async send(channel: Channel): Promise<void> {
     if (this.subscribesLate && channel === 'broadcast') return
     const id = `${this.name}/${++this.#lastId}`
     const atMs = this.#world.now

@@ -90,6 +90,15 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     await (ending === 'leave' ? job.leave(undefined) : job.publishAndCrash())
   }
 
+  async function sendLast(
+    sender: Replica,
+    { delayMs, channel, ending }: NonNullable<OutageCase['afterHeal']>,
+  ): Promise<void> {
+    await sleep(delayMs)
+    await sender.send(channel)
+    await (ending === 'leave' ? sender.leave(undefined, true) : sender.crash())
+  }
+
   async function end(replica: Replica): Promise<void> {
     const starting = ending === 'replace' ? start('successor') : undefined
     await sleep(endingAfterMs)
@@ -126,7 +135,9 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     await settle(CALM_MS)
     proxies.passingPackets = each.passingPackets
     for (const replica of replicas.slice(Math.max(0, each.size - (each.senderCount ?? SENDERS)))) replica.work()
-    await settle(CALM_MS)
+    if (each.afterHeal?.sender === 'member') await finish(world, 'a publish', affected.send('topic'))
+    // Broadcasts need not reach a member in its first 10 s.
+    await settle(each.afterHeal ? 3 * CALM_MS : CALM_MS)
 
     trace('OUTAGE BEGINS')
     const cutOff = replicas.slice(-(complication?.cutOffCount ?? 1))
@@ -149,16 +160,18 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     ended.catch(() => {})
     await runUntil(world, () => outage?.endsAtVerdict === true && affected.deaths.length > 0, outage?.durationMs ?? 0)
     if (each.job) await finish(world, 'the job', ended, SILENCE_MS)
+    if (each.afterHeal?.sender === 'job') job = await finish(world, 'a start', start('job'))
     proxies.set(undefined)
     if (outage?.isBlackhole) network.heal()
     const healMs = world.now
     trace('OUTAGE ENDS')
+    if (each.afterHeal) await finish(world, 'the last message', sendLast(job ?? affected, each.afterHeal))
     await finish(world, 'the ending', ended, SILENCE_MS)
     // The two have never met, so only service discovery can introduce them.
     if (job && successor) await finish(world, 'a join', affected.node.join([successor.address]))
     await advance(world, CALM_MS)
     for (const replica of replicas) replica.rest()
-    await advance(world, ending === 'stay' ? RECOVERY_MS : SILENCE_MS)
+    await advance(world, ending === 'stay' && !each.afterHeal ? RECOVERY_MS : SILENCE_MS)
     return judge({ case: each, replicas, goMembers, job, successor, healMs, wasReady })
   }
 
