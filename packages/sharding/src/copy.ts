@@ -274,6 +274,9 @@ export class Copy {
    * a handover with an unknown outcome, are compared by their progress.
    */
   supersedes(other: Copy): boolean {
+    // The other copy's save was in flight throughout its absence, and may have overwritten all of the successor's.
+    if (this.isContested !== other.isContested && (this.isContested ? other : this).hasUnsettledSave)
+      return this.isContested
     const isDirty = this.isDirty()
     if (isDirty !== other.isDirty()) return isDirty // mutant: prefer-changes
     // A copy that equals its base may have undone what a save with an unknown outcome wrote.

@@ -200,7 +200,9 @@ export class Entry implements CallSource {
     const run = async (): Promise<void> => {
       if (isUnwanted || this.isDraining) await this.store.findLateCommit()
       await this.store.checkpoint()
-      if (isUnwanted?.() && this.waitingCount === 0 && !this.#isStuck) this.store.copy = undefined
+      // The last load may have invalidated the copy's fencing token, so waiting calls get a new copy.
+      const mayBeFenced = this.store.copy?.hasUnfinishedCheck === true && !this.store.isNeeded
+      if (isUnwanted?.() && (this.waitingCount === 0 || mayBeFenced) && !this.#isStuck) this.store.copy = undefined
     }
     return new Promise((resolve, reject) => this.#enqueue(() => run().then(resolve, reject)))
   }

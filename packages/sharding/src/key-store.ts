@@ -192,7 +192,7 @@ export class KeyStore {
     this.hasFailedMethod = this.#wasUnreachable = false
     this.copy.changedAtMs = undefined
     if (!this.isWatching || now < this.#watchedUntilMs) return
-    if (this.isNeeded && !this.#host.rows.isVersioned) this.copy.retireAttempts()
+    if (this.isNeeded) this.copy.retireAttempts()
     this.copy.attempts = []
   }
 
@@ -204,20 +204,25 @@ export class KeyStore {
   async findLateCommit(): Promise<void> {
     const { copy } = this
     const { settings, rows, reports, isDraining } = this.#host
-    if (!copy || rows.isVersioned || !(copy.oldAttempts ?? copy.beforeContest)) return
-    if (copy.isDirty() || this.doubt() > Doubt.none) return
+    if (!copy || !(copy.oldAttempts ?? copy.beforeContest)) return
+    if (copy.isDirty()) return
+    if (this.doubt() > Doubt.none) return void (copy.oldAttempts && (await this.#check()))
     const { oldAttempts, beforeContest } = copy
     copy.hasUnfinishedCheck = true
-    const row = await this.#load().catch((error: unknown) => (isDraining ? undefined : Promise.reject(error)))
-    if (row === undefined) return oldAttempts && reports.unsettled(this.#entry.key)
-    const matches = (bytes: Uint8Array): boolean => differences(copy.fields(bytes), row.fields()).every(isTime)
+    const row = await this.#load().catch((error: unknown) =>
+      isDraining || !oldAttempts ? undefined : Promise.reject(error),
+    )
+    if (row === undefined) return rows.isVersioned ? undefined : oldAttempts && reports.unsettled(this.#entry.key)
+    const matches = (bytes: Uint8Array): boolean =>
+      differences(copy.fields(bytes), row.fields()).every((each) => isTime(each) || rows.isVersion(each))
     const now = settings.system.now()
     if (!matches(copy.snapshot()) && oldAttempts?.some(([bytes]) => matches(bytes))) {
       copy.isUnconfirmed = true
       copy.changedAtMs ??= now
-    } else if (beforeContest && isOverwritten(row.fields(), copy.fields(beforeContest), copy.known()))
+    } else if (beforeContest && isOverwritten(row.fields(), copy.fields(beforeContest), copy.known(), rows))
       reports.overwritten(this.#entry.key)
-    else if (oldAttempts && now < this.#watchedUntilMs + MAX_UNSETTLED_MS / 2) reports.unsettled(this.#entry.key)
+    else if (oldAttempts && !rows.hasVersion(row.fields()) && now < this.#watchedUntilMs + MAX_UNSETTLED_MS / 2)
+      reports.unsettled(this.#entry.key)
     copy.beforeContest = undefined
   }
 
@@ -431,6 +436,9 @@ export class KeyStore {
         throw new TypeError('save() returned 0. Return false if no row was written, and otherwise true')
     } catch (error) {
       host.unsavedStates.add(state)
+      // If this save has committed, no read-back will show what it has overwritten.
+      if (this.#suspect?.unexplained.length && !(error instanceof RefusedError) && !copy.hasUnsettledSave)
+        host.reports.possibleOverwrite(key)
       this.#recover(copy, snapshot, error, system.now() - startMs)
       if (error instanceof TimeoutError && isOutline(snapshot)) this.#holdUntil(state, error.finished)
       throw error
@@ -439,7 +447,7 @@ export class KeyStore {
     // A check that has found the same change in the row has reported it already.
     copy.beforeContest = !durable && host.partitions.mayRace && !this.#hasSameChange ? copy.base : undefined
     this.#hasSameChange = false
-    if (!durable && host.partitions.isSplit) copy.markContested(snapshot)
+    if (!durable && host.partitions.wasSplitAt(startMs)) copy.markContested(snapshot)
     copy.markSaved()
     copy.hasUnreadSave = true
     if (durable) copy.loaded = copy.base
@@ -517,6 +525,7 @@ export class KeyStore {
     const copy = this.copy!
     const doubt = this.doubt()
     const epoch = this.#epoch
+    if (copy.oldAttempts && !this.isWatching && doubt > Doubt.none) copy.attempts = copy.oldAttempts
     const isContended = this.#isContended()
     // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.
     const wasCutOff = this.#wasUnreachable && partitions.isMinority && this.#host.savedAtMs < partitions.failedAtMs

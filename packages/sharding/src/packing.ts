@@ -112,6 +112,7 @@ export class Packing {
     }
     while (failure && save && !shards.closed.aborted) {
       try {
+        await entry.store.findLateCommit()
         await entry.store.checkpoint()
         break
       } catch (error) {

@@ -9,10 +9,12 @@ import type { System } from './system.ts'
 const PAUSE_MS = 3000
 /** A pause after which this member assumes that it was declared dead, since its peers may have forgotten it. */
 const ABSENCE_MS = 15_000
-/** Time after a shorter pause within which this member learns whether it was declared dead. */
+/** Time after a pause within which this member learns whether it was declared dead. */
 const VERDICT_MS = 1000
 /** Time after meeting its first peer within which a member gives up the shards that it acquired alone. */
 const MERGE_MS = 2000
+/** Time after the end of a partition or a pause within which both holders of a key may still save it. */
+const REUNION_MS = 5000
 /** How long a failed host may still be serving, without and with a `minMembers` that stops a minority. */
 const FAILED_HOST_MS = 24 * 3_600_000
 const STOPPED_HOST_MS = 300_000
@@ -40,6 +42,7 @@ export class PartitionWatch {
   epoch = 0
   /** Until this time, saves wait to learn whether this member was declared dead. */
   verdictAtMs = 0
+  #reunitedAtMs = Number.NEGATIVE_INFINITY
   /** When a host was last declared dead. */
   failedAtMs = Number.NEGATIVE_INFINITY
 
@@ -58,6 +61,11 @@ export class PartitionWatch {
       if (this.#system.now() < untilMs) return true
       else this.#failed.delete(name)
     return this.#placement.hasSuspects
+  }
+
+  /** Like {@link isSplit}, for a save that started at this time, before the two copies of its key may have met. */
+  wasSplitAt(atMs: number): boolean {
+    return this.isSplit || atMs < this.#reunitedAtMs + REUNION_MS
   }
 
   /** Whether the ring has listed a failed host in this time, even one that failed before this member started. */
@@ -112,7 +120,8 @@ export class PartitionWatch {
     this.#polledAtWallMs = wallNow
     if (gapMs <= PAUSE_MS || !this.#placement.hasHadPeers) return // mutant: notice-pause
     if (gapMs > ABSENCE_MS) this.#absenceEpoch = ++this.epoch
-    else this.verdictAtMs = now + VERDICT_MS
+    this.verdictAtMs = now + VERDICT_MS
+    this.#reunitedAtMs = now
     this.#returned(false)
   }
 
@@ -121,6 +130,7 @@ export class PartitionWatch {
   }
 
   declaredDead(): void {
+    this.#reunitedAtMs = this.#system.now()
     this.#absenceEpoch = ++this.epoch
     this.#returned(true)
   }
@@ -145,6 +155,7 @@ export class PartitionWatch {
     } else if (failure?.hostCount && (type === 'join' || type === 'leave')) {
       this.#failed.delete(name)
       this.epoch++
+      this.#reunitedAtMs = this.#system.now()
       if (2 * hosts.filter((host) => host !== name).length <= failure.hostCount) this.#returned(false)
     } else if (type === 'leave')
       for (const each of this.#failed.values()) each.hostCount &&= Math.max(1, each.hostCount - 1)

@@ -88,6 +88,11 @@ export class RowComparison {
     }
   }
 
+  /** Whether rows are known to keep the field. So they do if they have an entry that the state has deleted. */
+  isStored({ path, before }: Difference): boolean {
+    return (before === undefined && path.length > 1) || this.#stored.has(path.join('.'))
+  }
+
   /** Whether a difference is a version that has advanced. */
   readonly isVersion = (each: Difference): boolean => hasAdvanced(each) && this.#isVersionField(each)
 
@@ -134,7 +139,8 @@ export class RowComparison {
       // A client that retries is refused by its own commit. But another holder may have made the same change.
       if (isRefused && (hadRival || next.ambiguous.length > 0)) continue
       // Of two attempts that match equally well, the later one is the likelier to have committed.
-      const isCloser = length < distance || (length === distance && closest.attempt >= 0)
+      const hasItsData = !isRefused && differences(value, row).every(this.isVersion) && !fromBase.every(this.isVersion)
+      const isCloser = hasItsData || length < distance || (length === distance && closest.attempt >= 0)
       if (next.unexplained.length > 0 || (closest.unexplained.length === 0 && !isCloser)) continue
       closest = next
       distance = length
@@ -321,18 +327,25 @@ export class RowComparison {
 export const hasOtherData = ({ unexplained }: Comparison): boolean =>
   unexplained.length > 0 && !unexplained.some(({ after }) => isEmpty(after))
 
-/** Whether a row lacks a change that was saved on top of `previous`, and has data from neither. */
-export function isOverwritten(row: unknown, previous: unknown, { base, loaded }: Known): boolean {
+/** Whether a row lacks a change that was saved on top of `previous`, other than by not storing it. */
+export function isOverwritten(row: unknown, previous: unknown, { base, loaded }: Known, rows: RowComparison): boolean {
   // The database may add ids and defaults to an item.
   const isExtended = (saved: unknown, stored: unknown): boolean => differences(saved, stored).every(isAddition)
   const isIntact = ({ before, after }: Difference): boolean =>
     Array.isArray(after)
       ? lengthOf(before) === after.length && includesAll(after, before, isExtended)
       : isPartOf(after, before)
-  const found = differences(base, row).filter((each) => !isTime(each) && !isIntact(each))
+  const found = differences(base, row).filter(
+    (each) => !isTime(each) && !isIntact(each) && each.path.join('.') !== rows.tokenPath,
+  )
+  // A later version was written on top of the save.
+  if (found.some(rows.isVersion)) return false
   const isForeign = ({ path, before, after }: Difference): boolean =>
     [previous, loaded].every((state) => !isEqual(after, at(state, path))) && !includesAll(before, after)
-  return found.some(isForeign) && found.some((each) => !isSameIn(previous, each) && !isAddition(each))
+  return (
+    found.some((each) => isForeign(each) || rows.isStored(each)) &&
+    found.some((each) => !isSameIn(previous, each) && (each.before === undefined || !isAddition(each)))
+  )
 }
 
 export const isEmpty = (value: unknown): boolean =>
