@@ -190,8 +190,9 @@ export class StatusChanges {
     const { suspicions, policy, table, tuning } = this.#context
     if (suspicions.isShortened(suspicion, now)) return true
     if (!policy.verifiedDeaths) return false
-    // A Go member may be beyond a partition together with the suspect. It has its own suspicion timeout.
-    if (this.#isAmongGoMembers()) return true
+    // A Go member, perhaps a new one, may be beyond a partition together with the suspect. The death of a single
+    // suspect is harmless only if a Go member on this side would gossip it too.
+    if (this.#isAmongGoMembers() && (suspicions.peakSize > 1 || !this.#isAmongGoMembers(isAlivePeer))) return true
     // In a pair, only the accused can receive the verdict.
     if (table.size <= 2) return false
     // Members that are cut off together answer and confirm each other.
@@ -358,11 +359,11 @@ export class StatusChanges {
    * Returns whether a live Go member is known. hearsay members are recognized by their clock-based incarnations, so
    * this is always false if the local member's incarnation is not clock-based.
    */
-  #isAmongGoMembers(): boolean {
+  #isAmongGoMembers(isIncluded: typeof isAlivePeer = isLive): boolean {
     const { table } = this.#context
     const isOfHearsay = (peer: PeerIndex): boolean => startedAtMs(table.incarnation(peer)) !== undefined
     if (!isOfHearsay(table.selfIndex)) return false
-    for (const peer of indices(table)) if (isLive(table, peer) && !isOfHearsay(peer)) return true
+    for (const peer of indices(table)) if (isIncluded(table, peer) && !isOfHearsay(peer)) return true
     return false
   }
 
