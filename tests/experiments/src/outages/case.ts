@@ -42,8 +42,10 @@ export interface Job {
 export interface OutageCase {
   readonly seed: number
   readonly size: number
-  /** The number of additional, memberlist-only members. They are never cut off, and never stop. */
+  /** The number of additional, memberlist-only members. They never stop. */
   readonly goCount?: number
+  /** Whether the outage affects the memberlist-only members instead. */
+  readonly isGoCutOff?: boolean
   readonly job?: Job
   /** A single message just after the outage, from the last member or from a job that has joined at its end. */
   readonly afterHeal?: {

@@ -176,7 +176,16 @@ export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
 export function healCase(between: Between): EdgeCase {
   const common = { ...staying, size: between(3, 5), senderCount: 0 }
   const last = { delayMs: between(20, 300), ending: between(0, 1) === 1 ? 'leave' : 'crash' } as const
-  if (between(0, 1) === 1) {
+  const kind = between(0, 3)
+  // The outage ends just as a verdict is gossiped, to members that verify it or to members that do not.
+  const atVerdict = {
+    ...staying,
+    senderCount: 0,
+    outage: { ...outageOf('drop', 'both'), durationMs: 60_000, endsAtVerdict: true },
+  }
+  if (kind === 0) return { ...atVerdict, size: 1, goCount: between(0, 9) === 0 ? 48 : 2 }
+  if (kind === 1) return { ...atVerdict, size: 2, goCount: 1, isGoCutOff: true }
+  if (kind === 2) {
     const channel = between(0, 2) === 0 ? 'topic' : 'broadcast'
     return {
       ...common,
@@ -186,8 +195,8 @@ export function healCase(between: Between): EdgeCase {
   }
   return {
     ...common,
-    outage: { ...outageOf('refuse', 'tcp'), durationMs: between(1000, 8000) },
-    complication: { ...lateSubscribers, subscribeAfterMs: between(0, 500) },
+    outage: { ...outageOf('refuse', 'tcp'), durationMs: between(20, between(0, 1) === 1 ? 200 : 8000) },
+    complication: lateSubscribers,
     afterHeal: { ...last, sender: 'member', channel: 'topic' },
   }
 }

@@ -161,7 +161,9 @@ const pairs = <Member>(members: readonly Member[]): Pair<Member>[] =>
   members.flatMap((a) => members.flatMap((b) => (a === b ? [] : [[a, b] as const])))
 
 /** Returns the pairs that a probe could connect throughout: by UDP, by TCP, or through a third member. */
-function connectedPairs({ case: { outage, complication }, replicas, goMembers }: Outcome): Pair<Replica | GoMember>[] {
+function connectedPairs({ case: each, replicas, goMembers }: Outcome): Pair<Replica | GoMember>[] {
+  const { outage, complication, isGoCutOff } = each
+  if (isGoCutOff) return pairs(replicas)
   const isIsolated = outage?.protocol === 'both' && (!outage.isOneLink || complication !== undefined)
   const split = isIsolated ? -(complication?.cutOffCount ?? 1) : 0
   const members = [...goMembers, ...replicas]

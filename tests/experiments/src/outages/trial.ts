@@ -96,6 +96,8 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
   ): Promise<void> {
     await sleep(delayMs)
     await sender.send(channel)
+    // The write reopens the connections.
+    if (sender !== job) await sender.fill(1).then(() => sleep(50))
     await (ending === 'leave' ? sender.leave(undefined, true) : sender.crash())
   }
 
@@ -142,9 +144,10 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     trace('OUTAGE BEGINS')
     const cutOff = replicas.slice(-(complication?.cutOffCount ?? 1))
     const others = replicas.slice(0, -cutOff.length)
+    const behind = each.isGoCutOff ? goMembers : cutOff
     if (outage?.isBlackhole) for (const { address } of others) network.cut(affected.address, address)
     else if (outage)
-      proxies.set({ ...outage, addresses: cutOff.map(({ address }) => address), peer: replicas[0]!.address })
+      proxies.set({ ...outage, addresses: behind.map(({ address }) => address), peer: replicas[0]!.address })
     const groups = {
       'one cut off': [affected],
       'all cut off': cutOff,
@@ -158,7 +161,11 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     const endAll = (): Promise<unknown> => Promise.all(stopping.map(end))
     const ended = each.job ? runJob(each.job).then(endAll) : endAll()
     ended.catch(() => {})
-    await runUntil(world, () => outage?.endsAtVerdict === true && affected.deaths.length > 0, outage?.durationMs ?? 0)
+    await runUntil(
+      world,
+      () => outage?.endsAtVerdict === true && behind.at(-1)!.deaths.length > 0,
+      outage?.durationMs ?? 0,
+    )
     if (each.job) await finish(world, 'the job', ended, SILENCE_MS)
     if (each.afterHeal?.sender === 'job') job = await finish(world, 'a start', start('job'))
     proxies.set(undefined)
