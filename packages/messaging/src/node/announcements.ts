@@ -270,7 +270,7 @@ export class Announcements {
   #rejoined(name: string): void {
     const { messaging } = this.#host
     const first = this.#firstSeen.get(name)
-    if (first === undefined || messaging.isConnected(name) || !this.#isRecent(this.#broadcastAtMs)) return
+    if (first === undefined || messaging.isConnected(name) || this.#broadcastAtMs === undefined) return
     first.beforeReturnMs = this.#broadcastAtMs
     // Connects, because the handshake shows whether the member has restarted.
     if (messaging.process(name)) messaging.open(name)
@@ -282,17 +282,9 @@ export class Announcements {
    * other's member lists, so their broadcasts skip each other for a while.
    */
   #notifySkipped(name: string, atMs: number | undefined): void {
-    if (!this.#isRecent(atMs)) return
+    if (atMs === undefined) return
     const announcement = { digest: digestOf(this.#liveNames()), skippedAgoMs: this.#host.system.now() - atMs }
     this.#request(name, announcement, undefined).catch(() => {})
-  }
-
-  /**
-   * Whether a time is within the catch-up window. A member that is unknown for longer has been declared dead, and
-   * checks for gaps on its return.
-   */
-  #isRecent(atMs: number | undefined): atMs is number {
-    return atMs !== undefined && this.#host.system.now() - atMs <= CATCH_UP_AFTER_MS
   }
 
   /**

@@ -88,6 +88,8 @@ export class Continuity {
   readonly #silent = new Map<string, Silent>()
   /** When each process last reported, by packet, that this member has not acknowledged its messages. */
   readonly #backlogs = new Map<string, number>()
+  /** For each member, the process that has reported a backlog without ever having connected. */
+  readonly #unconnectedSenders = new Map<string, string>()
   readonly #closes = new Map<string, Close>()
   /** For each member, the time of a connection loss that does not show when its process stopped. */
   readonly #doubtedCloses = new Map<string, number>()
@@ -113,16 +115,20 @@ export class Continuity {
       isLive: (member) => this.#isLive(member),
       isConnected: (member) => messaging.isConnected(member),
       isBroken: (member) => messaging.process(member)?.closedAtMs !== undefined,
-      hasLostSender: (member, sinceMs) =>
+      hasLostSender: (member, sinceMs, untilMs) =>
         Array.from(this.#closes).some(
-          ([sender, { atMs }]) => sender !== member && atMs >= sinceMs && messaging.process(sender)?.hasSent,
+          ([sender, { atMs }]) =>
+            sender !== member && atMs >= sinceMs && atMs <= untilMs && this.#isUnreportedSender(sender),
         ),
       sendLossNotice: (member) => memberlist.sendNotice(member, messaging.notice('loss')),
     })
     memberlist.onNotice((from, notice) => {
       const kind = memberlist.member(from) && noticeKindOf(notice)
       if (kind === 'loss') this.#raise(from, runOf(notice))
-      else if (kind === 'backlog') remember(this.#backlogs, keyOf(from, runOf(notice)), system.now())
+      if (kind !== 'backlog') return
+      const run = runOf(notice)
+      remember(this.#backlogs, keyOf(from, run), system.now())
+      if (messaging.process(from)?.run !== run) remember(this.#unconnectedSenders, from, run)
     })
     memberlist.on('member', (event) => this.#memberChanged(event))
   }
@@ -133,6 +139,7 @@ export class Continuity {
   connected(member: string): void {
     const run = this.#host.messaging.process(member)?.run
     if (run === undefined || !this.#isLive(member)) return
+    this.#settleUnconnected(member)
     this.witness.connected(member)
     void this.#catchUp(member)
     const close = this.#closes.get(member)
@@ -354,8 +361,23 @@ export class Continuity {
     this.#isIsolated = false
   }
 
+  /** Called when a member has died or connected. A backlog is lost unless its process is the one that has connected. */
+  #settleUnconnected(member: string): void {
+    const run = this.#unconnectedSenders.get(member)
+    this.#unconnectedSenders.delete(member)
+    if (run !== undefined && run !== this.#host.messaging.process(member)?.run) this.senderGone(member, run)
+  }
+
+  /** Whether a member has sent messages, and would still have to be reported if it has crashed. */
+  #isUnreportedSender(member: string): boolean {
+    const { memberlist, messaging } = this.#host
+    const status = memberlist.member(member)?.status
+    return status !== undefined && status !== 'left' && messaging.process(member)?.hasSent === true
+  }
+
   #died(member: string): void {
     const { messaging, system } = this.#host
+    this.#settleUnconnected(member)
     this.witness.died(member)
     this.#isIsolated = this.#liveMembers().length === 0
     const process = messaging.process(member)

@@ -196,7 +196,7 @@ export class MessagingFacade {
   close(): void {
     this.presences.close()
     this.#absence.close()
-    this.continuity.close(this.#undelivered.close())
+    this.continuity.close(this.#undelivered.close(this.continuity.witness.unreported()))
     this.messaging.close()
   }
 

@@ -55,6 +55,8 @@ export class Undelivered {
   #missingHalf: readonly string[] = []
   /** When that joiner has stayed long enough to count as a replacement. */
   #replacedAtMs = Number.POSITIVE_INFINITY
+  /** The members that were missing when the majority was first lost. */
+  #formerHalf: readonly string[] = []
   #skipped: readonly string[] = []
   readonly #closed = new AbortController()
   readonly #reachability: Reachability
@@ -105,6 +107,10 @@ export class Undelivered {
 
   /** Called when a call stops waiting for a member's acknowledgement, before the call resolves. */
   released(member: string): void {
+    const { memberlist, messaging } = this.#host
+    // The caller may end the process before the watch begins.
+    if (!this.#released.has(member) && isLive(memberlist.member(member)?.status))
+      memberlist.sendNotice(member, messaging.notice('backlog'))
     this.#released.add(member)
     this.#checkMajority()
     this.#checkWitnesses()
@@ -287,11 +293,18 @@ export class Undelivered {
     this.#warnedOf = []
   }
 
-  /** Warns of the messages that closing discards, and returns the members that lack them. */
-  close(): string[] {
+  /**
+   * Warns of the messages that closing discards, and returns the members that lack them. `unreported` may lack those of
+   * other senders, which counts if they were half of the cluster, since they then take the outage for a crash.
+   */
+  close(unreported: readonly string[]): string[] {
     this.#closed.abort()
     const counts = this.#counts()
-    for (const member of [...this.#unconfirmed, ...this.#skipped])
+    for (const member of [
+      ...this.#unconfirmed,
+      ...this.#skipped,
+      ...unreported.filter((each) => this.#formerHalf.includes(each)),
+    ])
       if (!counts.has(member) && this.#host.memberlist.member(member)?.status !== 'left') counts.set(member, 1)
     if (counts.size > 0) this.#host.reports.undelivered(counts)
     return Array.from(counts.keys())
@@ -348,6 +361,8 @@ export class Undelivered {
     else if (type !== 'fail') this.#forgetExpired(liveCount + Number(type === 'leave'))
     this.#isOutnumbered = !this.#isMajority(liveCount, liveCount)
     const now = this.#host.system.now()
+    if (this.#isOutnumbered && this.#formerHalf.every((member) => !this.#dead.has(member)))
+      this.#formerHalf = [...this.#missing]
     if (now >= this.#replacedAtMs) this.#missingHalf = []
     this.#replacedAtMs = type === 'join' && !this.#isOutnumbered ? now + RETENTION_MS : Infinity
     const half = this.#isOutnumbered ? [...this.#missing] : this.#missingHalf.filter((member) => this.#dead.has(member))

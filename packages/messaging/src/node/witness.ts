@@ -46,8 +46,8 @@ export interface WitnessHost {
   isConnected(member: string): boolean
   /** Whether the last connection to the member was closed abruptly. */
   isBroken(member: string): boolean
-  /** Whether the connection of a sender other than `member` has closed abruptly since a time, and is still closed. */
-  hasLostSender(member: string, sinceMs: number): boolean
+  /** Whether the connection of a sender other than `member` has closed abruptly in a period, without a verdict yet. */
+  hasLostSender(member: string, sinceMs: number, untilMs: number): boolean
   /** Notifies a member by packet that it lacks messages, for the case that only connections fail. */
   sendLossNotice(member: string): void
   /** Returns the members that have not acknowledged this member's broadcasts, topic messages or gaps. */
@@ -176,6 +176,17 @@ export class Witness {
     if (this.#handover === 'due') for (const member of lacking) this.#host.sendLossNotice(member)
   }
 
+  /** The absent members that have missed the stop of a sender, unless another witness has taken that over. */
+  unreported(): string[] {
+    if (this.#handover === 'done') return []
+    const hasMissed = (member: string, sinceMs: number): boolean =>
+      this.#senders.some((each) => each.member !== member && each.atMs >= sinceMs) ||
+      this.#host.hasLostSender(member, sinceMs, Infinity)
+    return Array.from(this.#absences).flatMap(([member, { sinceMs, untilMs }]) =>
+      untilMs === Infinity && hasMissed(member, sinceMs) ? [member] : [],
+    )
+  }
+
   /** Whether the report of undelivered messages has been sent, and no member has acknowledged it yet. */
   get isHandoverUnconfirmed(): boolean {
     return this.#handover === 'sent'
@@ -268,7 +279,7 @@ export class Witness {
     const absent = Array.from(this.#absences).flatMap(([member, { hasMissedDeparture, sinceMs, untilMs }]) => {
       // This member will be gone before it can declare that sender dead.
       // mutant: pass-on-lost-sender
-      const isPending = untilMs === Infinity && this.#host.hasLostSender(member, sinceMs)
+      const isPending = this.#host.hasLostSender(member, sinceMs, untilMs + REFUTATION_MS)
       return isPending || (hasMissedDeparture && !isLive(member)) ? [member] : []
     })
     const owed = new Set([...lacking, ...unnotified.filter(isLive), ...absent]) // mutant: hand-over-debts

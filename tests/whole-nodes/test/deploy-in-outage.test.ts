@@ -1,0 +1,85 @@
+// Goal: a deploy or a stop of the witnesses during an outage hides no lost message. Method: whole nodes on virtual time.
+import { expect, it } from 'vitest'
+import { Sidecar } from './sidecar.ts'
+import { Cluster, type Member } from './topic-cluster.ts'
+
+const GAP = expect.stringMatching(/^gap of /)
+
+async function setUp() {
+  const cluster = new Cluster()
+  const sidecar = new Sidecar()
+  const witness = await cluster.start('witness')
+  const absent = await cluster.start('absent', witness, { sidecar })
+  const heard = await cluster.listen(absent, 'news')
+  await cluster.wait(12_000)
+  const leave = ({ node, process }: Member) => cluster.finish(node.leave().then(() => process.crash()))
+  const deploy = async () => {
+    const successor = await cluster.start('successor', undefined, { join: [witness.node.address, absent.node.address] })
+    await cluster.wait(1000)
+    await leave(witness)
+    return successor
+  }
+  const runJob = async () => {
+    const job = await cluster.start('job', witness)
+    await cluster.publish(job, 'news', 'lost')
+    return job
+  }
+  return { cluster, sidecar, witness, heard, leave, deploy, runJob }
+}
+
+it('a successor reports a broadcast that is more than a minute old', async () => {
+  const { cluster, sidecar, heard, deploy } = await setUp()
+  sidecar.stop('refused', false)
+  await cluster.wait(15_000)
+  await cluster.finish((await deploy()).node.broadcast('lost', { to: 'all' }))
+  await cluster.wait(70_000)
+  sidecar.start()
+  await cluster.wait(60_000)
+  expect(heard).toContain('gap of successor')
+})
+
+it('a witness that leaves just after the outage passes on a crashed job', async () => {
+  const { cluster, sidecar, heard, deploy, runJob } = await setUp()
+  sidecar.stop('refused', false)
+  await cluster.wait(8000)
+  ;(await runJob()).process.crash()
+  sidecar.start()
+  await deploy()
+  await cluster.wait(30_000)
+  expect(heard).toContainEqual(GAP)
+})
+
+it('a sender that exits as soon as a stalled publish resolves has announced its backlog', async () => {
+  const { cluster, sidecar, witness, heard } = await setUp()
+  await cluster.start('third', witness)
+  await cluster.publish(witness, 'news', 'before')
+  await cluster.wait(2000)
+  sidecar.stop('dropped', true)
+  await cluster.publish(witness, 'news', 'lost')
+  witness.process.crash()
+  await cluster.wait(17_000)
+  sidecar.start()
+  await cluster.wait(30_000)
+  expect(heard).toContainEqual(GAP)
+})
+
+it('the backlog of a job that never connected causes a gap without a witness', async () => {
+  const { cluster, sidecar, heard, runJob } = await setUp()
+  sidecar.stop('dropped', true)
+  const job = await runJob()
+  await cluster.wait(1000)
+  job.process.crash()
+  await cluster.wait(15_000)
+  expect(heard).toContain('gap of job')
+})
+
+it('the last witness of a job warns if it stops before the outage has ended', async () => {
+  const { cluster, sidecar, witness, leave, runJob } = await setUp()
+  sidecar.stop('refused', false)
+  await cluster.wait(15_000)
+  const job = await runJob()
+  await cluster.wait(65_000)
+  await leave(job)
+  await leave(witness)
+  expect(witness.warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
+})
