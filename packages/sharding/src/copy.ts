@@ -274,16 +274,15 @@ export class Copy {
    * a handover with an unknown outcome, are compared by their progress.
    */
   supersedes(other: Copy): boolean {
-    // The other copy's save was in flight throughout its absence, and may have overwritten all of the successor's.
-    if (this.isContested !== other.isContested && (this.isContested ? other : this).hasUnsettledSave)
-      return this.isContested
+    const [earlier, later] = this.#syncedAtMs > other.#syncedAtMs ? [other, this] : [this, other]
+    // A save that was in flight throughout its holder's absence may have overwritten all of the successor's.
+    if (later.isContested && !earlier.isContested && earlier.hasUnsettledSave) return later === this
     const isDirty = this.isDirty()
     if (isDirty !== other.isDirty()) return isDirty // mutant: prefer-changes
     // A copy that equals its base may have undone what a save with an unknown outcome wrote.
     if (!isDirty && this.hasUnsettledSave !== other.hasUnsettledSave) return this.hasUnsettledSave
     if (this.#origin === other.#origin)
       return (this.#revision - other.#revision || this.callCount - other.callCount) > 0
-    const later = this.#syncedAtMs > other.#syncedAtMs ? this : other
     return (later === this) !== (later.#isLoadedAlone && this.#settings.save === undefined)
   }
 
@@ -309,6 +308,8 @@ export class Copy {
       isSameBytes(each, bytes) ? snapshot : migrated(each, this.#key, this.#settings)
     this.base &&= convert(this.base)
     this.loaded &&= convert(this.loaded)
+    this.beforeContest &&= convert(this.beforeContest)
+    this.oldAttempts &&= this.oldAttempts.map(([each, isRefused]) => [convert(each), isRefused])
     this.#inherited &&= convert(this.#inherited)
     this.attempts = this.attempts.map(([each, isRefused]) => [convert(each), isRefused])
     return this.state

@@ -206,24 +206,30 @@ export class KeyStore {
     const { settings, rows, reports, isDraining } = this.#host
     if (!copy || !(copy.oldAttempts ?? copy.beforeContest)) return
     if (copy.isDirty()) return
-    if (this.doubt() > Doubt.none) return void (copy.oldAttempts && (await this.#check()))
-    const { oldAttempts, beforeContest } = copy
+    const { oldAttempts } = copy
+    const loadFailed = (error: unknown): undefined => {
+      if (oldAttempts && !isDraining) throw error
+      if (!rows.isVersioned) reports.unsettled(this.#entry.key)
+    }
+    if (this.doubt() > Doubt.none) return void (await this.#check().catch(loadFailed))
     copy.hasUnfinishedCheck = true
-    const row = await this.#load().catch((error: unknown) =>
-      isDraining || !oldAttempts ? undefined : Promise.reject(error),
-    )
-    if (row === undefined) return rows.isVersioned ? undefined : oldAttempts && reports.unsettled(this.#entry.key)
+    const row = await this.#load().catch(loadFailed)
+    if (row === undefined) return
     const matches = (bytes: Uint8Array): boolean =>
       differences(copy.fields(bytes), row.fields()).every((each) => isTime(each) || rows.isVersion(each))
     const now = settings.system.now()
     if (!matches(copy.snapshot()) && oldAttempts?.some(([bytes]) => matches(bytes))) {
       copy.isUnconfirmed = true
       copy.changedAtMs ??= now
-    } else if (beforeContest && isOverwritten(row.fields(), copy.fields(beforeContest), copy.known(), rows))
-      reports.overwritten(this.#entry.key)
+    } else if (this.#isOverwritten(copy, row)) reports.overwritten(this.#entry.key)
     else if (oldAttempts && !rows.hasVersion(row.fields()) && now < this.#watchedUntilMs + MAX_UNSETTLED_MS / 2)
       reports.unsettled(this.#entry.key)
     copy.beforeContest = undefined
+  }
+
+  #isOverwritten(copy: Copy, row: Copy): boolean {
+    if (copy.beforeContest === undefined || copy.isDirty()) return false
+    return isOverwritten(row.fields(), copy.fields(copy.beforeContest), copy.known(), this.#host.rows)
   }
 
   /**
@@ -445,7 +451,8 @@ export class KeyStore {
     }
     host.unsavedStates.delete(state)
     // A check that has found the same change in the row has reported it already.
-    copy.beforeContest = !durable && host.partitions.mayRace && !this.#hasSameChange ? copy.base : undefined
+    copy.beforeContest =
+      !durable && !host.rows.isVersioned && host.partitions.mayRace && !this.#hasSameChange ? copy.base : undefined
     this.#hasSameChange = false
     if (!durable && host.partitions.wasSplitAt(startMs)) copy.markContested(snapshot)
     copy.markSaved()
@@ -525,7 +532,9 @@ export class KeyStore {
     const copy = this.copy!
     const doubt = this.doubt()
     const epoch = this.#epoch
-    if (copy.oldAttempts && !this.isWatching && doubt > Doubt.none) copy.attempts = copy.oldAttempts
+    // After an absence or a long time, a row that equals an old attempt is more likely somebody else's.
+    const isRecent = !this.#host.isDraining && settings.system.now() < this.#watchedUntilMs + MAX_UNSETTLED_MS
+    if (copy.oldAttempts && !this.isWatching && doubt === Doubt.partition && isRecent) copy.attempts = copy.oldAttempts
     const isContended = this.#isContended()
     // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.
     const wasCutOff = this.#wasUnreachable && partitions.isMinority && this.#host.savedAtMs < partitions.failedAtMs
@@ -539,6 +548,8 @@ export class KeyStore {
     const verdict = await this.#judge(copy, reading, hadRival)
     if (verdict === 'current') copy.doubt = Doubt.none
     else if (verdict === 'stale') {
+      if (hadRival ? reading.attempt >= 0 && !rows.isVersioned : this.#isOverwritten(copy, row))
+        reports.overwritten(this.#entry.key)
       // Only a member that was declared dead has certainly shared its keys.
       if (doubt < Doubt.absence) copy.isContested = false
       this.install(row, epoch)

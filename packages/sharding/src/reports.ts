@@ -77,7 +77,7 @@ export class Reports {
   unsettled(key: string): void {
     const { logger, name } = this.#settings
     const message =
-      'a key was saved and dropped, but an earlier save that failed may still overwrite its row; make save conditional'
+      'a key was saved and dropped, but an earlier save that failed, or one of a failed host, may overwrite its row; make save conditional'
     logger.warn(message, { state: name, key, code: 'HEARSAY_SHARDING_CALLBACK_FAILED' })
   }
 

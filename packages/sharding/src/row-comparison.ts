@@ -272,13 +272,16 @@ export class RowComparison {
     })
   }
 
-  /** Whether a row has the copy's unsaved changes, but only in numbers, which another holder may have counted too. */
+  /** Whether a row has the copy's unsaved changes, but only in scalars, which another holder may have counted too. */
   mayBeCoincidence(row: unknown, { base, loaded, current, attempts }: Known): boolean {
     const unsaved = [current, ...attempts.map(({ value }) => value)]
     const isShared = ({ path, after }: Difference): boolean =>
       !isEqual(after, at(loaded, path)) && unsaved.some((state) => isEqual(after, at(state, path)))
     const shared = differences(base, row).filter((each) => isShared(each) && !this.isVersion(each))
-    return shared.length > 0 && shared.every((each) => typeof each.after === 'number' && !isTime(each))
+    return (
+      shared.every(({ after }) => isScalar(after)) &&
+      shared.some((each) => typeof each.after === 'number' && !isTime(each))
+    )
   }
 
   /** Whether a row has data of an unsaved change, or may hide it. The base's version omits `versionLag` saves. */

@@ -85,3 +85,41 @@ it('a key whose load throws is still unloaded after a crash', async () => {
   await stage.cluster.wait(400_000)
   expect(caller.rooms.metrics().keys + other.rooms.metrics().keys).toBe(0)
 })
+
+it("a returning host's saved copy does not win against changes whose save is failing", async () => {
+  const stage = scene()
+  const { cluster, database } = stage
+  let isDown = false
+  const save = (key: string, room: Room) => (isDown ? fail() : stage.save(key, room))
+  const { caller, other, holder, key, append } = await setUp(stage, { save })
+  cluster.isolate(holder, [caller, other])
+  await cluster.wait(20_000)
+  await stage.finish(holder.rooms.for(key).append(1))
+  await cluster.wait(6000)
+  isDown = true
+  await append(2)
+  await cluster.wait(5000)
+  cluster.network.heal()
+  await cluster.wait(30_000)
+  isDown = false
+  await cluster.wait(10_000)
+  expect(database.get(key)!.ops).toEqual([1, 2])
+})
+
+it('a correction that equals a save from ten minutes ago is not taken for its late commit', async () => {
+  const stage = scene()
+  const { cluster, database, finish } = stage
+  let saveCount = 0
+  const save = (key: string, room: Room) => (saveCount++ === 0 ? fail() : stage.save(key, room))
+  const { caller, other, key, append } = await setUp(stage, { save, idleMs: 3_600_000 })
+  await append(1)
+  await cluster.wait(6000)
+  await append(2)
+  await cluster.wait(600_000)
+  database.set(key, { ops: [1] })
+  other.process.pause(20_000)
+  await cluster.wait(30_000)
+  await finish(caller.rooms.for(key).read())
+  await cluster.wait(10_000)
+  expect(database.get(key)!.ops).toEqual([1])
+})
