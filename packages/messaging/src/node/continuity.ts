@@ -476,9 +476,13 @@ export class Continuity {
       return process?.run === run ? process : undefined
     }
     const ending = (): Ending | undefined => this.#endings.get(keyOf(member, run))
-    // A process that was connected to this member had it in its member list, and reported any undelivered messages when
-    // it left.
-    if (cause === 'left') return current() || ending() ? undefined : this.#raise(member, run)
+    if (cause === 'left') {
+      // A process that has sent to this member had it in its member list, and reported any undelivered messages when it
+      // left. A connection alone does not show that, because this member may have opened it.
+      // mutant: report-unlisted
+      const wasListed = current()?.hasSent ?? ending() !== undefined
+      return wasListed || ending()?.hasCrashed ? undefined : this.senderGone(member, run)
+    }
     const isSameTime = (closedAtMs: number | undefined): boolean =>
       closedAtMs !== undefined && (cause === 'vanished' || Math.abs(closedAtMs - atMs) <= CLOSE_TOLERANCE_MS)
     const isExplained = (): boolean =>

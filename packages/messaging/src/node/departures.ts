@@ -19,8 +19,9 @@ export const REFUTATION_MS = 2000
 /**
  * The reason for notifying a member:
  * - `missed`: the process had messages for it.
- * - `absent`: the process left or crashed while the member was dead or suspect.
- * - `left`: the process left just after the member's return, possibly without having it in its member list.
+ * - `absent`: the process left while the member was declared dead, or crashed while it was dead or suspect.
+ * - `left`: the process left while the member was suspect or just after its return, possibly without having it in its
+ *   member list.
  * - `closed`: the process crashed, and its connection to the reporting member was closed at that time.
  * - `vanished`: the process was replaced or stayed dead, and the reporting member did not see when it stopped.
  */

@@ -242,15 +242,14 @@ export class Witness {
   }
 
   /**
-   * Changes the cause to `absent` if the process stopped while the member was suspect or dead, or just after that. The
+   * Changes the cause to `absent` if the process crashed while the member was suspect or dead, or just after that. The
    * member may have connected to it without being in its member list, and would conclude that it had missed nothing.
    */
   #asSeenBy(member: string, departure: Departure): Departure {
     const absence = this.#absences.get(member)
     const { cause, atMs } = departure
     const wasAbsent = absence !== undefined && absence.sinceMs <= atMs && atMs <= absence.untilMs + REFUTATION_MS
-    // mutant: report-unlisted
-    return (cause === 'closed' || cause === 'left') && wasAbsent ? { ...departure, cause: 'absent' } : departure
+    return cause === 'closed' && wasAbsent ? { ...departure, cause: 'absent' } : departure
   }
 
   /**

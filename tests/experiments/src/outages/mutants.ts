@@ -259,7 +259,7 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     name: 'connected job taken as complete',
     wrong: 'a job that never listed a suspect member causes no gap, because that member has connected to it',
     at: 'report-unlisted',
-    change: condition(false),
+    change: code('(current() ?? ending()) !== undefined'),
     invariant: 'job-delivered-or-reported',
   },
   {

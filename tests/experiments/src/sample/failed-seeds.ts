@@ -81,6 +81,11 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: nodes, seeds: [9], reason: 'an old snapshot resurrected deleted keys' },
   { command: delivery, seeds: [395, 409, 437, 489], reason: 'needless gaps, and a slow dial delayed every publish' },
   { command: delivery, seeds: [701], reason: 'a publish waited for the start of a member whose join was slow' },
+  {
+    command: delivery,
+    seeds: [5, 30, 34, 106, 143, 201, 262, 373, 377],
+    reason: 'a leave just after a refuted suspicion caused a gap',
+  },
   { command: delivery, seeds: [812], reason: 'a quick restart erased the record of a complete leave' },
   { command: clocks, seeds: [1], reason: 'a value from another key was lost in a key that had been deleted' },
   { command: clocks, seeds: [3, 25], reason: 'a deleted counter could not be written back' },
