@@ -224,7 +224,8 @@ export class StatusChanges {
     if (confirmedBy.length === 0) return
     const { table, tuning, out, random } = this.#context
     const messages = [accuser, ...confirmedBy].map((from): Suspect => ({ type: 'suspect', incarnation, node, from }))
-    for (const peer of pickPeers(table, tuning.gossip.nodes, (each) => isAlivePeer(table, each), random))
+    const count = tuning.gossip.nodes * tuning.gossip.retransmitMultiplier
+    for (const peer of pickPeers(table, count, (each) => isAlivePeer(table, each), random))
       out.send(table.endpoint(peer), messages, 'gossip')
   }
 
