@@ -230,3 +230,13 @@ it('a subscriber gets a gap if a job came and went beside a Go minority that has
   await cluster.wait(120_000)
   expect(heard).toEqual(['gap of go-0'])
 })
+
+it.each([1000, 90_000])('the only hearsay member warns if it publishes after %i ms of an outage', async (ms) => {
+  const { cluster, sidecar, proxied, leave } = await setUp(2)
+  await cluster.publish(proxied, 'news', 'before')
+  sidecar.stop('refused', false)
+  await cluster.wait(ms)
+  await cluster.publish(proxied, 'news', 'lost')
+  await leave(proxied)
+  expect(proxied.warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
+})

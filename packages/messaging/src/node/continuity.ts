@@ -178,8 +178,12 @@ export class Continuity {
   async disconnected(member: string): Promise<void> {
     const { memberlist, messaging, system } = this.#host
     const { signal } = this.#closed
-    const { run, closedAtMs } = messaging.process(member) ?? {}
-    if (run === undefined || closedAtMs === undefined) return
+    const process = messaging.process(member)
+    if (process?.closedAtMs === undefined) return
+    const { run, closedAtMs, hasSent } = process
+    // A sender that stops before it has refuted its death is not declared dead again.
+    if (hasSent && memberlist.member(member)?.status === 'dead')
+      this.#reportUnlessRefuted(this.#crashed(member, process), process)
     remember(this.#closes, member, { run, atMs: closedAtMs })
     if (!this.#liveMembers().some((other) => messaging.isConnected(other)))
       this.#alone = { sinceMs: this.#isCatchingUp ? this.#alone!.sinceMs : closedAtMs, asksUntilMs: Infinity }

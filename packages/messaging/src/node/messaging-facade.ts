@@ -188,7 +188,10 @@ export class MessagingFacade {
   /** Called during a leave. Tests whether the last messages were routed with a current view of the cluster. */
   async confirmContact(signal: AbortSignal): Promise<void> {
     if (!this.#undelivered.isSender) return
-    this.#refreshed ??= this.#announcements.refreshMembers(signal).then((missing) => this.#undelivered.skipped(missing))
+    this.#refreshed ??= Promise.all([
+      this.#announcements.refreshMembers(signal),
+      this.#absence.confirmContact(signal),
+    ]).then((missing) => this.#undelivered.skipped(missing.flat()))
     await Promise.all([this.#refreshed, this.#undelivered.confirmContact(signal)])
   }
 

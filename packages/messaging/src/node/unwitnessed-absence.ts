@@ -3,6 +3,7 @@
  * can join through them, publish and leave, and they cannot report that afterwards.
  */
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
+import { withTimeout } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import type { MessagingSystem } from '../system.ts'
 import { remember } from './departures.ts'
@@ -11,10 +12,12 @@ import { remember } from './departures.ts'
 const SETTLING_MS = 10_000
 /** Deaths that follow each other within this time may be due to one partition. */
 const PARTITION_MS = 120_000
+const CONTACT_TIMEOUT_MS = 1000
+const PINGED_MEMBERS = 8
 
 interface AbsenceHost {
   readonly memberlist: Memberlist
-  readonly messaging: Pick<Messaging, 'isMemberlistOnly' | 'open' | 'process'>
+  readonly messaging: Pick<Messaging, 'isMemberlistOnly' | 'open' | 'process' | 'promptMembers'>
   readonly system: MessagingSystem
   gap(member: string): void
 }
@@ -48,6 +51,26 @@ export class UnwitnessedAbsence {
       const named = known ?? find()
       // mutant: gap-among-go-members
       if (named !== undefined) gap(named)
+    })
+  }
+
+  /**
+   * Called when a sender leaves without a hearsay peer. Receivers may have joined through the memberlist-only members,
+   * so after an outage this fetches the member list of one. Returns their names if none answers.
+   */
+  async confirmContact(signal: AbortSignal): Promise<string[]> {
+    const { memberlist, messaging, system } = this.#host
+    const live = this.#liveNames().filter((name) => messaging.isMemberlistOnly(name))
+    if (signal.aborted || messaging.promptMembers().length > 0) return []
+    return withTimeout(system, CONTACT_TIMEOUT_MS, signal, async (limit) => {
+      const pings = live
+        .slice(0, PINGED_MEMBERS)
+        .map((name) => memberlist.ping(name, { signal: limit }).then(() => name))
+      const reached = await Promise.any(pings).catch(() => undefined)
+      if (reached === undefined) return [...live, ...this.#cutOffFrom]
+      if (this.#disarm || this.#deaths.size > 0 || live.some((name) => memberlist.member(name)?.status === 'suspect'))
+        await memberlist.exchangeWith(reached, { signal: limit }).catch(() => {})
+      return []
     })
   }
 

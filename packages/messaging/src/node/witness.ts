@@ -19,6 +19,8 @@ import {
  * after it rejoins.
  */
 const ABSENCE_MARGIN_MS = 10_000
+/** Time within which a push/pull brings a member the joins that it has missed. */
+const CATCH_UP_MS = 30_000
 /** Delay before a notice is sent again to a live member that did not answer. */
 const RETRY_MS = 1000
 /**
@@ -62,6 +64,8 @@ interface Absence {
   /** The end of the absence, or `Infinity` while it is ongoing. */
   untilMs: number
   wasDead: boolean
+  /** The absence before this one, since a crash begins another. */
+  readonly previous: Pick<Absence, 'sinceMs' | 'untilMs'> | undefined
   /** Whether another process has stopped meanwhile, which may never have listed the member. */
   hasMissedDeparture?: boolean
 }
@@ -73,6 +77,7 @@ export class Witness {
   /** The latest senders that have stopped, oldest first, including those from before this member's start. */
   #senders: readonly Departure[] = []
   readonly #absences = new Map<string, Absence>()
+  readonly #joinedAtMs = new Map<string, number>()
   readonly #pending = new Map<string, readonly Departure[]>()
   /** Members with a notice in flight or awaiting a retry. The value cancels the retry timer. */
   readonly #sending = new Map<string, (() => void) | undefined>()
@@ -97,6 +102,7 @@ export class Witness {
    */
   joined(member: string, silent: readonly Departure[]): void {
     const absence = this.#absences.get(member)
+    if (absence?.untilMs !== Infinity || absence.wasDead) remember(this.#joinedAtMs, member, this.#host.system.now())
     if (absence?.untilMs !== Infinity) return void this.#send(member)
     absence.untilMs = this.#host.system.now()
     if (!absence.wasDead) return
@@ -176,12 +182,13 @@ export class Witness {
     if (this.#handover === 'due') for (const member of lacking) this.#host.sendLossNotice(member)
   }
 
-  /** The absent members that have missed the stop of a sender, unless another witness has taken that over. */
+  /** The absent members that have missed a sender's whole life, unless another witness has taken that over. */
   unreported(): string[] {
     if (this.#handover === 'done') return []
     const hasMissed = (member: string, sinceMs: number): boolean =>
-      this.#senders.some((each) => each.member !== member && each.atMs >= sinceMs) ||
-      this.#host.hasLostSender(member, sinceMs, Infinity)
+      this.#senders.some(
+        (each) => each.member !== member && (this.#joinedAtMs.get(each.member) ?? each.atMs) >= sinceMs,
+      ) || this.#host.hasLostSender(member, sinceMs, Infinity)
     return Array.from(this.#absences).flatMap(([member, { sinceMs, untilMs }]) =>
       untilMs === Infinity && hasMissed(member, sinceMs) ? [member] : [],
     )
@@ -238,7 +245,13 @@ export class Witness {
   #beginAbsence(member: string): Absence {
     const absence = this.#absences.get(member)
     if (absence?.untilMs === Infinity) return absence
-    return remember(this.#absences, member, { sinceMs: this.#host.system.now(), untilMs: Infinity, wasDead: false })
+    const previous = absence && { sinceMs: absence.sinceMs, untilMs: absence.untilMs }
+    return remember(this.#absences, member, {
+      sinceMs: this.#host.system.now(),
+      untilMs: Infinity,
+      wasDead: false,
+      previous,
+    })
   }
 
   /**
@@ -249,7 +262,18 @@ export class Witness {
     const absence = this.#absences.get(member)
     const { cause, atMs } = departure
     const wasAbsent = absence !== undefined && absence.sinceMs <= atMs && atMs <= absence.untilMs + REFUTATION_MS
-    return cause === 'closed' && wasAbsent ? { ...departure, cause: 'absent' } : departure
+    return cause === 'closed' && (wasAbsent || this.#hasMissedJoin(departure, member))
+      ? { ...departure, cause: 'absent' }
+      : departure
+  }
+
+  /** Whether a member joined while a process was absent, shortly before that process stopped. */
+  #hasMissedJoin({ member: stopped, atMs }: Departure, member: string): boolean {
+    const latest = this.#absences.get(stopped)
+    const absence = latest && latest.sinceMs <= atMs ? latest : latest?.previous
+    const joinedAtMs = this.#joinedAtMs.get(member)
+    if (absence === undefined || joinedAtMs === undefined || atMs > absence.untilMs + CATCH_UP_MS) return false
+    return absence.sinceMs - REFUTATION_MS <= joinedAtMs && joinedAtMs <= absence.untilMs
   }
 
   /**
