@@ -63,11 +63,11 @@ export class Copy {
   /** When the first method since the last checkpoint started. */
   changedAtMs: number | undefined
   doubt: number = Doubt.none
-  /** Whether the copy was saved during a partition, so that the other side may have overwritten its changes. */
-  isContested = false
+  /** Until when the other side of a partition may turn out to have overwritten a save of this copy. */
+  contestedUntilMs = 0
   /** The base before the latest such save that has removed data, which shows whether a row has undone that. */
   beforeRemoval: Uint8Array | undefined
-  /** The base before the latest save, if the save of a missing or crashed host may overwrite that. */
+  /** The base before the saves that the save of a missing or crashed host may overwrite. */
   beforeContest: Uint8Array | undefined
   /** Whether the copy has been saved since `loaded`, so that the exact row is unknown. */
   hasUnreadSave = false
@@ -106,7 +106,7 @@ export class Copy {
     copy.#bytes = bytes
     copy.#revision = history?.revision ?? copy.callCount
     copy.#isLoadedAlone = history?.isLoadedAlone === true
-    copy.isContested = history?.isContested === true
+    if (history?.isContested) copy.contestedUntilMs = now + (history.contestedMs ?? Infinity)
     copy.oldAttempts = history?.oldAttempts
     copy.beforeContest = history?.beforeContest
     copy.beforeRemoval = history?.beforeRemoval
@@ -121,6 +121,10 @@ export class Copy {
     copy.isUnconfirmed = isUnsaved && isSameBytes(bytes, copy.base)
     if (isUnsaved) copy.changedAtMs = now - (history?.unsavedMs ?? 0)
     return copy
+  }
+
+  get isContested(): boolean {
+    return this.#settings.system.now() < this.contestedUntilMs
   }
 
   get lineage(): Lineage {
@@ -145,6 +149,7 @@ export class Copy {
       beforeContest: this.beforeContest,
       doubt: this.doubt || undefined,
       isContested: this.isContested || undefined,
+      contestedMs: this.isContested && this.contestedUntilMs < Infinity ? this.contestedUntilMs - now : undefined,
       beforeRemoval: this.beforeRemoval,
       hasUnreadSave: this.hasUnreadSave || undefined,
       isLoadedAlone: this.#isLoadedAlone || undefined,
@@ -194,8 +199,8 @@ export class Copy {
   }
 
   /** Records a save during a partition. Call it before {@link markSaved}. */
-  markContested(saved: Uint8Array): void {
-    this.isContested = true
+  markContested(saved: Uint8Array, durationMs: number): void {
+    this.contestedUntilMs = Math.max(this.contestedUntilMs, this.#settings.system.now() + durationMs)
     if (differences(this.fields(this.base), this.fields(saved)).some(isRemoval)) this.beforeRemoval = this.base
   }
 

@@ -85,6 +85,8 @@ export class Departure {
     this.#lowest = { count: Number.POSITIVE_INFINITY, atMs: now }
     this.#activeAtMs = now
     this.#shards.admits = 'nested'
+    // Changed keys come first, in case the process is killed.
+    this.#shards.checkpoints.flush()
     // Every copy is examined, since the application may have changed it outside of a method.
     for (const entry of entries) {
       const { copy, isWatching } = entry.store

@@ -31,6 +31,8 @@ import { TimeoutError } from './time-limit.ts'
 const LATE_COMMIT_MS = 60_000
 /** How long a durable save with an unknown outcome, or a hanging one, is assumed to be able to commit. */
 export const MAX_UNSETTLED_MS = 300_000
+/** Time within which two copies that were saved just after a partition have met. */
+const MEETING_MS = 10_000
 /** How long after its timeout a hanging save blocks the next one. */
 const HUNG_SAVE_MS = 15_000
 /** How long the refused save of a state without a version is retried before its row is checked. */
@@ -203,9 +205,10 @@ export class KeyStore {
    */
   async findLateCommit(): Promise<void> {
     const { copy } = this
-    const { settings, rows, reports, isDraining } = this.#host
-    if (!copy || !(copy.oldAttempts ?? copy.beforeContest)) return
-    if (copy.isDirty()) return
+    const { settings, rows, reports, partitions, isDraining } = this.#host
+    // Long after a failure, a report is not worth a load of every key during a shutdown.
+    const isLate = isDraining && settings.system.now() - partitions.failedAtMs > MAX_UNSETTLED_MS
+    if (!copy || !(copy.oldAttempts ?? (copy.beforeContest && !isLate)) || copy.isDirty()) return
     const { oldAttempts } = copy
     const loadFailed = (error: unknown): undefined => {
       if (oldAttempts && !isDraining) throw error
@@ -214,7 +217,7 @@ export class KeyStore {
     if (this.doubt() > Doubt.none) return void (await this.#check().catch(loadFailed))
     copy.hasUnfinishedCheck = true
     const row = await this.#load().catch(loadFailed)
-    if (row === undefined) return
+    if (row === undefined || differences(copy.fields(), row.fields()).some(rows.isVersion)) return
     const matches = (bytes: Uint8Array): boolean =>
       differences(copy.fields(bytes), row.fields()).every((each) => isTime(each) || rows.isVersion(each))
     const now = settings.system.now()
@@ -419,7 +422,7 @@ export class KeyStore {
     const isUndone = ({ path, after }: Difference): boolean =>
       isEqual(at(row, path), at(saved, path)) && !isEqual(at(row, path), after)
     if (![...suspect.ambiguous, ...suspect.unexplained].some(isUndone)) return
-    suspect.row.isContested = true
+    suspect.row.contestedUntilMs = Infinity
     if ([...suspect.ambiguous, ...suspect.unexplained].some(isRemoval)) suspect.row.beforeRemoval = copy.base
     await this.#discard(suspect.row)
     if (copy.isDirty()) await this.#saveFully(copy.snapshot())
@@ -452,9 +455,12 @@ export class KeyStore {
     host.unsavedStates.delete(state)
     // A check that has found the same change in the row has reported it already.
     copy.beforeContest =
-      !durable && !host.rows.isVersioned && host.partitions.mayRace && !this.#hasSameChange ? copy.base : undefined
+      !durable && !host.rows.isVersioned && host.partitions.mayRace && !this.#hasSameChange
+        ? (copy.beforeContest ?? copy.base)
+        : undefined
     this.#hasSameChange = false
-    if (!durable && host.partitions.wasSplitAt(startMs)) copy.markContested(snapshot)
+    if (!durable && host.partitions.wasSplitAt(startMs))
+      copy.markContested(snapshot, host.partitions.isSplit ? Infinity : MEETING_MS)
     copy.markSaved()
     copy.hasUnreadSave = true
     if (durable) copy.loaded = copy.base
@@ -551,7 +557,7 @@ export class KeyStore {
       if (hadRival ? reading.attempt >= 0 && !rows.isVersioned : this.#isOverwritten(copy, row))
         reports.overwritten(this.#entry.key)
       // Only a member that was declared dead has certainly shared its keys.
-      if (doubt < Doubt.absence) copy.isContested = false
+      if (doubt < Doubt.absence) copy.contestedUntilMs = 0
       this.install(row, epoch)
       await this.#discard(copy)
     } else {

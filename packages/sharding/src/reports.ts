@@ -45,6 +45,7 @@ export class Reports {
 
   overwritten(key: string): void {
     const { logger, name } = this.#settings
+    this.discardedCount++
     logger.warn(
       "a key's row has lost saved changes; unless you have edited it, a failed host has overwritten it, so make save conditional",
       { state: name, key, code: 'HEARSAY_SHARDING_CONFLICT' },

@@ -137,7 +137,9 @@ export class RowComparison {
       let next = this.#compareWith(attempt, row, known, hadRival)
       if (!isRefused && !hadRival) next = this.#asCommitted(next, fromBase, known)
       // A client that retries is refused by its own commit. But another holder may have made the same change.
-      if (isRefused && (hadRival || next.ambiguous.length > 0)) continue
+      // Without later changes, a conflict loses nothing in the first case, and allows a merge in the second.
+      const isMergeable = isContended && isEqual(value, known.current) && !fromBase.some(hasGrown)
+      if (isRefused && (hadRival || isMergeable || next.ambiguous.length > 0)) continue
       // Of two attempts that match equally well, the later one is the likelier to have committed.
       const hasItsData = !isRefused && differences(value, row).every(this.isVersion) && !fromBase.every(this.isVersion)
       const isCloser = hasItsData || length < distance || (length === distance && closest.attempt >= 0)
@@ -272,16 +274,13 @@ export class RowComparison {
     })
   }
 
-  /** Whether a row has the copy's unsaved changes, but only in scalars, which another holder may have counted too. */
+  /** Whether a row has the copy's unsaved changes, in a number and no new list item, as another holder's may. */
   mayBeCoincidence(row: unknown, { base, loaded, current, attempts }: Known): boolean {
     const unsaved = [current, ...attempts.map(({ value }) => value)]
     const isShared = ({ path, after }: Difference): boolean =>
       !isEqual(after, at(loaded, path)) && unsaved.some((state) => isEqual(after, at(state, path)))
     const shared = differences(base, row).filter((each) => isShared(each) && !this.isVersion(each))
-    return (
-      shared.every(({ after }) => isScalar(after)) &&
-      shared.some((each) => typeof each.after === 'number' && !isTime(each))
-    )
+    return !shared.some(hasGrown) && shared.some((each) => typeof each.after === 'number' && !isTime(each))
   }
 
   /** Whether a row has data of an unsaved change, or may hide it. The base's version omits `versionLag` saves. */

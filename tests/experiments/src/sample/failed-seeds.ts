@@ -150,6 +150,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [523, 921],
     reason: "another holder's write was attributed to load, or to a failed save",
   },
+  { command: 'durability --level saved --seed SEED', seeds: [111, 188], reason: 'an overwritten row was not counted' },
   {
     command: 'durability --level memory --seed SEED',
     seeds: [507],
