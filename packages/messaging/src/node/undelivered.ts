@@ -107,10 +107,8 @@ export class Undelivered {
 
   /** Called when a call stops waiting for a member's acknowledgement, before the call resolves. */
   released(member: string): void {
-    const { memberlist, messaging } = this.#host
     // The caller may end the process before the watch begins.
-    if (!this.#released.has(member) && isLive(memberlist.member(member)?.status))
-      memberlist.sendNotice(member, messaging.notice('backlog'))
+    if (!this.#released.has(member)) this.#announceBacklog(member)
     this.#released.add(member)
     this.#checkMajority()
     this.#checkWitnesses()
@@ -253,14 +251,19 @@ export class Undelivered {
       // An acknowledged backlog ends the outage.
       if (this.#warnedOf.some((member) => !lacking.has(member) && messaging.isConnected(member))) this.#warnedOf = []
       if (live.length === 0 && !this.#isUnasked) break
-      // mutant: announce-backlog
-      for (const member of live) memberlist.sendNotice(member, messaging.notice('backlog'))
+      for (const member of live) this.#announceBacklog(member)
       const shouldAsk = this.#isUnasked && !this.#hasWarned && lacking.size > 0
       this.#isUnasked = false
       if (shouldAsk && !(await this.#hasWitness(lacking))) this.#warnOnce()
       await pause(system, WATCH_INTERVAL_MS, signal, false)
     }
     this.#isWatching = false
+  }
+
+  #announceBacklog(member: string): void {
+    const { memberlist, messaging } = this.#host
+    // mutant: announce-backlog
+    if (isLive(memberlist.member(member)?.status)) memberlist.sendNotice(member, messaging.notice('backlog'))
   }
 
   /** An idle connection proves nothing, so this asks for an answer. */
