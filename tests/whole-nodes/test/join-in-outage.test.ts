@@ -32,3 +32,24 @@ it.each(cases)('a sender that crashes after its outage causes a gap: %o', async 
     expect([...heard, ...warnings.filter((code) => code.startsWith('HEARSAY_MESSAGES'))]).not.toEqual([])
   }
 })
+
+it.each([8000, 80_000])(
+  'a subscriber that joins a member cut off for %i ms learns of a sender that left',
+  async (ms) => {
+    const cluster = new Cluster()
+    const first = await cluster.start('first')
+    const majority = [first, await cluster.start('second', first), await cluster.start('sender', first)]
+    const cutOff = await cluster.start('cut-off', first)
+    await cluster.listen(cutOff, 'news')
+    await cluster.wait(12_000)
+    cluster.isolate(cutOff, majority)
+    for (const { node } of majority) cluster.network.cut(node.address, '10.0.0.5:7946', 'both')
+    await cluster.wait(ms)
+    const heard = await cluster.listen(await cluster.start('joiner', cutOff), 'news')
+    await cluster.publish(majority[2]!, 'news', 'lost')
+    await cluster.finish(majority[2]!.node.leave())
+    cluster.network.heal()
+    await cluster.wait(60_000)
+    expect(heard).toContain('gap of sender')
+  },
+)

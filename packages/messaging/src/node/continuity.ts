@@ -470,6 +470,7 @@ export class Continuity {
   async #evaluateDeparture({ member, run, cause, atMs }: Departure, witness: string): Promise<void> {
     const { memberlist, messaging, tell, wasUnreachable } = this.#host
     if (atMs < this.#startedAtMs || member === memberlist.name) return
+    this.witness.passOn({ member, run, cause, atMs }, witness)
     if (cause === 'missed') return this.#raise(member, run, atMs)
     if (cause === 'absent') return this.senderGone(member, run, atMs)
     // A crash is observed with a delay, so one just after start-up may predate this process. It counts only if the

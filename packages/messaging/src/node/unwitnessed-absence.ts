@@ -44,7 +44,8 @@ export class UnwitnessedAbsence {
     // The handshake shows whether the member is memberlist-only.
     if (member !== this.#host.memberlist.name && !messaging.process(member) && !messaging.isMemberlistOnly(member))
       messaging.open(member)
-    const find = (): string | undefined => this.#liveNames().find((name) => messaging.isMemberlistOnly(name))
+    const find = (): string | undefined =>
+      [member, ...this.#liveNames()].find((name) => messaging.isMemberlistOnly(name))
     const known = find()
     this.#disarm ??= system.arm(SETTLING_MS, () => {
       this.#disarm = undefined

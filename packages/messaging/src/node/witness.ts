@@ -102,7 +102,7 @@ export class Witness {
    */
   joined(member: string, silent: readonly Departure[]): void {
     const absence = this.#absences.get(member)
-    if (absence?.untilMs !== Infinity || absence.wasDead) remember(this.#joinedAtMs, member, this.#host.system.now())
+    if (absence?.untilMs !== Infinity) remember(this.#joinedAtMs, member, this.#host.system.now())
     if (absence?.untilMs !== Infinity) return void this.#send(member)
     absence.untilMs = this.#host.system.now()
     if (!absence.wasDead) return
@@ -122,6 +122,7 @@ export class Witness {
    * process.
    */
   replaced(member: string): void {
+    remember(this.#joinedAtMs, member, this.#host.system.now())
     if (this.#absences.get(member)?.untilMs !== Infinity) this.#absences.delete(member)
   }
 
@@ -139,6 +140,14 @@ export class Witness {
     const concernsAll = departure.cause !== 'left' || wasAbsent(departure.member)
     for (const member of this.#host.liveMembers())
       if (concernsAll || wasAbsent(member)) this.report(member, [this.#asSeenBy(member, departure)])
+  }
+
+  /** Passes a report about this member's absence on to the members that joined it meanwhile, unknown to `witness`. */
+  passOn(departure: Departure, witness: string): void {
+    if (departure.cause !== 'missed' && departure.cause !== 'absent') return
+    for (const member of this.#host.liveMembers())
+      if (member !== witness && this.#hasMissedJoin({ ...departure, member: witness }, member))
+        this.report(member, [{ ...departure, cause: 'left' }])
   }
 
   rememberSenders(departures: readonly Departure[]): void {

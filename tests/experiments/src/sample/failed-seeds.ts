@@ -86,6 +86,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [5, 30, 34, 106, 143, 201, 262, 373, 377],
     reason: 'a leave just after a refuted suspicion caused a gap',
   },
+  { command: delivery, seeds: [236], reason: 'a return from a partition counted as a join that a sender had missed' },
   { command: delivery, seeds: [812], reason: 'a quick restart erased the record of a complete leave' },
   { command: clocks, seeds: [1], reason: 'a value from another key was lost in a key that had been deleted' },
   { command: clocks, seeds: [3, 25], reason: 'a deleted counter could not be written back' },
