@@ -1,4 +1,5 @@
-// Goal: a deploy or a stop of the witnesses during an outage hides no lost message. Method: whole nodes on virtual time.
+// Goal: a deploy or a stop of the witnesses during an outage hides no lost message. Method: whole nodes on virtual
+// time.
 import { expect, it } from 'vitest'
 import { Sidecar } from './sidecar.ts'
 import { Cluster, type Member } from './topic-cluster.ts'
