@@ -1,4 +1,5 @@
 /** A cluster of two Go and two hearsay members, with checks of each membership feature from every member's side. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { HearsayNode, NodeOptions } from '@hearsay/node'
 import { MemberlistPeer, type MemberlistPeerOptions } from './memberlist-peer.ts'
 import { aliveIn, type Heard, hearing, metaOf, ourNode, statusOf } from './our-node.ts'
@@ -99,6 +100,13 @@ export class Scene {
     const heard = this.heardBy(node).messages
     await waitFor('Go has all three', () => wanted.every((each) => go.messages().includes(each)), {
       view: () => go.messages(),
+    })
+    // memberlist sends a broadcast in four packets to random members, which can all miss this one.
+    await waitFor("we have Go's broadcast", async () => {
+      if (heard.includes('by broadcast')) return true
+      await go.broadcast(bytes('by broadcast'))
+      await sleep(250)
+      return false
     })
     await waitFor('we have all three', () => wanted.every((each) => heard.includes(each)), { view: () => heard })
   }
