@@ -51,7 +51,7 @@ export const objectParts = Object.keys(parts)
  * The rows of all parts, or of those in `only`. With `ours` no other system runs, and rows of processor time are added.
  */
 export function objects({ rounds, quick, ours, only, profile }) {
-  const peers = ours ? {} : { nats: 'nats-server', moleculer: undefined, undici: undefined }
+  const peers = ours ? {} : { nats: 'nats-server', moleculer: undefined, undici: undefined, tcp: undefined }
   const start = (system, name) => startProcess('objects', { profile: profile && `${profile}/${system}-${name}` })
   const isWanted = (part) => !only || only.includes('objects') || only.includes(part)
   const use = async (pairs) => {
@@ -88,14 +88,16 @@ async function requestRows(run) {
 async function roundTripRows(run) {
   const what = 'round trip of an object'
   const encrypted = `${what} with encryptionKeys`
+  const baseline = { what: `${what}, median`, other: 'plain TCP of Node', unit: 'ns' }
   // The systems take turns, because V8 discards optimized code in a process that is idle for some seconds.
   for (let count = 0; !run.quick && count < WARM_UP_ROUND_TRIPS; count += WARM_UP_TURN)
     await takeTurns(run.pairs, 1, async (pair) => {
       for (let done = 0; done < WARM_UP_TURN; ) done += (await workloads.roundTrips(pair, ROUND_MS / 10)).count
     })
-  const found = await measure(run, workloads.roundTrips, ['hearsay', 'encrypted', ...Object.keys(peerNames)])
+  const found = await measure(run, workloads.roundTrips, ['hearsay', 'encrypted', 'tcp', ...Object.keys(peerNames)])
   return [
     ...besidePeers({ what: `${what}, median`, unit: 'ns' }, found, 'middle', { most: 0.65 }),
+    ...(found.tcp ? [compare(baseline, column(found.hearsay, 'middle'), column(found.tcp, 'middle'))] : []),
     ...besidePeers({ what: `${what}, 99 of 100`, unit: 'ns' }, found, 'p99'),
     compare(
       { what: `${encrypted}, median`, other: 'the same without', unit: 'ns' },

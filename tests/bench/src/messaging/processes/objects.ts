@@ -29,6 +29,7 @@ const systems: Readonly<Record<string, () => Promise<Connect>>> = {
   'encrypted-topics': async () => (await import('./objects/hearsay.ts')).connectEncryptedTopics,
   'nats-topics': async () => (await import('./objects/nats.ts')).connectTopics,
   moleculer: async () => (await import('./objects/moleculer.ts')).connect,
+  tcp: async () => (await import('./objects/tcp.ts')).connect,
   undici: async () => (await import('./objects/undici.ts')).connect,
 }
 
