@@ -134,10 +134,10 @@ describe('a publisher among Go members', () => {
     expect(job.warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
   })
 
-  it('is silent if Go members crash', async () => {
-    const { cluster, go, proxied, leave } = await setUp()
+  it('is silent if a minority of Go members crash', async () => {
+    const { cluster, go, proxied, leave } = await setUp(4)
     await cluster.publish(proxied, 'news', 1)
-    for (const process of go.slice(1)) process.crash()
+    for (const process of go.slice(2)) process.crash()
     await cluster.wait(30_000)
     await cluster.publish(proxied, 'news', 2)
     await leave(proxied)
@@ -239,4 +239,12 @@ it.each([1000, 90_000])('the only hearsay member warns if it publishes after %i 
   await cluster.publish(proxied, 'news', 'lost')
   await leave(proxied)
   expect(proxied.warnings).toContain('HEARSAY_MESSAGES_UNDELIVERED')
+})
+
+it('the only hearsay member leaves silently if only UDP is blocked', async () => {
+  const { cluster, sidecar, proxied, leave } = await setUp(2)
+  sidecar.stop('pass', false)
+  await cluster.publish(proxied, 'news', 1)
+  await leave(proxied)
+  expect(proxied.warnings).not.toContain('HEARSAY_MESSAGES_UNDELIVERED')
 })

@@ -14,7 +14,7 @@ export class Sidecar {
   readonly #open = new Set<TransportStream>()
 
   /** Resets all streams and refuses new ones, or silently drops their data. */
-  stop(streams: 'refused' | 'dropped', passesPackets: boolean): void {
+  stop(streams: 'pass' | 'refused' | 'dropped', passesPackets: boolean): void {
     this.#streams = streams
     this.#passesPackets = passesPackets
     if (streams === 'refused') for (const stream of this.#open) stream.destroy()

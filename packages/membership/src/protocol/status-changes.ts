@@ -192,6 +192,7 @@ export class StatusChanges {
     if (!policy.verifiedDeaths) return false
     // A Go member, perhaps a new one, may be beyond a partition together with the suspect. The death of a single
     // suspect is harmless only if a Go member on this side would gossip it too.
+    // mutant: doubt-among-go-members
     if (this.#isAmongGoMembers() && (suspicions.peakSize > 1 || !this.#isAmongGoMembers(isAlivePeer))) return true
     // In a pair, only the accused can receive the verdict.
     if (table.size <= 2) return false

@@ -32,8 +32,8 @@ const CATCH_UP_BEFORE_MS = 10_000
  * push/pull.
  */
 const CATCH_UP_AFTER_MS = 60_000
-/** Time after joining at which a member that does not call `announce()` assumes that it is in every member list. */
-const SETTLING_MS = 10_000
+/** Time within which gossip normally tells every member of a join. */
+const SETTLING_MS = 2000
 /** Members whose lists a leaving sender compares with its own, and how long it waits for them. */
 const COMPARED_LISTS = 3
 const COMPARE_TIMEOUT_MS = 1000
@@ -87,11 +87,8 @@ export class Announcements {
   readonly #host: AnnouncementsHost
   readonly #firstSeen = new Map<string, Sighting>()
   readonly #startedAtMs: number
-  /**
-   * The time from which a broadcast that skips this member counts as a loss. Earlier broadcasts are treated as
-   * preceding its join.
-   */
-  #settledAtMs = Number.POSITIVE_INFINITY
+  #joinedAtMs = Number.POSITIVE_INFINITY
+  #announcedAtMs = Number.POSITIVE_INFINITY
   #broadcastAtMs: number | undefined
   /** The time of the latest gap from each member. */
   readonly #gapsAtMs = new Map<string, number>()
@@ -136,7 +133,7 @@ export class Announcements {
       if (this.#host.messaging.isClosed) throw new MessagingError('CLOSED', 'this member was closed')
       const names = this.#liveNames().filter((name) => !asked.has(name))
       if (names.length + owners.size === 0) {
-        if (result.reached.length > 0) this.#settleBy(this.#host.system.now())
+        if (result.reached.length > 0) this.#announcedAtMs = Math.min(this.#announcedAtMs, this.#host.system.now())
         return result
       }
       if (names.length === 0) {
@@ -258,7 +255,7 @@ export class Announcements {
     if (type !== 'join') return
     this.#notifiedLive.add(name)
     const now = this.#host.system.now()
-    if (!isSelf) this.#settleBy(now + SETTLING_MS)
+    if (!isSelf) this.#joinedAtMs = Math.min(this.#joinedAtMs, now)
     if (this.wasMember(name)) return this.#rejoined(name)
     this.#firstSeen.set(name, { atMs: now, skippedAtMs: this.#broadcastAtMs })
     if (isSelf) return
@@ -299,8 +296,11 @@ export class Announcements {
     })
   }
 
-  #settleBy(atMs: number): void {
-    this.#settledAtMs = Math.min(this.#settledAtMs, atMs)
+  /** Whether a broadcast that skipped this member is a loss, and not just concurrent with its join. */
+  #isLoss(skippedAtMs: number): boolean {
+    // mutant: doubt-late-discovery
+    const isLate = this.#host.system.now() > this.#joinedAtMs + SETTLING_MS
+    return skippedAtMs >= (isLate ? this.#joinedAtMs : this.#announcedAtMs)
   }
 
   /** Announces this member to another, and adds that member to `owners` unless it has no presence entries. */
@@ -340,7 +340,7 @@ export class Announcements {
     receiveNotice(from, notice)
     const skippedAtMs = typeof skippedAgoMs === 'number' ? system.now() - skippedAgoMs : Number.NEGATIVE_INFINITY
     if (digest === undefined && skippedAtMs >= this.#startedAtMs) skipped(from)
-    else if (skippedAtMs >= this.#settledAtMs) this.#skippedUnlessRaised(from, skippedAtMs)
+    else if (this.#isLoss(skippedAtMs)) this.#skippedUnlessRaised(from, skippedAtMs)
     if (digest === undefined) messaging.memberReturned(from, sender !== undefined && isLive(sender))
     else if (!this.#notifiedLive.has(from) && notice.owed === undefined) await this.#joinOf(from)
     const members = digest === undefined ? [] : this.#liveNames()

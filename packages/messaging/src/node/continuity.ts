@@ -182,6 +182,7 @@ export class Continuity {
     if (process?.closedAtMs === undefined) return
     const { run, closedAtMs, hasSent } = process
     // A sender that stops before it has refuted its death is not declared dead again.
+    // mutant: report-unrefuted
     if (hasSent && memberlist.member(member)?.status === 'dead')
       this.#reportUnlessRefuted(this.#crashed(member, process), process)
     remember(this.#closes, member, { run, atMs: closedAtMs })
@@ -314,8 +315,8 @@ export class Continuity {
   }
 
   /** Raises a gap for a sender that stopped during this member's absence, unless it confirmed complete delivery. */
-  senderGone(member: string, run: string, stoppedAtMs?: number): void {
-    if (!this.#endings.get(keyOf(member, run))?.isComplete) this.#raise(member, run, stoppedAtMs)
+  senderGone(member: string, run: string, stoppedAtMs?: number, witness?: string): void {
+    if (!this.#endings.get(keyOf(member, run))?.isComplete) this.#raise(member, run, stoppedAtMs, witness)
   }
 
   /** Processes a departure notice, sent either by a member that saw a process stop or by a member that is leaving. */
@@ -369,6 +370,7 @@ export class Continuity {
   #settleUnconnected(member: string): void {
     const run = this.#unconnectedSenders.get(member)
     this.#unconnectedSenders.delete(member)
+    // mutant: settle-unconnected
     if (run !== undefined && run !== this.#host.messaging.process(member)?.run) this.senderGone(member, run)
   }
 
@@ -398,6 +400,7 @@ export class Continuity {
       if (silent?.disarm !== disarm) return
       silent.isPresumedStopped = true
       this.#host.gap(member) // mutant: presume-stopped
+      this.witness.passOn({ member, run: process.run, cause: 'missed', atMs: system.now() }, member)
       this.witness.departed(departure, process.hasSent)
     })
     remember(this.#silent, member, { ...departure, disarm })
@@ -470,9 +473,8 @@ export class Continuity {
   async #evaluateDeparture({ member, run, cause, atMs }: Departure, witness: string): Promise<void> {
     const { memberlist, messaging, tell, wasUnreachable } = this.#host
     if (atMs < this.#startedAtMs || member === memberlist.name) return
-    this.witness.passOn({ member, run, cause, atMs }, witness)
-    if (cause === 'missed') return this.#raise(member, run, atMs)
-    if (cause === 'absent') return this.senderGone(member, run, atMs)
+    if (cause === 'missed') return this.#raise(member, run, atMs, witness)
+    if (cause === 'absent') return this.senderGone(member, run, atMs, witness)
     // A crash is observed with a delay, so one just after start-up may predate this process. It counts only if the
     // local network has failed too.
     if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS && !wasUnreachable(witness)) return
@@ -486,7 +488,7 @@ export class Continuity {
       // left. A connection alone does not show that, because this member may have opened it.
       // mutant: report-unlisted
       const wasListed = current()?.hasSent ?? ending() !== undefined
-      return wasListed || ending()?.hasCrashed ? undefined : this.senderGone(member, run)
+      return wasListed || ending()?.hasCrashed ? undefined : this.senderGone(member, run, undefined, witness)
     }
     const isSameTime = (closedAtMs: number | undefined): boolean =>
       closedAtMs !== undefined && (cause === 'vanished' || Math.abs(closedAtMs - atMs) <= CLOSE_TOLERANCE_MS)
@@ -498,18 +500,20 @@ export class Continuity {
     // Checks whether the process is still running, because the reporting member may have been the one that was
     // disconnected.
     const isRunning = this.#isLive(member) && (await tell(member, {}, this.#closed.signal)) && current() !== undefined
-    if (!isRunning && (cause === 'closed' || !isExplained())) this.#raise(member, run, atMs)
+    if (!isRunning && (cause === 'closed' || !isExplained())) this.#raise(member, run, atMs, witness)
   }
 
   /** Emits a gap event for a stopped process. Repeats it only if the process has outlived the earlier one. */
-  #raise(member: string, run: string, stoppedAtMs = Number.NEGATIVE_INFINITY): void {
+  #raise(member: string, run: string, stoppedAtMs?: number, witness: string = member): void {
     const ending = this.#ending(member, run)
     if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
     // mutant: repeat-gap
-    const isCovered = ending.raisedAtMs !== undefined && stoppedAtMs <= ending.raisedAtMs + LAST_PACKETS_MS
+    const isCovered =
+      ending.raisedAtMs !== undefined && (stoppedAtMs ?? -Infinity) <= ending.raisedAtMs + LAST_PACKETS_MS
     if (isCovered || this.#closed.signal.aborted) return
     ending.raisedAtMs = this.#host.system.now()
     this.#host.gap(member)
+    this.witness.passOn({ member, run, cause: 'missed', atMs: stoppedAtMs ?? ending.raisedAtMs }, witness)
   }
 
   #ending(member: string, run: string): Ending {

@@ -175,13 +175,20 @@ export class MessagingFacade {
       owed: () => [...messaging.owed(), ...this.topics.owed()],
       tell: (member, notice, signal) => this.#announcements.tell(member, notice, signal),
     })
-    this.#absence = new UnwitnessedAbsence({ memberlist, messaging, system, gap: (member) => gap(member, false) })
+    this.#absence = new UnwitnessedAbsence({
+      ...{ memberlist, messaging, system },
+      gap: (member) => gap(member, false),
+      unacknowledged: (counts) => reports.unacknowledged(counts),
+    })
     this.#undelivered = new Undelivered({
       ...{ memberlist, messaging, system, reports, topics: this.topics },
       isResponsive: (member, signal) => this.#announcements.tell(member, {}, signal),
     })
     messaging.onReleased = (member) => this.#undelivered.released(member)
-    messaging.onAddressed = (hasRecipients) => this.#undelivered.addressed(hasRecipients)
+    messaging.onAddressed = (hasRecipients) => {
+      this.#undelivered.addressed(hasRecipients)
+      this.#absence.addressed()
+    }
     memberlist.onDeclaredDead(declaredDead)
   }
 
@@ -336,7 +343,7 @@ export class MessagingFacade {
     const bytes = this.#fallbackBytes(live, encoded)
     const fallBack = (member: string): Promise<void> => this.#sendOnStream(member, bytes, signal)
     const isAlone = live.length + absent.length === 0
-    this.#undelivered.addressed()
+    this.messaging.onAddressed(true)
     const outcome = new BroadcastOutcome({ live, absent, signal: isAlone ? undefined : signal, fallBack })
     // The broadcast is counted even without recipients, so that members whose retention period has expired receive a
     // gap on rejoining.

@@ -20,6 +20,7 @@ interface AbsenceHost {
   readonly messaging: Pick<Messaging, 'isMemberlistOnly' | 'open' | 'process' | 'promptMembers'>
   readonly system: MessagingSystem
   gap(member: string): void
+  unacknowledged(counts: ReadonlyMap<string, number>): void
 }
 
 export class UnwitnessedAbsence {
@@ -29,6 +30,8 @@ export class UnwitnessedAbsence {
   /** The members whose deaths left this one without a majority. They may have forgotten it when they return. */
   #cutOffFrom: ReadonlySet<string> = new Set()
   #disarm: (() => void) | undefined
+  #isCheckDue = false
+  #hasWarned = false
 
   constructor(host: AbsenceHost) {
     this.#host = host
@@ -55,6 +58,20 @@ export class UnwitnessedAbsence {
     })
   }
 
+  /** Called for each broadcast and topic message. Receivers may have joined through members that are out of reach. */
+  addressed(): void {
+    if (!this.#isCheckDue) return
+    this.#isCheckDue = false
+    const { memberlist, messaging, unacknowledged } = this.#host
+    const live = this.#liveNames()
+    const suspects = live.filter((name) => memberlist.member(name)?.status === 'suspect')
+    const lost = [...new Set([...suspects, ...this.#cutOffFrom, ...this.#recentlyDead()])]
+    const isCutOff = lost.length >= live.length - suspects.length && !lost.some((name) => messaging.process(name))
+    // mutant: warn-among-go-members
+    if (isCutOff && !this.#hasWarned) unacknowledged(new Map(lost.map((name) => [name, 1])))
+    this.#hasWarned = isCutOff
+  }
+
   /**
    * Called when a sender leaves without a hearsay peer. Receivers may have joined through the memberlist-only members,
    * so after an outage this fetches the member list of one. Returns their names if none answers.
@@ -63,16 +80,23 @@ export class UnwitnessedAbsence {
     const { memberlist, messaging, system } = this.#host
     const live = this.#liveNames().filter((name) => messaging.isMemberlistOnly(name))
     if (signal.aborted || messaging.promptMembers().length > 0) return []
-    return withTimeout(system, CONTACT_TIMEOUT_MS, signal, async (limit) => {
-      const pings = live
-        .slice(0, PINGED_MEMBERS)
-        .map((name) => memberlist.ping(name, { signal: limit }).then(() => name))
-      const reached = await Promise.any(pings).catch(() => undefined)
-      if (reached === undefined) return [...live, ...this.#cutOffFrom]
-      if (this.#disarm || this.#deaths.size > 0 || live.some((name) => memberlist.member(name)?.status === 'suspect'))
-        await memberlist.exchangeWith(reached, { signal: limit }).catch(() => {})
-      return []
-    })
+    const reached = await withTimeout(system, CONTACT_TIMEOUT_MS, signal, (limit) =>
+      Promise.any(
+        live.slice(0, PINGED_MEMBERS).map((name) => memberlist.ping(name, { signal: limit }).then(() => name)),
+      ),
+    ).catch(() => undefined)
+    const isDisturbed =
+      this.#disarm || this.#deaths.size > 0 || live.some((name) => memberlist.member(name)?.status === 'suspect')
+    if (reached !== undefined && !isDisturbed) return []
+    // A push/pull also passes where only UDP is blocked.
+    const peer = reached ?? live[0]
+    const isExchanged =
+      peer !== undefined &&
+      (await withTimeout(system, CONTACT_TIMEOUT_MS, signal, (limit) =>
+        memberlist.exchangeWith(peer, { signal: limit }),
+      ).catch(() => false))
+    // mutant: confirm-go-contact
+    return reached !== undefined || isExchanged ? [] : [...live, ...this.#cutOffFrom]
   }
 
   close(): void {
@@ -83,6 +107,8 @@ export class UnwitnessedAbsence {
 
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
     if (isSelf) return
+    this.#isCheckDue = true
+    if (type === 'alive' || type === 'join') this.#hasWarned = false
     if (type === 'fail') this.#died(name)
     if (type !== 'join') return
     // A memberlist-only member does not say whether it has restarted, or has had other company meanwhile.
@@ -95,11 +121,16 @@ export class UnwitnessedAbsence {
   }
 
   #died(name: string): void {
-    const now = remember(this.#deaths, name, this.#host.system.now())
-    const dead = [...this.#deaths].flatMap(([member, atMs]) => (now - atMs <= PARTITION_MS ? [member] : []))
+    remember(this.#deaths, name, this.#host.system.now())
+    const dead = this.#recentlyDead()
     if (dead.length < this.#liveNames().length) return
     // A side that consists of hearsay members has witnesses.
     if (!dead.every((member) => this.#host.messaging.process(member))) this.#cutOffFrom = new Set(dead)
+  }
+
+  #recentlyDead(): string[] {
+    const now = this.#host.system.now()
+    return [...this.#deaths].flatMap(([member, atMs]) => (now - atMs <= PARTITION_MS ? [member] : []))
   }
 
   /** The live members, including this one. */

@@ -142,12 +142,15 @@ export class Witness {
       if (concernsAll || wasAbsent(member)) this.report(member, [this.#asSeenBy(member, departure)])
   }
 
-  /** Passes a report about this member's absence on to the members that joined it meanwhile, unknown to `witness`. */
+  /** Passes a gap on to the members that joined this side of an outage, unknown to the sender and its `witness`. */
   passOn(departure: Departure, witness: string): void {
-    if (departure.cause !== 'missed' && departure.cause !== 'absent') return
-    for (const member of this.#host.liveMembers())
-      if (member !== witness && this.#hasMissedJoin({ ...departure, member: witness }, member))
-        this.report(member, [{ ...departure, cause: 'left' }])
+    const isUnknownTo = (other: string, member: string): boolean =>
+      this.#hasMissedJoin({ ...departure, member: other }, member)
+    for (const member of this.#host.liveMembers()) {
+      if (member === witness) continue
+      // mutant: pass-on-gap
+      if (isUnknownTo(witness, member) || isUnknownTo(departure.member, member)) this.report(member, [departure])
+    }
   }
 
   rememberSenders(departures: readonly Departure[]): void {
@@ -193,7 +196,7 @@ export class Witness {
 
   /** The absent members that have missed a sender's whole life, unless another witness has taken that over. */
   unreported(): string[] {
-    if (this.#handover === 'done') return []
+    if (this.#handover === 'done') return [] // mutant: warn-last-witness
     const hasMissed = (member: string, sinceMs: number): boolean =>
       this.#senders.some(
         (each) => each.member !== member && (this.#joinedAtMs.get(each.member) ?? each.atMs) >= sinceMs,
@@ -271,9 +274,8 @@ export class Witness {
     const absence = this.#absences.get(member)
     const { cause, atMs } = departure
     const wasAbsent = absence !== undefined && absence.sinceMs <= atMs && atMs <= absence.untilMs + REFUTATION_MS
-    return cause === 'closed' && (wasAbsent || this.#hasMissedJoin(departure, member))
-      ? { ...departure, cause: 'absent' }
-      : departure
+    const wasUnlisted = this.#hasMissedJoin(departure, member) // mutant: report-missed-join
+    return cause === 'closed' && (wasAbsent || wasUnlisted) ? { ...departure, cause: 'absent' } : departure
   }
 
   /** Whether a member joined while a process was absent, shortly before that process stopped. */

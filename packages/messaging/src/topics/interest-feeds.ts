@@ -46,6 +46,8 @@ class Feed {
   confirmed = 0
   failures = 0
   hasEverFailed = false
+  /** Whether the connection broke during an update. A firewall resets only this end, unnoticed by the publisher. */
+  wasReset = false
   sawLoss = false
   /** Whether the member has requested a snapshot, and is holding its messages until the snapshot is complete. */
   isAwaited = false
@@ -148,7 +150,9 @@ export class InterestFeeds {
   /** Failed updates may have preceded a crash, so that the process has published without these subscriptions. */
   crashed(member: string): void {
     const feed = this.#feeds.get(member)
-    if (feed?.state === 'active' && feed.failures > 0) this.#topics.missed(member, feed.confirmed, this.#disturbed)
+    if (feed?.state !== 'active' || feed.failures === 0) return
+    // mutant: doubt-failed-update
+    this.#topics.missed(member, feed.confirmed, feed.wasReset ? this.#established : this.#disturbed)
   }
 
   /** Ends the backoff of a member that is reachable again. */
@@ -223,9 +227,11 @@ export class InterestFeeds {
     round.next = next
     feed.sawLoss = false
     feed.isInFlight = true
+    const wasOpen = this.#host.isConnected(feed.member)
     this.#host.ask(feed.member, bytes, TOPIC_SYNC_MS * (1 + feed.failures), (reply) => {
       feed.isInFlight = false
       if (this.#feeds.get(feed.member) !== feed) return
+      feed.wasReset = typeof reply !== 'number' && (feed.wasReset || (wasOpen && this.#host.isBroken(feed.member)))
       if (typeof reply === 'number') this.#answered(feed, round, reply)
       else this.#failed(feed, round, reply)
       this.#schedule()

@@ -1,5 +1,6 @@
 /** Generates a case from a seed: a cluster, an outage of its last member's network, and what that member does in it. */
 import { randomFrom, seedOf } from '../statistics/random.ts'
+import { type Churn, churnCase } from './churn.ts'
 import { edgeCases, healCase, witnessCases } from './edge-cases.ts'
 
 export interface Outage {
@@ -18,6 +19,8 @@ export interface Outage {
   readonly isBlackhole?: boolean
   /** Whether it starts as soon as the member has joined. A member that crashes then publishes once first. */
   readonly startsAtJoin?: boolean
+  /** Whether `refuse` resets only the end of a connection that writes, as a firewall does. */
+  readonly resetsOnWrite?: boolean
   /** Whether the members that are cut off lose each other too. */
   readonly splitsNeighbors?: boolean
 }
@@ -47,6 +50,8 @@ export interface OutageCase {
   /** Whether the outage affects the memberlist-only members instead. */
   readonly isGoCutOff?: boolean
   readonly job?: Job
+  /** If set, the ending is that of its sender, and is delayed from the message. */
+  readonly churn?: Churn
   /** A single message just after the outage, from the last member or from a job that has joined at its end. */
   readonly afterHeal?: {
     readonly sender: 'member' | 'job'
@@ -90,6 +95,7 @@ export const MAX_NODES = 20
 const COMPLICATED_SEEDS = { first: 1001, last: 1500 }
 const EDGE_SEEDS = { first: 2001, last: 2300 }
 const HEAL_SEEDS = { first: 2501, last: 2700 }
+const FIRST_CHURN_SEED = 2701
 const WITNESS_SEEDS = { first: 2301, last: 2500 }
 
 const MIN_OUTAGE_MS = 1000
@@ -105,6 +111,7 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   const between = (min: number, max: number): number => min + Math.floor(random() * (max - min + 1))
   const oneOf = <const Item>(...items: Item[]): Item => items[between(0, items.length - 1)]!
   const common = { seed, maxDelayMs: between(1, 10), isBalanced: random() < 0.25, slowValueCount: 0, dnsLagMs: 0 }
+  if (seed >= FIRST_CHURN_SEED) return { ...common, ...churnCase(between) }
   if (seed >= EDGE_SEEDS.first && seed <= EDGE_SEEDS.last)
     return { ...common, ...edgeCases[(seed - EDGE_SEEDS.first) % edgeCases.length]!(between) }
   if (seed >= HEAL_SEEDS.first && seed <= HEAL_SEEDS.last) return { ...common, isBalanced: false, ...healCase(between) }

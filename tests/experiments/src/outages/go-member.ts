@@ -10,12 +10,21 @@ export class GoMember {
   readonly deaths: { readonly name: string; readonly atMs: number }[] = []
   readonly node: Memberlist
 
-  constructor(world: World, host: Host, name: string, proxies: Proxies, trace: (text: string) => void) {
+  /** Unless `countsFromOne`, its incarnation is a time, like that of an older release of hearsay. */
+  constructor(
+    world: World,
+    host: Host,
+    name: string,
+    proxies: Proxies,
+    trace: (text: string) => void,
+    countsFromOne: boolean,
+  ) {
     const process = host.spawn()
     this.name = name
     this.address = host.address
     this.node = new Memberlist({
       name,
+      ...(countsFromOne && { initialIncarnation: 1 }),
       policy: { verifiedDeaths: false },
       system: process.options.system,
       transport: proxies.transport(host.address, process, () => {}),

@@ -1,8 +1,9 @@
 /** Checks what the applications observed against the outage that was injected, without inspecting node internals. */
 import type { Violation } from '@hearsay/simulator'
 import { isBrief, type OutageCase } from './case.ts'
+import type { ChurnOutcome } from './churn.ts'
 import type { GoMember } from './go-member.ts'
-import type { Replica, Sent } from './replica.ts'
+import { Replica, type Sent } from './replica.ts'
 
 /** Time for a member to notice that its network has recovered. */
 const RECOVERY_MS = 600
@@ -102,9 +103,9 @@ const invariants = {
   *'no-needless-gap'({ case: { outage, passingPackets }, replicas }) {
     // Without packets, a refutation can take longer than a member waits for it before it raises a gap.
     if (passingPackets) return
-    // A sender that closes its connection while it is suspect, and is never heard again, may have crashed.
-    if (outage?.isBlackhole) return
     for (const [receiver, sender] of pairs(replicas)) {
+      // A sender that closes its connection while it is suspect, and is never heard again, may have crashed.
+      if (outage?.isBlackhole && [receiver, sender].includes(replicas.at(-1)!)) continue
       // A subscription that is made during an outage does miss messages.
       if (receiver.subscribesLate) continue
       if (outage !== undefined && (sender.state !== 'running' || receiver.state !== 'running')) continue
@@ -155,6 +156,29 @@ export function judge(outcome: Outcome): OutageViolation[] {
     const [first] = [...check(outcome)].sort(([a], [b]) => a - b)
     return first ? [{ checker: name as keyof typeof invariants, atMs: first[0], node: undefined, what: first[1] }] : []
   })
+}
+
+/** Checks the two main invariants. A warning from the sender's last witness counts like one from the sender. */
+export function judgeChurn({ sender, near, far }: ChurnOutcome): OutageViolation[] {
+  const violations: OutageViolation[] = []
+  const add = (checker: OutageViolation['checker'], [atMs, what]: Finding): void =>
+    void violations.push({ checker, atMs, node: undefined, what })
+  for (const [observer, other] of [...pairs(near), ...pairs(far)])
+    for (const { name, atMs } of observer.deaths)
+      if (name === other.name && !(other instanceof Replica && atMs >= other.stoppedAtMs))
+        add('no-false-death', [atMs, `${observer.name} declared ${name} dead`])
+  const witnesses = near.filter((each) => each instanceof Replica)
+  if (wasWarned(sender) || (witnesses.every(({ state }) => state !== 'running') && witnesses.some(wasWarned)))
+    return violations
+  for (const { name, received, gaps, subscribedAtMs } of far.filter((each) => each instanceof Replica))
+    for (const { id, channel, atMs } of sender.sent)
+      if (
+        atMs > subscribedAtMs &&
+        !received.has(id) &&
+        !gaps.some((gap) => gap.channel === channel && gap.atMs >= atMs)
+      )
+        add('delivered-or-reported', [atMs, `${name} got neither the ${channel} message ${id} nor a gap`])
+  return violations
 }
 
 const pairs = <Member>(members: readonly Member[]): Pair<Member>[] =>

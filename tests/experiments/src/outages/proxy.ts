@@ -1,6 +1,12 @@
 /** A proxy in front of each simulated process, which fails TCP and UDP separately and limits the bandwidth. */
 import type { HostProcess, World } from '@hearsay/simulator'
-import { type Address, type Transport, TransportError, type TransportStream } from '@hearsay/transport'
+import {
+  type Address,
+  type StreamHandler,
+  type Transport,
+  TransportError,
+  type TransportStream,
+} from '@hearsay/transport'
 import { decodePacket } from '@hearsay/wire'
 import type { Outage, OutageCase } from './case.ts'
 
@@ -51,7 +57,7 @@ export class Proxies {
             handler.onPacket(from, bytes)
           },
           onDrop: (...drop) => handler.onDrop(...drop),
-          onStream: (stream) => handler.onStream(this.#wrap(stream, stream.remote, address)),
+          onStream: (stream) => handler.onStream(this.#wrap(stream, stream.remote, address, system.arm)),
         }),
       send: (to, packet, lane) => {
         if (this.#passes(packet) && this.#modeOf('udp', address, to) === undefined) inner.send(to, packet, lane)
@@ -62,7 +68,7 @@ export class Proxies {
           if (leftMs <= DIAL_RETRY_MS) throw new TransportError('DIAL_TIMEOUT', `${to} did not answer.`, to)
         }
         if (this.#modeOf('tcp', address, to) === undefined)
-          return this.#wrap(await inner.dial(to, options), address, to)
+          return this.#wrap(await inner.dial(to, options), address, to, system.arm)
         await sleep(REFUSAL_MS)
         throw new TransportError('DIAL_REFUSED', `The proxy refused the connection to ${to}.`, to)
       },
@@ -83,11 +89,13 @@ export class Proxies {
     return fault.direction === (isOutbound ? 'inbound' : 'outbound') ? undefined : fault.mode
   }
 
-  #wrap(inner: TransportStream, dialer: Address, acceptor: Address): TransportStream {
+  #wrap(inner: TransportStream, dialer: Address, acceptor: Address, arm: Path['arm']): TransportStream {
     const stream: ProxiedStream = new ProxiedStream(inner, {
       world: this.#world,
+      arm,
       bytesPerMs: this.bytesPerMs,
       mode: () => this.#modeOf('tcp', dialer, acceptor),
+      resetsOnWrite: () => this.#fault?.resetsOnWrite === true,
       onClosed: () => this.#streams.delete(stream),
     })
     this.#streams.add(stream)
@@ -98,7 +106,10 @@ export class Proxies {
 interface Path {
   readonly world: World
   readonly bytesPerMs: number
+  /** Sets a timer that ends with the process. */
+  arm(delayMs: number, callback: () => void): void
   mode(): Outage['mode'] | undefined
+  resetsOnWrite(): boolean
   onClosed(): void
 }
 
@@ -109,6 +120,9 @@ class ProxiedStream implements TransportStream {
   readonly #path: Path
   readonly #queue: (Uint8Array | 'end')[] = []
   #isTransmitting = false
+  #handler: StreamHandler | undefined
+  /** Whether this end was reset, which the other end learns only after the outage. */
+  #isReset = false
 
   constructor(inner: TransportStream, path: Path) {
     this.remote = inner.remote
@@ -116,14 +130,15 @@ class ProxiedStream implements TransportStream {
     this.#path = path
   }
 
-  receive(handler: Parameters<TransportStream['receive']>[0]): void {
+  receive(handler: StreamHandler): void {
+    this.#handler = handler
     this.#inner.receive({
-      onData: (chunk) => handler.onData(chunk),
-      onEnd: () => handler.onEnd(),
+      onData: (chunk) => this.#handler?.onData(chunk),
+      onEnd: () => this.#handler?.onEnd(),
       onClose: (error) => {
         this.#queue.length = 0
         this.#path.onClosed()
-        handler.onClose(error)
+        this.#handler?.onClose(error)
       },
     })
   }
@@ -141,12 +156,24 @@ class ProxiedStream implements TransportStream {
 
   destroy(): void {
     this.#queue.length = 0
-    this.#inner.destroy()
+    if (!this.#isReset) this.#inner.destroy()
+  }
+
+  #resetOwnEnd(): void {
+    const handler = this.#handler
+    this.#handler = undefined
+    this.#isReset = true
+    this.#path.arm(REFUSAL_MS, () =>
+      handler?.onClose(new TransportError('CLOSED', 'The firewall reset the connection.')),
+    )
   }
 
   /** Passes on as much as the state of the path allows. */
   flush(): void {
     const { world, bytesPerMs, mode } = this.#path
+    if (mode() === 'refuse' && this.#path.resetsOnWrite())
+      return this.#queue.length > 0 ? this.#resetOwnEnd() : undefined
+    if (this.#isReset) return this.#inner.destroy()
     if (mode() === 'refuse') return this.destroy()
     while (this.#queue.length > 0 && !this.#isTransmitting && mode() === undefined) {
       const item = this.#queue.shift()!

@@ -4,8 +4,9 @@ import { inspect } from 'node:util'
 import { Host, LoadBalancer, World } from '@hearsay/simulator'
 import { advance, finish, runUntil } from '../nodes/time.ts'
 import { type Job, type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
+import { runChurn } from './churn.ts'
 import { GoMember } from './go-member.ts'
-import { judge, type OutageViolation } from './invariants.ts'
+import { judge, judgeChurn, type OutageViolation } from './invariants.ts'
 import { Proxies } from './proxy.ts'
 import { Replica } from './replica.ts'
 
@@ -46,10 +47,15 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
   const hosts = new Map<string, Host>()
   const sleep = (durationMs: number): Promise<void> => new Promise((resolve) => world.schedule(durationMs, resolve))
 
-  /** Starts a replica, and starts it again, as an orchestrator would, if it could not join. */
-  async function start(name: string, seed: string | undefined = replicas[0]?.address): Promise<Replica> {
+  function hostOf(name: string): Host {
     const host = hosts.get(name) ?? new Host(world, network, `10.0.0.${hosts.size + 1}:7946`)
     hosts.set(name, host)
+    return host
+  }
+
+  /** Starts a replica, and starts it again, as an orchestrator would, if it could not join. */
+  async function start(name: string, seed: string | undefined = replicas[0]?.address): Promise<Replica> {
+    const host = hostOf(name)
     const isLast = replicas.length === each.size - 1
     if (isLast && outage?.startsAtJoin) await sleep(CALM_MS)
     network.cut(host.address, SILENT_SEED)
@@ -62,8 +68,9 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
         : { join: each.isBalanced ? [BALANCER] : seeds, requireJoin }
     for (;;) {
       const replica = new Replica(world, host, name, trace)
-      replica.subscribesLate = complication?.subscribeAfterMs !== undefined
-      replica.announces = !outage?.startsAtJoin
+      replica.subscribesLate =
+        complication?.subscribeAfterMs !== undefined || each.churn?.receiver === 'late subscriber'
+      replica.announces = !outage?.startsAtJoin && (name !== 'joiner' || each.churn?.receiver !== 'joiner')
       try {
         await replica.start(proxies, options)
         return replica
@@ -76,7 +83,14 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
 
   async function startGoMember(index: number): Promise<GoMember> {
     const host = new Host(world, network, `10.0.2.${index + 1}:7946`)
-    const member = new GoMember(world, host, `go${index}`, proxies, trace)
+    const member = new GoMember(
+      world,
+      host,
+      `go${index}`,
+      proxies,
+      trace,
+      each.churn !== undefined || each.seed % 2 === 0,
+    )
     await member.node.start()
     await member.node.join([replicas[0]!.address])
     return member
@@ -138,8 +152,13 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     proxies.passingPackets = each.passingPackets
     for (const replica of replicas.slice(Math.max(0, each.size - (each.senderCount ?? SENDERS)))) replica.work()
     if (each.afterHeal?.sender === 'member') await finish(world, 'a publish', affected.send('topic'))
-    // Broadcasts need not reach a member in its first 10 s.
     await settle(each.afterHeal ? 3 * CALM_MS : CALM_MS)
+    if (each.churn) {
+      const addressOf = (name: string): string => hostOf(name).address
+      return judgeChurn(
+        await runChurn(each, each.churn, { world, proxies, replicas, goMembers, addressOf, start, trace }),
+      )
+    }
 
     trace('OUTAGE BEGINS')
     const cutOff = replicas.slice(-(complication?.cutOffCount ?? 1))

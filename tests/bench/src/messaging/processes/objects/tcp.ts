@@ -1,4 +1,6 @@
-/** Objects as JSON over a bare socket, one at a time and without framing: the lower bound of a round trip in Node.js. */
+/**
+ * Objects as JSON over a bare socket, one at a time and without framing: the lower bound of a round trip in Node.js.
+ */
 import { once } from 'node:events'
 import { type AddressInfo, createConnection, createServer } from 'node:net'
 import { type Connect, HOST, type Order } from './link.ts'
