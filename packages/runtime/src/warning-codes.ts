@@ -282,7 +282,7 @@ export type WarningCode =
    */
   | 'HEARSAY_MESSAGES_LOST'
   /**
-   * Broadcasts, topic messages or retained notifications have resolved, but no majority acknowledges them. They are
+   * Broadcasts, topic messages or retained notifications have resolved, but `members` do not acknowledge them. They are
    * lost if this process stops before it reconnects. Fix: check its network or proxy, unless `members` have crashed.
    */
   | 'HEARSAY_MESSAGES_UNACKNOWLEDGED'

@@ -164,14 +164,14 @@ it.each(['crashes', 'crashes and restarts'])(
   },
 )
 
-it('a sender is not warned of a member that crashed long ago while others were alive', async () => {
+it('a sender is not warned again of a member that crashed long ago while others were alive', async () => {
   const { cluster, a, send, stop, warningsOf } = await setUp(3)
   a.process.crash()
   await send()
   await cluster.wait(90_000)
   await send()
   await stop('leaves')
-  expect([warningsOf(UNDELIVERED), warningsOf(UNACKNOWLEDGED)]).toEqual([[], []])
+  expect([warningsOf(UNDELIVERED), warningsOf(UNACKNOWLEDGED)]).toMatchObject([[], [{ members: 'a (2)' }]])
 })
 
 describe('a sender in a cluster of four', () => {
@@ -209,7 +209,7 @@ describe('a sender in a cluster of four', () => {
     )
   })
 
-  it('is not warned if two members crash one after the other', async () => {
+  it('is warned once for each of two members that crash one after the other', async () => {
     const { cluster, sender, far } = await four()
     for (const { process } of far) {
       process.crash()
@@ -219,7 +219,7 @@ describe('a sender in a cluster of four', () => {
     await cluster.wait(70_000)
     await cluster.publish(sender, 'news', 2)
     await cluster.finish(sender.node.leave())
-    expect(sender.warnings).toEqual([])
+    expect(sender.warnings).toEqual([UNACKNOWLEDGED, UNACKNOWLEDGED])
   })
 })
 
@@ -240,18 +240,18 @@ describe('a sender with a third member', () => {
     expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
   })
 
-  it('is warned if its proxy stops just after the crash of that member, which alone causes no warning', async () => {
+  it('is warned again if its proxy stops after the crash of that member', async () => {
     const { cluster, sidecar, sender, bystander, warningsOf } = await withBystander()
     await cluster.listen(bystander, 'news')
     bystander.process.crash()
     await cluster.wait(50)
     await cluster.publish(sender, 'news', 1)
-    await cluster.wait(20)
-    expect(warningsOf(UNACKNOWLEDGED)).toEqual([])
+    await cluster.wait(1100)
+    expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
     sidecar.stop('refused', false)
     await cluster.publish(sender, 'news', 2)
     await cluster.wait(10)
-    expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
+    expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(2)
   })
 })
 

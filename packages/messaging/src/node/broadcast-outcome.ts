@@ -13,6 +13,8 @@ export interface BroadcastPlan {
   readonly signal: AbortSignal | undefined
   /** Sends the message to a member that speaks only memberlist's protocol. */
   fallBack(member: string): Promise<void>
+  /** Called if the message is not retained for a member. */
+  discarded(member: string): void
 }
 
 export class BroadcastOutcome implements Broadcast {
@@ -46,8 +48,11 @@ export class BroadcastOutcome implements Broadcast {
   readonly callFor = (member: string): RetainedCall => {
     const missed = (): void => this.#note(member, 'missed')
     const reached = (): void => this.#note(member, 'reached')
-    const reject: RetainedCall['reject'] = ({ code }) =>
-      code === 'NOT_SUPPORTED' ? void this.#plan.fallBack(member).then(reached, missed) : missed()
+    const reject: RetainedCall['reject'] = ({ code }) => {
+      if (code === 'NOT_SUPPORTED') return void this.#plan.fallBack(member).then(reached, missed)
+      this.#plan.discarded(member) // mutant: warn-discarded
+      missed()
+    }
     return {
       isMessage: true,
       resolve: reached,

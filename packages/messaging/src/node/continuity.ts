@@ -57,6 +57,7 @@ export interface ContinuityHost extends Pick<WitnessHost, 'owed' | 'tell'> {
 interface Ending {
   hasLeft?: boolean
   hasCrashed?: boolean
+  hasReportedLoss?: boolean
   /** Whether the process confirmed, before leaving, that this member had received all of its messages. */
   isComplete?: boolean
   closedAtMs?: number | undefined
@@ -101,6 +102,8 @@ export class Continuity {
   #isIsolated = false
   /** When this member lost its last connection, and until when it asks the members that it meets what it has missed. */
   #alone: { readonly sinceMs: number; asksUntilMs: number } | undefined
+  /** The members that were suspected soon after this one started, before any connection. They may not know of it. */
+  readonly #unmet = new Set<string>()
   /** The pings of {@link #checkMajority} that are in flight, which the closes of one partition share. */
   readonly #votes = new Map<string, Promise<boolean>>()
   readonly #closed = new AbortController()
@@ -124,7 +127,7 @@ export class Continuity {
     })
     memberlist.onNotice((from, notice) => {
       const kind = memberlist.member(from) && noticeKindOf(notice)
-      if (kind === 'loss') this.#raise(from, runOf(notice))
+      if (kind === 'loss') this.#raiseNow(from, runOf(notice))
       if (kind !== 'backlog') return
       const run = runOf(notice)
       remember(this.#backlogs, keyOf(from, run), system.now())
@@ -331,7 +334,7 @@ export class Continuity {
     // If the leaving member lists this one as missing messages, the gap is raised here directly. Those messages would
     // have arrived before the notice, unless backpressure had paused them.
     for (const member of decodeNames(owed))
-      if (member === memberlist.name) this.#raise(from, run)
+      if (member === memberlist.name) this.#raiseNow(from, run)
       else this.witness.report(member, [{ member: from, run, cause: 'missed', atMs: system.now() }])
   }
 
@@ -344,11 +347,21 @@ export class Continuity {
 
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
     if (isSelf || this.#closed.signal.aborted) return
+    void this.#meetLate(type, name) // mutant: ask-unmet-members
     if (type === 'join') this.#joined(name)
     else if (type === 'suspect') this.witness.suspected(name)
     else if (type === 'alive') this.witness.joined(name, [])
     else if (type === 'fail') this.#died(name)
     else if (type === 'leave') this.#left(name)
+  }
+
+  /** Asks a member that was out of reach since the join which senders have stopped meanwhile. */
+  async #meetLate(type: MemberEvent['type'], member: string): Promise<void> {
+    const { messaging, system, tell } = this.#host
+    const aloneMs = system.now() - this.#startedAtMs
+    if (type === 'suspect' && aloneMs < PARTITION_ONSET_MS && !messaging.process(member)) this.#unmet.add(member)
+    if ((type !== 'join' && type !== 'alive') || !this.#unmet.has(member)) return
+    if (await tell(member, { aloneMs }, this.#closed.signal)) this.#unmet.delete(member)
   }
 
   #joined(member: string): void {
@@ -514,6 +527,15 @@ export class Continuity {
     ending.raisedAtMs = this.#host.system.now()
     this.#host.gap(member)
     this.witness.passOn({ member, run, cause: 'missed', atMs: stoppedAtMs ?? ending.raisedAtMs }, witness)
+  }
+
+  /** Handles a stopping process's own report, which it repeats. A gap from earlier in the outage does not cover it. */
+  #raiseNow(member: string, run: string): void {
+    const ending = this.#ending(member, run)
+    if (ending.hasReportedLoss) return
+    ending.hasReportedLoss = true
+    const stoppedAtMs = this.#host.system.now() // mutant: repeat-reported-gap
+    this.#raise(member, run, stoppedAtMs)
   }
 
   #ending(member: string, run: string): Ending {

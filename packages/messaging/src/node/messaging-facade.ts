@@ -344,7 +344,8 @@ export class MessagingFacade {
     const fallBack = (member: string): Promise<void> => this.#sendOnStream(member, bytes, signal)
     const isAlone = live.length + absent.length === 0
     this.messaging.onAddressed(true)
-    const outcome = new BroadcastOutcome({ live, absent, signal: isAlone ? undefined : signal, fallBack })
+    const discarded = this.messaging.onReleased
+    const outcome = new BroadcastOutcome({ live, absent, signal: isAlone ? undefined : signal, fallBack, discarded })
     // The broadcast is counted even without recipients, so that members whose retention period has expired receive a
     // gap on rejoining.
     this.messaging.broadcast(encoded, isAlone ? { members: [], callFor: outcome.callFor } : outcome)

@@ -161,7 +161,7 @@ export class Reports {
   /** `counts` holds the number of messages for each member. */
   unacknowledged(counts: ReadonlyMap<string, number>): void {
     this.#logger?.warn(
-      'too few members are acknowledging messages, which are lost if this process stops now; check its network or proxy, unless the other members have crashed',
+      'members are not acknowledging messages, which are lost if this process stops now; check the network or proxy, unless those members have crashed',
       { ...lacking(counts), code: 'HEARSAY_MESSAGES_UNACKNOWLEDGED' },
     )
   }

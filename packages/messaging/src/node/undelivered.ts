@@ -1,10 +1,10 @@
 /**
  * Finds the messages whose calls have resolved without an acknowledgement. A sender that is cut off looks like a
- * crashed one to its receivers, so only the sender can report that these messages are lost. It stays silent only
- * while it is in contact with a strict majority, because a witness that is cut off with it can notify nobody.
+ * crashed one to its receivers, so only the sender can report that these messages are lost. A sender without a
+ * strict majority counts every message, because it sees neither the joins nor the subscriptions of the other side.
  */
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
-import { pause, withTimeout } from '@hearsay/runtime/internal'
+import { pause } from '@hearsay/runtime/internal'
 import type { Messaging } from '../calls/messaging.ts'
 import { RETENTION_MS } from '../sessions/retention.ts'
 import type { MessagingSystem } from '../system.ts'
@@ -15,9 +15,8 @@ import { remember } from './departures.ts'
 import { Reachability } from './reachability.ts'
 import type { Reports } from './reports.ts'
 
-/** Members that are asked whether they can still be reached, and how long they have to answer. */
-const MAX_ASKED_WITNESSES = 3
-const ANSWER_TIMEOUT_MS = 500
+/** Members that stop acknowledging within this time share one warning. */
+const OUTAGE_ONSET_MS = 1000
 const WATCH_INTERVAL_MS = 500
 /** How long an outage may have lasted before the reachability test fails. */
 const UNNOTICED_MS = 10_000
@@ -70,12 +69,10 @@ export class Undelivered {
   /** The members that have not answered {@link confirmContact}, unless a majority has. */
   #unconfirmed: readonly string[] = []
   #isCountDue = false
-  #isCheckDue = false
   #isWatching = false
-  /** Whether a call was released after the witnesses were last asked. */
-  #isUnasked = false
   /** The members that the warning of the current outage has named. */
-  #warnedOf: readonly string[] = []
+  #warnedOf = new Set<string>()
+  #warnedAtMs = 0
 
   constructor(host: UndeliveredHost) {
     this.#host = host
@@ -107,11 +104,12 @@ export class Undelivered {
 
   /** Called when a call stops waiting for a member's acknowledgement, before the call resolves. */
   released(member: string): void {
-    // The caller may end the process before the watch begins.
-    if (!this.#released.has(member)) this.#announceBacklog(member)
+    if (this.#released.has(member) || !isLive(this.#host.memberlist.member(member)?.status)) return
     this.#released.add(member)
-    this.#checkMajority()
-    this.#checkWitnesses()
+    // The caller may end the process before the watch repeats this.
+    this.#announceBacklog(member)
+    this.#warnOf([member]) // mutant: warn-released
+    void this.#watch()
   }
 
   /** Called for each broadcast and topic message, even if no call waits for it. */
@@ -126,7 +124,7 @@ export class Undelivered {
     const counts = this.#addressedWhileCutOff
     // mutant: count-unknown-subscribers
     for (const member of this.#cutOffFrom) remember(counts, member, (counts.get(member) ?? 0) + 1)
-    this.#checkMajority()
+    this.#warnOf(this.#cutOffFrom) // mutant: warn-minority
   }
 
   /** The dead and suspect members, if the others have no majority without one of them. A joiner lists neither kind. */
@@ -196,41 +194,25 @@ export class Undelivered {
   }
 
   /** Runs in a microtask: after the message has been queued, and before its caller can end the process. */
-  #checkMajority(): void {
-    if (this.#isCountDue || this.#hasWarned) return
+  #warnOf(members: readonly string[]): void {
+    if (this.#isCountDue || members.every((member) => this.#warnedOf.has(member))) return
+    if (this.#warnedOf.size > 0 && this.#host.system.now() - this.#warnedAtMs < OUTAGE_ONSET_MS)
+      return members.forEach((member) => void this.#warnedOf.add(member))
     this.#isCountDue = true
     void Promise.resolve().then(() => {
       this.#isCountDue = false
-      // mutant: warn-minority
-      if (this.#cutOffFrom?.length || !this.#mayHaveMajority()) this.#warnOnce()
+      if (this.#closed.signal.aborted) return
+      const counts = this.#counts()
+      this.#warnedOf = new Set(counts.keys())
+      this.#warnedAtMs = this.#host.system.now()
+      // mutant: warn-early
+      if (counts.size > 0) this.#host.reports.unacknowledged(counts)
     })
-  }
-
-  /** Counts a member as unreachable only on evidence, so that an idle or briefly slow one causes no warning. */
-  #mayHaveMajority(): boolean {
-    const { messaging } = this.#host
-    const live = this.#liveMembers()
-    const prompt = new Set(messaging.promptMembers())
-    const hasFailed = (member: string): boolean =>
-      this.#released.has(member) || messaging.process(member)?.closedAtMs !== undefined
-    this.#forgetExpired(live.length)
-    return this.#isMajority(live.filter((member) => prompt.has(member) || !hasFailed(member)).length, live.length)
   }
 
   /** Whether this member and `count` of the `liveCount` others are more than half of the cluster. */
   #isMajority(count: number, liveCount: number): boolean {
     return 2 * (count + 1) > liveCount + 1 + this.#missing.size
-  }
-
-  /** Detects a cut-off that idle connections hide. Reads the sockets first, in case this process was paused. */
-  #checkWitnesses(): void {
-    if (this.#isCheckDue) return
-    this.#isCheckDue = true
-    this.#host.system.afterIo(() => {
-      this.#isCheckDue = false
-      if (this.#host.messaging.promptMembers().length === 0) this.#warnOnce()
-      void this.#watch()
-    })
   }
 
   /**
@@ -240,52 +222,26 @@ export class Undelivered {
   async #watch(): Promise<void> {
     const { memberlist, messaging, system } = this.#host
     const { signal } = this.#closed
-    this.#isUnasked = true
     if (this.#isWatching) return
     this.#isWatching = true
-    while (!signal.aborted) {
+    while (this.#released.size > 0) {
+      await pause(system, WATCH_INTERVAL_MS, signal, false)
+      if (signal.aborted) return
       // Only the names matter here, so the frames are not parsed.
       const lacking = this.#backlogs(() => 1)
-      const live = Array.from(lacking.keys()).filter((member) => isLive(memberlist.member(member)?.status))
-      for (const member of this.#released) if (!lacking.has(member)) this.#released.delete(member)
+      for (const member of this.#released)
+        if (lacking.has(member) && isLive(memberlist.member(member)?.status)) this.#announceBacklog(member)
+        else this.#released.delete(member)
       // An acknowledged backlog ends the outage.
-      if (this.#warnedOf.some((member) => !lacking.has(member) && messaging.isConnected(member))) this.#warnedOf = []
-      if (live.length === 0 && !this.#isUnasked) break
-      for (const member of live) this.#announceBacklog(member)
-      const shouldAsk = this.#isUnasked && !this.#hasWarned && lacking.size > 0
-      this.#isUnasked = false
-      if (shouldAsk && !(await this.#hasWitness(lacking))) this.#warnOnce()
-      await pause(system, WATCH_INTERVAL_MS, signal, false)
+      if ([...this.#warnedOf].some((member) => !lacking.has(member) && messaging.isConnected(member)))
+        this.#warnedOf.clear()
     }
     this.#isWatching = false
   }
 
   #announceBacklog(member: string): void {
-    const { memberlist, messaging } = this.#host
     // mutant: announce-backlog
-    if (isLive(memberlist.member(member)?.status)) memberlist.sendNotice(member, messaging.notice('backlog'))
-  }
-
-  /** An idle connection proves nothing, so this asks for an answer. */
-  async #hasWitness(lacking: ReadonlyMap<string, number>): Promise<boolean> {
-    const { messaging, system, isResponsive } = this.#host
-    const witnesses = messaging.promptMembers().filter((member) => !lacking.has(member))
-    const answers = await withTimeout(system, ANSWER_TIMEOUT_MS, this.#closed.signal, (limit) =>
-      Promise.all(witnesses.slice(0, MAX_ASKED_WITNESSES).map((member) => isResponsive(member, limit))),
-    )
-    return answers.includes(true)
-  }
-
-  get #hasWarned(): boolean {
-    return this.#warnedOf.length > 0
-  }
-
-  #warnOnce(): void {
-    if (this.#hasWarned || this.#closed.signal.aborted) return
-    const counts = this.#counts()
-    this.#warnedOf = Array.from(counts.keys())
-    // mutant: warn-early
-    if (this.#hasWarned) this.#host.reports.unacknowledged(counts)
+    this.#host.memberlist.sendNotice(member, this.#host.messaging.notice('backlog'))
   }
 
   /** A connection that opens ends an outage. The member then updates its subscriptions, and learns what it missed. */
@@ -293,7 +249,7 @@ export class Undelivered {
     this.#cutOffFrom = undefined
     if (!isConnected) return
     this.#addressedWhileCutOff.delete(member)
-    this.#warnedOf = []
+    this.#warnedOf.delete(member)
   }
 
   /**
@@ -335,7 +291,7 @@ export class Undelivered {
         topics.unsentCount(member) ?? topics.publishedCount - (this.#dead.get(member) ?? topics.publishedCount)
       if (owed.has(member)) {
         for (const frames of messaging.releasedFrames(member)) count += countOf(frames)
-        if (!live.has(member)) count ||= 1
+        if (!live.has(member) || (this.#released.has(member) && !messaging.process(member))) count ||= 1
       }
       if (count > 0) counts.set(member, count)
     }

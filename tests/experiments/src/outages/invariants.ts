@@ -64,11 +64,19 @@ const invariants = {
     }
   },
 
-  *'delivered-or-reported'({ case: { outage }, replicas }) {
+  *'delivered-or-reported'({ case: { outage, complication }, replicas }) {
     // A process that loses packets and connections at once looks like a crashed one, so only it can know of the loss.
     const isLikeCrash = outage?.protocol === 'both' && outage.mode === 'refuse' && !outage.splitsNeighbors
     for (const [receiver, sender] of pairs(replicas)) {
-      if (receiver.state !== 'running' || ((isLikeCrash || receiver.subscribesLate) && wasWarned(sender))) continue
+      const cutOff = replicas.slice(-(complication?.cutOffCount ?? 1))
+      // A receiver that has lost a majority knows that it may be the one that is cut off.
+      const canKnow =
+        cutOff.includes(receiver) &&
+        2 * cutOff.length < replicas.length &&
+        outage?.direction === 'both' &&
+        !outage.isOneLink
+      if (receiver.state !== 'running' || (((isLikeCrash && !canKnow) || receiver.subscribesLate) && wasWarned(sender)))
+        continue
       for (const message of sender.sent.filter(({ atMs }) => atMs > receiver.subscribedAtMs))
         if (!receiver.received.has(message.id) && !hasGap(message, sender, receiver))
           yield [message.atMs, `${receiver.name} got neither the ${message.channel} message ${message.id} nor a gap`]

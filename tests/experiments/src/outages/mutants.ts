@@ -339,4 +339,32 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     change: condition(false),
     invariant: 'no-false-death',
   },
+  {
+    name: 'stalled receiver not named',
+    wrong: 'a sender in the majority crashes unwarned just after a link has failed',
+    at: 'warn-released',
+    change: drop,
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'discarded broadcast not named',
+    wrong: 'a job that cannot connect to a receiver crashes unwarned',
+    at: 'warn-discarded',
+    change: drop,
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'reported loss taken as covered',
+    wrong: 'a gap from early in an outage suppresses the report of a leaving member',
+    at: 'repeat-reported-gap',
+    change: code('undefined'),
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'unmet members not asked',
+    wrong: 'a joiner that was cut off from the start never learns of a sender that has stopped',
+    at: 'ask-unmet-members',
+    change: drop,
+    invariant: 'delivered-or-reported',
+  },
 ]
