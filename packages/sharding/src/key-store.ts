@@ -154,6 +154,8 @@ export class KeyStore {
     this.#epoch = epoch
     this.#refusals = this.#suspect = this.#guesses = this.#unstoredFlags = undefined
     if (this.isWatching) this.#watch()
+    // Their age is not handed over.
+    else if (copy.oldAttempts) this.#watchedUntilMs = this.#host.settings.system.now() - MAX_UNSETTLED_MS / 2
   }
 
   /** Ensures that there is a copy on which methods may run. Rejects if `load` fails. */
@@ -207,7 +209,7 @@ export class KeyStore {
     const { copy } = this
     const { settings, rows, reports, partitions, isDraining } = this.#host
     // Long after a failure, a report is not worth a load of every key during a shutdown.
-    const isLate = isDraining && settings.system.now() - partitions.failedAtMs > MAX_UNSETTLED_MS
+    const isLate = isDraining && settings.system.now() - partitions.crashedAtMs > MAX_UNSETTLED_MS
     if (!copy || !(copy.oldAttempts ?? (copy.beforeContest && !isLate)) || copy.isDirty()) return
     const { oldAttempts } = copy
     const loadFailed = (error: unknown): undefined => {
@@ -344,7 +346,9 @@ export class KeyStore {
     const { isAlone } = this.#host.partitions
     const { load } = settings
     const { key } = this.#entry
+    const startMs = settings.system.now()
     const copy = Copy.loaded(key, await this.#entry.callBack(() => load(key)), isAlone, settings)
+    copy.loadedAtMs = startMs
     copy.isUnconfirmed = this.#host.unsavedStates.has(copy.state!)
     return copy
   }
@@ -685,6 +689,8 @@ export class KeyStore {
       if (hasRaced && kept.lineage[0] !== discarded.lineage[0]) reports.possibleConflict(key, -1)
       return
     }
+    // Whatever the kept copy lacks was then removed on purpose, and a merge would bring it back.
+    if (!discarded.isDirty() && (await this.#host.rivals.haveContinued(key, discarded))) return
     if (onConflict === undefined) return reports.conflict(key)
     try {
       kept.changedAtMs ??= settings.system.now()

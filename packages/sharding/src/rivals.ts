@@ -19,13 +19,19 @@ interface Save {
   readonly atMs: number
 }
 
+interface Success extends Save {
+  readonly loadedAtMs: number
+  /** When this host last saved an earlier copy of the key. */
+  readonly previousAtMs: number
+}
+
 export class Rivals {
   readonly #node: HearsayNode
   readonly #settings: Settings
   readonly #placement: Placement
   readonly #closed: AbortSignal
   /** The latest save of each key, with its latest successful one, oldest first. Limited to `maxKeys`. */
-  readonly #saves = new Map<string, Save & { readonly success: Save | undefined }>()
+  readonly #saves = new Map<string, Save & { readonly success: Success | undefined }>()
   /** Earlier saves may have been forgotten, by this host or with one that has left. */
   #completeSinceMs: number
   /** The members that have been hosts. A host leaves the ring before it leaves the cluster. */
@@ -43,7 +49,9 @@ export class Rivals {
   /** Called when a save starts, since it may commit without a reply, and with `isCertain` when it has succeeded. */
   record(key: string, copy: Copy, isCertain: boolean): void {
     const save = { origin: copy.lineage[0], atMs: this.#settings.system.now() }
-    const success = isCertain ? save : this.#saves.get(key)?.success
+    const last = this.#saves.get(key)?.success
+    const previousAtMs = (last?.origin === save.origin ? last.previousAtMs : last?.atMs) ?? Number.NEGATIVE_INFINITY
+    const success = isCertain ? { ...save, loadedAtMs: copy.loadedAtMs, previousAtMs } : last
     this.#saves.delete(key)
     this.#saves.set(key, { ...save, success })
     if (this.#saves.size <= this.#settings.maxKeys) return
@@ -61,14 +69,19 @@ export class Rivals {
     if (type === 'reap') this.#hosts.delete(name)
   }
 
-  /** Whether this host has saved the key since the asking copy was last loaded or saved, or `undefined` if unknown. */
-  answer([key, origin, ageMs]: RivalQuery): boolean | undefined {
+  /**
+   * Whether this host has saved the key since the asking copy was last loaded or saved, or `undefined` if unknown. The
+   * answer is `continued` if it has also loaded the key since then, before any of those saves.
+   */
+  answer([key, origin, ageMs]: RivalQuery): boolean | 'continued' | undefined {
     // The millisecond excludes the copy's own save, whatever the rounding.
     const sinceMs = this.#settings.system.now() - ageMs + 1
     const saves = this.#saves.get(key)
     const success = saves?.success
     // The asking copy knows its own attempts.
     const triedAtMs = saves && saves.origin !== origin ? saves.atMs : Number.NEGATIVE_INFINITY
+    if (success && success.origin !== origin && success.loadedAtMs > sinceMs && success.previousAtMs < sinceMs)
+      return 'continued'
     // A copy of the same origin is left from a handover, and may have saved the asking copy's own changes.
     if (success && success.atMs > sinceMs) return success.origin === origin ? undefined : true
     return Math.max(this.#completeSinceMs, triedAtMs) < sinceMs ? false : undefined
@@ -79,9 +92,15 @@ export class Rivals {
     if (epoch > this.#reunion.epoch) this.#reunion = { epoch, untilMs: this.#settings.system.now() + REUNION_MS }
     const hosts = this.#placement.ringMembers()
     const answers = await Promise.all(hosts.map((host) => this.#ask(host, key, copy)))
-    if (answers.includes(true)) return true
+    if (answers.includes(true) || answers.includes('continued')) return true
     // A lone host may have lost the others from its ring.
     return hosts.length > 1 && answers.every((answer) => answer === false) ? false : undefined
+  }
+
+  /** Whether the hosts that have saved the key since the copy's last save had all loaded that save. */
+  async haveContinued(key: string, copy: Copy): Promise<boolean> {
+    const answers = await Promise.all(this.#placement.hosts.map((host) => this.#ask(host, key, copy)))
+    return answers.includes('continued') && !answers.includes(true)
   }
 
   async #ask(host: string, key: string, copy: Copy): Promise<unknown> {

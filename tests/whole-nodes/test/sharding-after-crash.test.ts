@@ -75,3 +75,25 @@ it('an isolated host reports an increment that the other side has made too', asy
   await cluster.wait(10_000)
   expect([...a.warnings, ...b.warnings]).toContain('HEARSAY_SHARDING_SAME_CHANGE')
 })
+
+it('a merging onConflict does not undo a removal that was saved during a later pause', async () => {
+  const { cluster, database, start, save, job, finish } = scene()
+  const onConflict = (_: string, kept: Room, discarded: Room) => kept.ops.push(...discarded.ops)
+  const options = { save, onConflict }
+  const [{ rooms }, paused, crashed] = [await start('a', options), await start('b', options), await start('c', options)]
+  const keys = upTo(8).map(String)
+  const change = (body: (room: Room) => unknown) =>
+    finish(Promise.all(keys.map((key) => rooms.for(key).run(job(body)))))
+  await cluster.wait(5000)
+  crashed.process.crash()
+  await cluster.wait(30_000)
+  await change((room) => room.ops.push('removed'))
+  await cluster.wait(30_000)
+  paused.process.pause(30_000)
+  await cluster.wait(15_000)
+  await change((room) => room.ops.pop())
+  await cluster.wait(60_000)
+  await change(() => {})
+  await cluster.wait(10_000)
+  expect(keys.flatMap((key) => database.get(key)!.ops)).toEqual([])
+})
