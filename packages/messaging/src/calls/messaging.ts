@@ -57,6 +57,8 @@ const SYSTEM_REQUEST = ''
 
 /** Ordered, acknowledged messages and requests between cluster members, over one persistent connection per pair. */
 export class Messaging {
+  /** When the application began to receive, if it was held before. */
+  releasedAtMs: number = Number.NEGATIVE_INFINITY
   /** The drain stages that a node's `leave()` runs to finish pending work. */
   readonly drain: Drain
   /** Whether this member owns the key of a ring's request. A node sets it; without rings, every request is handled. */
@@ -381,6 +383,7 @@ export class Messaging {
 
   /** Starts delivering the messages and requests buffered since {@link hold}. */
   release(): void {
+    this.releasedAtMs = this.#system.now()
     this.#receiver.release()
   }
 

@@ -298,9 +298,10 @@ export class Announcements {
 
   /** Whether a broadcast that skipped this member is a loss, and not just concurrent with its join. */
   #isLoss(skippedAtMs: number): boolean {
+    const sinceMs = Math.max(this.#joinedAtMs, this.#host.messaging.releasedAtMs)
     // mutant: doubt-late-discovery
-    const isLate = this.#host.system.now() > this.#joinedAtMs + SETTLING_MS
-    return skippedAtMs >= (isLate ? this.#joinedAtMs : this.#announcedAtMs)
+    const isLate = this.#host.system.now() > sinceMs + SETTLING_MS
+    return skippedAtMs >= (isLate ? sinceMs : this.#announcedAtMs)
   }
 
   /** Announces this member to another, and adds that member to `owners` unless it has no presence entries. */
