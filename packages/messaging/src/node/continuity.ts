@@ -520,8 +520,8 @@ export class Continuity {
   #raise(member: string, run: string, stoppedAtMs?: number, witness: string = member): void {
     const ending = this.#ending(member, run)
     if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
-    // mutant: repeat-gap
     const isCovered =
+      // mutant: repeat-gap
       ending.raisedAtMs !== undefined && (stoppedAtMs ?? -Infinity) <= ending.raisedAtMs + LAST_PACKETS_MS
     if (isCovered || this.#closed.signal.aborted) return
     ending.raisedAtMs = this.#host.system.now()

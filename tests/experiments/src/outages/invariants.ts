@@ -64,7 +64,7 @@ const invariants = {
     }
   },
 
-  *'delivered-or-reported'({ case: { outage, complication }, replicas }) {
+  *'delivered-or-reported'({ case: { outage, complication, afterHeal }, replicas }) {
     // A process that loses packets and connections at once looks like a crashed one, so only it can know of the loss.
     const isLikeCrash = outage?.protocol === 'both' && outage.mode === 'refuse' && !outage.splitsNeighbors
     for (const [receiver, sender] of pairs(replicas)) {
@@ -75,8 +75,9 @@ const invariants = {
         2 * cutOff.length < replicas.length &&
         outage?.direction === 'both' &&
         !outage.isOneLink
-      if (receiver.state !== 'running' || (((isLikeCrash && !canKnow) || receiver.subscribesLate) && wasWarned(sender)))
-        continue
+      const mayBeUnknown = receiver.subscribesLate && !outage?.startsAtJoin && !afterHeal
+      const isExcused = ((isLikeCrash && !canKnow) || mayBeUnknown) && wasWarned(sender)
+      if (receiver.state !== 'running' || isExcused) continue
       for (const message of sender.sent.filter(({ atMs }) => atMs > receiver.subscribedAtMs))
         if (!receiver.received.has(message.id) && !hasGap(message, sender, receiver))
           yield [message.atMs, `${receiver.name} got neither the ${message.channel} message ${message.id} nor a gap`]
@@ -167,7 +168,7 @@ export function judge(outcome: Outcome): OutageViolation[] {
 }
 
 /** Checks the two main invariants. A warning from the sender's last witness counts like one from the sender. */
-export function judgeChurn({ sender, near, far }: ChurnOutcome): OutageViolation[] {
+export function judgeChurn({ sender, near, far }: ChurnOutcome, { outage }: OutageCase): OutageViolation[] {
   const violations: OutageViolation[] = []
   const add = (checker: OutageViolation['checker'], [atMs, what]: Finding): void =>
     void violations.push({ checker, atMs, node: undefined, what })
@@ -176,8 +177,9 @@ export function judgeChurn({ sender, near, far }: ChurnOutcome): OutageViolation
       if (name === other.name && !(other instanceof Replica && atMs >= other.stoppedAtMs))
         add('no-false-death', [atMs, `${observer.name} declared ${name} dead`])
   const witnesses = near.filter((each) => each instanceof Replica)
-  if (wasWarned(sender) || (witnesses.every(({ state }) => state !== 'running') && witnesses.some(wasWarned)))
-    return violations
+  const isWarned = wasWarned(sender) || (witnesses.every(({ state }) => state !== 'running') && witnesses.some(wasWarned))
+  // While packets pass, the receivers can know.
+  if (isWarned && outage?.protocol !== 'tcp') return violations
   for (const { name, received, gaps, subscribedAtMs } of far.filter((each) => each instanceof Replica))
     for (const { id, channel, atMs } of sender.sent)
       if (

@@ -156,7 +156,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     if (each.churn) {
       const addressOf = (name: string): string => hostOf(name).address
       return judgeChurn(
-        await runChurn(each, each.churn, { world, proxies, replicas, goMembers, addressOf, start, trace }),
+        await runChurn(each, each.churn, { world, proxies, replicas, goMembers, addressOf, start, trace }), each,
       )
     }
 
