@@ -449,10 +449,9 @@ it('a sender warns of a message without known subscribers once it notices that i
   expect(warningsOf(UNACKNOWLEDGED)).toHaveLength(1)
 })
 
-it('a crash causes no gap for a subscription that follows it', async () => {
+it('a crash causes no gap for a subscription that is in flight', async () => {
   const { cluster, a, sender } = await setUp(3)
   sender.process.crash()
-  await cluster.wait(2)
   const heard = await cluster.listen(a, 'late')
   await cluster.wait(20_000)
   expect(heard).toEqual([])

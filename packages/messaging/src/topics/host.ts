@@ -18,9 +18,6 @@ export interface TopicsHost {
   /** The other members that are alive or suspect. */
   liveMembers(): readonly string[]
   isLive(member: string): boolean
-  isConnected(member: string): boolean
-  /** Whether the last connection to the member was closed abruptly. */
-  isBroken(member: string): boolean
   /**
    * Sends a subscription update. `done` receives the reply's flags and bytes, or the error, and may be called
    * synchronously.

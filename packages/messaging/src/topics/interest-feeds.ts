@@ -46,8 +46,8 @@ class Feed {
   confirmed = 0
   failures = 0
   hasEverFailed = false
-  /** Whether the connection broke during an update. A firewall resets only this end, unnoticed by the publisher. */
-  wasReset = false
+  /** Set while subscriptions still wait for a member that has refused an update. */
+  disarmWait: (() => void) | undefined
   sawLoss = false
   /** Whether the member has requested a snapshot, and is holding its messages until the snapshot is complete. */
   isAwaited = false
@@ -56,6 +56,11 @@ class Feed {
 
   constructor(member: string) {
     this.member = member
+  }
+
+  cancelTimers(): void {
+    this.disarm?.()
+    this.disarmWait?.()
   }
 }
 
@@ -150,9 +155,7 @@ export class InterestFeeds {
   /** Failed updates may have preceded a crash, so that the process has published without these subscriptions. */
   crashed(member: string): void {
     const feed = this.#feeds.get(member)
-    if (feed?.state !== 'active' || feed.failures === 0) return
-    // mutant: doubt-failed-update
-    this.#topics.missed(member, feed.confirmed, feed.wasReset ? this.#established : this.#disturbed)
+    if (feed?.state === 'active' && feed.failures > 0) this.#topics.missed(member, feed.confirmed, this.#disturbed)
   }
 
   /** Ends the backoff of a member that is reachable again. */
@@ -166,7 +169,7 @@ export class InterestFeeds {
   left(member: string): void {
     const feed = this.#feeds.get(member)
     if (feed === undefined) return
-    feed.disarm?.()
+    feed.cancelTimers()
     this.#feeds.delete(member)
     if (feed.isAwaited) this.#topics.missed(member, 0, this.#established)
     // Signals a gap for the topics that the member never acknowledged, because it can no longer report whether it
@@ -178,7 +181,7 @@ export class InterestFeeds {
 
   close(): void {
     this.#isClosed = true
-    for (const feed of this.#feeds.values()) feed.disarm?.()
+    for (const feed of this.#feeds.values()) feed.cancelTimers()
     this.#feeds.clear()
     this.#settle()
   }
@@ -227,14 +230,28 @@ export class InterestFeeds {
     round.next = next
     feed.sawLoss = false
     feed.isInFlight = true
-    const wasOpen = this.#host.isConnected(feed.member)
+    const dueAtMs = this.#host.system.now() + TOPIC_SYNC_MS
     this.#host.ask(feed.member, bytes, TOPIC_SYNC_MS * (1 + feed.failures), (reply) => {
       feed.isInFlight = false
       if (this.#feeds.get(feed.member) !== feed) return
-      feed.wasReset = typeof reply !== 'number' && (feed.wasReset || (wasOpen && this.#host.isBroken(feed.member)))
+      // mutant: await-refusing-member
+      if (typeof reply !== 'number' && feed.failures === 0) this.#waitUntil(feed, dueAtMs)
       if (typeof reply === 'number') this.#answered(feed, round, reply)
       else this.#failed(feed, round, reply)
       this.#schedule()
+    })
+  }
+
+  /**
+   * A refusal may come from a firewall, of which the publisher knows nothing yet. So it gets as long as a silent member
+   * to notice its outage, before a subscription counts as established without it.
+   */
+  #waitUntil(feed: Feed, dueAtMs: number): void {
+    const { system } = this.#host
+    feed.disarmWait?.()
+    feed.disarmWait = system.arm(Math.max(0, dueAtMs - system.now()), () => {
+      feed.disarmWait = undefined
+      this.#settle()
     })
   }
 
@@ -274,8 +291,8 @@ export class InterestFeeds {
 
   #settle(): void {
     let version = this.#version
-    for (const { state, failures, confirmed } of this.#feeds.values())
-      if (state === 'active' && failures === 0) version = Math.min(version, confirmed)
+    for (const { state, failures, confirmed, disarmWait } of this.#feeds.values())
+      if (state === 'active' && (failures === 0 || disarmWait)) version = Math.min(version, confirmed)
     for (let first = this.#waiting.first; first && first.version <= version; first = this.#waiting.first) {
       this.#waiting.shift()
       this.#established = first.version

@@ -338,8 +338,6 @@ function hostOf(memberlist: Memberlist, messaging: Messaging, system: MessagingS
     liveMembers: () =>
       memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && isLive(status) ? [name] : [])),
     isLive: (member) => isLive(memberlist.member(member)?.status),
-    isConnected: (member) => messaging.isConnected(member),
-    isBroken: (member) => messaging.process(member)?.closedAtMs !== undefined,
     ask: (member, bytes, timeoutMs, done) => {
       const caller = { answered: (reply: Body): void => done(reply.bytes[0] ?? 0, reply.bytes), failed: done }
       messaging.ask(member, undefined, { format: UPDATE_FORMAT, bytes }, { timeoutMs }, caller)

@@ -326,10 +326,10 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'delivered-or-reported',
   },
   {
-    name: 'reset update taken for a crash',
+    name: 'refused update taken for a crash',
     wrong: 'a subscription that a firewall keeps from a crashing publisher gets no gap',
-    at: 'doubt-failed-update',
-    change: condition(false),
+    at: 'await-refusing-member',
+    change: drop,
     invariant: 'delivered-or-reported',
   },
   {
