@@ -184,6 +184,8 @@ export function healCase(between: Between): EdgeCase {
     outage: { ...outageOf('drop', 'both'), durationMs: 60_000, endsAtVerdict: true },
   }
   if (kind === 0) return { ...atVerdict, size: 1, goCount: between(0, 9) === 0 ? 48 : 2 }
+  if (kind === 1 && last.delayMs % 3 === 0)
+    return { ...common, size: 7, goCount: 2, isGoCutOff: true, outage: totalOutage(between, between(5000, 7000)) }
   if (kind === 1) return { ...atVerdict, size: 2, goCount: 1, isGoCutOff: true }
   if (kind === 2) {
     const channel = between(0, 2) === 0 ? 'topic' : 'broadcast'

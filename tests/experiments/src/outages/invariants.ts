@@ -197,7 +197,7 @@ const pairs = <Member>(members: readonly Member[]): Pair<Member>[] =>
 /** Returns the pairs that a probe could connect throughout: by UDP, by TCP, or through a third member. */
 function connectedPairs({ case: each, replicas, goMembers }: Outcome): Pair<Replica | GoMember>[] {
   const { outage, complication, isGoCutOff } = each
-  if (isGoCutOff) return pairs(replicas)
+  if (isGoCutOff) return [...pairs(replicas), ...pairs(goMembers)]
   const isIsolated = outage?.protocol === 'both' && (!outage.isOneLink || complication !== undefined)
   const split = isIsolated ? -(complication?.cutOffCount ?? 1) : 0
   const members = [...goMembers, ...replicas]

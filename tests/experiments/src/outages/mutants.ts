@@ -334,7 +334,7 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
   },
   {
     name: 'verdict gossiped to Go members',
-    wrong: 'a member that was cut off with a Go member tells another that a third is dead',
+    wrong: 'of two Go members that were cut off together, one is told that the other is dead',
     at: 'doubt-among-go-members',
     change: condition(false),
     invariant: 'no-false-death',

@@ -89,7 +89,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
       `go${index}`,
       proxies,
       trace,
-      each.churn !== undefined || each.seed % 2 === 0,
+      each.isGoCutOff !== undefined || each.seed % 2 === 0,
     )
     await member.node.start()
     await member.node.join([replicas[0]!.address])
