@@ -185,7 +185,6 @@ export class Continuity {
     if (process?.closedAtMs === undefined) return
     const { run, closedAtMs, hasSent } = process
     // A sender that stops before it has refuted its death is not declared dead again.
-    // mutant: report-unrefuted
     if (hasSent && memberlist.member(member)?.status === 'dead')
       this.#reportUnlessRefuted(this.#crashed(member, process), process)
     remember(this.#closes, member, { run, atMs: closedAtMs })

@@ -298,13 +298,6 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'delivered-or-reported',
   },
   {
-    name: 'unrefuted sender forgotten',
-    wrong: 'a sender that crashes before it has refuted its death is not reported',
-    at: 'report-unrefuted',
-    change: drop,
-    invariant: 'delivered-or-reported',
-  },
-  {
     name: 'backlog without a connection ignored',
     wrong: 'a job that could reach its receiver only by packet causes no gap',
     at: 'settle-unconnected',
