@@ -33,8 +33,6 @@ export class Copy {
   readonly #origin: number
   /** When the state was last loaded or saved, by the local monotonic clock. */
   #syncedAtMs: number
-  /** When this host began the `load` that the copy descends from. Unknown after a handover. */
-  loadedAtMs = Number.NEGATIVE_INFINITY
   /** Whether the state was loaded by a member that had not found the cluster. */
   #isLoadedAlone = false
   /** Number of snapshots that have differed from their predecessors. */

@@ -207,10 +207,8 @@ export class KeyStore {
    */
   async findLateCommit(): Promise<void> {
     const { copy } = this
-    const { settings, rows, reports, partitions, isDraining } = this.#host
-    // Long after a failure, a report is not worth a load of every key during a shutdown.
-    const isLate = isDraining && settings.system.now() - partitions.crashedAtMs > MAX_UNSETTLED_MS
-    if (!copy || !(copy.oldAttempts ?? (copy.beforeContest && !isLate)) || copy.isDirty()) return
+    const { settings, rows, reports, isDraining } = this.#host
+    if (!copy || !(copy.oldAttempts ?? copy.beforeContest) || copy.isDirty()) return
     const { oldAttempts } = copy
     const loadFailed = (error: unknown): undefined => {
       if (oldAttempts && !isDraining) throw error
@@ -219,11 +217,15 @@ export class KeyStore {
     if (this.doubt() > Doubt.none) return void (await this.#check().catch(loadFailed))
     copy.hasUnfinishedCheck = true
     const row = await this.#load().catch(loadFailed)
-    if (row === undefined || differences(copy.fields(), row.fields()).some(rows.isVersion)) return
+    if (row === undefined) return
     const matches = (bytes: Uint8Array): boolean =>
       differences(copy.fields(bytes), row.fields()).every((each) => isTime(each) || rows.isVersion(each))
     const now = settings.system.now()
-    if (!matches(copy.snapshot()) && oldAttempts?.some(([bytes]) => matches(bytes))) {
+    const isLateCommit = !matches(copy.snapshot()) && oldAttempts?.some(([bytes]) => matches(bytes))
+    if (differences(copy.fields(), row.fields()).some(rows.isVersion)) {
+      // A conditional save cannot have committed that late, and is refused now. Any other save repairs the row.
+      if (isLateCommit) await this.#save(copy.snapshot()).catch(() => copy.forgetRefusals())
+    } else if (isLateCommit) {
       copy.isUnconfirmed = true
       copy.changedAtMs ??= now
     } else if (this.#isOverwritten(copy, row)) reports.overwritten(this.#entry.key)
@@ -346,9 +348,7 @@ export class KeyStore {
     const { isAlone } = this.#host.partitions
     const { load } = settings
     const { key } = this.#entry
-    const startMs = settings.system.now()
     const copy = Copy.loaded(key, await this.#entry.callBack(() => load(key)), isAlone, settings)
-    copy.loadedAtMs = startMs
     copy.isUnconfirmed = this.#host.unsavedStates.has(copy.state!)
     return copy
   }
@@ -462,6 +462,7 @@ export class KeyStore {
       !durable && !host.rows.isVersioned && host.partitions.mayRace && !this.#hasSameChange
         ? (copy.beforeContest ?? copy.base)
         : undefined
+    if (copy.beforeContest) host.rows.learnContested(differences(copy.fields(copy.base), copy.fields(snapshot)))
     this.#hasSameChange = false
     if (!durable && host.partitions.wasSplitAt(startMs))
       copy.markContested(snapshot, host.partitions.isSplit ? Infinity : MEETING_MS)

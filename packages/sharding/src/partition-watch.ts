@@ -45,8 +45,6 @@ export class PartitionWatch {
   #reunitedAtMs = Number.NEGATIVE_INFINITY
   /** When a host was last declared dead. */
   failedAtMs = Number.NEGATIVE_INFINITY
-  /** The same, or the start of this host, which may replace a crashed one. */
-  crashedAtMs: number
 
   /** `returned` is called when other hosts may have acquired this member's shards. */
   constructor({ system, minMembers }: Settings, placement: Placement, returned: (wasDead: boolean) => void) {
@@ -54,7 +52,6 @@ export class PartitionWatch {
     this.#minMembers = minMembers
     this.#placement = placement
     this.#returned = returned
-    this.crashedAtMs = system.now()
     if (placement.followsCrash) this.#lackedHostAtMs = system.now()
   }
 
@@ -148,7 +145,7 @@ export class PartitionWatch {
       const hostCount = new Set([...hosts, name]).size
       const untilMs =
         this.#system.now() + (2 * this.#minMembers > hostCount + this.#failed.size ? STOPPED_HOST_MS : FAILED_HOST_MS)
-      this.failedAtMs = this.crashedAtMs = this.#system.now()
+      this.failedAtMs = this.#system.now()
       this.#failed.set(name, { incarnation, untilMs, hostCount })
       if (this.#failed.size > MAX_FAILED_HOSTS) this.#failed.delete(this.#failed.keys().next().value!)
     } else if (failure && type === 'join' && incarnation - failure.incarnation >= RESTART_INCARNATIONS) {

@@ -238,7 +238,7 @@ export function parseProbe(body: unknown): Probe {
 }
 
 /** Asks whether a host has saved a key since a copy with this lineage was last loaded or saved. */
-export type RivalQuery = readonly [key: string, origin: number, ageMs: number]
+export type RivalQuery = readonly [key: string, origin: number, ageMs: number, savedDigest?: string]
 
 export function parseRivalQuery(body: unknown): RivalQuery {
   const [key, origin, ageMs] = Array.isArray(body) ? body : []

@@ -2,6 +2,7 @@
  * Asks the hosts whether they have saved a key during a partition or a pause. The row alone cannot show that: `load`
  * may filter or generate data, and two holders may write the same.
  */
+import { createHash } from 'node:crypto'
 import type { HearsayNode, MessagingError, TaggedMemberEvent } from '@hearsay/node'
 import { pause } from '@hearsay/runtime/internal'
 import type { Copy } from './copy.ts'
@@ -20,9 +21,8 @@ interface Save {
 }
 
 interface Success extends Save {
-  readonly loadedAtMs: number
-  /** When this host last saved an earlier copy of the key. */
-  readonly previousAtMs: number
+  /** Digest of the row on which the copy's first save on this host was based. */
+  readonly basis: string | undefined
 }
 
 export class Rivals {
@@ -50,8 +50,8 @@ export class Rivals {
   record(key: string, copy: Copy, isCertain: boolean): void {
     const save = { origin: copy.lineage[0], atMs: this.#settings.system.now() }
     const last = this.#saves.get(key)?.success
-    const previousAtMs = (last?.origin === save.origin ? last.previousAtMs : last?.atMs) ?? Number.NEGATIVE_INFINITY
-    const success = isCertain ? { ...save, loadedAtMs: copy.loadedAtMs, previousAtMs } : last
+    const basis = (): string | undefined => (last?.origin === save.origin ? last.basis : digestOf(copy.loaded))
+    const success = isCertain ? { ...save, basis: basis() } : last
     this.#saves.delete(key)
     this.#saves.set(key, { ...save, success })
     if (this.#saves.size <= this.#settings.maxKeys) return
@@ -71,17 +71,16 @@ export class Rivals {
 
   /**
    * Whether this host has saved the key since the asking copy was last loaded or saved, or `undefined` if unknown. The
-   * answer is `continued` if it has also loaded the key since then, before any of those saves.
+   * answer is `continued` if it had loaded exactly what that copy has saved.
    */
-  answer([key, origin, ageMs]: RivalQuery): boolean | 'continued' | undefined {
+  answer([key, origin, ageMs, saved]: RivalQuery): boolean | 'continued' | undefined {
     // The millisecond excludes the copy's own save, whatever the rounding.
     const sinceMs = this.#settings.system.now() - ageMs + 1
     const saves = this.#saves.get(key)
     const success = saves?.success
     // The asking copy knows its own attempts.
     const triedAtMs = saves && saves.origin !== origin ? saves.atMs : Number.NEGATIVE_INFINITY
-    if (success && success.origin !== origin && success.loadedAtMs > sinceMs && success.previousAtMs < sinceMs)
-      return 'continued'
+    if (saved && success?.basis === saved && success.origin !== origin && success.atMs > sinceMs) return 'continued'
     // A copy of the same origin is left from a handover, and may have saved the asking copy's own changes.
     if (success && success.atMs > sinceMs) return success.origin === origin ? undefined : true
     return Math.max(this.#completeSinceMs, triedAtMs) < sinceMs ? false : undefined
@@ -92,22 +91,23 @@ export class Rivals {
     if (epoch > this.#reunion.epoch) this.#reunion = { epoch, untilMs: this.#settings.system.now() + REUNION_MS }
     const hosts = this.#placement.ringMembers()
     const answers = await Promise.all(hosts.map((host) => this.#ask(host, key, copy)))
-    if (answers.includes(true) || answers.includes('continued')) return true
+    if (answers.includes(true)) return true
     // A lone host may have lost the others from its ring.
     return hosts.length > 1 && answers.every((answer) => answer === false) ? false : undefined
   }
 
   /** Whether the hosts that have saved the key since the copy's last save had all loaded that save. */
   async haveContinued(key: string, copy: Copy): Promise<boolean> {
-    const answers = await Promise.all(this.#placement.hosts.map((host) => this.#ask(host, key, copy)))
+    const saved = digestOf(copy.base)
+    const answers = await Promise.all(this.#placement.hosts.map((host) => this.#ask(host, key, copy, saved)))
     return answers.includes('continued') && !answers.includes(true)
   }
 
-  async #ask(host: string, key: string, copy: Copy): Promise<unknown> {
+  async #ask(host: string, key: string, copy: Copy, saved: string = ''): Promise<unknown> {
     const { name, system } = this.#settings
     for (;;) {
       const [origin, ageMs] = copy.lineage
-      const query: RivalQuery = [key, origin, ageMs]
+      const query: RivalQuery = [key, origin, ageMs, saved]
       if (host === this.#node.name) return this.answer(query)
       try {
         return await this.#node.request(host, requestName(name, 'saved'), query, { timeoutMs: ANSWER_TIMEOUT_MS })
@@ -119,3 +119,6 @@ export class Rivals {
     }
   }
 }
+
+const digestOf = (snapshot: Uint8Array | undefined): string | undefined =>
+  snapshot && createHash('sha256').update(snapshot).digest('base64')

@@ -61,6 +61,8 @@ export class RowComparison {
   readonly #setBySave = new Set<string>()
   /** The fields in which a check has found unsaved changes. */
   readonly #setByMethods = new Set<string>()
+  /** The fields that saves have changed while another host's save could overwrite them. */
+  readonly contested: Set<string> = new Set()
   /** A time counts as a version only after a refusal, because the database may replace it with its own. */
   readonly #timesSetBySave = new Set<string>()
   /** The fields that `load` has returned as they were saved, each with the length of its longest list. */
@@ -77,6 +79,10 @@ export class RowComparison {
       if (names.size < MAX_LEARNED_FIELDS) names.add(each.path.join('.'))
       this.isVersioned ||= this.isVersion(each)
     }
+  }
+
+  learnContested(found: readonly Difference[]): void {
+    for (const { path } of found) if (this.contested.size < MAX_LEARNED_FIELDS) this.contested.add(path.join('.'))
   }
 
   /** Learns from a row that was read back just after a save. */
@@ -344,9 +350,11 @@ export function isOverwritten(row: unknown, previous: unknown, { base, loaded }:
   if (found.some(rows.isVersion)) return false
   const isForeign = ({ path, before, after }: Difference): boolean =>
     [previous, loaded].every((state) => !isEqual(after, at(state, path))) && !includesAll(before, after)
+  // A field may have returned to its previous value.
+  const wasChanged = (each: Difference): boolean => !isSameIn(previous, each) || rows.contested.has(each.path.join('.'))
   return (
     found.some((each) => isForeign(each) || rows.isStored(each)) &&
-    found.some((each) => !isSameIn(previous, each) && (each.before === undefined || !isAddition(each)))
+    found.some((each) => wasChanged(each) && (each.before === undefined || !isAddition(each)))
   )
 }
 

@@ -97,3 +97,37 @@ it('a merging onConflict does not undo a removal that was saved during a later p
   await cluster.wait(10_000)
   expect(keys.flatMap((key) => database.get(key)!.ops)).toEqual([])
 })
+
+it('a late save is reported at shutdown, although the successor has restored the loaded value', async () => {
+  const { cluster, database, start, save, job, finish } = scene()
+  const options = { save, idleMs: Number.POSITIVE_INFINITY }
+  const [{ node, rooms, warnings }, crashed] = [await start('a', options), await start('b', options)]
+  database.set('x', { ops: [], door: 'closed' } as Room)
+  await cluster.wait(5000)
+  crashed.process.crash()
+  for (const door of ['open', 'closed']) {
+    await cluster.wait(15_000)
+    await finish(rooms.for('x').run(job((room) => Object.assign(room, { door }))))
+  }
+  await cluster.wait(400_000)
+  database.set('x', { ops: [], door: 'open' } as Room)
+  await finish(node.leave())
+  expect(warnings).toContain('HEARSAY_SHARDING_CONFLICT')
+})
+
+it('a save that a departed host has overwritten in a partition goes to onConflict', async () => {
+  const { cluster, database, start, save, finish } = scene()
+  const options = { save, onConflict: (_: string, kept: Room, discarded: Room) => kept.ops.push(...discarded.ops) }
+  const [a, b, isolated] = [await start('a', options), await start('b', options), await start('c', options)]
+  await cluster.wait(5000)
+  cluster.isolate(isolated, [a, b])
+  await cluster.wait(30_000)
+  await finish(isolated.rooms.for('x').append('minority'))
+  await cluster.wait(6000)
+  save('x', { ops: ['departed'] })
+  await finish(a.rooms.for('x').append('majority'))
+  await cluster.wait(6000)
+  cluster.network.heal()
+  await cluster.wait(400_000)
+  expect(database.get('x')!.ops.toSorted()).toEqual(['departed', 'majority', 'minority'])
+})

@@ -117,3 +117,22 @@ it.each([false, true])('a cached object from load does not count as saved (durab
   }
   expect(database.get('x')?.ops).toEqual(['paid'])
 })
+
+it('a commit that is minutes late is repaired, although the database has given it a new version', async () => {
+  const { cluster, database, start, finish } = scene()
+  const write = (ops: unknown[]) => void database.set('x', { ops, version: (database.get('x')?.version ?? 0) + 1 })
+  let count = 0
+  const save = (_: string, room: Room) => {
+    const ops = [...room.ops]
+    if (++count !== 2) return write(ops)
+    cluster.world.schedule(150_000, () => write(ops))
+    return fail()
+  }
+  const { rooms } = await start('a', { save })
+  for (const op of [1, 2, 3]) {
+    await finish(rooms.for('x').append(op))
+    await cluster.wait(7000)
+  }
+  await cluster.wait(400_000)
+  expect(database.get('x')!.ops).toEqual([1, 2, 3])
+})

@@ -177,7 +177,8 @@ export function judgeChurn({ sender, near, far }: ChurnOutcome, { outage }: Outa
       if (name === other.name && !(other instanceof Replica && atMs >= other.stoppedAtMs))
         add('no-false-death', [atMs, `${observer.name} declared ${name} dead`])
   const witnesses = near.filter((each) => each instanceof Replica)
-  const isWarned = wasWarned(sender) || (witnesses.every(({ state }) => state !== 'running') && witnesses.some(wasWarned))
+  const isWarned =
+    wasWarned(sender) || (witnesses.every(({ state }) => state !== 'running') && witnesses.some(wasWarned))
   // While packets pass, the receivers can know.
   if (isWarned && outage?.protocol !== 'tcp') return violations
   for (const { name, received, gaps, subscribedAtMs } of far.filter((each) => each instanceof Replica))

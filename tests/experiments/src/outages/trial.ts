@@ -156,7 +156,8 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     if (each.churn) {
       const addressOf = (name: string): string => hostOf(name).address
       return judgeChurn(
-        await runChurn(each, each.churn, { world, proxies, replicas, goMembers, addressOf, start, trace }), each,
+        await runChurn(each, each.churn, { world, proxies, replicas, goMembers, addressOf, start, trace }),
+        each,
       )
     }
 
