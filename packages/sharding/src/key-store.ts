@@ -543,9 +543,9 @@ export class KeyStore {
     const copy = this.copy!
     const doubt = this.doubt()
     const epoch = this.#epoch
-    // After an absence or a long time, a row that equals an old attempt is more likely somebody else's.
-    const isRecent = !this.#host.isDraining && settings.system.now() < this.#watchedUntilMs + MAX_UNSETTLED_MS
-    if (copy.oldAttempts && !this.isWatching && doubt === Doubt.partition && isRecent) copy.attempts = copy.oldAttempts
+    // After a long time, a row that equals an old attempt is more likely somebody else's.
+    const isRecent = settings.system.now() < this.#watchedUntilMs + MAX_UNSETTLED_MS
+    if (copy.oldAttempts && !this.isWatching && doubt > Doubt.none && isRecent) copy.attempts = copy.oldAttempts
     const isContended = this.#isContended()
     // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.
     const wasCutOff = this.#wasUnreachable && partitions.isMinority && this.#host.savedAtMs < partitions.failedAtMs

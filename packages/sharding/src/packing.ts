@@ -41,7 +41,9 @@ export class Packing {
     const { store, madeCalls } = entry
     const finish = (): void => {
       const { copy } = store
-      if (copy) store.doubt()
+      const { settings, partitions } = this.#shards
+      // The receiver may never have known the missing host, which can have saved the key.
+      if (copy) store.doubt(settings.save && partitions.isSplit && !copy.isDirty() ? Doubt.partition : Doubt.none)
       store.copy = undefined
       send(copy)
     }

@@ -152,6 +152,7 @@ export class PartitionWatch {
       // The process has ended, but it may have been cut off and saving before that.
       failure.untilMs = Math.min(failure.untilMs, this.#system.now() + STOPPED_HOST_MS)
       failure.hostCount = 0
+      this.epoch++
     } else if (failure?.hostCount && (type === 'join' || type === 'leave')) {
       this.#failed.delete(name)
       this.epoch++

@@ -23,6 +23,7 @@ interface Save {
 interface Success extends Save {
   /** Digest of the row on which the copy's first save on this host was based. */
   readonly basis: string | undefined
+  readonly firstAtMs: number
 }
 
 export class Rivals {
@@ -50,8 +51,9 @@ export class Rivals {
   record(key: string, copy: Copy, isCertain: boolean): void {
     const save = { origin: copy.lineage[0], atMs: this.#settings.system.now() }
     const last = this.#saves.get(key)?.success
-    const basis = (): string | undefined => (last?.origin === save.origin ? last.basis : digestOf(copy.loaded))
-    const success = isCertain ? { ...save, basis: basis() } : last
+    const first = (): Success =>
+      last?.origin === save.origin ? last : { ...save, firstAtMs: save.atMs, basis: digestOf(copy.loaded) }
+    const success = isCertain ? { ...first(), ...save } : last
     this.#saves.delete(key)
     this.#saves.set(key, { ...save, success })
     if (this.#saves.size <= this.#settings.maxKeys) return
@@ -80,7 +82,8 @@ export class Rivals {
     const success = saves?.success
     // The asking copy knows its own attempts.
     const triedAtMs = saves && saves.origin !== origin ? saves.atMs : Number.NEGATIVE_INFINITY
-    if (saved && success?.basis === saved && success.origin !== origin && success.atMs > sinceMs) return 'continued'
+    if (saved && success?.basis === saved && success.origin !== origin && success.firstAtMs > sinceMs)
+      return 'continued'
     // A copy of the same origin is left from a handover, and may have saved the asking copy's own changes.
     if (success && success.atMs > sinceMs) return success.origin === origin ? undefined : true
     return Math.max(this.#completeSinceMs, triedAtMs) < sinceMs ? false : undefined

@@ -131,3 +131,19 @@ it('a save that a departed host has overwritten in a partition goes to onConflic
   await cluster.wait(400_000)
   expect(database.get('x')!.ops.toSorted()).toEqual(['departed', 'majority', 'minority'])
 })
+
+it('a durable copy is not handed over as current after a cut-off host has saved its key and restarted', async () => {
+  const { cluster, database, start, saveIfCurrent, job, finish } = scene()
+  const options = { save: saveIfCurrent, durable: true }
+  const [cutOff, old] = [await start('a', options), await start('b', options)]
+  await cluster.wait(5000)
+  cutOff.process.crash()
+  await cluster.wait(20_000)
+  await finish(old.rooms.for('x').read())
+  saveIfCurrent('x', { ops: ['removed'] })
+  const { rooms } = await start('a', options)
+  await finish(old.node.leave())
+  await cluster.wait(30_000)
+  await finish(rooms.for('x').run(job((room) => room.ops.splice(0))))
+  expect(database.get('x')!.ops).toEqual([])
+})
