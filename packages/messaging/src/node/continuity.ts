@@ -26,6 +26,8 @@ import { Witness, type WitnessHost } from './witness.ts'
 export const MAX_SENDER_SILENCE_MS = 120_000
 /** After this member rejoins, how long it waits for the members that it had declared dead to rejoin too. */
 const REUNION_MS = 10_000
+/** After a member has lost the others, how long every join may be the end of that partition. */
+const MAX_PARTITION_MS = 600_000
 /** A connection that closed more than this long before its member's death is not evidence of a crash. */
 const CLOSE_BEFORE_DEATH_MS = 60_000
 /**
@@ -70,6 +72,8 @@ interface Silent extends Departure {
   disarm: () => void
   /** Whether the gap after {@link MAX_SENDER_SILENCE_MS} has been raised. */
   isPresumedStopped?: boolean
+  /** Whether its gap may have been raised before the end of the outage. */
+  readonly mayBeRunning?: boolean
 }
 
 /** The abrupt close of a process's last connection. */
@@ -291,6 +295,7 @@ export class Continuity {
   /** Called when a new connection shows that a member's process has been replaced. */
   replaced(member: string, previous: RemoteProcess): void {
     this.witness.replaced(member)
+    const stoppedAtMs = this.#silent.get(member)?.mayBeRunning ? this.#host.system.now() : undefined
     const isSilent = this.#forgetSilent(member)
     // A gap alone does not count: it may have been raised on another member's report, and others still need this one's.
     const { hasLeft, isComplete, hasCrashed } = this.#endings.get(keyOf(member, previous.run)) ?? {}
@@ -298,7 +303,7 @@ export class Continuity {
     const departure = this.#crashed(member, previous)
     const isDoubted = !this.#sawEnd(departure) || this.#isCloseDoubted(member, previous)
     // Members close their connections to one that has left, so it cannot see how they end.
-    if (isDoubted && !this.#hasLeft) this.#raise(member, previous.run)
+    if (isDoubted && !this.#hasLeft) this.#raise(member, previous.run, stoppedAtMs)
     this.witness.departed(departure, previous.hasSent)
   }
 
@@ -306,14 +311,19 @@ export class Continuity {
    * Called when this member rejoins. Members that it had declared dead are presumed stopped unless they also rejoin in
    * time.
    */
-  returned(candidates: Iterable<Silent> = this.#silent.values()): void {
-    for (const silent of candidates) {
-      silent.disarm()
-      silent.disarm = this.#host.system.arm(REUNION_MS, () => {
-        this.#forgetSilent(silent.member)
-        this.#raise(silent.member, silent.run)
-      })
-    }
+  returned(): void {
+    for (const silent of this.#silent.values()) this.#awaitReunion(silent, false)
+  }
+
+  /** `isGuess` says that only a join suggests the end of the outage. That joiner may be on this side of it. */
+  #awaitReunion(silent: Silent, isGuess: boolean): void {
+    const { system } = this.#host
+    silent.disarm()
+    silent.disarm = system.arm(REUNION_MS, () => {
+      this.#raise(silent.member, silent.run, silent.mayBeRunning ? system.now() : undefined)
+      if (isGuess && system.now() - silent.atMs < MAX_PARTITION_MS)
+        remember(this.#silent, silent.member, { ...silent, mayBeRunning: true })
+    })
   }
 
   /** Raises a gap for a sender that stopped during this member's absence, unless it confirmed complete delivery. */
@@ -374,7 +384,8 @@ export class Continuity {
     const wasAlone = this.#silent.size > 0 && this.#liveMembers().length === 1
     const isDue = ({ member, isPresumedStopped }: Silent): boolean =>
       isPresumedStopped ? wasAlone || this.#majorityCloses.has(member) : wasAlone && this.#isIsolated
-    this.returned(Array.from(this.#silent.values()).filter(isDue))
+    for (const silent of this.#silent.values())
+      if (silent.mayBeRunning || isDue(silent)) this.#awaitReunion(silent, true)
     this.#isIsolated = false
   }
 

@@ -206,7 +206,7 @@ export class MessagingFacade {
   close(): void {
     this.presences.close()
     this.#absence.close()
-    this.continuity.close(this.#undelivered.close(this.continuity.witness.unreported()))
+    this.continuity.close(this.#undelivered.close(this.continuity.witness.unreported(this.#undelivered.isSender)))
     this.messaging.close()
   }
 

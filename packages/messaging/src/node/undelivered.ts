@@ -54,8 +54,6 @@ export class Undelivered {
   #missingHalf: readonly string[] = []
   /** When that joiner has stayed long enough to count as a replacement. */
   #replacedAtMs = Number.POSITIVE_INFINITY
-  /** The members that were missing when the majority was first lost. */
-  #formerHalf: readonly string[] = []
   #skipped: readonly string[] = []
   readonly #closed = new AbortController()
   readonly #reachability: Reachability
@@ -104,6 +102,8 @@ export class Undelivered {
 
   /** Called when a call stops waiting for a member's acknowledgement, before the call resolves. */
   released(member: string): void {
+    this.#cutOffFrom ??= this.#findCutOff()
+    this.#warnOf(this.#cutOffFrom)
     if (this.#released.has(member) || !isLive(this.#host.memberlist.member(member)?.status)) return
     this.#released.add(member)
     // The caller may end the process before the watch repeats this.
@@ -205,6 +205,7 @@ export class Undelivered {
       const counts = this.#counts()
       this.#warnedOf = new Set(counts.keys())
       this.#warnedAtMs = this.#host.system.now()
+      void this.#watch()
       // mutant: warn-early
       if (counts.size > 0) this.#host.reports.unacknowledged(counts)
     })
@@ -220,21 +221,23 @@ export class Undelivered {
    * killed.
    */
   async #watch(): Promise<void> {
-    const { memberlist, messaging, system } = this.#host
+    const { memberlist, system } = this.#host
     const { signal } = this.#closed
     if (this.#isWatching) return
     this.#isWatching = true
-    while (this.#released.size > 0) {
+    const isListed = (member: string): boolean => isLive(memberlist.member(member)?.status)
+    while (this.#released.size > 0 || [...this.#warnedOf].some(isListed)) {
       await pause(system, WATCH_INTERVAL_MS, signal, false)
       if (signal.aborted) return
       // Only the names matter here, so the frames are not parsed.
       const lacking = this.#backlogs(() => 1)
       for (const member of this.#released)
-        if (lacking.has(member) && isLive(memberlist.member(member)?.status)) this.#announceBacklog(member)
+        if (lacking.has(member) && isListed(member)) this.#announceBacklog(member)
         else this.#released.delete(member)
-      // An acknowledged backlog ends the outage.
-      if ([...this.#warnedOf].some((member) => !lacking.has(member) && messaging.isConnected(member)))
-        this.#warnedOf.clear()
+      // The end of an outage re-arms the warning.
+      const cutOff = this.#findCutOff()
+      for (const member of this.#warnedOf)
+        if (isListed(member) && !lacking.has(member) && !cutOff.includes(member)) this.#warnedOf.delete(member)
     }
     this.#isWatching = false
   }
@@ -254,7 +257,7 @@ export class Undelivered {
 
   /**
    * Warns of the messages that closing discards, and returns the members that lack them. `unreported` may lack those of
-   * other senders, which counts if they were half of the cluster, since they then take the outage for a crash.
+   * other senders, and no member is left to tell them.
    */
   close(unreported: readonly string[]): string[] {
     this.#closed.abort()
@@ -262,7 +265,7 @@ export class Undelivered {
     for (const member of [
       ...this.#unconfirmed,
       ...this.#skipped,
-      ...unreported.filter((each) => this.#formerHalf.includes(each)),
+      ...unreported.filter((each) => !this.#host.messaging.isMemberlistOnly(each)),
     ])
       if (!counts.has(member) && this.#host.memberlist.member(member)?.status !== 'left') counts.set(member, 1)
     if (counts.size > 0) this.#host.reports.undelivered(counts)
@@ -304,6 +307,7 @@ export class Undelivered {
     if (type === 'suspect' && this.#hasAddressed) void this.#reachability.test()
     if (isSelf || (type !== 'join' && type !== 'fail' && type !== 'leave')) return
     this.#cutOffFrom = undefined
+    if (type !== 'fail') this.#warnedOf.delete(name)
     if (type === 'leave') this.#addressedWhileCutOff.delete(name)
     if (type !== 'fail') this.#dead.delete(name)
     else if (!messaging.isMemberlistOnly(name)) {
@@ -320,8 +324,6 @@ export class Undelivered {
     else if (type !== 'fail') this.#forgetExpired(liveCount + Number(type === 'leave'))
     this.#isOutnumbered = !this.#isMajority(liveCount, liveCount)
     const now = this.#host.system.now()
-    if (this.#isOutnumbered && this.#formerHalf.every((member) => !this.#dead.has(member)))
-      this.#formerHalf = [...this.#missing]
     if (now >= this.#replacedAtMs) this.#missingHalf = []
     this.#replacedAtMs = type === 'join' && !this.#isOutnumbered ? now + RETENTION_MS : Infinity
     const half = this.#isOutnumbered ? [...this.#missing] : this.#missingHalf.filter((member) => this.#dead.has(member))

@@ -115,6 +115,8 @@ export class Witness {
 
   left(member: string): void {
     this.#pending.delete(member)
+    const absence = this.#absences.get(member)
+    if (absence?.untilMs === Infinity) absence.untilMs = this.#host.system.now()
   }
 
   /**
@@ -194,16 +196,24 @@ export class Witness {
     if (this.#handover === 'due') for (const member of lacking) this.#host.sendLossNotice(member)
   }
 
-  /** The absent members that have missed a sender's whole life, unless another witness has taken that over. */
-  unreported(): string[] {
-    if (this.#handover === 'done') return [] // mutant: warn-last-witness
+  /** The absent members that may have missed messages, unless a witness stays behind. `isSender` describes this one. */
+  unreported(isSender: boolean): string[] {
+    const { liveMembers, isLive, isBroken, hasLostSender } = this.#host
+    const stays = (member: string): boolean => this.#handover === 'done' || !isBroken(member)
+    if (this.#handover !== 'sent' && liveMembers().some(stays)) return [] // mutant: warn-last-witness
     const hasMissed = (member: string, sinceMs: number): boolean =>
-      this.#senders.some(
-        (each) => each.member !== member && (this.#joinedAtMs.get(each.member) ?? each.atMs) >= sinceMs,
-      ) || this.#host.hasLostSender(member, sinceMs, Infinity)
-    return Array.from(this.#absences).flatMap(([member, { sinceMs, untilMs }]) =>
+      (isSender && !isLive(member)) ||
+      this.#senders.some((each) => each.member !== member && each.atMs >= sinceMs) ||
+      hasLostSender(member, sinceMs, Infinity)
+    const absent = Array.from(this.#absences).flatMap(([member, { sinceMs, untilMs }]) =>
       untilMs === Infinity && hasMissed(member, sinceMs) ? [member] : [],
     )
+    return [...absent, ...this.#unnotified().filter((member) => !isLive(member))]
+  }
+
+  #unnotified(): string[] {
+    const isLoss = ({ cause }: Departure): boolean => cause !== 'left' && cause !== 'vanished'
+    return Array.from(this.#pending).flatMap(([member, notices]) => (notices.some(isLoss) ? [member] : []))
   }
 
   /** Whether the report of undelivered messages has been sent, and no member has acknowledged it yet. */
@@ -308,15 +318,13 @@ export class Witness {
 
   async #notifyWitnesses(lacking: readonly string[], signal: AbortSignal): Promise<void> {
     const { liveMembers, isLive, isConnected, tell } = this.#host
-    const isLoss = ({ cause }: Departure): boolean => cause !== 'left' && cause !== 'vanished'
-    const unnotified = Array.from(this.#pending).flatMap(([member, notices]) => (notices.some(isLoss) ? [member] : []))
     const absent = Array.from(this.#absences).flatMap(([member, { hasMissedDeparture, sinceMs, untilMs }]) => {
       // This member will be gone before it can declare that sender dead.
       // mutant: pass-on-lost-sender
       const isPending = this.#host.hasLostSender(member, sinceMs, untilMs + REFUTATION_MS)
       return isPending || (hasMissedDeparture && !isLive(member)) ? [member] : []
     })
-    const owed = new Set([...lacking, ...unnotified.filter(isLive), ...absent]) // mutant: hand-over-debts
+    const owed = new Set([...lacking, ...this.#unnotified().filter(isLive), ...absent]) // mutant: hand-over-debts
     this.#handover = owed.size === 0 ? 'done' : 'sent'
     if (owed.size === 0) return
     for (const member of lacking) this.#host.sendLossNotice(member)

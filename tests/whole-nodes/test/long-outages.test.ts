@@ -1,0 +1,61 @@
+// Goal: an early gap or warning does not silence a later loss. Method: whole nodes on virtual time.
+import { expect, it } from 'vitest'
+import { Sidecar } from './sidecar.ts'
+import { Cluster, upTo } from './topic-cluster.ts'
+
+async function setUp() {
+  const cluster = new Cluster()
+  const sidecar = new Sidecar()
+  const receiver = await cluster.start('receiver')
+  const third = await cluster.start('third', receiver)
+  const sender = await cluster.start('sender', receiver, { sidecar })
+  const heard = await cluster.listen(receiver, 'news')
+  await cluster.publish(sender, 'news', 'before')
+  await cluster.wait(12_000)
+  return { cluster, sidecar, receiver, third, sender, heard }
+}
+
+it('a sender that has declared all others dead is warned of a retained notification', async () => {
+  const { cluster, sidecar, sender } = await setUp()
+  sidecar.stop('refused', false)
+  await cluster.wait(15_000)
+  await cluster.finish(sender.node.notify('receiver', 'job', 1, { retain: true }))
+  expect(sender.warnings).toContain('HEARSAY_MESSAGES_UNACKNOWLEDGED')
+})
+
+it('a sender is warned again after an outage that its connections have survived', async () => {
+  const { cluster, sidecar, receiver, third, sender } = await setUp()
+  cluster.isolate(sender, [receiver, third])
+  for (const at of upTo(6)) await cluster.publish(sender, 'unheard', at).then(() => cluster.wait(500))
+  cluster.network.heal()
+  await cluster.wait(60_000)
+  expect(sender.warnings.splice(0)).toContain('HEARSAY_MESSAGES_UNACKNOWLEDGED')
+  sidecar.stop('refused', false)
+  await cluster.publish(sender, 'news', 'lost')
+  expect(sender.warnings).toContain('HEARSAY_MESSAGES_UNACKNOWLEDGED')
+})
+
+it.each(['sender', 'successor'])('a gap that a joiner has caused too early is repeated when %s joins', async (name) => {
+  const { cluster, receiver, third, sender, heard } = await setUp()
+  cluster.isolate(receiver, [third, sender])
+  for (const { node } of [third, sender]) cluster.network.cut(node.address, '10.0.0.4:7946', 'both')
+  await cluster.wait(15_000)
+  await cluster.start('joiner', receiver)
+  await cluster.wait(70_000)
+  heard.length = 0
+  await cluster.publish(sender, 'news', 'lost')
+  for (const { process } of [third, sender]) process.crash()
+  cluster.network.heal()
+  await cluster.start(name, receiver)
+  await cluster.wait(15_000)
+  expect(heard).toContain('gap of sender')
+})
+
+it('a majority that stops during a long partition warns of the member that it has given up', async () => {
+  const { cluster, receiver, third, sender } = await setUp()
+  cluster.isolate(receiver, [third, sender])
+  await cluster.wait(170_000)
+  await cluster.publish(sender, 'news', 'lost')
+  await cluster.finish(Promise.all([sender.node.leave(), third.node.leave()]))
+  expect([...sender.warnings, ...third.warnings]).toContain('HEARSAY_MESSAGES_UNDELIVERED')
+})
