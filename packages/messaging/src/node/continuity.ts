@@ -321,6 +321,7 @@ export class Continuity {
     silent.disarm()
     silent.disarm = system.arm(REUNION_MS, () => {
       this.#raise(silent.member, silent.run, silent.mayBeRunning ? system.now() : undefined)
+      // mutant: doubt-reunion
       if (isGuess && system.now() - silent.atMs < MAX_PARTITION_MS)
         remember(this.#silent, silent.member, { ...silent, mayBeRunning: true })
     })

@@ -103,7 +103,7 @@ export class Undelivered {
   /** Called when a call stops waiting for a member's acknowledgement, before the call resolves. */
   released(member: string): void {
     this.#cutOffFrom ??= this.#findCutOff()
-    this.#warnOf(this.#cutOffFrom)
+    this.#warnOf(this.#cutOffFrom) // mutant: warn-retained
     if (this.#released.has(member) || !isLive(this.#host.memberlist.member(member)?.status)) return
     this.#released.add(member)
     // The caller may end the process before the watch repeats this.
@@ -236,6 +236,7 @@ export class Undelivered {
         else this.#released.delete(member)
       // The end of an outage re-arms the warning.
       const cutOff = this.#findCutOff()
+      // mutant: rearm-warning
       for (const member of this.#warnedOf)
         if (isListed(member) && !lacking.has(member) && !cutOff.includes(member)) this.#warnedOf.delete(member)
     }

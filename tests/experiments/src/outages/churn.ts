@@ -17,6 +17,12 @@ export interface Churn {
   readonly sendAtMs: number
   /** What the first member does once a job has ended. */
   readonly witness: 'stay' | 'leave' | 'replace'
+  /** Whether the whole near side ends with the sender. After a crash, a successor joins the far side. */
+  readonly endsSide?: boolean
+  /** Whether the sender has published through an earlier outage, which its connections have survived. */
+  readonly hasEarlierOutage?: boolean
+  /** Whether the message is a retained notification for the last member. */
+  readonly notifies?: boolean
 }
 
 type ChurnCase = Omit<OutageCase, 'seed' | 'maxDelayMs' | 'slowValueCount' | 'dnsLagMs'>
@@ -56,6 +62,25 @@ export function churnCase(between: (min: number, max: number) => number): ChurnC
   return { size, goCount, isGoCutOff, isBalanced: false, senderCount: 0, outage, churn, ending, endingAfterMs }
 }
 
+/** An earlier gap, warning or verdict must not silence a later loss. */
+export function lateLossCase(between: (min: number, max: number) => number): ChurnCase {
+  const variants: readonly (Partial<Churn> & { readonly sendAtMs: number })[] = [
+    { sendAtMs: between(10_000, 40_000), channel: 'broadcast', notifies: true },
+    { sendAtMs: between(10, 500), hasEarlierOutage: true },
+    { sendAtMs: between(80_000, 160_000), receiver: 'joiner', receiverAtMs: 15_000, endsSide: true },
+  ]
+  const churn: Churn = {
+    ...{ farCount: 1, receiver: 'member', receiverAtMs: 0, sender: 'warm member', channel: 'topic', witness: 'stay' },
+    ...variants[between(0, variants.length - 1)]!,
+  }
+  const durationMs = churn.sendAtMs + 5000
+  return {
+    ...{ size: churn.endsSide ? 3 : 2, isBalanced: false, senderCount: 0, churn, endingAfterMs: 0 },
+    outage: { protocol: 'both', mode: 'refuse', direction: 'both', isOneLink: false, durationMs },
+    ending: churn.endsSide && between(0, 1) === 1 ? 'leave' : 'crash',
+  }
+}
+
 interface Stage {
   readonly world: World
   readonly proxies: Proxies
@@ -93,10 +118,11 @@ export async function runChurn(each: OutageCase, churn: Churn, stage: Stage): Pr
     await sleep(churn.sendAtMs)
     const sender = churn.sender === 'job' ? await start('job', first.address) : first
     if (sender !== first) near.push(sender)
-    await sender.send(churn.channel)
+    await sender.send(churn.channel, churn.notifies ? replicas.at(-1)!.name : undefined)
     if (each.endingAfterMs > 0) await sleep(each.endingAfterMs)
-    if (each.ending === 'crash') sender.crash()
-    if (each.ending === 'leave') await sender.leave(undefined, true)
+    const ending = churn.endsSide ? replicas.slice(0, split) : [sender]
+    if (each.ending === 'crash') for (const replica of ending) replica.crash()
+    if (each.ending === 'leave') await Promise.all(ending.map((replica) => replica.leave(undefined, true)))
     if (sender === first || churn.witness === 'stay') return sender
     if (churn.witness === 'replace') near.push(await start('successor', first.address))
     await sleep(1000)
@@ -105,8 +131,16 @@ export async function runChurn(each: OutageCase, churn: Churn, stage: Stage): Pr
   }
 
   if (churn.sender === 'warm member') await finish(world, 'a publish', first.send('topic'))
-  trace('OUTAGE BEGINS')
   const addresses = [...far.map(({ address }) => address), stage.addressOf('joiner')]
+  if (churn.hasEarlierOutage) {
+    proxies.set({ ...each.outage!, mode: 'drop', addresses, peer: first.address })
+    await finish(world, 'a publish', first.node.topic('unheard').publish(0))
+    await advance(world, 3500)
+    proxies.set(undefined)
+    await advance(world, 15_000)
+    first.warnings.clear()
+  }
+  trace('OUTAGE BEGINS')
   proxies.set({ ...each.outage!, addresses, peer: first.address })
   const heal = sleep(each.outage!.durationMs).then(() => {
     proxies.set(undefined)
@@ -117,6 +151,7 @@ export async function runChurn(each: OutageCase, churn: Churn, stage: Stage): Pr
   // The sides may have no acquaintance left, so only service discovery can introduce them.
   const survivor = near.find(({ state }) => state === 'running')
   if (survivor) await finish(world, 'a join', survivor.node.join([far[0]!.address]))
+  if (churn.endsSide && each.ending === 'crash') await finish(world, 'a start', start('successor', far[0]!.address))
   await advance(world, SETTLING_MS)
   return { sender, near, far }
 }

@@ -360,4 +360,25 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     change: drop,
     invariant: 'delivered-or-reported',
   },
+  {
+    name: 'retained notification not reported',
+    wrong: 'a sender that has declared its receiver dead crashes unwarned',
+    at: 'warn-retained',
+    change: drop,
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'warning not re-armed',
+    wrong: 'the warning of a healed outage suppresses that of the next',
+    at: 'rearm-warning',
+    change: drop,
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'joiner taken for a reunion',
+    wrong: 'a joiner on the cut-off side causes the only gap, before the loss',
+    at: 'doubt-reunion',
+    change: drop,
+    invariant: 'delivered-or-reported',
+  },
 ]

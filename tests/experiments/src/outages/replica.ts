@@ -72,6 +72,7 @@ export class Replica {
       this.#trace(`sees ${type} of ${name}`)
     })
     node.on('message', ({ data }) => this.received.add(data as string))
+    node.handle<string>('news', (id) => void this.received.add(id))
     node.on('gap', ({ member }) => this.#gap('broadcast', member))
     if (!this.subscribesLate) await this.subscribe()
     if (this.announces) await node.announce()
@@ -136,12 +137,17 @@ export class Replica {
     this.#process.crash()
   }
 
-  async send(channel: Channel): Promise<void> {
+  /** With `to`, sends a retained notification, whose gaps are those of broadcasts. */
+  async send(channel: Channel, to?: string): Promise<void> {
     if (this.subscribesLate && channel === 'broadcast') return
     const id = `${this.name}/${++this.#lastId}`
     const atMs = this.#world.now
     try {
-      await (channel === 'topic' ? this.node.topic<string>('news').publish(id) : this.node.broadcast(id, { to: 'all' }))
+      if (to !== undefined) await this.node.notify(to, 'news', id, { retain: true })
+      else
+        await (channel === 'topic'
+          ? this.node.topic<string>('news').publish(id)
+          : this.node.broadcast(id, { to: 'all' }))
       this.sent.push({ id, channel, atMs })
     } catch (error) {
       this.#trace(`fails to send ${id}: ${error}`)
