@@ -521,6 +521,10 @@ export class Continuity {
       (ending() ?? this.#endings.get(keyOf(member, '')))?.hasLeft === true ||
       (cause === 'vanished' && this.#silent.get(member)?.run === run)
     if (isExplained()) return
+    // A process that has connected since its death gets the time to refute that.
+    const hasReconnected = messaging.isConnected(member) || (current()?.closedAtMs ?? -Infinity) > atMs
+    if (hasReconnected && !this.#isLive(member))
+      await pause(this.#host.system, REFUTATION_MS, this.#closed.signal, false)
     // Checks whether the process is still running, because the reporting member may have been the one that was
     // disconnected.
     const isRunning = this.#isLive(member) && (await tell(member, {}, this.#closed.signal)) && current() !== undefined

@@ -251,9 +251,7 @@ export class Undelivered {
   /** A connection that opens ends an outage. The member then updates its subscriptions, and learns what it missed. */
   connectionChanged(member: string, isConnected: boolean): void {
     this.#cutOffFrom = undefined
-    if (!isConnected) return
-    this.#addressedWhileCutOff.delete(member)
-    this.#warnedOf.delete(member)
+    if (isConnected) this.#addressedWhileCutOff.delete(member)
   }
 
   /**
@@ -308,7 +306,8 @@ export class Undelivered {
     if (type === 'suspect' && this.#hasAddressed) void this.#reachability.test()
     if (isSelf || (type !== 'join' && type !== 'fail' && type !== 'leave')) return
     this.#cutOffFrom = undefined
-    if (type !== 'fail') this.#warnedOf.delete(name)
+    if (type === 'join') void this.#watch()
+    if (type === 'leave') this.#warnedOf.delete(name)
     if (type === 'leave') this.#addressedWhileCutOff.delete(name)
     if (type !== 'fail') this.#dead.delete(name)
     else if (!messaging.isMemberlistOnly(name)) {

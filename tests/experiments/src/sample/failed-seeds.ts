@@ -162,4 +162,6 @@ export const failedSeeds: readonly FailedSeeds[] = [
     seeds: [15],
     reason: "a field named version made a discarded copy's late commit count as another writer's",
   },
+  { command: 'outages --seed SEED', seeds: [607], reason: 'a gap preceded the refutation of a reconnected sender' },
+  { command: 'delivery --seed SEED', seeds: [170], reason: 'a slow start-up was taken for a late discovery' },
 ]
