@@ -218,10 +218,8 @@ export class KeyStore {
     copy.hasUnfinishedCheck = true
     const row = await this.#load().catch(loadFailed)
     if (row === undefined) return
-    const matches = (bytes: Uint8Array): boolean =>
-      differences(copy.fields(bytes), row.fields()).every((each) => isTime(each) || rows.isVersion(each))
     const now = settings.system.now()
-    const isLateCommit = !matches(copy.snapshot()) && oldAttempts?.some(([bytes]) => matches(bytes))
+    const isLateCommit = this.#equalsOldAttempt(copy, row)
     if (differences(copy.fields(), row.fields()).some(rows.isVersion)) {
       // A conditional save cannot have committed that late, and is refused now. Any other save repairs the row.
       if (isLateCommit) await this.#save(copy.snapshot()).catch(() => copy.forgetRefusals())
@@ -232,6 +230,12 @@ export class KeyStore {
     else if (oldAttempts && !rows.hasVersion(row.fields()) && now < this.#watchedUntilMs + MAX_UNSETTLED_MS / 2)
       reports.unsettled(this.#entry.key)
     copy.beforeContest = undefined
+  }
+
+  #equalsOldAttempt(copy: Copy, row: Copy): boolean {
+    const matches = (bytes: Uint8Array): boolean =>
+      differences(copy.fields(bytes), row.fields()).every((each) => isTime(each) || this.#host.rows.isVersion(each))
+    return copy.oldAttempts?.some(([bytes]) => matches(bytes)) === true && !matches(copy.snapshot())
   }
 
   #isOverwritten(copy: Copy, row: Copy): boolean {
@@ -466,10 +470,11 @@ export class KeyStore {
     this.#hasSameChange = false
     if (!durable && host.partitions.wasSplitAt(startMs))
       copy.markContested(snapshot, host.partitions.isSplit ? Infinity : MEETING_MS)
+    const { base } = copy
     copy.markSaved()
     copy.hasUnreadSave = true
     if (durable) copy.loaded = copy.base
-    if (!durable) host.rivals.record(key, copy, true)
+    if (!durable) host.rivals.record(key, copy, true, base)
     host.checkpoints.saveMs = system.now() - startMs
     host.savedAtMs = Math.max(host.savedAtMs, startMs)
     this.#refusals = this.#guesses = this.#unstoredFlags = undefined
@@ -543,9 +548,14 @@ export class KeyStore {
     const copy = this.copy!
     const doubt = this.doubt()
     const epoch = this.#epoch
-    // After a long time, a row that equals an old attempt is more likely somebody else's.
+    // A successor may have written the same as an old attempt. After a long time, an operator may have.
     const isRecent = settings.system.now() < this.#watchedUntilMs + MAX_UNSETTLED_MS
-    if (copy.oldAttempts && !this.isWatching && doubt > Doubt.none && isRecent) copy.attempts = copy.oldAttempts
+    const oldAttempts = !this.isWatching && doubt > Doubt.none && isRecent ? copy.oldAttempts : undefined
+    const hasSuccessor =
+      oldAttempts !== undefined &&
+      doubt === Doubt.absence &&
+      (await this.#host.rivals.haveSaved(this.#entry.key, copy, epoch))
+    if (oldAttempts && hasSuccessor === false) copy.attempts = oldAttempts
     const isContended = this.#isContended()
     // A minority without its database was cut off altogether, and has yet to learn that it was declared dead.
     const wasCutOff = this.#wasUnreachable && partitions.isMinority && this.#host.savedAtMs < partitions.failedAtMs
@@ -554,6 +564,7 @@ export class KeyStore {
     if (settings.restore && copy.isDirty()) copy.restore()
     const reading = await readRow(copy, () => this.#load(), rows, hadRival, isContended)
     const { row, ambiguous, unexplained } = reading
+    if (hasSuccessor === undefined && this.#equalsOldAttempt(copy, row)) reports.overwritten(this.#entry.key)
     this.#hasReadOtherData = hasOtherData(reading)
     const hasFailed = this.#refusals !== undefined || this.#wasUnreachable
     const verdict = await this.#judge(copy, reading, hadRival)

@@ -26,6 +26,7 @@ export const MAX_FAILED_HOSTS = 1024
 export class PartitionWatch {
   readonly #system: System
   readonly #minMembers: number
+  readonly #isDurable: boolean
   readonly #placement: Placement
   readonly #returned: (wasDead: boolean) => void
   readonly #failed = new Map<string, { readonly incarnation: number; untilMs: number; hostCount: number }>()
@@ -47,9 +48,10 @@ export class PartitionWatch {
   failedAtMs = Number.NEGATIVE_INFINITY
 
   /** `returned` is called when other hosts may have acquired this member's shards. */
-  constructor({ system, minMembers }: Settings, placement: Placement, returned: (wasDead: boolean) => void) {
+  constructor({ system, minMembers, durable }: Settings, placement: Placement, returned: (wasDead: boolean) => void) {
     this.#system = system
     this.#minMembers = minMembers
+    this.#isDurable = durable
     this.#placement = placement
     this.#returned = returned
     if (placement.followsCrash) this.#lackedHostAtMs = system.now()
@@ -152,7 +154,8 @@ export class PartitionWatch {
       // The process has ended, but it may have been cut off and saving before that.
       failure.untilMs = Math.min(failure.untilMs, this.#system.now() + STOPPED_HOST_MS)
       failure.hostCount = 0
-      this.epoch++
+      // Other copies are checked before their next save, and must keep serving while the database is down.
+      if (this.#isDurable) this.epoch++
     } else if (failure?.hostCount && (type === 'join' || type === 'leave')) {
       this.#failed.delete(name)
       this.epoch++

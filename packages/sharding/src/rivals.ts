@@ -48,11 +48,11 @@ export class Rivals {
   }
 
   /** Called when a save starts, since it may commit without a reply, and with `isCertain` when it has succeeded. */
-  record(key: string, copy: Copy, isCertain: boolean): void {
+  record(key: string, copy: Copy, isCertain: boolean, basis?: Uint8Array): void {
     const save = { origin: copy.lineage[0], atMs: this.#settings.system.now() }
     const last = this.#saves.get(key)?.success
     const first = (): Success =>
-      last?.origin === save.origin ? last : { ...save, firstAtMs: save.atMs, basis: digestOf(copy.loaded) }
+      last?.origin === save.origin ? last : { ...save, firstAtMs: save.atMs, basis: digestOf(basis) }
     const success = isCertain ? { ...first(), ...save } : last
     this.#saves.delete(key)
     this.#saves.set(key, { ...save, success })
