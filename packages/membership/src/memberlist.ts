@@ -135,6 +135,11 @@ export class Memberlist {
     this.#input({ kind: 'check-members', names })
   }
 
+  /** @internal */
+  get probeIntervalMs(): number {
+    return this.#settings.tuning.probe.intervalMs
+  }
+
   /** @internal When the latest pause of this process ended, on the monotonic clock. */
   get resumedAtMs(): number {
     return this.#resumedAtMs

@@ -26,7 +26,7 @@ import { Witness, type WitnessHost } from './witness.ts'
 export const MAX_SENDER_SILENCE_MS = 120_000
 /** After this member rejoins, how long it waits for the members that it had declared dead to rejoin too. */
 const REUNION_MS = 10_000
-/** After a member has lost the others, how long every join may be the end of that partition. */
+/** After a join that may have ended a partition, how long each further join repeats the gap. */
 const MAX_PARTITION_MS = 600_000
 /** A connection that closed more than this long before its member's death is not evidence of a crash. */
 const CLOSE_BEFORE_DEATH_MS = 60_000
@@ -72,8 +72,8 @@ interface Silent extends Departure {
   disarm: () => void
   /** Whether the gap after {@link MAX_SENDER_SILENCE_MS} has been raised. */
   isPresumedStopped?: boolean
-  /** Whether its gap may have been raised before the end of the outage. */
-  readonly mayBeRunning?: boolean
+  /** When a join first caused its gap, possibly before the end of the outage. */
+  readonly guessedAtMs?: number
 }
 
 /** The abrupt close of a process's last connection. */
@@ -295,7 +295,7 @@ export class Continuity {
   /** Called when a new connection shows that a member's process has been replaced. */
   replaced(member: string, previous: RemoteProcess): void {
     this.witness.replaced(member)
-    const stoppedAtMs = this.#silent.get(member)?.mayBeRunning ? this.#host.system.now() : undefined
+    const stoppedAtMs = this.#silent.get(member)?.guessedAtMs !== undefined ? this.#host.system.now() : undefined
     const isSilent = this.#forgetSilent(member)
     // A gap alone does not count: it may have been raised on another member's report, and others still need this one's.
     const { hasLeft, isComplete, hasCrashed } = this.#endings.get(keyOf(member, previous.run)) ?? {}
@@ -320,10 +320,10 @@ export class Continuity {
     const { system } = this.#host
     silent.disarm()
     silent.disarm = system.arm(REUNION_MS, () => {
-      this.#raise(silent.member, silent.run, silent.mayBeRunning ? system.now() : undefined)
+      const { member, run, guessedAtMs } = silent
+      this.#raise(member, run, guessedAtMs === undefined ? undefined : system.now())
       // mutant: doubt-reunion
-      if (isGuess && system.now() - silent.atMs < MAX_PARTITION_MS)
-        remember(this.#silent, silent.member, { ...silent, mayBeRunning: true })
+      if (isGuess) remember(this.#silent, member, { ...silent, guessedAtMs: guessedAtMs ?? system.now() })
     })
   }
 
@@ -333,10 +333,11 @@ export class Continuity {
   }
 
   /** Processes a departure notice, sent either by a member that saw a process stop or by a member that is leaving. */
-  receive(from: string, { departures, owed, isComplete, senders, aloneMs }: DepartureNotice): void {
+  receive(from: string, { departures, owed, isComplete, senders, aloneMs, absent }: DepartureNotice): void {
     const { memberlist, messaging, system } = this.#host
     for (const departure of decodeDepartures(departures, system.now())) void this.#evaluateDeparture(departure, from)
     this.witness.rememberSenders(decodeDepartures(senders, system.now()))
+    for (const member of decodeNames(absent)) if (!memberlist.member(member)) this.witness.died(member)
     if (typeof aloneMs === 'number') this.witness.reportSenders(from, system.now() - aloneMs)
     const run = messaging.process(from)?.run
     if (run === undefined) return
@@ -385,8 +386,12 @@ export class Continuity {
     const wasAlone = this.#silent.size > 0 && this.#liveMembers().length === 1
     const isDue = ({ member, isPresumedStopped }: Silent): boolean =>
       isPresumedStopped ? wasAlone || this.#majorityCloses.has(member) : wasAlone && this.#isIsolated
-    for (const silent of this.#silent.values())
-      if (silent.mayBeRunning || isDue(silent)) this.#awaitReunion(silent, true)
+    const all = Array.from(this.#silent.values())
+    const sinceMs = this.#host.system.now() - MAX_PARTITION_MS
+    // One repeated gap is enough to make the application reload.
+    const repeated = all.find(({ guessedAtMs = -Infinity }) => guessedAtMs > sinceMs)
+    for (const silent of all)
+      if (silent === repeated || (silent.guessedAtMs === undefined && isDue(silent))) this.#awaitReunion(silent, true)
     this.#isIsolated = false
   }
 

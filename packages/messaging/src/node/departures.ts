@@ -82,4 +82,6 @@ export interface DepartureNotice {
   readonly senders?: readonly EncodedDeparture[]
   /** Sent by a member that lost its last connection this long ago. Requests the senders that have stopped since. */
   readonly aloneMs?: number
+  /** Sent to a joiner of a small cluster, which may become its last witness: the members that are dead. */
+  readonly absent?: readonly string[]
 }

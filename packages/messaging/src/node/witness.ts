@@ -37,6 +37,8 @@ const HEAD_START_MS = 5
 export const HANDOVER_TIMEOUT_MS = 1500
 /** Maximum number of members that a leaving member notifies of its undelivered messages. */
 const HANDOVER_WITNESSES = 8
+/** Up to this number of peers, all older witnesses may crash, so a joiner is told who is absent. */
+const FEW_WITNESSES = 3
 /** Stopped senders that are remembered for members that were cut off. One is enough to cause a gap. */
 const MAX_STOPPED_SENDERS = 8
 
@@ -102,8 +104,7 @@ export class Witness {
    */
   joined(member: string, silent: readonly Departure[]): void {
     const absence = this.#absences.get(member)
-    if (absence?.untilMs !== Infinity) remember(this.#joinedAtMs, member, this.#host.system.now())
-    if (absence?.untilMs !== Infinity) return void this.#send(member)
+    if (absence?.untilMs !== Infinity) return this.#welcome(member)
     absence.untilMs = this.#host.system.now()
     if (!absence.wasDead) return
     const isMeanwhile = ({ atMs }: Departure): boolean => atMs >= absence.sinceMs - ABSENCE_MARGIN_MS
@@ -111,6 +112,17 @@ export class Witness {
       return each.cause === 'left' ? { ...each, cause: 'absent' as const } : this.#asSeenBy(member, each)
     })
     this.report(member, missed) // mutant: report-absence
+  }
+
+  #welcome(member: string): void {
+    const { system, liveMembers, tell } = this.#host
+    remember(this.#joinedAtMs, member, system.now())
+    void this.#send(member)
+    const absent = Array.from(this.#absences).flatMap(([name, { untilMs, wasDead }]) =>
+      wasDead && untilMs === Infinity ? [name] : [],
+    )
+    if (absent.length > 0 && liveMembers().length <= FEW_WITNESSES)
+      void tell(member, { absent: absent.slice(-MAX_DEPARTURES_PER_NOTICE) }, this.#stop.signal)
   }
 
   left(member: string): void {
@@ -196,11 +208,12 @@ export class Witness {
     if (this.#handover === 'due') for (const member of lacking) this.#host.sendLossNotice(member)
   }
 
-  /** The absent members that may have missed messages, unless a witness stays behind. `isSender` describes this one. */
+  /**
+   * The absent members that may have missed messages, unless a witness has taken over. `isSender` describes this one.
+   */
   unreported(isSender: boolean): string[] {
-    const { liveMembers, isLive, isBroken, hasLostSender } = this.#host
-    const stays = (member: string): boolean => this.#handover === 'done' || !isBroken(member)
-    if (this.#handover !== 'sent' && liveMembers().some(stays)) return [] // mutant: warn-last-witness
+    const { liveMembers, isLive, hasLostSender } = this.#host
+    if (this.#handover === 'done' && liveMembers().length > 0) return [] // mutant: warn-last-witness
     const hasMissed = (member: string, sinceMs: number): boolean =>
       (isSender && !isLive(member)) ||
       this.#senders.some((each) => each.member !== member && each.atMs >= sinceMs) ||

@@ -15,6 +15,7 @@ export interface TopicsHost {
   readonly name: string
   readonly system: MessagingSystem
   readonly counters: Counters
+  readonly probeIntervalMs: number
   /** The other members that are alive or suspect. */
   liveMembers(): readonly string[]
   isLive(member: string): boolean

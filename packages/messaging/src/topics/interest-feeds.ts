@@ -16,6 +16,8 @@ import { encodeUpdate, type Interest, ReplyFlag, UpdateFlag } from './wire.ts'
 const RETRY_STEP_MS = 250
 /** Failures in a row after which the timeout and the retry delay stop growing. */
 const BACKOFF_STEPS = 10
+/** Probe intervals within which a member notices that it is cut off. */
+const NOTICE_PROBES = 3
 
 export interface LocalTopics {
   names(): string[]
@@ -230,12 +232,12 @@ export class InterestFeeds {
     round.next = next
     feed.sawLoss = false
     feed.isInFlight = true
-    const dueAtMs = this.#host.system.now() + TOPIC_SYNC_MS
+    const sentAtMs = this.#host.system.now()
     this.#host.ask(feed.member, bytes, TOPIC_SYNC_MS * (1 + feed.failures), (reply) => {
       feed.isInFlight = false
       if (this.#feeds.get(feed.member) !== feed) return
       // mutant: await-refusing-member
-      if (typeof reply !== 'number' && feed.failures === 0) this.#waitUntil(feed, dueAtMs)
+      if (typeof reply !== 'number' && feed.failures === 0) this.#keepWaiting(feed, sentAtMs)
       if (typeof reply === 'number') this.#answered(feed, round, reply)
       else this.#failed(feed, round, reply)
       this.#schedule()
@@ -246,8 +248,13 @@ export class InterestFeeds {
    * A refusal may come from a firewall, of which the publisher knows nothing yet. So it gets as long as a silent member
    * to notice its outage, before a subscription counts as established without it.
    */
-  #waitUntil(feed: Feed, dueAtMs: number): void {
-    const { system } = this.#host
+  #keepWaiting(feed: Feed, sentAtMs: number): void {
+    const { system, probeIntervalMs } = this.#host
+    // A member that still answers would report a later crash. Without one, only the publisher's own probes can tell.
+    const hasWitness = Array.from(this.#feeds.values()).some(
+      (other) => other !== feed && other.failures === 0 && (other.state === 'active' || other.state === 'idle'),
+    )
+    const dueAtMs = sentAtMs + Math.max(TOPIC_SYNC_MS, hasWitness ? 0 : NOTICE_PROBES * probeIntervalMs)
     feed.disarmWait?.()
     feed.disarmWait = system.arm(Math.max(0, dueAtMs - system.now()), () => {
       feed.disarmWait = undefined

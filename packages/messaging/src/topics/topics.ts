@@ -335,6 +335,7 @@ function hostOf(memberlist: Memberlist, messaging: Messaging, system: MessagingS
     name: memberlist.name,
     system,
     counters,
+    probeIntervalMs: memberlist.probeIntervalMs,
     liveMembers: () =>
       memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && isLive(status) ? [name] : [])),
     isLive: (member) => isLive(memberlist.member(member)?.status),
