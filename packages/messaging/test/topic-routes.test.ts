@@ -12,6 +12,7 @@ function publisher() {
       name: 'a',
       system: { now: () => 0, arm: () => () => {}, afterIo() {} },
       counters: new Counters(),
+      probeIntervalMs: 1000,
       liveMembers: () => ['b'],
       released() {},
       addressed() {},

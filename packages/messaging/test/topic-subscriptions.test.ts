@@ -16,6 +16,7 @@ function subscribed() {
       name: 'a',
       system: { now: () => 10 * heard.length, arm: () => ignore, afterIo: (run) => afterIo.push(run) },
       counters: new Counters(),
+      probeIntervalMs: 1000,
       liveMembers: () => [],
       released() {},
       addressed() {},
