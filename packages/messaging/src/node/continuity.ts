@@ -52,7 +52,6 @@ export interface ContinuityHost extends Pick<WitnessHost, 'owed' | 'tell'> {
   readonly messaging: Messaging
   readonly system: MessagingSystem
   gap(member: string): void
-  wasUnreachable(member: string): boolean
 }
 
 /** The information that this member has about how a remote process stopped. */
@@ -500,13 +499,12 @@ export class Continuity {
   }
 
   async #evaluateDeparture({ member, run, cause, atMs }: Departure, witness: string): Promise<void> {
-    const { memberlist, messaging, tell, wasUnreachable } = this.#host
+    const { memberlist, messaging, tell } = this.#host
     if (atMs < this.#startedAtMs || member === memberlist.name) return
     if (cause === 'missed') return this.#raise(member, run, atMs, witness)
     if (cause === 'absent') return this.senderGone(member, run, atMs, witness)
-    // A crash is observed with a delay, so one just after start-up may predate this process. It counts only if the
-    // local network has failed too.
-    if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS && !wasUnreachable(witness)) return
+    // A crash is observed with a delay, so one just after start-up may predate this process.
+    if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS) return
     const current = (): RemoteProcess | undefined => {
       const process = messaging.process(member)
       return process?.run === run ? process : undefined

@@ -170,8 +170,6 @@ export class MessagingFacade {
     this.continuity = new Continuity({
       ...{ memberlist, messaging, system },
       gap: (member) => gap(member, false),
-      // mutant: doubt-early-crash
-      wasUnreachable: (member) => this.topics.wasUnreachable(member),
       owed: () => [...messaging.owed(), ...this.topics.owed()],
       tell: (member, notice, signal) => this.#announcements.tell(member, notice, signal),
     })

@@ -47,7 +47,6 @@ class Feed {
   /** The highest topic version that the member has acknowledged. */
   confirmed = 0
   failures = 0
-  hasEverFailed = false
   /** Set while subscriptions still wait for a member that has refused an update. */
   disarmWait: (() => void) | undefined
   sawLoss = false
@@ -134,10 +133,6 @@ export class InterestFeeds {
    */
   unwanted(member: string): void {
     if (!this.#feeds.has(member)) this.restart(member)
-  }
-
-  wasUnreachable(member: string): boolean {
-    return this.#feeds.get(member)?.hasEverFailed === true
   }
 
   joined(member: string): void {
@@ -284,7 +279,6 @@ export class InterestFeeds {
 
   #failed(feed: Feed, round: Round, error: MessagingError): void {
     if (this.#host.isLive(feed.member)) feed.failures = Math.min(feed.failures + 1, BACKOFF_STEPS)
-    feed.hasEverFailed = true
     if (feed.round !== round) return
     if (isUnsupported(error)) return this.#reset(feed, 'unsupported')
     if (!this.#host.isLive(feed.member)) return this.died(feed.member)

@@ -124,11 +124,6 @@ export class Topics implements TopicsPort {
     this.#subscriptions.feeds.connected(member) // mutant: resume-updates
   }
 
-  /** Whether an update of the local subscriptions has ever failed to reach the member. */
-  wasUnreachable(member: string): boolean {
-    return this.#subscriptions.feeds.wasUnreachable(member)
-  }
-
   /** The number of messages that this member has published. */
   get publishedCount(): number {
     return this.#counters.topicMessagesPublished

@@ -120,14 +120,14 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     wrong: 'a sender in a minority is not warned',
     at: 'warn-minority',
     change: drop,
-    invariant: 'delivered-or-reported',
+    invariant: 'isolated-publisher-warned',
   },
   {
     name: 'stale subscriptions trusted',
     wrong: 'a sender that is cut off assumes that nobody has subscribed since',
     at: 'count-unknown-subscribers',
     change: drop,
-    invariant: 'delivered-or-reported',
+    invariant: 'isolated-publisher-warned',
   },
   {
     name: 'reachability not tested',
@@ -239,13 +239,6 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     wrong: 'a gap from early in an outage suppresses the gap for later losses',
     at: 'repeat-gap',
     change: leftOf('&&'),
-    invariant: 'delivered-or-reported',
-  },
-  {
-    name: 'crash after start-up ignored',
-    wrong: "a subscriber that is refused in its first second ignores a publisher's crash",
-    at: 'doubt-early-crash',
-    change: code('() => false'),
     invariant: 'delivered-or-reported',
   },
   {
