@@ -16,7 +16,7 @@ export interface Churn {
   readonly channel: Channel
   readonly sendAtMs: number
   /** What the first member does once a job has ended. */
-  readonly witness: 'stay' | 'leave' | 'replace'
+  readonly witness: 'stay' | 'leave' | 'replace' | 'crash'
   /** Whether the whole near side ends with the sender. After a crash, a successor joins the far side. */
   readonly endsSide?: boolean
   /** Whether the sender has published through an earlier outage, which its connections have survived. */
@@ -62,12 +62,13 @@ export function churnCase(between: (min: number, max: number) => number): ChurnC
   return { size, goCount, isGoCutOff, isBalanced: false, senderCount: 0, outage, churn, ending, endingAfterMs }
 }
 
-/** An earlier gap, warning or verdict must not silence a later loss. */
+/** Losses without a surviving witness. An earlier gap, warning or verdict must not silence them. */
 export function lateLossCase(between: (min: number, max: number) => number): ChurnCase {
   const variants: readonly (Partial<Churn> & { readonly sendAtMs: number })[] = [
     { sendAtMs: between(10_000, 40_000), channel: 'broadcast', notifies: true },
     { sendAtMs: between(10, 500), hasEarlierOutage: true },
     { sendAtMs: between(80_000, 160_000), receiver: 'joiner', receiverAtMs: 15_000, endsSide: true },
+    { sendAtMs: between(10, 400), sender: 'job', channel: 'broadcast', witness: 'crash' },
   ]
   const churn: Churn = {
     ...{ farCount: 1, receiver: 'member', receiverAtMs: 0, sender: 'warm member', channel: 'topic', witness: 'stay' },
@@ -126,7 +127,7 @@ export async function runChurn(each: OutageCase, churn: Churn, stage: Stage): Pr
     if (sender === first || churn.witness === 'stay') return sender
     if (churn.witness === 'replace') near.push(await start('successor', first.address))
     await sleep(1000)
-    await first.leave(undefined, true)
+    await (churn.witness === 'crash' ? first.crash() : first.leave(undefined, true))
     return sender
   }
 
