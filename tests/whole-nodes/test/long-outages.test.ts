@@ -86,3 +86,16 @@ it('with slow probes, subscribe waits until the only publisher has noticed its o
   await cluster.publish(sender, 'news', 'lost')
   expect(sender.warnings).toContain('HEARSAY_MESSAGES_UNACKNOWLEDGED')
 })
+
+it('a sender is warned again if it is cut off just after a crashed receiver has restarted', async () => {
+  const { cluster, sidecar, receiver, third, sender } = await setUp()
+  await cluster.finish(third.node.leave())
+  receiver.process.crash()
+  await cluster.publish(sender, 'news', 'unheard')
+  await cluster.wait(100_000)
+  await cluster.listen(await cluster.start('receiver', sender), 'news')
+  sender.warnings.length = 0
+  sidecar.stop('refused', false)
+  await cluster.publish(sender, 'news', 'lost')
+  expect(sender.warnings).toContain('HEARSAY_MESSAGES_UNACKNOWLEDGED')
+})

@@ -336,7 +336,7 @@ export class Continuity {
     const { memberlist, messaging, system } = this.#host
     for (const departure of decodeDepartures(departures, system.now())) void this.#evaluateDeparture(departure, from)
     this.witness.rememberSenders(decodeDepartures(senders, system.now()))
-    for (const member of decodeNames(absent)) if (!memberlist.member(member)) this.witness.died(member)
+    for (const member of decodeNames(absent)) if (!memberlist.member(member)) this.witness.inherit(member)
     if (typeof aloneMs === 'number') this.witness.reportSenders(from, system.now() - aloneMs)
     const run = messaging.process(from)?.run
     if (run === undefined) return

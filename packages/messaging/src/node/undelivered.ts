@@ -104,11 +104,12 @@ export class Undelivered {
   released(member: string): void {
     this.#cutOffFrom ??= this.#findCutOff()
     this.#warnOf(this.#cutOffFrom) // mutant: warn-retained
-    if (this.#released.has(member) || !isLive(this.#host.memberlist.member(member)?.status)) return
+    if (!isLive(this.#host.memberlist.member(member)?.status)) return
+    this.#warnOf([member]) // mutant: warn-released
+    if (this.#released.has(member)) return
     this.#released.add(member)
     // The caller may end the process before the watch repeats this.
     this.#announceBacklog(member)
-    this.#warnOf([member]) // mutant: warn-released
     void this.#watch()
   }
 
@@ -251,7 +252,9 @@ export class Undelivered {
   /** A connection that opens ends an outage. The member then updates its subscriptions, and learns what it missed. */
   connectionChanged(member: string, isConnected: boolean): void {
     this.#cutOffFrom = undefined
-    if (isConnected) this.#addressedWhileCutOff.delete(member)
+    if (!isConnected) return
+    this.#addressedWhileCutOff.delete(member)
+    this.#warnedOf.delete(member)
   }
 
   /**
@@ -306,8 +309,7 @@ export class Undelivered {
     if (type === 'suspect' && this.#hasAddressed) void this.#reachability.test()
     if (isSelf || (type !== 'join' && type !== 'fail' && type !== 'leave')) return
     this.#cutOffFrom = undefined
-    if (type === 'join') void this.#watch()
-    if (type === 'leave') this.#warnedOf.delete(name)
+    if (type !== 'fail') this.#warnedOf.delete(name)
     if (type === 'leave') this.#addressedWhileCutOff.delete(name)
     if (type !== 'fail') this.#dead.delete(name)
     else if (!messaging.isMemberlistOnly(name)) {

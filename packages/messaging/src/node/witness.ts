@@ -66,6 +66,7 @@ interface Absence {
   /** The end of the absence, or `Infinity` while it is ongoing. */
   untilMs: number
   wasDead: boolean
+  isInherited?: boolean
   /** The absence before this one, since a crash begins another. */
   readonly previous: Pick<Absence, 'sinceMs' | 'untilMs'> | undefined
   /** Whether another process has stopped meanwhile, which may never have listed the member. */
@@ -94,6 +95,11 @@ export class Witness {
     this.#beginAbsence(member)
   }
 
+  /** Records a death from before this member's join. It is not passed on again, or it would outlive every deploy. */
+  inherit(member: string): void {
+    Object.assign(this.#beginAbsence(member), { wasDead: true, isInherited: true })
+  }
+
   died(member: string): void {
     this.#beginAbsence(member).wasDead = true
   }
@@ -118,8 +124,8 @@ export class Witness {
     const { system, liveMembers, tell } = this.#host
     remember(this.#joinedAtMs, member, system.now())
     void this.#send(member)
-    const absent = Array.from(this.#absences).flatMap(([name, { untilMs, wasDead }]) =>
-      wasDead && untilMs === Infinity ? [name] : [],
+    const absent = Array.from(this.#absences).flatMap(([name, { untilMs, wasDead, isInherited }]) =>
+      wasDead && !isInherited && untilMs === Infinity ? [name] : [],
     )
     if (absent.length > 0 && liveMembers().length <= FEW_WITNESSES)
       void tell(member, { absent: absent.slice(-MAX_DEPARTURES_PER_NOTICE) }, this.#stop.signal)
