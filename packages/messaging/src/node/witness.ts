@@ -68,7 +68,7 @@ interface Absence {
   wasDead: boolean
   isInherited?: boolean
   /** The absence before this one, since a crash begins another. */
-  readonly previous: Pick<Absence, 'sinceMs' | 'untilMs'> | undefined
+  readonly previous: Omit<Absence, 'previous'> | undefined
   /** Whether another process has stopped meanwhile, which may never have listed the member. */
   hasMissedDeparture?: boolean
 }
@@ -286,7 +286,7 @@ export class Witness {
   #beginAbsence(member: string): Absence {
     const absence = this.#absences.get(member)
     if (absence?.untilMs === Infinity) return absence
-    const previous = absence && { sinceMs: absence.sinceMs, untilMs: absence.untilMs }
+    const previous = absence && { ...absence, previous: undefined }
     return remember(this.#absences, member, {
       sinceMs: this.#host.system.now(),
       untilMs: Infinity,
@@ -313,7 +313,9 @@ export class Witness {
     const absence = latest && latest.sinceMs <= atMs ? latest : latest?.previous
     const joinedAtMs = this.#joinedAtMs.get(member)
     if (absence === undefined || joinedAtMs === undefined || atMs > absence.untilMs + CATCH_UP_MS) return false
-    return absence.sinceMs - REFUTATION_MS <= joinedAtMs && joinedAtMs <= absence.untilMs
+    // The joins just before an inherited absence are this member's first member list, not new members.
+    const marginMs = absence.isInherited ? 0 : REFUTATION_MS
+    return absence.sinceMs - marginMs < joinedAtMs && joinedAtMs <= absence.untilMs
   }
 
   /**
