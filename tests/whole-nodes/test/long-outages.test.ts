@@ -99,3 +99,41 @@ it('a sender is warned again if it is cut off just after a crashed receiver has 
   await cluster.publish(sender, 'news', 'lost')
   expect(sender.warnings).toContain('HEARSAY_MESSAGES_UNACKNOWLEDGED')
 })
+
+it('a member that returns to a cluster that was deployed twice gets a gap', async () => {
+  const { cluster, receiver, third, sender, heard } = await setUp()
+  for (const at of upTo(8)) cluster.network.cut(receiver.node.address, `10.0.0.${at + 2}:7946`, 'both')
+  await cluster.wait(200_000)
+  heard.length = 0
+  await cluster.publish(sender, 'news', 'lost')
+  const replicas = [third, sender]
+  for (const at of upTo(6)) {
+    replicas.push(await cluster.start(`replica-${at}`, replicas.at(-1)))
+    await cluster.wait(5000)
+    await cluster.finish(replicas.shift()!.node.leave())
+  }
+  await cluster.wait(60_000)
+  cluster.network.heal()
+  await cluster.finish(receiver.node.join([replicas[0]!.node.address]))
+  await cluster.wait(15_000)
+  expect(heard).toContainEqual(expect.stringMatching(/^gap of /))
+})
+
+it('an early gap is repeated once more after a partition of over ten minutes', async () => {
+  const { cluster, receiver, third, sender, heard } = await setUp()
+  cluster.isolate(receiver, [third, sender])
+  for (const { node } of [third, sender]) cluster.network.cut(node.address, '10.0.0.4:7946', 'both')
+  await cluster.wait(150_000)
+  await cluster.start('joiner', receiver)
+  await cluster.wait(700_000)
+  heard.length = 0
+  await cluster.publish(sender, 'news', 'lost')
+  for (const { process } of [third, sender]) process.crash()
+  cluster.network.heal()
+  await cluster.start('successor', receiver)
+  await cluster.wait(15_000)
+  expect(heard.splice(0)).toContainEqual(expect.stringMatching(/^gap of /))
+  await cluster.start('later', receiver)
+  await cluster.wait(15_000)
+  expect(heard).toEqual([])
+})

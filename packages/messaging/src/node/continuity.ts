@@ -26,7 +26,9 @@ import { Witness, type WitnessHost } from './witness.ts'
 export const MAX_SENDER_SILENCE_MS = 120_000
 /** After this member rejoins, how long it waits for the members that it had declared dead to rejoin too. */
 const REUNION_MS = 10_000
-/** After a join that may have ended a partition, how long each further join repeats the gap. */
+/**
+ * After a join that may have ended a partition, how long each further join repeats the gap. One later join does too.
+ */
 const MAX_PARTITION_MS = 600_000
 /** A connection that closed more than this long before its member's death is not evidence of a crash. */
 const CLOSE_BEFORE_DEATH_MS = 60_000
@@ -71,6 +73,8 @@ interface Silent extends Departure {
   disarm: () => void
   /** Whether the gap after {@link MAX_SENDER_SILENCE_MS} has been raised. */
   isPresumedStopped?: boolean
+  /** Whether it fell silent together with at least half of the cluster, which may have carried on. */
+  isOfMajority?: boolean
   /** When a join first caused its gap, possibly before the end of the outage. */
   readonly guessedAtMs?: number
 }
@@ -383,14 +387,16 @@ export class Continuity {
     if (messaging.isMemberlistOnly(member)) return
     // Assumes that this member is rejoining, because no member that declared it dead may remain to report that.
     const wasAlone = this.#silent.size > 0 && this.#liveMembers().length === 1
-    const isDue = ({ member, isPresumedStopped }: Silent): boolean =>
-      isPresumedStopped ? wasAlone || this.#majorityCloses.has(member) : wasAlone && this.#isIsolated
+    const isDue = ({ member, isPresumedStopped, isOfMajority }: Silent): boolean =>
+      isPresumedStopped ? wasAlone || isOfMajority || this.#majorityCloses.has(member) : wasAlone && this.#isIsolated
     const all = Array.from(this.#silent.values())
     const sinceMs = this.#host.system.now() - MAX_PARTITION_MS
     // One repeated gap is enough to make the application reload.
     const repeated = all.find(({ guessedAtMs = -Infinity }) => guessedAtMs > sinceMs)
-    for (const silent of all)
+    for (const silent of all) {
       if (silent === repeated || (silent.guessedAtMs === undefined && isDue(silent))) this.#awaitReunion(silent, true)
+      else if (silent.guessedAtMs !== undefined && repeated === undefined) this.#awaitReunion(silent, false)
+    }
     this.#isIsolated = false
   }
 
@@ -432,6 +438,8 @@ export class Continuity {
       this.witness.departed(departure, process.hasSent)
     })
     remember(this.#silent, member, { ...departure, disarm })
+    const recent = Array.from(this.#silent.values()).filter(({ atMs }) => system.now() - atMs < MAX_PARTITION_MS)
+    if (recent.length > this.#liveMembers().length) for (const silent of recent) silent.isOfMajority = true
   }
 
   /**
