@@ -69,9 +69,10 @@ const layers = {
  * from the files directly in `src`. Of those, only the entry points may import from a folder.
  */
 const folders = {
+  'packages/kv': ['contract', 'values', 'replication', 'telemetry', 'gossip', 'peers', 'store', 'clients', 'node'],
   'packages/messaging': ['wire', 'telemetry', 'sessions', 'calls', 'clocks', 'topics', 'presence', 'node'],
 }
-const isEntryPoint = (file) => /\/src\/(index|internal)\.ts$/.test(file)
+const isEntryPoint = (file) => /\/src\/(index|internal|contract|laws|deprecated)\.ts$/.test(file)
 
 /** Files that touch the process: sockets, the driver with Node's clock, the system.ts of a package, the listener of
  * node:http, and the requests to Kubernetes, whose client offers no watch without an import. */

@@ -5,7 +5,12 @@ export {
   type MultiClientMetrics,
   type MultiClientOptions,
   prefixed,
-} from './clients.ts'
+} from './clients/clients.ts'
+export type { KvBroadcastEnd, KvDelegate, KvHost, KvPeers, KvSource, QueuedBroadcast } from './contract/delegate.ts'
+export type { Propagation } from './contract/errors.ts'
+export { KvError, type KvErrorCode, type KvErrorOptions } from './contract/errors.ts'
+export type { KvMachineOptions, KvStoreOptions } from './contract/options.ts'
+export { asUnixMs, type Disarm, type KvSystem, MAX_CLOCK_SKEW_MS, nodeSystem, type UnixMs } from './contract/system.ts'
 export type {
   AnyValueType,
   FindRemoval,
@@ -16,10 +21,22 @@ export type {
   Removal,
   Trimmed,
   ValueType,
-} from './contract.ts'
-export { type CrdtKeyDefinition, defineKey, type KeyDefinition } from './define-key.ts'
-export type { KvBroadcastEnd, KvDelegate, KvHost, KvPeers, KvSource, QueuedBroadcast } from './delegate.ts'
+} from './contract/value-type.ts'
 export * from './deprecated.ts'
+export type { PropagationOptions } from './peers/propagation.ts'
+export type { KeyTombstones } from './replication/entries.ts'
+export type { KvEntry, KvEntryInfo } from './replication/entry.ts'
+export type { KvOutcome, KvTypeFailure, PairChannel } from './replication/inputs-effects.ts'
+export { DEFAULT_MAX_KEYS, DEFAULT_OBSOLETE_TIMEOUT_MS } from './replication/machine.ts'
+export { DEFAULT_TOMBSTONE_TIMEOUT_MS } from './replication/merge.ts'
+export type { ChangeOrigin } from './replication/pending-changes.ts'
+export {
+  DEFAULT_HINT_GRACE_MS,
+  type KvHint,
+  MAX_UNDECLARED_BYTES,
+  type UndeclaredPair,
+} from './replication/unmerged-pairs.ts'
+export { type CrdtKeyDefinition, defineKey, type KeyDefinition } from './store/define-key.ts'
 export {
   type CasOptions,
   DEFAULT_CAS_ATTEMPTS,
@@ -28,20 +45,20 @@ export {
   type Decide,
   type UpdatedValue,
   type UpdateResult,
-} from './edits.ts'
-export { KvError, type KvErrorCode, type KvErrorOptions } from './errors.ts'
+} from './store/edits.ts'
+export { KvStore } from './store/kv-store.ts'
+export { DEFAULT_INBOX_PAIRS_PER_KEY, MAX_INBOX_BYTES } from './store/pair-queue.ts'
+export { DEFAULT_MERGE_SLICE_MS } from './store/receiver.ts'
 export {
-  type ChangeOrigin,
   DEFAULT_WATCH_PREFIX_BUFFER_SIZE,
   type KvChange,
   type KvImplausible,
   type KvRejection,
   type KvStoreEvents,
-  type KvTypeFailure,
   type WatchOptions,
-} from './events.ts'
-export { KvStore } from './kv-store.ts'
-export { type KvMessage, type KvMessages, MessageHistory } from './message-history.ts'
+} from './store/subscribers.ts'
+export type { CrdtKey, TypedKey } from './store/typed-key.ts'
+export { type KvMessage, type KvMessages, MessageHistory } from './telemetry/message-history.ts'
 export {
   DEFAULT_BUCKETS_S,
   type HistogramCounts,
@@ -49,24 +66,7 @@ export {
   type KvRequest,
   type KvRequestTimes,
   type OutcomeCounts,
-} from './metrics.ts'
-export type { KvMachineOptions, KvStoreOptions } from './options.ts'
-export { DEFAULT_INBOX_PAIRS_PER_KEY, MAX_INBOX_BYTES } from './pair-queue.ts'
-export type { Propagation, PropagationOptions } from './propagation.ts'
-export { DEFAULT_MERGE_SLICE_MS } from './receive.ts'
-export type { KeyTombstones } from './replication/entries.ts'
-export type { KvEntry, KvEntryInfo } from './replication/entry.ts'
-export type { KvOutcome, PairChannel } from './replication/inputs-effects.ts'
-export { DEFAULT_MAX_KEYS, DEFAULT_OBSOLETE_TIMEOUT_MS } from './replication/machine.ts'
-export { DEFAULT_TOMBSTONE_TIMEOUT_MS } from './replication/merge.ts'
-export {
-  DEFAULT_HINT_GRACE_MS,
-  type KvHint,
-  MAX_UNDECLARED_BYTES,
-  type UndeclaredPair,
-} from './replication/unmerged-pairs.ts'
-export { asUnixMs, type Disarm, type KvSystem, MAX_CLOCK_SKEW_MS, nodeSystem, type UnixMs } from './system.ts'
-export type { CrdtKey, TypedKey } from './typed-key.ts'
+} from './telemetry/metrics.ts'
 export type { WriteOptions } from './values/common.ts'
 export { Counter, type CounterAddOptions, type CounterJson, counter } from './values/counter.ts'
 export {

@@ -1,11 +1,13 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
-export { type ChangeNote, rejectionOf } from './events.ts'
-export { flushBeforeLeaving } from './final-flush.ts'
-export { Histogram } from './metrics.ts'
-export { valueTypeProblems } from './options.ts'
-export { PROOF_ROUND_MS } from './propagation.ts'
-export { PublishedState } from './published-state.ts'
+export { PublishedState } from './clients/published-state.ts'
+export type { KvBroadcast } from './contract/delegate.ts'
+export { valueTypeProblems } from './contract/options.ts'
+export { flushBeforeLeaving } from './node/final-flush.ts'
+export { isStorePair } from './node/shared-channel.ts'
+export { storeDelegate } from './node/store-delegate.ts'
+export { StoreHandover } from './node/store-handover.ts'
+export { PROOF_ROUND_MS } from './peers/propagation.ts'
 export {
   type DecodedFullState,
   decodeFullState,
@@ -19,20 +21,13 @@ export {
 } from './replication/codec.ts'
 export { concatLogs, EMPTY_LOG, isValidLog } from './replication/deletion-log.ts'
 export { Entry } from './replication/entry.ts'
-export type {
-  Content,
-  KvBroadcast,
-  KvDeadline,
-  KvDeadlineReason,
-  KvEffect,
-  KvInput,
-} from './replication/inputs-effects.ts'
+export type { Content, KvDeadline, KvDeadlineReason, KvEffect, KvInput } from './replication/inputs-effects.ts'
 export { KvMachine } from './replication/machine.ts'
+export type { ChangeNote } from './replication/pending-changes.ts'
 export { Reading } from './replication/reading.ts'
 export { PUBLISHED_PREFIX } from './replication/reserves.ts'
 export { LOG_PAIR } from './replication/stale-data.ts'
-export type { SavedStore } from './saved-store.ts'
-export { isStorePair } from './shared-channel.ts'
-export { storeDelegate } from './store-delegate.ts'
-export { StoreHandover } from './store-handover.ts'
+export type { SavedStore } from './store/saved-store.ts'
+export { rejectionOf } from './store/subscribers.ts'
+export { Histogram } from './telemetry/metrics.ts'
 export { encodeValueAt } from './values/msgpack.ts'

@@ -1,7 +1,7 @@
 // A burst of changes is replicated by full-state exchanges, since gossip would take minutes.
 import { describe, expect, it } from 'vitest'
 import { FullStateFallback } from '../src/gossip/full-state-fallback.ts'
-import { KvStore } from '../src/kv-store.ts'
+import { KvStore } from '../src/store/kv-store.ts'
 import { register } from '../src/values/register.ts'
 import { VirtualSystem } from './virtual-system.ts'
 

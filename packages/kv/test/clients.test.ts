@@ -1,9 +1,9 @@
 // Tests of the store wrappers `prefixed` and `MultiClient`.
 import { describe, expect, it } from 'vitest'
-import { type KvClient, MultiClient, prefixed } from '../src/clients.ts'
-import { KvError } from '../src/errors.ts'
-import type { KvChange } from '../src/events.ts'
-import { KvStore } from '../src/kv-store.ts'
+import { type KvClient, MultiClient, prefixed } from '../src/clients/clients.ts'
+import { KvError } from '../src/contract/errors.ts'
+import { KvStore } from '../src/store/kv-store.ts'
+import type { KvChange } from '../src/store/subscribers.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'
 

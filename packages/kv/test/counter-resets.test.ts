@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import type { KvStore } from '../src/kv-store.ts'
-import { asUnixMs } from '../src/system.ts'
+import { asUnixMs } from '../src/contract/system.ts'
+import type { KvStore } from '../src/store/kv-store.ts'
 import { type Counter, type CounterAddOptions, counter } from '../src/values/counter.ts'
 import { Stores } from './stores.ts'
 

@@ -1,9 +1,9 @@
 // Tests deleting and purging keys under dskit's rules.
 import { describe, expect, it } from 'vitest'
-import type { KvMachineOptions } from '../src/options.ts'
+import type { KvMachineOptions } from '../src/contract/options.ts'
+import { asUnixMs } from '../src/contract/system.ts'
 import { decodePair, encodePair } from '../src/replication/codec.ts'
 import { Deletions } from '../src/replication/merge.ts'
-import { asUnixMs } from '../src/system.ts'
 import { contents, gossip, mapType, Peer, START, stateOf, stickyType } from './machine-peer.ts'
 
 const peerOf = (options: KvMachineOptions = {}): Peer => new Peer(options, [stickyType])

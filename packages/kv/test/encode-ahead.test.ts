@@ -1,7 +1,7 @@
 // Values are encoded in the background, a few per event loop turn, before a peer requests them. The tests count encoded
 // entries.
 import { afterEach, expect, it, vi } from 'vitest'
-import { ENCODE_AFTER_MS } from '../src/encode-ahead.ts'
+import { ENCODE_AFTER_MS } from '../src/store/encode-ahead.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { Written } from '../src/values/lww-value.ts'
 import { StorePeer } from './store-peer.ts'

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import type { AnyValueType } from '../src/contract.ts'
+import type { AnyValueType } from '../src/contract/value-type.ts'
 import { DueKeys } from '../src/replication/due-keys.ts'
 import { ChunkedMap } from '../src/values/chunked-map.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'

@@ -1,7 +1,7 @@
 // Values with a TTL disappear from every store at the same time, without gossip.
 import { describe, expect, it } from 'vitest'
-import type { KvChange } from '../src/events.ts'
-import { KvStore } from '../src/kv-store.ts'
+import { KvStore } from '../src/store/kv-store.ts'
+import type { KvChange } from '../src/store/subscribers.ts'
 import { counter } from '../src/values/counter.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'

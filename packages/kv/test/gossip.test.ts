@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
+import { asUnixMs } from '../src/contract/system.ts'
 import { decodePair, encodePair } from '../src/replication/codec.ts'
-import { asUnixMs } from '../src/system.ts'
 import { contents, gossip, mapType, Peer, pushPull, stateOf } from './machine-peer.ts'
 
 const carried = (payload: Uint8Array) => contents(mapType.decode(decodePair(payload)!.value))

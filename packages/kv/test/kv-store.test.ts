@@ -1,9 +1,9 @@
 // Tests what a store receives and sends through its delegate.
 import { describe, expect, it } from 'vitest'
-import type { KvRejection } from '../src/events.ts'
-import { KvStore } from '../src/kv-store.ts'
+import { asUnixMs } from '../src/contract/system.ts'
 import { encodeFullState, encodePair } from '../src/replication/codec.ts'
-import { asUnixMs } from '../src/system.ts'
+import { KvStore } from '../src/store/kv-store.ts'
+import type { KvRejection } from '../src/store/subscribers.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { register } from '../src/values/register.ts'
 import { contents, mapType, START, stateOf } from './machine-peer.ts'

@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
+import { asUnixMs } from '../src/contract/system.ts'
 import { checkLaws, type Random } from '../src/laws.ts'
-import { asUnixMs } from '../src/system.ts'
 import { encodeValue, type PlainValue } from '../src/values/msgpack.ts'
 import { type OrSet, orSet } from '../src/values/or-set.ts'
 

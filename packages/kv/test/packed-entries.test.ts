@@ -1,14 +1,14 @@
 // Packing values as encoded pairs, and updating sizes and digests incrementally, must be invisible to readers and
 // peers.
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { AnyValueType, ValueType } from '../src/contract.ts'
-import { ENCODE_AFTER_MS } from '../src/encode-ahead.ts'
+import { asUnixMs } from '../src/contract/system.ts'
+import type { AnyValueType, ValueType } from '../src/contract/value-type.ts'
 import { decodeFullState, decodePair, encodePair } from '../src/replication/codec.ts'
 import { BUCKETS, BucketDigests } from '../src/replication/digests.ts'
 import { MAX_DECODED_KEYS } from '../src/replication/entries.ts'
 import { Entry } from '../src/replication/entry.ts'
 import { KvMachine } from '../src/replication/machine.ts'
-import { asUnixMs } from '../src/system.ts'
+import { ENCODE_AFTER_MS } from '../src/store/encode-ahead.ts'
 import { builtInTypes } from '../src/values/built-in-types.ts'
 import type { WriteOptions } from '../src/values/common.ts'
 import { type Counter, counter } from '../src/values/counter.ts'

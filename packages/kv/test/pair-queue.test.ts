@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { PairQueue } from '../src/pair-queue.ts'
+import { asUnixMs } from '../src/contract/system.ts'
 import type { PairChannel } from '../src/replication/inputs-effects.ts'
-import { asUnixMs } from '../src/system.ts'
+import { PairQueue } from '../src/store/pair-queue.ts'
 
 const item = (key: string, tag: number, channel: PairChannel = 'broadcast', sizeBytes = 1) => ({
   channel,

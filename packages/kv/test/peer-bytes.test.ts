@@ -1,6 +1,5 @@
 // Arbitrary input on a connection is counted, and never causes an exception.
 import { describe, expect, it } from 'vitest'
-import { KvStore } from '../src/kv-store.ts'
 import {
   decodeStoreMessage,
   encodeBatch,
@@ -10,6 +9,7 @@ import {
   type StoreMessage,
 } from '../src/peers/messages.ts'
 import { BUCKETS } from '../src/replication/digests.ts'
+import { KvStore } from '../src/store/kv-store.ts'
 import { register } from '../src/values/register.ts'
 import { VirtualSystem } from './virtual-system.ts'
 

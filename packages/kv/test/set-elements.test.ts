@@ -1,6 +1,6 @@
 // Tests the identity of set elements, and how much per-writer metadata an element retains.
 import { describe, expect, it } from 'vitest'
-import type { KvStore } from '../src/kv-store.ts'
+import type { KvStore } from '../src/store/kv-store.ts'
 import type { WriteOptions } from '../src/values/common.ts'
 import type { PlainValue } from '../src/values/msgpack.ts'
 import { orSet } from '../src/values/or-set.ts'

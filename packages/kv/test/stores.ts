@@ -1,6 +1,7 @@
 /** Stores on one manual clock that exchange full states only when a test says so. */
-import { KvStore } from '../src/kv-store.ts'
-import type { KvStoreOptions } from '../src/options.ts'
+
+import type { KvStoreOptions } from '../src/contract/options.ts'
+import { KvStore } from '../src/store/kv-store.ts'
 import { VirtualSystem } from './virtual-system.ts'
 
 export class Stores {

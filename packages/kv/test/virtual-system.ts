@@ -1,5 +1,5 @@
-import type { KvSystem } from '../src/system.ts'
-import { asUnixMs } from '../src/system.ts'
+import type { KvSystem } from '../src/contract/system.ts'
+import { asUnixMs } from '../src/contract/system.ts'
 import { START } from './machine-peer.ts'
 
 interface Timer {

@@ -1,7 +1,8 @@
 import { describe, expect, it, vi } from 'vitest'
-import { joinChanges, type KvChange } from '../src/events.ts'
+import { asUnixMs } from '../src/contract/system.ts'
 import { encodePair } from '../src/replication/codec.ts'
-import { asUnixMs } from '../src/system.ts'
+import { joinChanges } from '../src/replication/pending-changes.ts'
+import type { KvChange } from '../src/store/subscribers.ts'
 import { contents, GONE, mapType, stateOf, stickyType } from './machine-peer.ts'
 import { StorePeer } from './store-peer.ts'
 

@@ -1,8 +1,8 @@
 // A program that writes in a loop must not keep its member from answering probes.
 import { describe, expect, it } from 'vitest'
-import { KvStore } from '../src/kv-store.ts'
+import { KvStore } from '../src/store/kv-store.ts'
+import { WRITE_TURN_MS } from '../src/store/write-turns.ts'
 import { counter } from '../src/values/counter.ts'
-import { WRITE_TURN_MS } from '../src/write-turns.ts'
 import { VirtualSystem } from './virtual-system.ts'
 
 /** Runs pending microtasks without running I/O callbacks. */

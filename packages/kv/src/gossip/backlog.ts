@@ -1,5 +1,5 @@
 /** Buffers changes while the gossip queue is full. */
-import type { KvBroadcastEnd, QueuedBroadcast } from '../delegate.ts'
+import type { KvBroadcastEnd, QueuedBroadcast } from '../contract/delegate.ts'
 
 /**
  * Maximum number of changes waiting for the gossip queue. Beyond it the oldest are dropped; push/pull delivers them.

@@ -3,10 +3,9 @@
  * slow.
  */
 import { whenAborted } from '@hearsay/runtime'
-import type { KvBroadcastEnd, KvHost, QueuedBroadcast } from '../delegate.ts'
-import type { Counters } from '../metrics.ts'
-import type { KvBroadcast } from '../replication/inputs-effects.ts'
-import { type Disarm, type KvSystem, randomBelow } from '../system.ts'
+import type { KvBroadcast, KvBroadcastEnd, KvHost, QueuedBroadcast } from '../contract/delegate.ts'
+import { type Disarm, type KvSystem, randomBelow } from '../contract/system.ts'
+import type { Counters } from '../telemetry/metrics.ts'
 import { Backlog } from './backlog.ts'
 
 /** Maximum number of members sent the full state when gossip is too slow. In a larger cluster, they forward it. */

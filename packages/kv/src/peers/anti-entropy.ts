@@ -4,7 +4,9 @@
  * the keys in those buckets. Each message is answered from the current contents of the store, so the responder is
  * stateless, and leads only to a message of the next kind.
  */
-import type { AnyValueType } from '../contract.ts'
+
+import { asUnixMs, randomBelow, type UnixMs } from '../contract/system.ts'
+import type { AnyValueType } from '../contract/value-type.ts'
 import { encodeFullState } from '../replication/codec.ts'
 import type { DeletionLog } from '../replication/deletion-log.ts'
 import {
@@ -16,7 +18,6 @@ import {
   totalOf,
 } from '../replication/digests.ts'
 import type { Entry } from '../replication/entry.ts'
-import { asUnixMs, randomBelow, type UnixMs } from '../system.ts'
 import { addDigests } from '../values/common.ts'
 import { LOG_CODEC } from './log-sync.ts'
 import {

@@ -2,10 +2,11 @@
  * Packs changes into batches. Changes of one key are merged by the sender, so that not every receiver has to merge each
  * of them.
  */
+
+import type { ChangedPart } from '../contract/delegate.ts'
+import type { UnixMs } from '../contract/system.ts'
 import { encodeFullState, encodePair } from '../replication/codec.ts'
 import { NEVER } from '../replication/entry.ts'
-import type { ChangedPart } from '../replication/inputs-effects.ts'
-import type { UnixMs } from '../system.ts'
 
 /** Maximum bytes of changes in one batch, unless a single change is larger. */
 export const MAX_BATCH_BYTES = 64 * 1024

@@ -1,5 +1,5 @@
 /** Remembers the members that are leaving, and those that vanished without leaving and may still be running. */
-import type { KvHost } from '../delegate.ts'
+import type { KvHost } from '../contract/delegate.ts'
 import { MAX_MISSING_MEMBERS } from './messages.ts'
 
 export class Departures {

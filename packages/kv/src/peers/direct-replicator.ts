@@ -4,12 +4,11 @@
  * by gossip and push/pull.
  */
 import { Driver, unlessAborted, whenAborted } from '@hearsay/runtime'
-import type { KvHost, KvPeers } from '../delegate.ts'
-import type { Counters } from '../metrics.ts'
+import type { KvBroadcast, KvHost, KvPeers } from '../contract/delegate.ts'
+import type { Disarm, KvSystem } from '../contract/system.ts'
 import { FullStateReader, MAX_STATE_PAIRS } from '../replication/codec.ts'
 import { digestOf } from '../replication/digests.ts'
-import type { KvBroadcast } from '../replication/inputs-effects.ts'
-import type { Disarm, KvSystem } from '../system.ts'
+import type { Counters } from '../telemetry/metrics.ts'
 import {
   AntiEntropy,
   COMPARE_INTERVAL_MS,

@@ -3,10 +3,10 @@
  * starts as soon as any member finds that another may not be reached, and then retransmits as often as it would without
  * connections.
  */
-import type { KvHost } from '../delegate.ts'
+import type { ChangedPart, KvBroadcast, KvHost } from '../contract/delegate.ts'
+import type { Disarm, KvSystem } from '../contract/system.ts'
 import { FullStateReader, MAX_STATE_PAIRS } from '../replication/codec.ts'
-import type { ChangedPart, ChangeSource, KvBroadcast } from '../replication/inputs-effects.ts'
-import type { Disarm, KvSystem } from '../system.ts'
+import type { ChangeSource } from '../replication/inputs-effects.ts'
 import { type Packable, packBatches } from './batches.ts'
 import { type Batch, BroadcastTree, MAX_LEAVES } from './broadcast-tree.ts'
 import { MAX_PAIR_BYTES, type PairsMessage, type ReceiptMessage } from './messages.ts'

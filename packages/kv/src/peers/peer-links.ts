@@ -2,9 +2,9 @@
  * Manages a store's links: tracks membership, sends handshakes to the selected peers, retries with backoff, and runs
  * the timeouts.
  */
-import type { KvHost, KvPeers } from '../delegate.ts'
-import type { Counters } from '../metrics.ts'
-import { type Disarm, type KvSystem, randomBelow } from '../system.ts'
+import type { KvHost, KvPeers } from '../contract/delegate.ts'
+import { type Disarm, type KvSystem, randomBelow } from '../contract/system.ts'
+import type { Counters } from '../telemetry/metrics.ts'
 import { AckTimeout, MAX_ACK_TIMEOUT_MS } from './ack-timeout.ts'
 import { GREETING, type ReceiptMessage } from './messages.ts'
 import { Overlay } from './overlay.ts'

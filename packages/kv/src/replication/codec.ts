@@ -13,8 +13,8 @@ import {
   WireType,
   writeUvarint,
 } from '@hearsay/encoding'
-import { KvError } from '../errors.ts'
-import { asUnixMs, type UnixMs } from '../system.ts'
+import { KvError } from '../contract/errors.ts'
+import { asUnixMs, type UnixMs } from '../contract/system.ts'
 
 /**
  * A key with its value: the `KeyValuePair` of dskit, a protobuf message.

@@ -11,8 +11,8 @@
  */
 import { hash } from 'node:crypto'
 import { encodeText } from '@hearsay/encoding'
-import type { Removal } from '../contract.ts'
-import { isPlausible, type UnixMs } from '../system.ts'
+import { isPlausible, type UnixMs } from '../contract/system.ts'
+import type { Removal } from '../contract/value-type.ts'
 import { BUCKETS, type BucketSums, digestOf, placeOf } from './digests.ts'
 
 /** Maximum number of records in the deletion log, at 26 bytes each. On overflow, the oldest eighth is discarded. */

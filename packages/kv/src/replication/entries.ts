@@ -1,6 +1,7 @@
 /** The table of stored entries, with their expiry and purge schedules and their total size. */
-import type { AnyValueType } from '../contract.ts'
-import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
+
+import { asUnixMs, isPlausible, type UnixMs } from '../contract/system.ts'
+import type { AnyValueType } from '../contract/value-type.ts'
 import { LENGTH_BYTES } from './codec.ts'
 import { BucketDigests } from './digests.ts'
 import { DueKeys } from './due-keys.ts'

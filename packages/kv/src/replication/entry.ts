@@ -1,7 +1,7 @@
 /** The stored form of one version of a key. */
 import { equalBytes } from '@hearsay/encoding'
-import type { AnyValueType } from '../contract.ts'
-import { asUnixMs, type UnixMs } from '../system.ts'
+import { asUnixMs, type UnixMs } from '../contract/system.ts'
+import type { AnyValueType } from '../contract/value-type.ts'
 import { encodeBorrowed, hasBuiltInStates } from '../values/built-in-types.ts'
 import { borrowValue, type EncodedPair, encodePair, type KvPair, packBytes, unpackBytes, valueIn } from './codec.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'

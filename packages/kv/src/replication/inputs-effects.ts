@@ -1,10 +1,11 @@
 /** The inputs and effects of {@link KvMachine}. */
-import type { AnyValueType, ImplausibleEntry } from '../contract.ts'
-import type { ChangeNote, KvTypeFailure } from '../events.ts'
-import type { MemberReport } from '../propagation.ts'
-import type { UnixMs } from '../system.ts'
+
+import type { KvBroadcast } from '../contract/delegate.ts'
+import type { UnixMs } from '../contract/system.ts'
+import type { AnyValueType, ImplausibleEntry } from '../contract/value-type.ts'
 import type { KvPair } from './codec.ts'
 import type { Entry } from './entry.ts'
+import type { ChangeNote } from './pending-changes.ts'
 import type { UnknownDeletions } from './stale-data.ts'
 
 /** The channel on which a pair arrived. */
@@ -96,29 +97,6 @@ export interface KvDeadline {
   readonly reason: KvDeadlineReason
 }
 
-/** A change for the gossip queue, in the broadcast format of `@hearsay/membership`. */
-export interface KvBroadcast {
-  readonly key: string
-  /** Names of the changed parts. The change supersedes a queued one whose names are all among these. */
-  readonly names: readonly string[]
-  readonly version: number
-  /** `local` for a local edit; `relayed` for a peer's change or a deletion. */
-  readonly class: 'local' | 'relayed'
-  /** The encoded pair, containing only the delta. */
-  readonly payload: Uint8Array
-  /**
-   * The unencoded change, for coalescing with a later change to the same key. `undefined` for deletions and dskit
-   * types.
-   */
-  readonly part?: ChangedPart | undefined
-}
-
-/** A change before it is encoded. */
-export interface ChangedPart {
-  readonly type: AnyValueType
-  readonly state: unknown
-}
-
 /** The result of a received pair or of a local edit. */
 export type KvOutcome =
   /** The stored value changed. */
@@ -200,3 +178,23 @@ export type KvEffect =
   | { readonly kind: 'type-failed'; readonly failure: KvTypeFailure }
   /** A type was declared: its values should be fetched from peers. */
   | { readonly kind: 'declared'; readonly codecId: string }
+
+/** An error thrown by a value type while expiring a value or reading it for a watcher. */
+export interface KvTypeFailure {
+  readonly key: string
+  readonly codecId: string
+  readonly cause: unknown
+}
+
+/** The state of a key as sent by a member itself. */
+export interface MemberReport {
+  /** The sender's process id; see `Propagations.processOf`. */
+  readonly member: string
+  readonly key: string
+  readonly type: AnyValueType
+  readonly state: unknown
+  /** Whether `state` is the member's whole value, as opposed to a delta. */
+  readonly isWhole: boolean
+  /** When the key was last deleted, according to the member. */
+  readonly deletedAt: UnixMs | undefined
+}

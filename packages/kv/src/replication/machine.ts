@@ -2,10 +2,10 @@
  * The key-value store as a state machine without I/O: inputs and times go in, effects and the next deadline come out.
  * `KvStore` drives it.
  */
-import type { AnyValueType, ImplausibleEntry } from '../contract.ts'
-import { type ChangeNote, type ChangeOrigin, PendingChanges } from '../events.ts'
-import type { KvMachineOptions } from '../options.ts'
-import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
+
+import type { KvMachineOptions } from '../contract/options.ts'
+import { asUnixMs, isPlausible, type UnixMs } from '../contract/system.ts'
+import type { AnyValueType, ImplausibleEntry } from '../contract/value-type.ts'
 import { encodeBorrowed, hasBuiltInStates } from '../values/built-in-types.ts'
 import { writerName } from '../values/common.ts'
 import { counter } from '../values/counter.ts'
@@ -37,6 +37,7 @@ import {
   type NoMerge,
   restoreEntry,
 } from './merge.ts'
+import { type ChangeNote, type ChangeOrigin, PendingChanges } from './pending-changes.ts'
 import { LARGE_VALUE_BYTES, Reading } from './reading.ts'
 import { tombstoneTimeouts } from './retention.ts'
 import {

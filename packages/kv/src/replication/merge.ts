@@ -5,8 +5,9 @@
  * (`writtenAfter`), a deletion removes only what was written up to its time. Both the value and the deletion time then
  * merge by taking the later one, so the order in which changes arrive does not matter.
  */
-import type { AnyValueType, KnownDeletions, MergeContext, Merged } from '../contract.ts'
-import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
+
+import { asUnixMs, isPlausible, type UnixMs } from '../contract/system.ts'
+import type { AnyValueType, KnownDeletions, MergeContext, Merged } from '../contract/value-type.ts'
 import { MAX_TIMESTAMP_MS } from '../values/common.ts'
 import { type KvPair, valueBytes } from './codec.ts'
 import type { TombstoneCount } from './entries.ts'

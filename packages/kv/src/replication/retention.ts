@@ -1,5 +1,5 @@
 /** How long the tombstones inside a value are kept. */
-import type { AnyValueType } from '../contract.ts'
+import type { AnyValueType } from '../contract/value-type.ts'
 import { DEFAULT_TOMBSTONE_TIMEOUT_MS } from './merge.ts'
 
 /**

@@ -1,6 +1,7 @@
 /** Records deletions in the deletion log, and finds data in a value that the log marks as deleted. */
-import type { AnyValueType, FindRemoval, KnownDeletions } from '../contract.ts'
-import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
+
+import { asUnixMs, isPlausible, type UnixMs } from '../contract/system.ts'
+import type { AnyValueType, FindRemoval, KnownDeletions } from '../contract/value-type.ts'
 import { builtInTypes } from '../values/built-in-types.ts'
 import { counter } from '../values/counter.ts'
 import { encodeValue } from '../values/msgpack.ts'

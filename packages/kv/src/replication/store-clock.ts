@@ -2,8 +2,9 @@
  * The clocks of a store. Expiry follows the local wall clock. Writes are ordered by a separate time that tolerates a
  * wrong wall clock.
  */
-import type { AnyValueType } from '../contract.ts'
-import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from '../system.ts'
+
+import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from '../contract/system.ts'
+import type { AnyValueType } from '../contract/value-type.ts'
 
 /**
  * Maximum offset from the cluster time at which a member still timestamps writes with its own clock. Beyond it, the

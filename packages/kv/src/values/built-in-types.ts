@@ -1,4 +1,4 @@
-import type { AnyValueType } from '../contract.ts'
+import type { AnyValueType } from '../contract/value-type.ts'
 import { counter } from './counter.ts'
 import { lastWriterMap } from './last-writer-map.ts'
 import { orSet } from './or-set.ts'

@@ -2,9 +2,9 @@
 import { hash } from 'node:crypto'
 import { wellFormed } from '@hearsay/encoding/plain-data'
 import { shown } from '@hearsay/runtime'
-import { KvError } from '../errors.ts'
-import { callChecks, checkCallOptions } from '../options.ts'
-import { asUnixMs, type UnixMs } from '../system.ts'
+import { KvError } from '../contract/errors.ts'
+import { callChecks, checkCallOptions } from '../contract/options.ts'
+import { asUnixMs, type UnixMs } from '../contract/system.ts'
 import type { PlainValue } from './msgpack.ts'
 
 /** Maximum accepted timestamp: the latest time that a `Date` can represent. */

@@ -1,9 +1,9 @@
 import { shown } from '@hearsay/runtime'
 import { brandValue } from '@hearsay/runtime/internal'
-import type { MergeContext, Merged, Trimmed, ValueType } from '../contract.ts'
-import { KvError } from '../errors.ts'
-import { callChecks, checkCallOptions } from '../options.ts'
-import { asUnixMs, type UnixMs } from '../system.ts'
+import { KvError } from '../contract/errors.ts'
+import { callChecks, checkCallOptions } from '../contract/options.ts'
+import { asUnixMs, type UnixMs } from '../contract/system.ts'
+import type { MergeContext, Merged, Trimmed, ValueType } from '../contract/value-type.ts'
 import {
   callable,
   decodeNumbers,

@@ -5,9 +5,9 @@
 import { compareBytes } from '@hearsay/encoding'
 import { scanMsgpack } from '@hearsay/encoding/plain-data'
 import { brandValue } from '@hearsay/runtime/internal'
-import type { MergeContext } from '../contract.ts'
-import { KvError } from '../errors.ts'
-import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
+import { KvError } from '../contract/errors.ts'
+import { asUnixMs, isPlausible, type UnixMs } from '../contract/system.ts'
+import type { MergeContext } from '../contract/value-type.ts'
 import {
   expiryOf,
   isTimestamp,

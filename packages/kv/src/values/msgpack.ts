@@ -10,7 +10,7 @@ import {
   type PlainArgument,
   type PlainValue,
 } from '@hearsay/encoding/plain-data'
-import { KvError } from '../errors.ts'
+import { KvError } from '../contract/errors.ts'
 
 export {
   MAX_VALUE_DEPTH,

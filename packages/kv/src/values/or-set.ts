@@ -1,9 +1,9 @@
 import { compareBytes } from '@hearsay/encoding'
 import { wellFormed } from '@hearsay/encoding/plain-data'
 import { brandValue } from '@hearsay/runtime/internal'
-import type { FindRemoval, MergeContext, Removal, ValueType } from '../contract.ts'
-import { KvError } from '../errors.ts'
-import type { UnixMs } from '../system.ts'
+import { KvError } from '../contract/errors.ts'
+import type { UnixMs } from '../contract/system.ts'
+import type { FindRemoval, MergeContext, Removal, ValueType } from '../contract/value-type.ts'
 import type { ChunkedMap } from './chunked-map.ts'
 import {
   callable,

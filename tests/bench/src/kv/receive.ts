@@ -1,9 +1,10 @@
 /**
  * Benchmarks receiving a ring update for one instance, from its bytes to the store, the gossip queue and the watchers.
  */
-import { KvStore } from '../../../../packages/kv/src/kv-store.ts'
+
+import type { KvSystem } from '../../../../packages/kv/src/contract/system.ts'
 import { decodePair, encodePair } from '../../../../packages/kv/src/replication/codec.ts'
-import type { KvSystem } from '../../../../packages/kv/src/system.ts'
+import { KvStore } from '../../../../packages/kv/src/store/kv-store.ts'
 import { BroadcastQueue, type TransmitLimits } from '../../../../packages/membership/src/protocol/broadcast-queue.ts'
 import { InstanceDesc } from '../../../../packages/ring/src/instances/instance-desc.ts'
 import { ringDesc } from '../../../../packages/ring/src/instances/merge-and-tombstones.ts'

@@ -4,9 +4,10 @@
  *   expiry SHAPE SIZE  processor microseconds for one expiry, and for dropping one old tombstone or key, among SIZE
  *                      entries
  */
-import type { AnyValueType } from '../../../../packages/kv/src/contract.ts'
+
+import { asUnixMs } from '../../../../packages/kv/src/contract/system.ts'
+import type { AnyValueType } from '../../../../packages/kv/src/contract/value-type.ts'
 import { KvMachine } from '../../../../packages/kv/src/replication/machine.ts'
-import { asUnixMs } from '../../../../packages/kv/src/system.ts'
 import { lastWriterMap } from '../../../../packages/kv/src/values/last-writer-map.ts'
 import { orSet } from '../../../../packages/kv/src/values/or-set.ts'
 import { register } from '../../../../packages/kv/src/values/register.ts'

@@ -6,14 +6,14 @@
  */
 import { droppable, EventStream } from '@hearsay/runtime'
 import { type Clock, pause, watchClockJumps } from '@hearsay/runtime/internal'
+import { KvError } from '../contract/errors.ts'
+import { PUBLISHED_PREFIX } from '../replication/reserves.ts'
+import { storedKey } from '../store/edits.ts'
+import type { KvStore } from '../store/kv-store.ts'
+import type { KvChange } from '../store/subscribers.ts'
+import { type LastWriterMap, lastWriterMap } from '../values/last-writer-map.ts'
+import type { PlainValue } from '../values/msgpack.ts'
 import { type KvClient, prefixed } from './clients.ts'
-import { storedKey } from './edits.ts'
-import { KvError } from './errors.ts'
-import type { KvChange } from './events.ts'
-import type { KvStore } from './kv-store.ts'
-import { PUBLISHED_PREFIX } from './replication/reserves.ts'
-import { type LastWriterMap, lastWriterMap } from './values/last-writer-map.ts'
-import type { PlainValue } from './values/msgpack.ts'
 
 /** The local member, which publishes the state. */
 interface Publisher {

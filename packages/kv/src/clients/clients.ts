@@ -1,12 +1,12 @@
 /** Store wrappers: one that prefixes keys, and one that switches between several stores. */
 import { type Logger, loggerOf, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
 import { cancellable, isInstance, messageOf, throwIfAny } from '@hearsay/runtime/internal'
-import type { ValueType } from './contract.ts'
-import { type CasOptions, type Decide, type UpdatedValue, type UpdateResult, withValue } from './edits.ts'
-import { KvError } from './errors.ts'
-import { assertValidName, type KvChange, type WatchOptions } from './events.ts'
-import type { KvStore } from './kv-store.ts'
-import { invalidOptions } from './options.ts'
+import { KvError } from '../contract/errors.ts'
+import { invalidOptions } from '../contract/options.ts'
+import type { ValueType } from '../contract/value-type.ts'
+import { type CasOptions, type Decide, type UpdatedValue, type UpdateResult, withValue } from '../store/edits.ts'
+import type { KvStore } from '../store/kv-store.ts'
+import { assertValidName, type KvChange, type WatchOptions } from '../store/subscribers.ts'
 
 /**
  * The read, write and watch methods of {@link KvStore}, also implemented by {@link prefixed} and {@link MultiClient}.

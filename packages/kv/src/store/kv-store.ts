@@ -1,9 +1,36 @@
 import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
 import { type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
-import type { AnyValueType, ValueType } from './contract.ts'
-import { assertCompatibleType } from './copies.ts'
+import { assertCompatibleType } from '../contract/copies.ts'
+import type { KvDelegate, KvHost, KvPeers } from '../contract/delegate.ts'
+import { KvError, type Propagation } from '../contract/errors.ts'
+import {
+  callChecks,
+  checkCallOptions,
+  checkStoreOptions,
+  type KvStoreOptions,
+  valueTypeProblems,
+} from '../contract/options.ts'
+import { remediesOf } from '../contract/remedies.ts'
+import { asUnixMs, type KvSystem, nodeSystem, randomName } from '../contract/system.ts'
+import type { AnyValueType, ValueType } from '../contract/value-type.ts'
+import { FullStateFallback } from '../gossip/full-state-fallback.ts'
+import { SentChanges } from '../gossip/queue.ts'
+import { DirectReplicator } from '../peers/direct-replicator.ts'
+import { type PropagationOptions, Propagations } from '../peers/propagation.ts'
+import { MAX_SENT_STATE_BYTES } from '../replication/capacity.ts'
+import { decodeSnapshot, encodeSnapshot, prependedLogBytes, prependLog, type Snapshot } from '../replication/codec.ts'
+import { EMPTY_LOG } from '../replication/deletion-log.ts'
+import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from '../replication/entry.ts'
+import type { Content, KvEffect, KvInput } from '../replication/inputs-effects.ts'
+import { type LogMergeTarget, mergeLogInSteps } from '../replication/log-merge.ts'
+import { KvMachine } from '../replication/machine.ts'
+import { LOG_PAIR } from '../replication/stale-data.ts'
+import { hintOf, type KvHint, type UndeclaredPair } from '../replication/unmerged-pairs.ts'
+import { MessageHistory } from '../telemetry/message-history.ts'
+import { Counters, type KvMetrics, RequestTimes } from '../telemetry/metrics.ts'
+import { builtInTypes } from '../values/built-in-types.ts'
+import { register } from '../values/register.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
-import type { KvDelegate, KvHost, KvPeers } from './delegate.ts'
 import {
   type Awaitable,
   assertType,
@@ -15,45 +42,20 @@ import {
   type UpdateResult,
 } from './edits.ts'
 import { EncodeAhead } from './encode-ahead.ts'
-import { KvError } from './errors.ts'
+import { PairQueue, type QueuedPair } from './pair-queue.ts'
+import { DEFAULT_MERGE_SLICE_MS, Receiver } from './receiver.ts'
+import type { SavedStore } from './saved-store.ts'
 import {
   assertValidName,
   type ChangeFilter,
   DEFAULT_WATCH_PREFIX_BUFFER_SIZE,
   type KvChange,
   type KvStoreEvents,
-  logClockSetBack,
-  logFaults,
-  logStoreProblems,
-  logUnknownDeletions,
-  logUnusedEdits,
   Subscribers,
   type WatchOptions,
-} from './events.ts'
-import { FullStateFallback } from './gossip/full-state-fallback.ts'
-import { SentChanges } from './gossip/queue.ts'
-import { MessageHistory } from './message-history.ts'
-import { Counters, type KvMetrics, RequestTimes } from './metrics.ts'
-import { callChecks, checkCallOptions, checkStoreOptions, type KvStoreOptions, valueTypeProblems } from './options.ts'
-import { PairQueue, type QueuedPair } from './pair-queue.ts'
-import { DirectReplicator } from './peers/direct-replicator.ts'
-import { type Propagation, type PropagationOptions, Propagations } from './propagation.ts'
-import { DEFAULT_MERGE_SLICE_MS, Receiver } from './receive.ts'
-import { remediesOf } from './remedies.ts'
-import { MAX_SENT_STATE_BYTES } from './replication/capacity.ts'
-import { decodeSnapshot, encodeSnapshot, prependedLogBytes, prependLog, type Snapshot } from './replication/codec.ts'
-import { EMPTY_LOG } from './replication/deletion-log.ts'
-import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from './replication/entry.ts'
-import type { Content, KvEffect, KvInput } from './replication/inputs-effects.ts'
-import { type LogMergeTarget, mergeLogInSteps } from './replication/log-merge.ts'
-import { KvMachine } from './replication/machine.ts'
-import { LOG_PAIR } from './replication/stale-data.ts'
-import { hintOf, type KvHint, type UndeclaredPair } from './replication/unmerged-pairs.ts'
-import type { SavedStore } from './saved-store.ts'
-import { asUnixMs, type KvSystem, nodeSystem, randomName } from './system.ts'
+} from './subscribers.ts'
 import { bindKey, type CrdtKey, logSkippedValues, type TypedKey } from './typed-key.ts'
-import { builtInTypes } from './values/built-in-types.ts'
-import { register } from './values/register.ts'
+import { logClockSetBack, logFaults, logStoreProblems, logUnknownDeletions, logUnusedEdits } from './warnings.ts'
 import { WriteTurns } from './write-turns.ts'
 
 /** Number of peers to push/pull with when a type is declared after startup. */

@@ -1,16 +1,16 @@
 /** Reads, writes and watches one defined key of a store. */
 import { droppableIf, type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
 import { messageOf, type StandardSchema, validate } from '@hearsay/runtime/internal'
-import type { ValueType } from './contract.ts'
+import { KvError } from '../contract/errors.ts'
+import { callChecks, checkCallOptions } from '../contract/options.ts'
+import type { ValueType } from '../contract/value-type.ts'
+import type { WriteOptions } from '../values/common.ts'
+import { decodeValue } from '../values/msgpack.ts'
+import { type Register, register } from '../values/register.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValue } from './edits.ts'
-import { KvError } from './errors.ts'
-import type { WatchOptions } from './events.ts'
 import type { KvStore } from './kv-store.ts'
-import { callChecks, checkCallOptions } from './options.ts'
-import type { WriteOptions } from './values/common.ts'
-import { decodeValue } from './values/msgpack.ts'
-import { type Register, register } from './values/register.ts'
+import type { WatchOptions } from './subscribers.ts'
 
 type UpdateOptions = Pick<CasOptions, 'attempts' | 'signal'>
 

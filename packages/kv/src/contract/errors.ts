@@ -1,5 +1,4 @@
 import { brandError } from '@hearsay/runtime/internal'
-import type { Propagation } from './propagation.ts'
 
 /** The codes of {@link KvError}. They are stable, so programs can branch on them. */
 export type KvErrorCode =
@@ -81,4 +80,16 @@ export class KvError extends Error {
     this.code = code
     this.reached = options.reached
   }
+}
+
+/** How far a value has propagated. */
+export interface Propagation {
+  /**
+   * Members confirmed to have the value or a newer one. For a deleted key, this includes members that do not have the
+   * key. Such a member may still receive the key from a peer that missed the deletion, and later receives the deletion
+   * too.
+   */
+  readonly proven: readonly string[]
+  /** The remaining alive or suspect members. */
+  readonly unproven: readonly string[]
 }

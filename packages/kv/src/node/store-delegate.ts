@@ -1,5 +1,5 @@
 /** Attaches a store to a memberlist whose user messages it may share with the application. */
-import type { KvDelegate, KvPeers } from './delegate.ts'
+import type { KvDelegate, KvPeers } from '../contract/delegate.ts'
 import { isStorePair } from './shared-channel.ts'
 
 /**

@@ -1,10 +1,10 @@
 /** A history of recently sent and received messages, for debugging a cluster. */
 
-import type { QueuedPair } from './pair-queue.ts'
-import { decodePair, type KvPair } from './replication/codec.ts'
-import type { Entry } from './replication/entry.ts'
-import type { KvBroadcast, KvEffect, PairChannel } from './replication/inputs-effects.ts'
-import type { UnixMs } from './system.ts'
+import type { KvBroadcast } from '../contract/delegate.ts'
+import type { UnixMs } from '../contract/system.ts'
+import { decodePair, type KvPair } from '../replication/codec.ts'
+import type { Entry } from '../replication/entry.ts'
+import type { KvEffect, PairChannel } from '../replication/inputs-effects.ts'
 
 /** A key-value pair that was sent or received. */
 export interface KvMessage {
@@ -64,7 +64,11 @@ export class MessageHistory {
   }
 
   /** Records a received pair and the effects of merging it. */
-  received({ pair, channel }: Pick<QueuedPair, 'pair' | 'channel'>, effects: readonly KvEffect[], at: UnixMs): void {
+  received(
+    { pair, channel }: { readonly pair: KvPair; readonly channel: PairChannel },
+    effects: readonly KvEffect[],
+    at: UnixMs,
+  ): void {
     const item = effects.find((effect) => effect.kind === 'broadcast')?.item
     // Record the deletion flags from the forwarded change, if there is one, because they reflect the result of the
     // merge.

@@ -4,15 +4,15 @@
  */
 import { BytePages } from '@hearsay/encoding'
 import { Fifo } from '@hearsay/runtime'
-import type { KvRejection } from './events.ts'
-import type { Counters } from './metrics.ts'
+import type { KvSystem } from '../contract/system.ts'
+import { decodePair, FullStateReader, fullStateBytes, type KvPair, MAX_STATE_PAIRS } from '../replication/codec.ts'
+import { digestOf } from '../replication/digests.ts'
+import { NEVER } from '../replication/entry.ts'
+import type { ChangeSource, Content, PairChannel } from '../replication/inputs-effects.ts'
+import type { Reading } from '../replication/reading.ts'
+import type { Counters } from '../telemetry/metrics.ts'
 import type { Arrivals, PairQueue, QueuedPair } from './pair-queue.ts'
-import { decodePair, FullStateReader, fullStateBytes, type KvPair, MAX_STATE_PAIRS } from './replication/codec.ts'
-import { digestOf } from './replication/digests.ts'
-import { NEVER } from './replication/entry.ts'
-import type { ChangeSource, Content, PairChannel } from './replication/inputs-effects.ts'
-import type { Reading } from './replication/reading.ts'
-import type { KvSystem } from './system.ts'
+import type { KvRejection } from './subscribers.ts'
 
 /**
  * Default time spent merging before yielding to I/O. For comparison, a peer waits 2 s for a direct probe's

@@ -1,6 +1,6 @@
 /** Access to a store for `@hearsay/persistence`, which saves the deletion log apart from the values. */
-import type { Snapshot } from './replication/codec.ts'
-import type { DeletionLog } from './replication/deletion-log.ts'
+import type { Snapshot } from '../replication/codec.ts'
+import type { DeletionLog } from '../replication/deletion-log.ts'
 
 export interface SavedStore {
   readonly log: DeletionLog

@@ -1,8 +1,8 @@
 /** Times the writes of a store, and makes long runs of them yield to the event loop. */
 import { cancellable } from '@hearsay/runtime/internal'
+import type { KvSystem } from '../contract/system.ts'
+import type { KvRequest, RequestTimes } from '../telemetry/metrics.ts'
 import type { Awaitable } from './edits.ts'
-import type { KvRequest, RequestTimes } from './metrics.ts'
-import type { KvSystem } from './system.ts'
 
 /** Maximum time that consecutive writes may run before they yield to pending I/O. */
 export const WRITE_TURN_MS = 10

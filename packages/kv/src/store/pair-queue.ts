@@ -1,7 +1,7 @@
 /** The queue of received pairs waiting to be merged. */
 import { Fifo } from '@hearsay/runtime'
-import type { KvPair } from './replication/codec.ts'
-import type { ChangeSource, PairChannel } from './replication/inputs-effects.ts'
+import type { KvPair } from '../replication/codec.ts'
+import type { ChangeSource, PairChannel } from '../replication/inputs-effects.ts'
 
 /** A group of received key-value pairs and full states, delimited by calls of `Receiver.idle`. */
 export interface Arrivals {

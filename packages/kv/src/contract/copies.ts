@@ -3,8 +3,8 @@
  * layout.
  */
 import { areIncompatible, INCOMPATIBLE_COPY } from '@hearsay/runtime/internal'
-import type { AnyValueType } from './contract.ts'
 import { KvError } from './errors.ts'
+import type { AnyValueType } from './value-type.ts'
 
 /** Throws COPY_INCOMPATIBLE if `state` is incompatible with the declared type. */
 export function assertCompatibleState(declared: AnyValueType | undefined, state: unknown): void {

@@ -5,8 +5,8 @@
  */
 import type { ProblemLogger } from '@hearsay/runtime'
 import { pause, type TimeLimit } from '@hearsay/runtime/internal'
-import type { KvStore } from './kv-store.ts'
-import type { StoreCopies } from './peers/direct-replicator.ts'
+import type { StoreCopies } from '../peers/direct-replicator.ts'
+import type { KvStore } from '../store/kv-store.ts'
 
 /** Time without progress after which the handover is abandoned. */
 const STALL_MS = 10_000

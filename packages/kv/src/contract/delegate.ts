@@ -2,7 +2,7 @@
  * The interface between a store and membership. `@hearsay/membership` declares the same; neither package imports the
  * other.
  */
-import type { KvBroadcast } from './replication/inputs-effects.ts'
+import type { AnyValueType } from './value-type.ts'
 
 /** Why a change left the gossip queue. */
 export type KvBroadcastEnd = 'transmitted' | 'superseded' | 'pruned' | 'stopped'
@@ -94,4 +94,27 @@ export interface KvDelegate {
    * some seeds may be equally stale.
    */
   needsState?(): boolean
+}
+
+/** A change for the gossip queue, in the broadcast format of `@hearsay/membership`. */
+export interface KvBroadcast {
+  readonly key: string
+  /** Names of the changed parts. The change supersedes a queued one whose names are all among these. */
+  readonly names: readonly string[]
+  readonly version: number
+  /** `local` for a local edit; `relayed` for a peer's change or a deletion. */
+  readonly class: 'local' | 'relayed'
+  /** The encoded pair, containing only the delta. */
+  readonly payload: Uint8Array
+  /**
+   * The unencoded change, for coalescing with a later change to the same key. `undefined` for deletions and dskit
+   * types.
+   */
+  readonly part?: ChangedPart | undefined
+}
+
+/** A change before it is encoded. */
+export interface ChangedPart {
+  readonly type: AnyValueType
+  readonly state: unknown
 }

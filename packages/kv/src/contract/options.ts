@@ -11,9 +11,9 @@ import {
   loggerWith,
   number,
 } from '@hearsay/runtime/internal'
-import type { AnyValueType } from './contract.ts'
 import { KvError } from './errors.ts'
 import type { KvSystem } from './system.ts'
+import type { AnyValueType } from './value-type.ts'
 
 /** Options of the store's state machine. Times are in milliseconds. */
 export interface KvMachineOptions {

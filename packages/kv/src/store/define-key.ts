@@ -2,12 +2,12 @@
 import type { PlainData } from '@hearsay/encoding/plain-data'
 import { shown } from '@hearsay/runtime'
 import { isStandardSchema, type StandardSchema } from '@hearsay/runtime/internal'
-import type { AnyValueType, ValueType } from './contract.ts'
-import { KvError } from './errors.ts'
-import { callChecks, checkCallOptions, valueTypeProblems } from './options.ts'
-import type { LastWriterMap } from './values/last-writer-map.ts'
-import type { OrSet } from './values/or-set.ts'
-import type { Register } from './values/register.ts'
+import { KvError } from '../contract/errors.ts'
+import { callChecks, checkCallOptions, valueTypeProblems } from '../contract/options.ts'
+import type { AnyValueType, ValueType } from '../contract/value-type.ts'
+import type { LastWriterMap } from '../values/last-writer-map.ts'
+import type { OrSet } from '../values/or-set.ts'
+import type { Register } from '../values/register.ts'
 
 /**
  * The definition of a key that holds one last-writer-wins value. `Input` is the type that writers pass. It differs from

@@ -5,14 +5,16 @@
  */
 
 import { whenAborted } from '@hearsay/runtime'
-import type { AnyValueType } from './contract.ts'
-import type { KvHost } from './delegate.ts'
-import { KvError } from './errors.ts'
-import type { DirectReplicator } from './peers/direct-replicator.ts'
-import type { Remedies } from './remedies.ts'
-import { encodePair } from './replication/codec.ts'
-import { NEVER } from './replication/entry.ts'
-import type { Disarm, KvSystem, UnixMs } from './system.ts'
+import type { KvHost } from '../contract/delegate.ts'
+import type { Propagation } from '../contract/errors.ts'
+import { KvError } from '../contract/errors.ts'
+import type { Remedies } from '../contract/remedies.ts'
+import type { Disarm, KvSystem, UnixMs } from '../contract/system.ts'
+import type { AnyValueType } from '../contract/value-type.ts'
+import { encodePair } from '../replication/codec.ts'
+import { NEVER } from '../replication/entry.ts'
+import type { MemberReport } from '../replication/inputs-effects.ts'
+import type { DirectReplicator } from './direct-replicator.ts'
 
 /**
  * Interval at which propagation waits are checked. In each round, a store requests at most one full state for all waits
@@ -52,31 +54,6 @@ export interface PropagationOptions {
   readonly exchange?: boolean | undefined
   /** Aborts the wait. The promise rejects with NOT_PROPAGATED, whose `reached` reports the progress. */
   readonly signal?: AbortSignal | undefined
-}
-
-/** How far a value has propagated. */
-export interface Propagation {
-  /**
-   * Members confirmed to have the value or a newer one. For a deleted key, this includes members that do not have the
-   * key. Such a member may still receive the key from a peer that missed the deletion, and later receives the deletion
-   * too.
-   */
-  readonly proven: readonly string[]
-  /** The remaining alive or suspect members. */
-  readonly unproven: readonly string[]
-}
-
-/** The state of a key as sent by a member itself. */
-export interface MemberReport {
-  /** The sender's process id; see {@link Propagations.processOf}. */
-  readonly member: string
-  readonly key: string
-  readonly type: AnyValueType
-  readonly state: unknown
-  /** Whether `state` is the member's whole value, as opposed to a delta. */
-  readonly isWhole: boolean
-  /** When the key was last deleted, according to the member. */
-  readonly deletedAt: UnixMs | undefined
 }
 
 /** The value whose propagation is being awaited. */

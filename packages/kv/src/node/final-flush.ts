@@ -1,6 +1,6 @@
 /** Flushes a member's last changes before it leaves the cluster. */
 import { pause, type Timers } from '@hearsay/runtime/internal'
-import type { KvStore } from './kv-store.ts'
+import type { KvStore } from '../store/kv-store.ts'
 import { wouldDelayHandover } from './store-handover.ts'
 
 /**

@@ -1,0 +1,256 @@
+/**
+ * Delivers a store's events to watchers, listeners and the logger. Events are emitted only after an input has been
+ * handled completely, so a listener may read and write the store.
+ */
+
+import { EventEmitter } from 'node:events'
+import { EventStream, Fifo } from '@hearsay/runtime'
+import { guarded } from '@hearsay/runtime/internal'
+import { KvError } from '../contract/errors.ts'
+import type { KvSystem } from '../contract/system.ts'
+import type { ImplausibleEntry } from '../contract/value-type.ts'
+import type { Entry } from '../replication/entry.ts'
+import type { KvEffect, KvOutcome, KvTypeFailure, PairChannel } from '../replication/inputs-effects.ts'
+import type { ChangeNote, ChangeOrigin } from '../replication/pending-changes.ts'
+import { PendingChanges } from '../replication/pending-changes.ts'
+
+/**
+ * Default number of keys with pending changes buffered for a prefix watcher. It equals the store's default key limit:
+ * with dskit's 128, even a fast reader would miss most changes from one full state.
+ */
+export const DEFAULT_WATCH_PREFIX_BUFFER_SIZE = 262_144
+
+/** A change as delivered to watchers and listeners. */
+export interface KvChange<State = unknown> {
+  readonly key: string
+  readonly codecId: string
+  /** The latest value at the time of delivery, without tombstones. */
+  readonly value: State
+  /** The delta since the last delivered change. Removed entries appear as tombstones. */
+  readonly change: State
+  readonly version: number
+  /**
+   * Whether the key was deleted. If so, `change` holds tombstones for its entries. Values of dskit types stay readable
+   * until the key is purged.
+   */
+  readonly deleted: boolean
+  /** The origin of the newest change. */
+  readonly origin: ChangeOrigin
+}
+
+/** Options of `KvStore.watch`. */
+export interface WatchOptions {
+  /** Ends the watch. */
+  readonly signal?: AbortSignal | undefined
+  /** Watch every key that starts with the name. Default: true if the name is empty or ends in a slash. */
+  readonly prefix?: boolean | undefined
+}
+
+/** A key-value pair from a peer that the store rejected. */
+export interface KvRejection {
+  readonly key: string
+  readonly codecId: string
+  readonly channel: PairChannel
+  readonly outcome: KvOutcome
+  readonly cause: unknown
+}
+
+/** Entries from a peer whose timestamps are implausibly far in the future. */
+export interface KvImplausible {
+  readonly key: string
+  readonly codecId: string
+  readonly entries: readonly ImplausibleEntry[]
+}
+
+/** The events that a store emits. */
+export interface KvStoreEvents {
+  /** Every change of every key. */
+  change: [change: KvChange]
+  /** A key-value pair from a peer was rejected. */
+  rejected: [rejection: KvRejection]
+  /** A peer sent entries with timestamps far in the future. Emitted each time they arrive. */
+  implausible: [found: KvImplausible]
+  /** A deleted, emptied or expired key was removed from memory. Watchers are not notified again. */
+  purged: [key: string]
+  /** A value type threw an error. The value is unchanged. */
+  'type-failed': [failure: KvTypeFailure]
+  /**
+   * A listener threw or returned a rejected promise. If this event has no listener and the `logger` option is not set,
+   * the error becomes a process warning.
+   */
+  fault: [error: unknown]
+}
+
+/** Throws KEY_EMPTY if the key or prefix to watch is not a string, which is possible in plain JavaScript. */
+export function assertValidName(name: unknown): void {
+  if (typeof name !== 'string')
+    throw new KvError('KEY_EMPTY', `the key or prefix to watch must be a string, not ${name}`)
+}
+
+/** Returns whether a listener needs a change. It must not throw. */
+export type ChangeFilter = (change: KvChange) => boolean
+
+/** The watchers and listeners of a store. */
+export class Subscribers {
+  readonly #entry: (key: string) => Entry | undefined
+  readonly #system: Pick<KvSystem, 'wallNow'>
+  readonly #watchers = new Map<{ readonly name: string; readonly prefix: boolean }, EventStream<KvChange, ChangeNote>>()
+  readonly #listeners = new EventEmitter<KvStoreEvents>()
+  /** The filters of those `change` listeners that have one. */
+  readonly #filters = new Map<unknown, ChangeFilter>()
+  /** Pending notifications, in the order in which their events occurred. */
+  readonly #waiting = new Fifo<() => void>()
+  #isFlushing = false
+  /** Changes that did not fit into the buffer of a prefix watcher, by prefix. */
+  readonly dropped = new Map<string, number>()
+  /** Receives the errors that no `fault` listener has handled. */
+  onUnhandledFault: ((error: unknown) => void) | undefined
+  /** Called for each change. Unlike a listener, it runs in the current async context, which is cheaper. */
+  onChange: ((note: ChangeNote) => void) | undefined
+  listenerErrors = 0
+  typeErrors = 0
+
+  constructor(entry: (key: string) => Entry | undefined, system: Pick<KvSystem, 'wallNow'>) {
+    this.#entry = entry
+    this.#system = system
+  }
+
+  get watcherCount(): number {
+    return this.#watchers.size
+  }
+
+  /** Watches a key, or all keys with a prefix. For a slow reader, changes are coalesced into one per key. */
+  watch(name: string, prefix: boolean, maxKeys: number, signal?: AbortSignal): AsyncIterableIterator<KvChange> {
+    const watched = { name, prefix }
+    const pending = new PendingChanges(maxKeys)
+    const stream = new EventStream<KvChange, ChangeNote>({
+      signal,
+      keepsWaiting: false,
+      buffer: {
+        push: (note) => pending.add(note, this.#system.wallNow()),
+        shift: () => {
+          for (let note = pending.shift(); note !== undefined; note = pending.shift()) {
+            const change = this.#read(note)
+            if (change !== undefined) return change
+          }
+          return undefined
+        },
+      },
+      onLost: () => this.dropped.set(name, (this.dropped.get(name) ?? 0) + 1),
+      onEnd: () => this.#watchers.delete(watched),
+    })
+    if (!signal?.aborted) this.#watchers.set(watched, stream)
+    return stream.reader()
+  }
+
+  on<Name extends keyof KvStoreEvents>(
+    name: Name,
+    listener: (...args: KvStoreEvents[Name]) => void,
+    filter?: ChangeFilter,
+  ): void {
+    this.#listeners.on(name, listener as never)
+    if (typeof filter === 'function') this.#filters.set(listener, filter)
+  }
+
+  off<Name extends keyof KvStoreEvents>(name: Name, listener: (...args: KvStoreEvents[Name]) => void): void {
+    this.#listeners.off(name, listener as never)
+    this.#filters.delete(listener)
+  }
+
+  /** Queues the notification for an effect. {@link flush} delivers it. */
+  note(effect: KvEffect): void {
+    switch (effect.kind) {
+      case 'notify':
+        return this.#waiting.push(() => this.#publish(effect.note))
+      case 'purged':
+        return this.#waiting.push(() => this.#emit('purged', effect.key))
+      case 'type-failed':
+        return this.#waiting.push(() => this.#typeFailed(effect.failure))
+      case 'implausible': {
+        const { key, codecId, entries } = effect
+        return this.#waiting.push(() => this.#emit('implausible', { key, codecId, entries }))
+      }
+      case 'received':
+        if (effect.outcome === 'stored' || effect.outcome === 'shrunk' || effect.outcome === 'unchanged') return
+        return this.#waiting.push(() => this.#emit('rejected', rejectionOf(effect)))
+    }
+  }
+
+  /** Emits `rejected` for peer input that could not be decoded into a pair. */
+  reject(rejection: KvRejection): void {
+    this.#waiting.push(() => this.#emit('rejected', rejection))
+    this.flush()
+  }
+
+  /** Delivers all queued notifications. Events caused by a listener are delivered after those already queued. */
+  flush(): void {
+    if (this.#isFlushing) return
+    this.#isFlushing = true
+    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) next()
+    this.#isFlushing = false
+  }
+
+  /** Ends all watches. */
+  close(): void {
+    for (const stream of [...this.#watchers.values()]) stream.end()
+  }
+
+  #publish(note: ChangeNote): void {
+    for (const [{ name, prefix }, stream] of this.#watchers)
+      if (prefix ? note.key.startsWith(name) : note.key === name) stream.push(note)
+    const listeners = this.#listeners.listeners('change')
+    const change = listeners.length > 0 || this.onChange ? this.#read(note) : undefined
+    if (change === undefined) return
+    try {
+      this.onChange?.(note)
+    } catch (error) {
+      this.#listenerFailed(error)
+    }
+    for (const listener of listeners)
+      if (this.#filters.get(listener)?.(change) ?? true) guarded(() => listener(change), this.#listenerFailed)
+  }
+
+  /** Calls every listener, even if an earlier one throws. */
+  #emit<Name extends keyof KvStoreEvents>(name: Name, ...args: KvStoreEvents[Name]): void {
+    for (const listener of this.#listeners.listeners(name) as ((...args: KvStoreEvents[Name]) => unknown)[])
+      guarded(() => listener(...args), this.#listenerFailed)
+  }
+
+  readonly #listenerFailed = (error: unknown): void => {
+    this.listenerErrors++
+    const listeners = this.#listeners.listeners('fault') as ((error: unknown) => unknown)[]
+    if (listeners.length === 0) this.onUnhandledFault?.(error)
+    for (const listener of listeners) guarded(() => listener(error), this.onUnhandledFault)
+  }
+
+  #typeFailed(failure: KvTypeFailure): void {
+    this.typeErrors++
+    this.#emit('type-failed', failure)
+  }
+
+  /**
+   * Builds a change event with the key's latest value. Returns `undefined` if the key was deleted and purged, or its
+   * type threw.
+   */
+  #read(note: ChangeNote): KvChange | undefined {
+    const { key, type, change, origin } = note
+    const entry = this.#entry(key)
+    // Deliver the change of a key that was emptied and then purged, so that a slow watcher does not miss the removal.
+    if (entry ? entry.type !== type : note.deleted || type.writtenAfter === undefined) return undefined
+    const { version, deleted } = entry ?? note
+    const { codecId } = type
+    try {
+      const value = entry === undefined ? type.empty() : entry.visible
+      return { key, codecId, value, change, version, deleted, origin }
+    } catch (cause) {
+      this.#typeFailed({ key, codecId, cause })
+      return undefined
+    }
+  }
+}
+
+/** Converts a `received` effect to the payload of the `rejected` event. */
+export function rejectionOf(effect: Extract<KvEffect, { readonly kind: 'received' }>): KvRejection {
+  const { key, codecId, channel, outcome, cause } = effect
+  return { key, codecId, channel, outcome, cause }
+}

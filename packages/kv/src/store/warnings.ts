@@ -1,0 +1,146 @@
+/** The warnings that a store logs. */
+
+import { MAX_COMPARED_PEERS, OwnClock, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+import { messageOf, stackOf } from '@hearsay/runtime/internal'
+import type { Remedies } from '../contract/remedies.ts'
+import type { KvSystem, UnixMs } from '../contract/system.ts'
+import { asUnixMs, MAX_CLOCK_SKEW_MS } from '../contract/system.ts'
+import type { ImplausibleEntry } from '../contract/value-type.ts'
+import type { KvEffect, KvOutcome } from '../replication/inputs-effects.ts'
+import type { UnknownDeletions } from '../replication/stale-data.ts'
+import type { Subscribers } from './subscribers.ts'
+
+/** The advice to log for a rejected value, by rejection reason. */
+const rejectionAdvice = ({ declareType }: Remedies): Partial<Record<KvOutcome, string>> => ({
+  'unknown-codec': `declare its type on this member too, ${declareType}`,
+  'type-mismatch':
+    'the key has a different type on this member. Use one value type per key, and delete this key to start over',
+  'store-full': 'the store is full. Delete keys or store less data',
+})
+
+/** Logs the problems of a store: one line a minute for each reason and codec. */
+export function logStoreProblems(
+  store: Subscribers,
+  logger: Pick<ProblemLogger, 'warn'>,
+  clock: Pick<KvSystem, 'now' | 'wallNow'>,
+  remedies: Remedies,
+): void {
+  const adviceByReason = rejectionAdvice(remedies)
+  const log = new ThrottledLogger(clock, logger)
+  const clocks = new PeerClocks()
+  const ownClock = new OwnClock(clock, logger)
+  /** Compares an entry's timestamp with the local clock. Returns true if the local clock appears to be wrong. */
+  const compare = (key: string, { name, writer, timestampMs }: ImplausibleEntry): boolean => {
+    if (writer === '') return false
+    const aheadMs = clocks.aheadOf(writer, timestampMs, clock.now(), clock.wallNow())
+    return aheadMs !== undefined && ownClock.isWrong(writer, aheadMs, { key, entry: name })
+  }
+  store.onChange = ({ key, type, change, origin }) => {
+    if (origin !== 'remote') return
+    // With the Unix epoch as the current time, `implausible` lists the timestamp of every entry.
+    for (const entry of type.implausible?.(change, asUnixMs(0)) ?? []) compare(key, entry)
+  }
+  store.on('rejected', ({ key, codecId: codec, channel, outcome: reason, cause }) => {
+    const error = cause === undefined ? {} : { error: messageOf(cause) }
+    const fields = { reason, key, codec, channel, ...error, code: 'HEARSAY_VALUE_REFUSED' } as const
+    const advice = adviceByReason[reason]
+    log.warn(`${reason} ${codec}`, `rejected a value from a peer${advice ? `: ${advice}` : ''}`, fields)
+  })
+  store.on('implausible', ({ key, codecId, entries }) => {
+    const [first] = entries
+    if (!first || entries.some((entry) => compare(key, entry))) return
+    const { name: entry, writer, timestampMs } = first
+    const time = Number.isFinite(new Date(timestampMs).getTime()) ? new Date(timestampMs).toISOString() : timestampMs
+    log.warn(
+      `implausible ${codecId}`,
+      "rejected a value from a peer: its timestamp is far in the future. Check the writer's clock and this machine's clock",
+      { key, entry, writer, time, entries: entries.length, code: 'HEARSAY_VALUE_FROM_FUTURE' },
+    )
+  })
+  store.on('type-failed', ({ key, codecId: codec, cause }) => {
+    log.warn(`type-failed ${codec}`, 'a value type threw an error; the value is unchanged', {
+      key,
+      codec,
+      error: stackOf(cause),
+      code: 'HEARSAY_VALUE_TYPE_FAILED',
+    })
+  })
+}
+
+/** Returns a function that logs an update whose function discarded an edit: one line a minute. */
+export function logUnusedEdits(logger: Pick<ProblemLogger, 'warn'>, clock: { now(): number }): (key: string) => void {
+  const log = new ThrottledLogger(clock, logger)
+  return (key) =>
+    log.warn(
+      'unused edit',
+      'an update discarded the result of set, add, delete or clear, so that edit was not written. Values are immutable: return the result',
+      { key, code: 'HEARSAY_EDIT_DISCARDED' },
+    )
+}
+
+const unknownDeletionMessages: Readonly<Record<UnknownDeletions, string>> = {
+  'log-overflow':
+    'the deletion log is full, so a member that has been offline since before `logBeginsAt` can resurrect deleted data. Empty its data directory or discard its snapshot, and restart it before it rejoins, and use ttlMs for short-lived data',
+  'snapshot-older-than-log':
+    "the saved store is older than the cluster's deletion log, so data deleted before `logBeginsAt` may have reappeared. Delete it again",
+  'member-without-log':
+    'the saved store is stale and a member runs a release without a deletion log, so data deleted since the save may have reappeared. Delete it again, and upgrade all members',
+}
+
+/** Logs a warning that deleted data may reappear. */
+export function logUnknownDeletions(
+  logger: Pick<ProblemLogger, 'warn'> | undefined,
+  { reason, horizonMs }: Extract<KvEffect, { readonly kind: 'deletions-unknown' }>,
+): void {
+  const horizon = horizonMs > 0 ? { logBeginsAt: new Date(horizonMs).toISOString() } : {}
+  logger?.warn(unknownDeletionMessages[reason], { reason, ...horizon, code: 'HEARSAY_DELETIONS_UNKNOWN' })
+}
+
+/** Warns if the wall clock is so far behind an earlier reading that stored data can look implausible. */
+export function logClockSetBack(logger: Pick<ProblemLogger, 'warn'> | undefined, byMs: number): void {
+  if (byMs <= MAX_CLOCK_SKEW_MS) return
+  logger?.warn(
+    "this machine's clock was set back by more than an hour. If it was ahead, other members may have rejected its writes and deletions: repeat them. If it is behind now, synchronize it",
+    { setBackSeconds: Math.round(byMs / 1000), code: 'HEARSAY_CLOCK_SET_BACK' },
+  )
+}
+
+/** Returns a function that logs errors thrown by store listeners. */
+export function logFaults(logger: Pick<ProblemLogger, 'warn'>, clock: { now(): number }): (error: unknown) => void {
+  const log = new ThrottledLogger(clock, logger)
+  return (error) =>
+    log.warn(`fault ${messageOf(error)}`, 'a store listener threw an error', {
+      error: stackOf(error),
+      code: 'HEARSAY_STORE_LISTENER_FAILED',
+    })
+}
+
+/** Minimum interval between two writes of a peer for them to count as a sample of its clock. */
+const MIN_STEP_MS = 1000
+/** Tolerance when comparing clock progress. Ring timestamps have one-second resolution, and gossip adds latency. */
+const STEP_ERROR_MS = 2000
+
+/** Tracks the last write of each peer, to distinguish new writes from old ones that arrive late. */
+export class PeerClocks {
+  readonly #peers = new Map<string, { readonly timestampMs: number; readonly at: number }>()
+
+  /**
+   * Records the timestamp of a write received at monotonic time `now`. Returns how far the local clock is ahead of the
+   * peer's (negative if behind), or `undefined` if the write may be an old one.
+   */
+  aheadOf(writer: string, timestampMs: number, now: number, wallNow: UnixMs): number | undefined {
+    const last = this.#peers.get(writer)
+    const passedMs = last ? now - last.at : 0
+    if (last && (timestampMs <= last.timestampMs || passedMs < MIN_STEP_MS)) return undefined
+    this.#peers.delete(writer)
+    this.#peers.set(writer, { timestampMs, at: now })
+    if (this.#peers.size > MAX_COMPARED_PEERS) this.#peers.delete(this.#peers.keys().next().value!)
+    const aheadMs = wallNow - timestampMs
+    // An old value may arrive late. A write counts as new if the peer's timestamps advance at the rate of the local
+    // clock.
+    const isNew =
+      aheadMs <= MAX_CLOCK_SKEW_MS ||
+      (last !== undefined && Math.abs(timestampMs - last.timestampMs - passedMs) <= STEP_ERROR_MS + passedMs / 2)
+    return isNew ? aheadMs : undefined
+  }
+}
