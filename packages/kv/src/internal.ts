@@ -13,6 +13,7 @@ export {
   decodeFullState,
   decodePair,
   decodeSnapshot,
+  type EncodedPair,
   encodeFullState,
   encodePair,
   encodeSnapshot,
@@ -27,7 +28,7 @@ export type { ChangeNote } from './replication/pending-changes.ts'
 export { Reading } from './replication/reading.ts'
 export { PUBLISHED_PREFIX } from './replication/reserves.ts'
 export { LOG_PAIR } from './replication/stale-data.ts'
-export type { SavedStore } from './store/saved-store.ts'
+export type { SavedStore, SavedValues } from './store/saved-store.ts'
 export { rejectionOf } from './store/subscribers.ts'
 export { Histogram } from './telemetry/metrics.ts'
 export { encodeValueAt } from './values/msgpack.ts'

@@ -77,6 +77,8 @@ export class EntryTable {
   totalBytes = 0
   /** A counter that increases whenever an entry is stored or purged. */
   revision = 0
+  /** Called with the key of each entry that is stored or purged. */
+  readonly keyListeners = new Set<(key: string) => void>()
   /** Monotonic time of the next {@link purge}. */
   purgeAt: number | undefined
   /** Keys by the wall-clock time of their next sweep. A key is in at most one of `#due` and `#evictable`. */
@@ -294,6 +296,7 @@ export class EntryTable {
     const before = this.byKey.get(key)
     this.revision++
     this.byKey.set(key, entry)
+    for (const listener of this.keyListeners) listener(key)
     this.digests.changed(entry, before)
     this.#countBytes(entry, before?.sentBytes ?? 0, addedBytes)
     const reserve = reserveOf(key, type.codecId)
@@ -318,6 +321,7 @@ export class EntryTable {
     const entry = this.byKey.get(key)!
     this.revision++
     this.byKey.delete(key)
+    for (const listener of this.keyListeners) listener(key)
     this.digests.removed(entry)
     this.totalBytes -= entry.sentBytes
     this.unencoded.delete(key)

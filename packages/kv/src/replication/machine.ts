@@ -230,6 +230,16 @@ export class KvMachine {
     return this.#entries.revision + this.staleData.log.revision
   }
 
+  /** See {@link EntryTable.keyListeners}. */
+  get keyListeners(): Set<(key: string) => void> {
+    return this.#entries.keyListeners
+  }
+
+  /** See {@link SnapshotPairs.all}. */
+  get unmergedPairs(): readonly SavedPair[] {
+    return this.#snapshot.all
+  }
+
   /** The digests that anti-entropy compares. */
   get digests(): BucketDigests {
     return this.#entries.digests

@@ -44,7 +44,7 @@ import {
 import { EncodeAhead } from './encode-ahead.ts'
 import { PairQueue, type QueuedPair } from './pair-queue.ts'
 import { DEFAULT_MERGE_SLICE_MS, Receiver } from './receiver.ts'
-import type { SavedStore } from './saved-store.ts'
+import { type SavedStore, savedValues } from './saved-store.ts'
 import {
   assertValidName,
   type ChangeFilter,
@@ -475,6 +475,7 @@ export class KvStore {
     const { log } = this.#machine.staleData
     return {
       log,
+      values: savedValues(this.#machine, this.#subscribers, this.#system),
       snapshot: (logPair) => this.#snapshot(logPair),
       mergeLog: (encoded) =>
         this.#mergeLog(encoded, (part, places) => {
