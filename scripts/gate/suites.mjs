@@ -141,6 +141,7 @@ const nightly = [
     bench('propagation beside dskit', '--propagation'),
     bench('speed of sharded state', '--sharding'),
     bench('cost of the store and the ring', '--cost'),
+    bench('cost as collections grow', '--scaling'),
   ]),
 ]
 

@@ -4,7 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { startOurs } from './our-side.mjs'
+import { ourSide, startOurs } from './our-side.mjs'
 
 const FULL = 262_144
 const HEARTBEATS = 3
@@ -12,6 +12,7 @@ const HEARTBEATS = 3
 const SETTLE_MS = 4000
 
 export async function deletionLogCost() {
+  await ourSide()
   const folder = await mkdtemp(join(tmpdir(), 'hearsay-bench-'))
   const children = []
   const spawn = () => children[children.push(startOurs('deletionLog')) - 1]

@@ -3,7 +3,8 @@
 //   npm run bench [-- --only lzw[,encryption]] [-- --quick] [-- --json] [-- --write]
 //   npm run bench -- --growth [--quick] [--only shard]
 //   npm run bench -- --large-state
-//   npm run bench -- --store [--only expiry]
+//   npm run bench -- --deletion-log
+//   npm run bench -- --scaling [--only keys,topics] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --ring-stores [--json]
 //   npm run bench -- --messaging [--only requests] [--quick] [--json] [--write]
 //   npm run bench -- --messaging --only objects [--ours] [--profile DIR]
@@ -16,6 +17,7 @@ import { cpus } from 'node:os'
 import { parseArgs } from 'node:util'
 import { contest } from './contest.mjs'
 import { cost } from './cost/main.mjs'
+import { deletionLogCost } from './deletion-log.mjs'
 import { goVersion, libraries, startGoSide } from './go-side.mjs'
 import { growth } from './growth.mjs'
 import { largeState } from './large-state.mjs'
@@ -26,8 +28,8 @@ import { writePage } from './page.mjs'
 import { wholeNodes } from './processes/whole-nodes.mjs'
 import { propagation } from './propagation/main.mjs'
 import { ringStores } from './ring-stores/main.mjs'
+import { scaling } from './scaling/main.mjs'
 import { sharding } from './sharding/main.mjs'
-import { storeCost } from './store-cost.mjs'
 import { terminalTable } from './table.mjs'
 
 /** The item groups, in table order. */
@@ -63,7 +65,7 @@ const suitesByOption = {
   writes: ['propagation'],
   commit: ['propagation'],
   keys: ['cost'],
-  profile: ['propagation', 'messaging', 'cost'],
+  profile: ['propagation', 'messaging', 'cost', 'scaling'],
 }
 
 const goSides = {}
@@ -88,7 +90,8 @@ async function main() {
   const { only, quick, json, write, growth: isGrowth } = options
   if (options['large-state']) return largeState()
   if (options['ring-stores']) return ringStores(options)
-  if (options.store) return storeCost(options)
+  if (options['deletion-log']) return deletionLogCost()
+  if (options.scaling) return scaling(options)
   if (options.messaging) return messaging(options)
   if (options.sharding) return sharding(options)
   if (options.cost) return cost(options)
@@ -144,7 +147,8 @@ function optionsOf(args) {
       growth: { type: 'boolean', default: false },
       'large-state': { type: 'boolean', default: false },
       'ring-stores': { type: 'boolean', default: false },
-      store: { type: 'boolean', default: false },
+      'deletion-log': { type: 'boolean', default: false },
+      scaling: { type: 'boolean', default: false },
       messaging: { type: 'boolean', default: false },
       ours: { type: 'boolean', default: false },
       sharding: { type: 'boolean', default: false },

@@ -14,7 +14,6 @@ const entries = {
   largeState: 'processes/large-state.ts',
   ringStores: 'processes/ring-stores.ts',
   deletionLog: 'processes/deletion-log.ts',
-  storeCost: 'processes/store-cost.ts',
 }
 
 /** Bundles the benchmarks, and returns the items and the function that times them. */

@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { isNumber, linesOf } from '../messaging/page.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
 import { registrations } from './registrations.mjs'
-import { ringHeartbeat, ringJoin, ringLookups } from './ring.mjs'
-import { background, besideYjs, writeRate } from './store.mjs'
+import { ringJoin, ringLookups } from './ring.mjs'
+import { besideYjs, writeRate } from './store.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'cost.md')
 
@@ -20,9 +20,7 @@ const measurements = {
   maps: besideYjs('map'),
   counters: besideYjs('counter'),
   ttls: besideYjs('ttl'),
-  background,
   'write-rate': writeRate,
-  'ring-heartbeat': ringHeartbeat,
   'ring-join': ringJoin,
   'ring-lookups': ringLookups,
   registrations,
@@ -65,7 +63,7 @@ function writePage(rows, environment) {
   const parts = [
     '# Cost of the store and the ring',
     '',
-    'This page compares the cost of a write, a key, a join and a heartbeat with a peer or a baseline in one run. The ratio is hearsay divided by the peer.',
+    'This page compares the cost of a write, a key, a join and a ring lookup with a peer or a baseline in one run. The ratio is hearsay divided by the peer.',
     'Compare ratios only within one run; absolute figures depend on the machine. The command is `npm run bench -- --cost --write`. The',
     '[method](../../tests/bench/README.md#cost) also lists the differences between the two sides.',
     '',

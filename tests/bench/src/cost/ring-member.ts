@@ -2,7 +2,6 @@
  * One member of a large ring, as a process of its own. It answers lines:
  *
  *   seed INSTANCES     a node whose store has a ring of that size; its address
- *   heartbeats COUNT   receives COUNT heartbeats, and reads the ring after each; processor nanoseconds for one
  *   join ADDRESS       a node joins that seed and its ring; nanoseconds of the longest event-loop turn
  *   lookup             processor nanoseconds of the node's first lookup, which builds the token index
  *   sort               processor nanoseconds to sort all tokens of the node's ring
@@ -13,16 +12,16 @@
  *   lookups COUNT      looks up all keys COUNT times; processor nanoseconds per pass
  */
 import assert from 'node:assert/strict'
-import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
+import { setTimeout as pause } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { createNode } from '../../../../apps/node/src/create-node.ts'
 import type { HearsayNode } from '../../../../apps/node/src/node.ts'
-import { encodePair } from '../../../../packages/kv/src/replication/codec.ts'
 import { RingDesc, RingView, ringDesc } from '../../../../packages/ring/src/index.ts'
 import { randomBytes } from '../inputs.ts'
 import { bigEndian, oneAfterTheOther } from '../parts.ts'
 import { answerLines } from '../processes/lines.ts'
+import { longestTurnNs, threadNs } from '../processes/turns.ts'
 import { NOW_MS, ringOf } from '../ring/rings.ts'
 
 const KEY = 'ring'
@@ -35,12 +34,8 @@ const keys = new Uint32Array(randomBytes(4 * 10_000).buffer)
 let node: HearsayNode
 let encoded: Uint8Array
 let view: RingView
-let heartbeatCount = 0
 
 const nanoseconds = ({ user, system }: NodeJS.CpuUsage): number => (user + system) * 1000
-/** The garbage collector's helper threads do not block the event loop. Node.js 22 cannot leave them out. */
-const threadUsage = (process as { threadCpuUsage?: () => NodeJS.CpuUsage }).threadCpuUsage ?? process.cpuUsage
-const threadNs = (): number => nanoseconds(threadUsage.call(process))
 
 const start = (join: string[] = []): Promise<HearsayNode> =>
   createNode({ bindAddress: '127.0.0.1', bindPort: 0, join, logger: false })
@@ -49,56 +44,14 @@ const storedRing = (): RingDesc => node.kv.get(KEY, ringDesc) ?? RingDesc.empty
 
 async function seed(instances: number): Promise<string> {
   node = await start()
-  // The timestamp is old enough that the heartbeats, which each add a second, stay in the past.
-  const timestamp = Math.floor(Date.now() / 1000) - 1800
+  const timestamp = Math.floor(Date.now() / 1000)
   const entries = [...ringOf({ instances, zones: 3, tokens: TOKENS })]
   const ring = RingDesc.of(entries.map(([id, entry]) => [id, entry.with({ timestamp })]))
   await node.kv.mergeIn(KEY, ringDesc, ringDesc.decode(ringDesc.encode(ring)))
   return node.address
 }
 
-/** Gossip messages in which the instances take turns. */
-function heartbeatMessages(count: number): Uint8Array[] {
-  const entries = [...storedRing()]
-  return Array.from({ length: count }, (_, turn) => {
-    const [id, entry] = entries[heartbeatCount++ % entries.length]!
-    const timestamp = Number(entry.timestamp) + 1 + Math.floor(turn / entries.length)
-    const value = ringDesc.encode(RingDesc.single(id, entry.withDate(timestamp)))
-    return encodePair({ key: KEY, value, codecId: ringDesc.codecId, deleted: false, updateTimeMs: 0 as never })
-  })
-}
-
-async function heartbeats(count: number): Promise<string> {
-  const ring = node.ring(KEY, ringOptions)
-  const messages = heartbeatMessages(count)
-  const heartbeatSum = (): number => ring.instances().reduce((sum, one) => sum + one.heartbeatAtMs / 1000, 0)
-  const sumBefore = heartbeatSum()
-  const delegate = node.kv.delegate()
-  const changes = ring.changes()
-  const change = changes.next()
-  const started = process.cpuUsage()
-  for (const [turn, message] of messages.entries()) {
-    const before = storedRing()
-    delegate.onMessage(message, { from: '127.0.0.1:1', channel: 'packet' })
-    do await nextTurn()
-    while (storedRing() === before)
-    assert(ring.owner(`key-${turn}`) && ring.instances().length === before.size)
-  }
-  const spent = nanoseconds(process.cpuUsage(started))
-  await changes.return?.()
-  assert((await change).done, 'a heartbeat was reported as a change')
-  assert.equal(heartbeatSum() - sumBefore, count, 'the reader missed heartbeats')
-  return String(spent / count)
-}
-
-async function join(address: string): Promise<string> {
-  let turnBegan = threadNs()
-  let longest = 0
-  const timer = setInterval(() => {
-    const now = threadNs()
-    longest = Math.max(longest, now - turnBegan)
-    turnBegan = now
-  }, 1)
+async function join(address: string): Promise<void> {
   node = await start([address])
   while (storedRing().size === 0) await pause(5)
   // Otherwise chance would decide whether the merge of the ring and the registration count as one turn.
@@ -108,8 +61,6 @@ async function join(address: string): Promise<string> {
   await ring.join({ tokens: TOKENS })
   while (ring.lifecyclerMetrics()!.heartbeats < 2) await pause(5)
   await pause(5)
-  clearInterval(timer)
-  return String(longest)
 }
 
 function lookup(): string {
@@ -162,8 +113,7 @@ function lookups(count: number): string {
 
 answerLines({
   seed: ([instances]) => seed(Number(instances)),
-  heartbeats: ([count]) => heartbeats(Number(count)),
-  join: ([address]) => join(address!),
+  join: ([address]) => longestTurnNs(() => join(address!)).then(String),
   lookup,
   sort,
   leave: () => node.leave().then(() => 'left'),

@@ -1,5 +1,4 @@
-// What a large ring costs: a heartbeat beside a small ring, a join beside a sort of its tokens, and lookups beside
-// dskit.
+// What a large ring costs: a join beside a sort of its tokens, and lookups beside dskit.
 
 import { join } from 'node:path'
 import { startGoSide } from '../go-side.mjs'
@@ -11,14 +10,12 @@ const folder = join(import.meta.dirname, '..', '..', '.build', 'cost-ring')
 
 const fullSize = {
   large: 3000,
-  small: 100,
-  heartbeats: 3000,
   warmUpRounds: 3,
   rounds: 9,
   joins: 6,
   rings: [1000, 3000],
 }
-const quickSize = { large: 200, small: 20, heartbeats: 100, warmUpRounds: 1, rounds: 2, joins: 1, rings: [100] }
+const quickSize = { large: 200, warmUpRounds: 1, rounds: 2, joins: 1, rings: [100] }
 
 const shown = (count) => count.toLocaleString('en')
 
@@ -39,18 +36,6 @@ const withMembers =
       await Promise.all(members.map((member) => member.stop()))
     }
   }
-
-/** CPU time of one received heartbeat, after which `changes()`, `owner()` and `instances()` read the ring. */
-export const ringHeartbeat = withMembers(async ({ large, small, heartbeats, warmUpRounds, rounds }, startMember) => {
-  const members = { large: startMember(), small: startMember() }
-  await members.large.ask(`seed ${large}`)
-  await members.small.ask(`seed ${small}`)
-  const measure = async (member) => Number(await member.ask(`heartbeats ${heartbeats}`))
-  await takeTurns(members, warmUpRounds, measure)
-  const found = await takeTurns(members, rounds, measure)
-  const what = `one heartbeat among ${shown(large)} instances, with a reader`
-  return [compare({ what, other: `among ${small}`, unit: 'ns', aim: { most: 2 } }, found.large, found.small)]
-})
 
 /**
  * The longest event-loop turn of a new process that receives the ring and registers in it, and that of its first

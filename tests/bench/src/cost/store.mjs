@@ -1,4 +1,4 @@
-// The store's rows: writes, memory and joins beside Yjs, background CPU, and the write rate of a large cluster.
+// The store's rows: writes, memory and joins beside Yjs, and the write rate of a large cluster.
 
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -18,14 +18,9 @@ const titles = { register: 'register', map: 'map with one entry', counter: 'coun
 const SLICES = 10
 /** V8 compacts an idle heap seconds after a burst, which would be charged to whatever is measured next. */
 const REPLICA_FLAGS = ['--no-memory-reducer']
-const FEW_KEYS = 100
-const WRITES_PER_S = 2
-/**
- * `deferredMs` is the wait after a write or a join for work that the store postpones. `settleMs` is the longer wait
- * before background work is measured, and `windowMs` covers one push/pull interval.
- */
-const fullTimes = { deferredMs: 1500, settleMs: 5000, windowMs: 30_000 }
-const quickTimes = { deferredMs: 50, settleMs: 50, windowMs: 1000 }
+/** `deferredMs` is the wait after a write or a join for work that the store postpones. */
+const fullTimes = { deferredMs: 1500 }
+const quickTimes = { deferredMs: 50 }
 
 /**
  * Returns the measurement for one kind of value: write plus remote merge, first read, memory and join, each beside Yjs.
@@ -77,32 +72,6 @@ export const besideYjs =
       ]
     })
 
-/** CPU time per second of a member while few keys change, in a large store beside a small one. */
-export const background = ({ keys, quick, profile }) =>
-  withProcesses(profile, async (start) => {
-    const { settleMs, windowMs } = quick ? quickTimes : fullTimes
-    const manyKeys = Math.ceil(keys / 2)
-    const pairs = await Promise.all([manyKeys, FEW_KEYS].map((count) => startPair(start, 'hearsay', 'register', count)))
-    // The small store gets as many writes as the large one, so that both run optimized code.
-    for (const replicas of pairs) await writeAndWait(replicas, 0, manyKeys)
-    await sleep(settleMs)
-
-    const end = manyKeys + (WRITES_PER_S * windowMs) / 1000
-    const startedAt = performance.now()
-    const cpu = await cpuOfBoth(...pairs, 0, () =>
-      Promise.all(pairs.map(({ processes }) => processes.writer.ask(`pace ${manyKeys} ${end} ${WRITES_PER_S}`))),
-    )
-    const elapsedS = (performance.now() - startedAt) / 1000
-    for (const replicas of pairs) {
-      await replicas.processes.receiver.ask(`wait ${end}`)
-      await askAll(replicas, `verify ${end}`)
-    }
-
-    const what = `background CPU of a member, ${manyKeys.toLocaleString('en')} keys and ${WRITES_PER_S} writes a second`
-    const row = { what, other: `${FEW_KEYS} keys`, unit: 'ms/s', aim: { most: 2 } }
-    return [rowOf(row, cpu, (byRole) => mean(byRole) / 1e6 / elapsedS)]
-  })
-
 /** The highest rate of writes that reach all members of a large cluster in time. */
 export async function writeRate({ members, quick, profile }) {
   await build()
@@ -121,7 +90,6 @@ function rowOf(row, byRole, summarize) {
 }
 
 const total = (byRole) => Object.values(byRole).reduce((sum, value) => sum + value, 0)
-const mean = (byRole) => total(byRole) / Object.keys(byRole).length
 const largest = (byRole) => Math.max(...Object.values(byRole))
 
 /**

@@ -5,7 +5,6 @@
  *   load SYSTEM KIND KEYS  imports the system
  *   open [ADDRESS]         opens the replica, connected to that address; its own address
  *   write FROM TO          makes the writes FROM up to TO as fast as it can
- *   pace FROM TO RATE      makes them at RATE per second
  *   wait TO                waits until the writes up to TO have arrived
  *   verify TO              reads every key and exits unless it has its last value; nanoseconds of CPU time for the
  *                          reads
@@ -64,14 +63,6 @@ async function write(from: number, to: number): Promise<string> {
   return 'written'
 }
 
-async function pace(from: number, to: number, rate: number): Promise<string> {
-  for (let at = from; at < to; at++) {
-    await replica.write(keyOf(at), valueFor(at))
-    await sleep(1000 / rate)
-  }
-  return 'written'
-}
-
 async function wait(to: number): Promise<string> {
   const deadline = performance.now() + ARRIVAL_TIMEOUT_MS
   while (replica.read(keyOf(to - 1)) !== valueFor(to - 1) || !replica.isComplete(Math.min(to, keys))) {
@@ -124,7 +115,6 @@ answerLines({
     return replica.address
   },
   write: ([from, to]) => write(Number(from), Number(to)),
-  pace: ([from, to, rate]) => pace(Number(from), Number(to), Number(rate)),
   wait: ([to]) => wait(Number(to)),
   verify: ([to]) => String(verify(Number(to))),
   lap: () => String(lap()),

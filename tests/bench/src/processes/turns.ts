@@ -1,0 +1,22 @@
+/** The CPU time of the main thread, and the longest turn of its event loop. */
+
+/** The garbage collector's helper threads do not block the event loop. Node.js 22 cannot leave them out. */
+const usage = (process as { threadCpuUsage?: () => NodeJS.CpuUsage }).threadCpuUsage ?? process.cpuUsage
+
+export function threadNs(): number {
+  const { user, system } = usage.call(process)
+  return (user + system) * 1000
+}
+
+/** Runs `work`, and returns the most CPU time that passed between two firings of a 1 ms timer meanwhile. */
+export async function longestTurnNs(work: () => Promise<void>): Promise<number> {
+  let turnBeganNs = threadNs()
+  let longestNs = 0
+  const timer = setInterval(() => {
+    const nowNs = threadNs()
+    longestNs = Math.max(longestNs, nowNs - turnBeganNs)
+    turnBeganNs = nowNs
+  }, 1)
+  await work().finally(() => clearInterval(timer))
+  return longestNs
+}

@@ -1,0 +1,19 @@
+/** A disk that counts the bytes written to it. */
+import { nodeSystem } from '../../../../packages/persistence/src/system.ts'
+
+let totalBytes = 0
+
+export const writtenBytes = (): number => totalBytes
+
+export const countingDisk: typeof nodeSystem.disk = {
+  ...nodeSystem.disk,
+  async open(path, flags) {
+    const file = await nodeSystem.disk.open(path, flags)
+    const write = file.writeFile.bind(file)
+    file.writeFile = (content) => {
+      totalBytes += content.length
+      return write(content)
+    }
+    return file
+  },
+}

@@ -1,0 +1,47 @@
+// Formats result rows for a terminal and for docs/reference/scaling.md.
+
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { aligned, amount, markdown, withoutTargets } from '../table.mjs'
+
+const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'scaling.md')
+
+const format = (value, unit) => (unit === 'ns/s' ? `${amount(value, 'ns')}/s` : amount(value, unit))
+const isNumber = (column) => column > 2
+const about = ({ node, cpu, load }) => `Node ${node}; ${cpu}, with a load of ${load.toFixed(1)} before.`
+
+const linesOf = (rows) => [
+  ['name', 'collection', 'operation', 'sizes', 'small', 'large', 'ratio', 'target', 'met?'],
+  ...rows.map(({ name, items, operation, sizes, unit, small, large, ratio, target, met }) => [
+    name,
+    items,
+    operation,
+    sizes.map((size) => size.toLocaleString('en')).join(' and '),
+    format(small, unit),
+    format(large, unit),
+    Number.isFinite(ratio) ? ratio.toFixed(2) : '–',
+    target.max === undefined ? `≤ ${target.maxRatio}×` : `≤ ${format(target.max, unit)}`,
+    met === undefined ? '–' : met ? 'yes' : 'MISSED',
+  ]),
+]
+
+/** Prints the table, with targets. */
+export function print(rows, environment) {
+  console.log([about(environment), '', ...aligned(linesOf(rows), isNumber)].join('\n'))
+}
+
+/** Writes the page, without targets. */
+export function writePage(rows, environment) {
+  const parts = [
+    '# Cost as collections grow',
+    '',
+    'An operation should cost at most three times as much when a collection is 100 times larger. This page measures that for the collections that an application can grow.',
+    'Times are CPU time, and the ratio is large divided by small. The command is `npm run bench -- --scaling --write`, and',
+    '[bench](../../tests/bench/README.md#scaling) has the method.',
+    '',
+    about(environment),
+    '',
+    ...markdown(withoutTargets(linesOf(rows)), isNumber),
+  ]
+  writeFileSync(page, `${parts.join('\n')}\n`)
+}
