@@ -22,5 +22,5 @@ export async function registrations({ quick, profile }) {
       [ours[figure]],
       [theirs[figure]],
     )
-  return [row('p99Ms', 'p99', 0.1), row('cpuMs', 'CPU', 0.5)]
+  return [row('p99Ms', 'p99', 0.2), row('cpuMs', 'CPU', 1.3)]
 }

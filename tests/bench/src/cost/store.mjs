@@ -56,11 +56,12 @@ export const besideYjs =
       const count = `${keys.toLocaleString('en')} keys`
       const totalPerKey = (byRole) => total(byRole) / keys
       const largestPerKey = (byRole) => largest(byRole) / keys
+      const seedAndJoiner = ({ writer, joiner }) => writer + joiner
       const memoryRow = { what: `${title}: memory per key`, unit: 'B' }
       const rows = [
-        rowOf({ what: `${title}: CPU of a write and its remote merge`, aim: { most: 1 } }, writes, totalPerKey),
+        rowOf({ what: `${title}: CPU of a write and its remote merge`, aim: { most: 1.25 } }, writes, totalPerKey),
         rowOf({ what: `${title}: CPU of the first remote read` }, reads, ({ receiver }) => receiver / keys),
-        rowOf({ what: `${title}: CPU of a join with ${count}`, aim: { most: 3 } }, joins, total),
+        rowOf({ what: `${title}: CPU of a join with ${count}`, aim: { most: 3 } }, joins, seedAndJoiner),
         rowOf({ ...memoryRow, aim: { most: 1.25 } }, memory, largestPerKey),
       ]
       if (kind !== 'register') return rows

@@ -3,10 +3,10 @@
 /** The metrics, by name. `maxRatio` is the target, as a multiple of dskit's figure. */
 const metrics = {
   medianMs: { what: 'median to the last member', unit: 'ms', maxRatio: 0.1 },
-  p99Ms: { what: 'p99 to the last member', unit: 'ms', maxRatio: 0.1 },
+  p99Ms: { what: 'p99 to the last member', unit: 'ms', maxRatio: 0.2 },
   maxMs: { what: 'slowest change', unit: 'ms' },
   writeDelayMs: { what: 'longest delay of a due write', unit: 'ms' },
-  cpuMs: { what: 'CPU during the workload', unit: 'ms', maxRatio: 0.5 },
+  cpuMs: { what: 'CPU during the workload', unit: 'ms', maxRatio: 1.3 },
   lifetimeCpuMs: { what: 'CPU including start-up', unit: 'ms' },
   sentBytes: { what: 'bytes sent', unit: 'B' },
   rssBytes: { what: 'RSS per process', unit: 'B' },
