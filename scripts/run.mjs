@@ -37,6 +37,8 @@ const suites = {
   simulate: { cwd: '.', entry: 'tests/experiments/src/main.mjs', args: [], node: ['--max-semi-space-size=64'] },
 }
 
+const benchmarksWithoutGo = ['--messaging', '--scaling', '--deletion-log', '--change-path']
+
 const [command, ...args] = process.argv.slice(2)
 await main()
 
@@ -47,7 +49,7 @@ async function main() {
   const suite = suites[command]
   if (!program && !suite)
     fail(`unknown command "${command}"; there are: ${[...Object.keys(programs), ...Object.keys(suites)].join(', ')}`)
-  if (suite?.needs === 'go' && !args.includes('--messaging')) requireGo()
+  if (suite?.needs === 'go' && !args.some((arg) => benchmarksWithoutGo.includes(arg))) requireGo()
   await install()
   if (program) {
     await bundle(program.app)

@@ -4,6 +4,7 @@
 //   npm run bench -- --growth [--quick] [--only shard]
 //   npm run bench -- --large-state
 //   npm run bench -- --deletion-log
+//   npm run bench -- --change-path [--checkout DIR] [--json]
 //   npm run bench -- --scaling [--only keys,topics] [--quick] [--json] [--write] [--profile DIR]
 //   npm run bench -- --ring-stores [--json]
 //   npm run bench -- --messaging [--only requests] [--quick] [--json] [--write]
@@ -15,6 +16,7 @@
 
 import { cpus } from 'node:os'
 import { parseArgs } from 'node:util'
+import { changePath } from './change-path/main.mjs'
 import { contest } from './contest.mjs'
 import { cost } from './cost/main.mjs'
 import { deletionLogCost } from './deletion-log.mjs'
@@ -65,6 +67,7 @@ const suitesByOption = {
   writes: ['propagation'],
   commit: ['propagation'],
   keys: ['cost'],
+  checkout: ['change-path'],
   profile: ['propagation', 'messaging', 'cost', 'scaling'],
 }
 
@@ -91,6 +94,7 @@ async function main() {
   if (options['large-state']) return largeState()
   if (options['ring-stores']) return ringStores(options)
   if (options['deletion-log']) return deletionLogCost()
+  if (options['change-path']) return changePath(options)
   if (options.scaling) return scaling(options)
   if (options.messaging) return messaging(options)
   if (options.sharding) return sharding(options)
@@ -148,6 +152,8 @@ function optionsOf(args) {
       'large-state': { type: 'boolean', default: false },
       'ring-stores': { type: 'boolean', default: false },
       'deletion-log': { type: 'boolean', default: false },
+      'change-path': { type: 'boolean', default: false },
+      checkout: { type: 'string' },
       scaling: { type: 'boolean', default: false },
       messaging: { type: 'boolean', default: false },
       ours: { type: 'boolean', default: false },
