@@ -205,7 +205,7 @@ class ClusterNode implements HearsayNode {
       this.#published.memberChanged()
       diagnostics['hearsay:member'].publish({ node: this, event: this.#members.event(event) })
     })
-    const isNeeded = ({ key }: KvChange): boolean =>
+    const isNeeded = ({ key }: Pick<KvChange, 'key'>): boolean =>
       key.startsWith(PUBLISHED_PREFIX) || diagnostics['hearsay:kv'].hasSubscribers
     const onChange = (change: KvChange): void => {
       this.#published.storeChanged(change)

@@ -27,15 +27,15 @@ export type { PropagationOptions } from './peers/propagation.ts'
 export type { KeyTombstones } from './replication/entries.ts'
 export type { KvEntry, KvEntryInfo } from './replication/entry.ts'
 export type { KvOutcome, KvTypeFailure, PairChannel } from './replication/inputs-effects.ts'
-export { DEFAULT_MAX_KEYS, DEFAULT_OBSOLETE_TIMEOUT_MS } from './replication/machine.ts'
-export { DEFAULT_TOMBSTONE_TIMEOUT_MS } from './replication/merge.ts'
 export type { ChangeOrigin } from './replication/pending-changes.ts'
+export { DEFAULT_MAX_KEYS, DEFAULT_OBSOLETE_TIMEOUT_MS } from './replication/replica.ts'
 export {
   DEFAULT_HINT_GRACE_MS,
   type KvHint,
   MAX_UNDECLARED_BYTES,
   type UndeclaredPair,
 } from './replication/unmerged-pairs.ts'
+export { DEFAULT_TOMBSTONE_TIMEOUT_MS } from './rules/type-rules.ts'
 export { type CrdtKeyDefinition, defineKey, type KeyDefinition } from './store/define-key.ts'
 export {
   type CasOptions,

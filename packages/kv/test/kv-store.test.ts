@@ -49,6 +49,8 @@ describe('a received pair', () => {
     const mergedPerTurn = (otherWorkMs: number) => {
       const peer = new StorePeer({ mergeSliceMs: 4 })
       for (let at = 0; at < 1000; at++) peer.delegate.onMessage(broadcast(`k${at}`), source)
+      // Makes each pair cost time, since the store reads the clock only once per batch.
+      peer.store.on('change', () => peer.system.now())
       const looks = { other: otherWorkMs, own: 0.1 }
       for (let turn = 0; turn < 3; turn++) {
         peer.system.costPerClockReadMs = looks.other

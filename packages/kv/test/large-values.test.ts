@@ -104,7 +104,10 @@ describe('a large value', () => {
         looks++
         return new Reading(() => [1, 2, 3].values())
       },
-      merge: ({ pair }) => merged.push(pair.key) > 0,
+      merge: (batch) => {
+        merged.push(...batch.map(({ pair }) => pair.key))
+        return []
+      },
       reject: () => {},
     })
     const keys = Array.from({ length: 100 }, (_, at) => `k${at}`)

@@ -4,8 +4,8 @@ import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { asUnixMs } from '../src/contract/system.ts'
 import type { AnyValueType, ValueType } from '../src/contract/value-type.ts'
 import { decodeFullState, decodePair, encodePair } from '../src/replication/codec.ts'
+import { MAX_DECODED_KEYS } from '../src/replication/decoded-states.ts'
 import { BUCKETS, BucketDigests } from '../src/replication/digests.ts'
-import { MAX_DECODED_KEYS } from '../src/replication/entries.ts'
 import { Entry } from '../src/replication/entry.ts'
 import { KvMachine } from '../src/replication/machine.ts'
 import { ENCODE_AFTER_MS } from '../src/store/encode-ahead.ts'
@@ -119,14 +119,14 @@ it('background work after one change does not visit the other keys', () => {
   expect(Math.max(...backgroundWork())).toBeLessThan(5)
 })
 
-it('repeated reads return the same object, and the cache of decoded values is bounded', async () => {
+it('repeated reads return the same object, even beyond the cache of decoded values', async () => {
   const { store } = new StorePeer()
   for (let at = 0; at <= MAX_DECODED_KEYS; at++) await store.update(`${at}`, register, (state) => state.set({ at }))
   const first = store.get('0', register)!
   for (let at = 1; at < MAX_DECODED_KEYS; at++) store.get(`${at}`)
   expect(store.get('0')).toBe(first)
   store.get(`${MAX_DECODED_KEYS}`)
-  expect(store.get('0')).not.toBe(first)
+  expect(store.get('0')).toBe(first)
   expect(store.get('0', register)!.value).toEqual({ at: 0 })
 })
 

@@ -12,8 +12,8 @@ import type { Remedies } from '../contract/remedies.ts'
 import type { Disarm, KvSystem, UnixMs } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
 import { encodePair } from '../replication/codec.ts'
-import { NEVER } from '../replication/entry.ts'
 import type { MemberReport } from '../replication/inputs-effects.ts'
+import { NEVER } from '../rules/type-rules.ts'
 import type { DirectReplicator } from './direct-replicator.ts'
 
 /**

@@ -2,9 +2,11 @@
  * Enforces a store's key and size limits. Expired keys are evicted first, and rings and published state have reserved
  * capacity.
  */
+
+import { hasVisible } from '../rules/states.ts'
 import { LENGTH_BYTES } from './codec.ts'
 import type { EntryTable } from './entries.ts'
-import { type Entry, hasVisible } from './entry.ts'
+import type { Entry } from './entry.ts'
 import type { KvOutcome } from './inputs-effects.ts'
 import type { Merge } from './merge.ts'
 import { RESERVED_SHARE, reserveOf } from './reserves.ts'
@@ -43,7 +45,7 @@ export class Capacity {
       if (entry.deleted || this.#hasCapacity(entry, addedBytes) || !hasVisible(entry.type, change)) return undefined
       if (this.makeRoom(entry, addedBytes)) return undefined
       const cause = new Error(
-        `the total size of all values is limited to ${this.#maxBytes} bytes, the most that other members accept. ${FEWER_BYTES}`,
+        `its encoded size is limited to ${this.#maxBytes} bytes, the most that other members accept. That counts the values, their keys, type names, timestamps and writer names, and tombstones. ${FEWER_BYTES}`,
       )
       return { outcome: 'store-full', cause }
     } catch (cause) {
@@ -83,7 +85,7 @@ export class Capacity {
   #hasCapacity(entry: Entry, addedBytes: number): boolean {
     const entries = this.#entries
     if (entries.totalBytes + addedBytes + LENGTH_BYTES <= this.#maxBytes) return true
-    for (const key of entries.unencoded) entries.measure(key)
+    for (const key of entries.unencoded.keys()) entries.measure(key)
     const growth = entry.encoded.length + LENGTH_BYTES - (entries.byKey.get(entry.key)?.sentBytes ?? 0)
     // Always allow an edit that does not grow the store, even if keys in reserved capacity have pushed the total above
     // the limit.

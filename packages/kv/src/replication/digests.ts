@@ -3,8 +3,9 @@
  * one per key. Only visible data counts, because members purge tombstones and deleted keys at different times.
  */
 import { hash } from 'node:crypto'
+import { hasVisible } from '../rules/states.ts'
 import { addDigests, subtractDigests } from '../values/common.ts'
-import { type Entry, hasVisible } from './entry.ts'
+import type { Entry } from './entry.ts'
 
 /** Number of buckets that keys are hashed into. */
 export const BUCKETS = 256

@@ -2,11 +2,15 @@
 
 import { asUnixMs, isPlausible, type UnixMs } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
+import { isEmpty } from '../rules/states.ts'
+import type { Times } from '../rules/type-rules.ts'
 import { LENGTH_BYTES } from './codec.ts'
+import { DecodedStates } from './decoded-states.ts'
 import { BucketDigests } from './digests.ts'
 import { DueKeys } from './due-keys.ts'
-import { afterExpiry, Entry, isEmpty, SMALL_VALUE_BYTES } from './entry.ts'
+import { afterExpiry, Entry } from './entry.ts'
 import { MAX_RESERVED_KEYS, type Reserve, reserveOf } from './reserves.ts'
+import type { StoreClock } from './store-clock.ts'
 
 const NONE = Number.POSITIVE_INFINITY
 
@@ -47,9 +51,6 @@ const CLOCK_CHECK_MS = 1000
 /** Maximum number of keys swept per event-loop turn, which takes a few milliseconds. */
 const MAX_SWEPT_KEYS = 512
 
-/** Maximum number of small values that stay decoded after a read. All are released when it is reached. */
-export const MAX_DECODED_KEYS = 8192
-
 /**
  * Initial backoff before sweeping a key again when its tombstones are too new to drop because of clock skew. It doubles
  * each time.
@@ -70,9 +71,10 @@ export class EntryTable {
   readonly tombstones = new Map<string, KeyTombstones>()
   /** For each class of reserved capacity, the stored keys that belong to it. */
   readonly reserved: Readonly<Record<Reserve, Set<string>>> = { rings: new Set(), published: new Set() }
+  readonly decoded: DecodedStates = new DecodedStates(this.byKey)
   readonly digests: BucketDigests = new BucketDigests()
-  /** The replicated keys that have not been encoded since their last change. */
-  readonly unencoded = new Set<string>()
+  /** The replicated keys that have not been encoded since their last change, with their size when they last were. */
+  readonly unencoded = new Map<string, number>()
   /** Upper bound of the size of a full state. It is exact except for the {@link unencoded} keys. */
   totalBytes = 0
   /** A counter that increases whenever an entry is stored or purged. */
@@ -87,21 +89,16 @@ export class EntryTable {
   /** Monotonic time at which sweeping resumes after a sweep has reached its key limit. */
   #resumeAt = Number.NEGATIVE_INFINITY
   readonly #deletedKeys = new Set<string>()
-  readonly #decodedKeys = new Set<string>()
   readonly #purgeAfterMs: number
   readonly #retentionOf: (type: AnyValueType) => number
-  readonly #orderNowOf: (type: AnyValueType) => UnixMs
+  readonly #clock: StoreClock
 
   /**
    * Deleted keys are purged after `purgeAfterMs`, and tombstones inside values are dropped after `retentionOf` their
-   * type. 0 means never. Tombstone ages are measured against `orderNowOf` their type.
+   * type. 0 means never.
    */
-  constructor(
-    purgeAfterMs: number,
-    retentionOf: (type: AnyValueType) => number,
-    orderNowOf: (type: AnyValueType) => UnixMs,
-  ) {
-    this.#orderNowOf = orderNowOf
+  constructor(purgeAfterMs: number, retentionOf: (type: AnyValueType) => number, clock: StoreClock) {
+    this.#clock = clock
     this.#purgeAfterMs = purgeAfterMs
     this.#retentionOf = retentionOf
   }
@@ -113,18 +110,6 @@ export class EntryTable {
     if (tombstones && (!entry.isExpired || this.byKey.has(entry.key))) this.#countTombstones(entry.key, tombstones)
     this.#put(entry, now, addedBytes)
     this.#schedule(entry, tombstones?.remainingCount ?? 0, wallNow)
-  }
-
-  /** Returns the visible value of an entry, and keeps it decoded for later reads. */
-  read(entry: Entry): unknown {
-    if (entry.retain() && entry.sizeBytes <= SMALL_VALUE_BYTES && !this.#decodedKeys.has(entry.key)) {
-      if (this.#decodedKeys.size >= MAX_DECODED_KEYS) {
-        for (const key of this.#decodedKeys) this.byKey.get(key)?.release()
-        this.#decodedKeys.clear()
-      }
-      this.#decodedKeys.add(entry.key)
-    }
-    return entry.visible
   }
 
   /** Encodes one of the {@link unencoded} keys, and counts its exact size. */
@@ -169,14 +154,14 @@ export class EntryTable {
    * Removes and returns the keys that were deleted longer ago than the timeout. It runs once per timeout while there
    * are deleted keys, so a deleted key is kept for one to two timeouts.
    */
-  purge(now: number, wallNow: UnixMs): readonly string[] {
+  purge(now: number): readonly string[] {
     const purged: string[] = []
     for (const key of this.#deletedKeys) {
       const entry = this.byKey.get(key)
       // The key has been written again since its deletion.
       // mutant: written-again
       if (!entry?.deleted) this.#deletedKeys.delete(key)
-      else if (isPurgeable(entry, wallNow, this.#orderNowOf(entry.type), this.#purgeAfterMs)) purged.push(key)
+      else if (isPurgeable(entry, this.#clock.times, this.#purgeAfterMs)) purged.push(key)
     }
     for (const key of purged) this.#remove(key)
     this.purgeAt = this.#deletedKeys.size > 0 ? now + this.#purgeAfterMs : undefined
@@ -207,8 +192,8 @@ export class EntryTable {
    * expired too early.
    */
   revisit(wallNow: UnixMs): void {
-    for (const { key, type, updatedAt } of this.byKey.values()) {
-      if (updatedAt <= wallNow || type.writtenAfter === undefined) continue
+    for (const { key, rules, updatedAt } of this.byKey.values()) {
+      if (updatedAt <= wallNow || !rules.isSwept) continue
       this.#evictable.delete(key)
       this.#due.set(key, wallNow)
     }
@@ -218,7 +203,7 @@ export class EntryTable {
   needsSweep(key: string, wallNow: UnixMs): boolean {
     const entry = this.byKey.get(key)
     if (entry === undefined) return false
-    return (entry.updatedAt > wallNow && entry.type.writtenAfter !== undefined) || entry.at(wallNow) !== entry
+    return (entry.updatedAt > wallNow && entry.rules.isSwept) || entry.at(wallNow) !== entry
   }
 
   /** Sweeps a stored key ahead of the timer. */
@@ -236,7 +221,7 @@ export class EntryTable {
       const { state = before.state, change } = (isDue ? type.expire?.(before.state, wallNow) : undefined) ?? {}
       const retentionMs = this.#retentionOfSwept(before)
       const left =
-        retentionMs > 0 ? type.dropTombstones(state, asUnixMs(this.#orderNowOf(type) - retentionMs)) : undefined
+        retentionMs > 0 ? type.dropTombstones(state, asUnixMs(this.#clock.times.orderNow - retentionMs)) : undefined
       const kept = left ? left.state : state
       // Never purge a key in the sweep that expires it, even after a clock jump, so that watchers can still read the
       // change.
@@ -265,8 +250,8 @@ export class EntryTable {
    * Returns the tombstone retention that a sweep applies to an entry, or 0 to keep all tombstones. dskit types drop
    * tombstones only in merges, and deleted keys are purged as a whole.
    */
-  #retentionOfSwept({ type, deleted }: Entry): number {
-    return deleted || type.writtenAfter === undefined ? 0 : this.#retentionOf(type)
+  #retentionOfSwept({ type, rules, deleted }: Entry): number {
+    return deleted || !rules.isSwept ? 0 : this.#retentionOf(type)
   }
 
   /**
@@ -296,6 +281,7 @@ export class EntryTable {
     const before = this.byKey.get(key)
     this.revision++
     this.byKey.set(key, entry)
+    entry.trackDecoding(this.decoded.onDecoded)
     for (const listener of this.keyListeners) listener(key)
     this.digests.changed(entry, before)
     this.#countBytes(entry, before?.sentBytes ?? 0, addedBytes)
@@ -314,7 +300,7 @@ export class EntryTable {
     entry.sentBytes = isEncoded ? LENGTH_BYTES + entry.encoded.length : (bytesBefore || LENGTH_BYTES) + addedBytes
     this.totalBytes += entry.sentBytes - bytesBefore
     if (isEncoded) this.unencoded.delete(key)
-    else this.unencoded.add(key)
+    else if (!this.unencoded.has(key)) this.unencoded.set(key, bytesBefore)
   }
 
   #remove(key: string): void {
@@ -327,7 +313,6 @@ export class EntryTable {
     this.unencoded.delete(key)
     this.tombstones.delete(key)
     this.#deletedKeys.delete(key)
-    this.#decodedKeys.delete(key)
     this.reserved.rings.delete(key)
     this.reserved.published.delete(key)
     this.#unschedule(key)
@@ -340,26 +325,10 @@ export class EntryTable {
   }
 }
 
-/**
- * Whether a deleted key is old enough to be purged. Its age counts from its last update if the deletion time is
- * implausible, or if the value has tombstones newer than the deletion, which must be kept until other members have
- * received them.
- */
-function isPurgeable(entry: Entry, wallNow: UnixMs, orderNow: UnixMs, afterMs: number): boolean {
-  const { type, state, deletedAt, updatedAt } = entry
-  const isIdle = wallNow - updatedAt > afterMs
-  if (!isPlausible(deletedAt, asUnixMs(Math.max(wallNow, orderNow)))) return isIdle
-  if (type.writtenAfter === undefined || isEmpty(type, state)) return orderNow - deletedAt > afterMs
-  // Keep the key while it has recent tombstones. Clock skew can date them after the deletion, and the deletion log
-  // applies only later.
-  return isIdle && !hasTombstonesSince(type, state, asUnixMs(orderNow - afterMs)) // mutant: purge-future-tombstones
-}
-
-function hasTombstonesSince(type: AnyValueType, state: unknown, time: UnixMs): boolean {
-  try {
-    return type.dropTombstones(state, time).remainingCount > 0
-  } catch {
-    // The error is reported when the value is read.
-    return false
-  }
+/** Whether a deleted key is old enough to be purged. With an implausible deletion time, its last update counts. */
+function isPurgeable(entry: Entry, times: Times, afterMs: number): boolean {
+  const { wallNow, orderNow } = entry.rules.timesOf(times)
+  const isIdle = wallNow - entry.updatedAt > afterMs
+  if (!isPlausible(entry.deletedAt, asUnixMs(Math.max(wallNow, orderNow)))) return isIdle
+  return entry.rules.isPurgeable(entry, asUnixMs(orderNow - afterMs), isIdle)
 }

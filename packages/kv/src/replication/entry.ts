@@ -1,13 +1,12 @@
 /** The stored form of one version of a key. */
 import { equalBytes } from '@hearsay/encoding'
-import { asUnixMs, type UnixMs } from '../contract/system.ts'
+import type { UnixMs } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
-import { encodeBorrowed, hasBuiltInStates } from '../values/built-in-types.ts'
-import { borrowValue, type EncodedPair, encodePair, type KvPair, packBytes, unpackBytes, valueIn } from './codec.ts'
+import { rulesOf } from '../rules/resolve.ts'
+import { hasOnlyTombstones } from '../rules/states.ts'
+import type { TypeRules } from '../rules/type-rules.ts'
+import { borrowValue, encodePooledPair, type KvPair, packBytes, unpackBytes, valueIn } from './codec.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
-
-/** The deletion time of an entry that was never deleted. */
-export const NEVER: UnixMs = asUnixMs(0)
 
 interface EntryFields {
   readonly key: string
@@ -32,12 +31,10 @@ interface EntryFields {
 /**
  * One version of one key. Its content is immutable, so its bytes and its visible value are computed once.
  *
- * A {@link pack}ed entry keeps only its encoded pair, which takes a fraction of the memory of the objects. It is
- * decoded on demand, and stays decoded only while it is {@link retain}ed.
+ * It has a state and an encoding, and derives either from the other on demand. A {@link pack}ed entry drops its state
+ * while nobody uses it, because the encoding takes a fraction of the memory.
  */
 export class Entry implements EntryFields {
-  /** The most recently used packed entry. It stays decoded, so that one merge or sweep decodes its key only once. */
-  static #lastUsed: Entry | undefined
   /** Defines `state` as an own enumerable getter, so that a spread copy of the entry includes it. */
   static readonly #stateProperty: PropertyDescriptor = {
     enumerable: true,
@@ -62,9 +59,14 @@ export class Entry implements EntryFields {
   /** When the first part of the value expires, or `undefined` if nothing expires. */
   readonly expiresAt: UnixMs | undefined
   #state: unknown
-  /** The cached visible value. For a packed entry, it is set only while the entry is retained. */
+  readonly #rules: TypeRules
   #visible: unknown
-  #pair: EncodedPair | undefined
+  /** The encoded pair; see `packBytes`. */
+  #pair: string | undefined
+  #isPacked = false
+  /** Set once the application has the state: `true` while it is retained, and a weak reference after its release. */
+  #held: true | WeakRef<object> | undefined
+  #onDecoded: ((entry: Entry) => void) | undefined
   /** Size of the value in `#pair`. */
   #sizeBytes = 0
   #sentBytes = 0
@@ -75,16 +77,21 @@ export class Entry implements EntryFields {
   constructor(fields: EntryFields) {
     this.key = fields.key
     this.type = fields.type
+    this.#rules = rulesOf(fields.type)
     this.#state = fields.state
     Object.defineProperty(this, 'state', Entry.#stateProperty)
     this.version = fields.version
     this.deleted = fields.deleted
     this.deletedAt = fields.deletedAt
     this.updatedAt = fields.updatedAt
-    const isBlank = fields.type.writtenAfter !== undefined && hasOnlyTombstones(fields.type, fields.state)
+    const isBlank = this.#rules.isSwept && hasOnlyTombstones(fields.type, fields.state)
     this.isExpired = isBlank && fields.isExpired === true
     this.isEmpty = this.isExpired || (isBlank && !fields.deleted)
     this.expiresAt = fields.type.nextExpiry?.(fields.state)
+  }
+
+  get rules(): TypeRules {
+    return this.#rules
   }
 
   /** The value that readers get: the state without tombstones. */
@@ -99,7 +106,7 @@ export class Entry implements EntryFields {
    * purge.
    */
   get isGone(): boolean {
-    return this.isExpired || (this.deleted && this.type.writtenAfter !== undefined)
+    return this.isExpired || (this.deleted && !this.#rules.isDeletionSticky)
   }
 
   /**
@@ -152,28 +159,23 @@ export class Entry implements EntryFields {
     return this.#pair !== undefined
   }
 
-  /**
-   * Whether the entry is stored only as encoded bytes. Such an entry has no tombstones, so its state is its visible
-   * value.
-   */
+  /** Whether the state can be dropped. Such an entry has no tombstones, so its state is its visible value. */
   get isPacked(): boolean {
-    return typeof this.#pair === 'string'
+    return this.#isPacked
   }
 
-  /** The encoded pair in its stored form, packed or not. Throws if the type cannot encode the state. */
-  get encoded(): EncodedPair {
+  /** The encoded pair in its stored form. Throws if the type cannot encode the state. */
+  get encoded(): string {
     if (this.#pair === undefined) {
-      const value = encodeBorrowed(this.type, this.#state)
-      this.#pair = encodePair(pairOf(this, value))
-      this.#sizeBytes = value.length
+      const value = this.#rules.encodeBorrowed(this.#state)
+      this.cache(encodePooledPair(pairOf(this, value)), value.length)
     }
-    return this.#pair
+    return this.#pair!
   }
 
-  /** The encoded pair. Throws as {@link encoded} does. */
+  /** A copy of the encoded pair. Throws as {@link encoded} does. */
   get pair(): Uint8Array {
-    const { encoded } = this
-    return typeof encoded === 'string' ? unpackBytes(encoded) : encoded
+    return unpackBytes(this.encoded)
   }
 
   /** The encoded value, as a view of {@link pair}. Throws if the type cannot encode the state. */
@@ -183,7 +185,7 @@ export class Entry implements EntryFields {
 
   /** Like {@link value}, but valid only until another entry is read. */
   get borrowedValue(): Uint8Array {
-    return typeof this.#pair === 'string' ? borrowValue(this.#pair, this.key, this.#sizeBytes) : this.value
+    return this.sizeBytes < LARGE_VALUE_BYTES ? borrowValue(this.encoded, this.key, this.#sizeBytes) : this.value
   }
 
   /** Size of the encoded value. Throws as {@link pair} does. */
@@ -211,33 +213,49 @@ export class Entry implements EntryFields {
    */
   pack(pair?: Uint8Array, sizeBytes: number = this.sizeBytes): boolean {
     const { type } = this
-    if (this.isPacked || this.deleted || sizeBytes >= LARGE_VALUE_BYTES || !hasBuiltInStates(type)) return false
+    if (this.isPacked || this.deleted || sizeBytes >= LARGE_VALUE_BYTES || !this.#rules.isPackable) return false
     // Do not pack a state with tombstones, because a counter's encoding does not record which counts have expired.
     if (type.dropTombstones(this.#state, undefined).state !== this.#state) return false
-    this.#pair = packBytes(pair ?? this.pair)
-    this.#sizeBytes = sizeBytes
+    if (!this.isEncoded) this.cache(pair ?? this.pair, sizeBytes)
+    this.#isPacked = true
     this.#visible = undefined
-    this.#markUsed()
+    this.#onDecoded?.(this)
     return true
   }
 
   /** Stores the entry's encoded pair, which has a value of `sizeBytes`, unless it is encoded already. */
   cache(pair: Uint8Array, sizeBytes: number): void {
     if (this.#pair !== undefined) return
-    this.#pair = pair.length === pair.buffer.byteLength ? pair : pair.slice()
+    this.#pair = packBytes(pair)
     this.#sizeBytes = sizeBytes
   }
 
-  /** Keeps the state of a packed entry decoded. Returns false if it is already retained, or is not packed. */
+  /** Sets the function that is called whenever a packed entry has a state, which it should {@link trim} later. */
+  trackDecoding(onDecoded: (entry: Entry) => void): void {
+    this.#onDecoded = onDecoded
+    if (this.#isPacked) onDecoded(this)
+  }
+
+  /** Keeps the identity of the state for the application. Returns true if that requires a later {@link release}. */
   retain(): boolean {
-    if (this.#visible !== undefined || !this.isPacked) return false
-    this.#visible = this.#decoded()
+    if (this.#held === true || !this.#rules.isPackable || this.#held?.deref()) return false
+    this.#decoded()
+    this.#held = true
     return true
   }
 
-  /** Frees the decoded state of a packed entry. */
+  /** Lets a small state be freed once the application no longer references it. */
   release(): void {
-    if (this.isPacked) this.#state = this.#visible = undefined
+    if (this.#held === true && this.#sizeBytes <= SMALL_VALUE_BYTES) {
+      this.#rules.traits.anchor?.(this.#state)
+      this.#held = new WeakRef(this.#state as object)
+    }
+    this.trim()
+  }
+
+  /** Drops the state of a packed entry, unless it is retained. */
+  trim(): void {
+    if (this.#isPacked && this.#held !== true) this.#state = undefined
   }
 
   /** Whether `value` equals the cached encoding. Returns false, without encoding, if there is none. */
@@ -247,17 +265,12 @@ export class Entry implements EntryFields {
   }
 
   #decoded(): unknown {
-    if (this.#state === undefined && this.isPacked) {
-      this.#state = this.type.decode(this.borrowedValue)
-      this.#markUsed()
-    }
+    if (this.#state !== undefined || !this.#isPacked) return this.#state
+    const held = typeof this.#held === 'object' && this.#held.deref()
+    if (held) return held
+    this.#onDecoded?.(this)
+    this.#state = this.type.decode(this.borrowedValue)
     return this.#state
-  }
-
-  #markUsed(): void {
-    const previous = Entry.#lastUsed
-    if (previous !== undefined && previous.#visible === undefined) previous.#state = undefined
-    Entry.#lastUsed = this
   }
 }
 
@@ -279,22 +292,6 @@ export const pairOf = ({ key, type, deleted, deletedAt }: Entry, value: Uint8Arr
   deleted,
   updateTimeMs: deletedAt,
 })
-
-/** Whether a state contains anything other than tombstones. */
-export const hasVisible = (type: AnyValueType, state: unknown): boolean =>
-  state !== undefined && !isEmpty(type, type.dropTombstones(state, undefined).state)
-
-function hasOnlyTombstones(type: AnyValueType, state: unknown): boolean {
-  try {
-    return !hasVisible(type, state)
-  } catch {
-    // The error is reported when the value is read.
-    return false
-  }
-}
-
-export const isEmpty = (type: AnyValueType, state: unknown): boolean =>
-  type.isEmpty ? type.isEmpty(state) : type.names(state).length === 0
 
 /** A key's metadata, without its value. Times are Unix milliseconds. */
 export interface KvEntryInfo {
@@ -335,7 +332,7 @@ export function entryInfo(entry: Entry): KvEntryInfo {
  */
 export function afterExpiry(entry: Entry, state: unknown, wallNow: UnixMs): Entry {
   const { key, type, deletedAt } = entry
-  const deleted = type.writtenAfter ? deletedAt > NEVER && !hasVisible(type, state) : entry.deleted
+  const deleted = entry.rules.isDeletedAfterExpiry(entry, state)
   const isExpired = entry.isExpired || !entry.deleted
   return new Entry({ key, type, state, version: entry.version + 1, deleted, deletedAt, updatedAt: wallNow, isExpired })
 }

@@ -6,6 +6,12 @@ import type { Entry } from './entry.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
 import { RESERVED_SHARE, reserveOf } from './reserves.ts'
 
+/**
+ * A large value is encoded ahead once its changes amount to this share of it. The cost is then proportional to the
+ * changes, and a push/pull still finds most of the value's chunks encoded.
+ */
+const REENCODED_SHARE = 1 / 128
+
 /** Called with a key that cannot be encoded. */
 type OnSkipped = (key: string, cause: unknown) => void
 
@@ -80,10 +86,11 @@ export class FullStates {
     const entries = this.#entries
     // Keys that change meanwhile wait for the next call.
     let leftCount = entries.unencoded.size
-    for (const key of entries.unencoded) {
+    for (const [key, measuredBytes] of entries.unencoded) {
       if (leftCount-- === 0) return
       const entry = entries.byKey.get(key)!
-      if (entry.sentBytes >= LARGE_VALUE_BYTES && !entry.type.encodeInSteps) continue
+      const isDue = entry.type.encodeInSteps && entry.sentBytes >= measuredBytes * (1 + REENCODED_SHARE)
+      if (entry.sentBytes >= LARGE_VALUE_BYTES && !isDue) continue
       yield* entry.encodeInSteps()
       if (entries.byKey.get(key) === entry) entries.measure(key)
     }

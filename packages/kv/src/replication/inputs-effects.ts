@@ -24,9 +24,23 @@ export type ChangeSource = 'local' | 'routed' | 'unrouted' | 'repair'
 /** Returns a previously decoded state, or rethrows the decoder's error. */
 export type Content = () => unknown
 
-/**
- * An input to the store's state machine. Pairs are passed one at a time, so that a driver can yield between any two.
- */
+/** A pair from a peer. Its bytes are borrowed for the call. */
+export interface RemotePair {
+  readonly pair: KvPair
+  readonly channel: PairChannel
+  /** Default: `unrouted`. */
+  readonly source?: ChangeSource | undefined
+  /** The sender's process (`Propagations.processOf`), if the pair is known to come from its own state. */
+  readonly member?: string | undefined
+  /** The broadcast that the pair was decoded from. */
+  readonly message?: Uint8Array | undefined
+  /** The decoded value, if it was decoded in steps (see `KvMachine.reading`). */
+  readonly content?: Content | undefined
+  /** Whether `content` is only one part of the value. */
+  readonly isPart?: boolean | undefined
+}
+
+/** An input to the store's state machine. */
 export type KvInput =
   /** Registers a value type. */
   | { readonly kind: 'declare'; readonly type: AnyValueType }
@@ -44,22 +58,10 @@ export type KvInput =
     }
   /** Marks a key as deleted. Produces one `settled` effect. */
   | { readonly kind: 'delete'; readonly key: string }
-  /** One pair from a peer. Its bytes are borrowed for the call. */
-  | {
-      readonly kind: 'remote-pair'
-      readonly pair: KvPair
-      readonly channel: PairChannel
-      /** Default: `unrouted`. */
-      readonly source?: ChangeSource | undefined
-      /** The sender's process (`Propagations.processOf`), if the pair is known to come from its own state. */
-      readonly member?: string | undefined
-      /** The broadcast that the pair was decoded from. */
-      readonly message?: Uint8Array | undefined
-      /** The decoded value, if it was decoded in steps (see `KvMachine.reading`). */
-      readonly content?: Content | undefined
-      /** Whether `content` is only one part of the value. */
-      readonly isPart?: boolean | undefined
-    }
+  /** A batch of pairs from peers. */
+  | { readonly kind: 'remote-pairs'; readonly pairs: readonly RemotePair[] }
+  /** A batch of one. */
+  | ({ readonly kind: 'remote-pair' } & RemotePair)
   /**
    * Restores a snapshot. Pairs are merged immediately, but in a stale snapshot, types not covered by the deletion log
    * become hints.
@@ -126,6 +128,10 @@ export type KvOutcome =
   | 'version-mismatch'
   /** The store has reached its key limit or size limit. */
   | 'store-full'
+
+/** Whether the store contains a pair after this outcome. */
+export const isAccepted = (outcome: KvOutcome): boolean =>
+  outcome === 'stored' || outcome === 'shrunk' || outcome === 'unchanged'
 
 /** An action or a report from the state machine. A driver must handle effects in order. */
 export type KvEffect =

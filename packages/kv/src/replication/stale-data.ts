@@ -2,16 +2,15 @@
 
 import { asUnixMs, isPlausible, type UnixMs } from '../contract/system.ts'
 import type { AnyValueType, FindRemoval, KnownDeletions } from '../contract/value-type.ts'
-import { builtInTypes } from '../values/built-in-types.ts'
-import { counter } from '../values/counter.ts'
+import { rulesOf } from '../rules/resolve.ts'
+import { mergeAt } from '../rules/states.ts'
+import type { Times } from '../rules/type-rules.ts'
+import { END_OF_TIME, type Incoming, NEVER } from '../rules/type-rules.ts'
 import { encodeValue } from '../values/msgpack.ts'
-import { type OrSet, orSet, sameElements } from '../values/or-set.ts'
 import { register } from '../values/register.ts'
 import { encodePair, type KvPair } from './codec.ts'
 import { DeletionLog, type LoggedRemoval } from './deletion-log.ts'
-import { type Entry, NEVER } from './entry.ts'
-import { END_OF_TIME, type Incoming, mergeAt } from './merge.ts'
-import type { Times } from './store-clock.ts'
+import type { Entry } from './entry.ts'
 
 /**
  * The part name under which the deletion of a whole key is logged. It cannot collide, because other part names start
@@ -48,21 +47,6 @@ export interface Correction {
   readonly deletedAt: UnixMs
 }
 
-/** Whether the log covers every way in which data is removed from values of a type. */
-export function isLogged(type: AnyValueType | undefined): boolean {
-  if (!type?.writtenAfter || !type.removals || !type.tombstonesFor) return false
-  // Exclude a custom type that has copied `removals` from a built-in type but has its own `merge`, and so may have
-  // different states.
-  return !builtInTypes.some(({ removals, merge }) => removals === type.removals && merge !== type.merge)
-}
-
-/**
- * Whether a type uses a built-in merge, which timestamps edits after the deletions in its `MergeContext`. Custom types
- * may not.
- */
-export const usesMergeContext = (type: AnyValueType): boolean =>
-  builtInTypes.some(({ merge, replace }) => merge === type.merge && replace === type.replace)
-
 const partOf = ({ codecId }: AnyValueType, part: string): string => `${codecId.length} ${codecId}${part}`
 
 export class StaleData {
@@ -88,10 +72,11 @@ export class StaleData {
    * old enough to be in effect already. Propagates errors from the value type.
    */
   record(key: string, { type, state, deletedAt }: Correction, current: Entry | undefined, wallNow: UnixMs): boolean {
-    if (type.writtenAfter === undefined) return false
+    const { logs } = rulesOf(type)
+    if (logs === 'nothing') return false
     if (deletedAt > (current?.deletedAt ?? NEVER))
       this.log.add(key, { part: WHOLE_KEY, upTo: deletedAt, atMs: deletedAt }, wallNow)
-    if (!isLogged(type)) return false
+    if (logs === 'keys') return false
     const before = current?.type === type ? current.state : type.empty()
     let hasEffectiveRemoval = false
     for (const removal of type.removals?.(state, before) ?? []) {
@@ -192,7 +177,8 @@ export class StaleData {
     wallNow: UnixMs,
     counts: (removal: LoggedRemoval) => boolean,
   ): Correction | undefined {
-    if (this.log.size === 0 || type.writtenAfter === undefined) return undefined
+    const { logs } = rulesOf(type)
+    if (this.log.size === 0 || logs === 'nothing') return undefined
     const findFuture = (part: string): LoggedRemoval | undefined => {
       const removal = this.log.find(key, partOf(type, part))
       return removal && !isPlausible(removal.atMs, wallNow) ? removal : undefined
@@ -208,7 +194,7 @@ export class StaleData {
       const removal = this.#findPart(key, type, part, wallNow, coversParts)
       return removal && counts(removal) ? removal : undefined
     }
-    const tombstones = isLogged(type) ? type.tombstonesFor?.(state, findPart, wallNow) : undefined
+    const tombstones = logs === 'parts' ? type.tombstonesFor?.(state, findPart, wallNow) : undefined
     const loggedAt = asUnixMs(this.#find(key, WHOLE_KEY, wallNow, coversKey)?.atMs ?? NEVER)
     const isDeleted = loggedAt > appliedAt && coversKey(loggedAt)
     if (tombstones === undefined && !isDeleted) return undefined
@@ -227,10 +213,7 @@ export class StaleData {
     return undefined
   }
 
-  /**
-   * Looks up the deletion record of one entry. Sets and counters remove only observed writes, so their records skip the
-   * timestamp check.
-   */
+  /** Looks up the deletion record of one entry. */
   #findPart(
     key: string,
     type: AnyValueType,
@@ -238,8 +221,7 @@ export class StaleData {
     wallNow: UnixMs,
     covers?: () => boolean,
   ): LoggedRemoval | undefined {
-    const isObserved = type.merge === orSet.merge || type.merge === counter.merge
-    return this.#find(key, partOf(type, part), isObserved ? END_OF_TIME : wallNow, covers)
+    return this.#find(key, partOf(type, part), rulesOf(type).traits.removesObserved ? END_OF_TIME : wallNow, covers)
   }
 
   /**
@@ -257,7 +239,7 @@ export class StaleData {
 /** Returns a state without the data that a correction removes. */
 export function corrected(state: unknown, { type, state: tombstones, deletedAt }: Correction, times: Times): unknown {
   const merged = mergeAt(type, state, tombstones, times).state
-  return deletedAt > NEVER && type.writtenAfter ? type.writtenAfter(merged, deletedAt, times.plausibleNow) : merged
+  return deletedAt > NEVER ? type.writtenAfter!(merged, deletedAt, times.plausibleNow) : merged
 }
 
 /**
@@ -266,8 +248,9 @@ export function corrected(state: unknown, { type, state: tombstones, deletedAt }
  */
 export function withReplacements(correction: Correction, current: Entry | undefined, times: Times): Correction {
   const { type, state, deletedAt } = correction
-  if (type.merge !== orSet.merge || current?.type !== type || deletedAt > NEVER) return correction
-  const live = sameElements(current.visible as OrSet<unknown>, state as OrSet<unknown>)
+  const { replacementsFor } = rulesOf(type).traits
+  if (!replacementsFor || current?.type !== type || deletedAt > NEVER) return correction
+  const live = replacementsFor(current.visible, state)
   return { ...correction, state: mergeAt(type, state, live, times).state } // mutant: correction-with-addition
 }
 

@@ -4,7 +4,8 @@
  */
 
 import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from '../contract/system.ts'
-import type { AnyValueType } from '../contract/value-type.ts'
+import type { Times } from '../rules/type-rules.ts'
+import { timesAt } from '../rules/type-rules.ts'
 
 /**
  * Maximum offset from the cluster time at which a member still timestamps writes with its own clock. Beyond it, the
@@ -15,21 +16,6 @@ const MAX_ORDER_SKEW_MS = MAX_CLOCK_SKEW_MS / 2
 
 /** Minimum jump of the wall clock that counts as a step. Smaller jumps are ordinary clock synchronization. */
 const MIN_STEP_MS = 2000
-
-/** The clock readings used while handling one input. */
-export interface Times {
-  /** The local wall clock, for expiry. */
-  readonly wallNow: UnixMs
-  /** The time used for timestamps and for the age of tombstones. */
-  readonly orderNow: UnixMs
-  /**
-   * The reference for rejecting future timestamps. It is earlier than `wallNow` only if the local clock is clearly
-   * wrong, so that peers with slow clocks cannot invalidate stored data.
-   */
-  readonly plausibleNow: UnixMs
-}
-
-const timesAt = (wallNow: UnixMs): Times => ({ wallNow, orderNow: wallNow, plausibleNow: wallNow })
 
 /** A store's source of information about the clocks of other members. */
 export type ClusterClock = Pick<KvSystem, 'clusterOffsetMs' | 'isClockOutvoted'>
@@ -48,7 +34,7 @@ export interface ClockStep {
 }
 
 export class StoreClock {
-  /** The current clock readings, as used by types with `writtenAfter`. */
+  /** The current clock readings. */
   times: Times = timesAt(asUnixMs(0))
   /** Monotonic time of {@link times}. */
   #now: number | undefined
@@ -74,12 +60,6 @@ export class StoreClock {
   /** Advances the high-water mark to the time of a restored snapshot, unless that is too far ahead. */
   restored(takenAt: UnixMs): void {
     if (takenAt <= this.times.orderNow + MAX_ORDER_SKEW_MS) this.#latestMs = Math.max(this.#latestMs, takenAt)
-  }
-
-  /** Returns the times for a value type. dskit types follow dskit's rules, which use only the local wall clock. */
-  timesOf(type: AnyValueType | undefined): Times {
-    const { times } = this
-    return type?.writtenAfter || times.orderNow === times.wallNow ? times : timesAt(times.wallNow)
   }
 
   /**

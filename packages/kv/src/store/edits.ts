@@ -14,11 +14,8 @@ import type { AnyValueType, ValueType } from '../contract/value-type.ts'
 import type { Entry } from '../replication/entry.ts'
 import type { KvEffect, KvInput, KvOutcome } from '../replication/inputs-effects.ts'
 import type { KvMachine } from '../replication/machine.ts'
+import { rulesOf } from '../rules/resolve.ts'
 import type { Counters } from '../telemetry/metrics.ts'
-import { Counter, counter } from '../values/counter.ts'
-import { LastWriterMap, lastWriterMap } from '../values/last-writer-map.ts'
-import { OrSet, orSet } from '../values/or-set.ts'
-import { Register, register } from '../values/register.ts'
 import { checkingEdits } from '../values/unused-edits.ts'
 import { RetryQueues } from './retry-queues.ts'
 
@@ -77,15 +74,9 @@ export interface UpdatedValue<Value> extends UpdateResult {
 export const withValue = <Value>(result: UpdateResult, value: Value): UpdatedValue<Value> =>
   Object.defineProperty(result, 'value', { value }) as UpdatedValue<Value>
 
-/**
- * Adds the value of a written entry to a result. Removing the tombstones of a large value takes time, so that is done
- * on demand.
- */
-function withValueOf(result: UpdateResult, type: AnyValueType, entry: Entry | undefined): UpdateResult {
-  if (entry === undefined || entry.isGone) return withValue(result, type.empty())
-  if (entry.isPacked) return withValue(result, entry.visible)
-  return Object.defineProperty(result, 'value', { get: () => entry.visible })
-}
+/** Like {@link withValue}, but reads the value on demand, because a read keeps it decoded. */
+export const withValueOf = <Value>(result: UpdateResult, get: () => Value): UpdatedValue<Value> =>
+  Object.defineProperty(result, 'value', { get }) as UpdatedValue<Value>
 
 /**
  * Computes the new value from the current one, or returns `undefined` or `null` to skip the write. May be called more
@@ -197,7 +188,7 @@ export class Edits {
     fn: (input: Input) => Output | Promise<Output>,
     input: Input,
   ): Output | Promise<Output> {
-    return checkingEdits(fn, input, stateClasses.has(type.empty) ? () => this.#store.onUnusedEdit(key) : undefined)
+    return checkingEdits(fn, input, rulesOf(type).stateClass ? () => this.#store.onUnusedEdit(key) : undefined)
   }
 
   #compareAndSet<State>(edit: CasEdit<State>): Awaitable<UpdateResult> {
@@ -285,8 +276,9 @@ export class Edits {
     if (result.changed) this.#store.counters.casSuccesses++
     if (!isUpdate) return result
     // The stored entry may already include the write of a listener, and parts may have expired while the function ran.
-    const written = settled.entry
-    return withValueOf(result, type, written?.expiresAt ? written.at(this.#store.system.wallNow()) : written)
+    const { machine, system } = this.#store
+    const written = settled.entry?.expiresAt ? settled.entry.at(system.wallNow()) : settled.entry
+    return withValueOf(result, () => (written === undefined || written.isGone ? type.empty() : machine.read(written)))
   }
 
   /**
@@ -387,20 +379,12 @@ export function assertType(key: string, entry: Entry | undefined, type: AnyValue
   assertCompatibleType(entry.type, type)
 }
 
-/** Maps the `empty` method of each built-in value type to the class of its states. */
-const stateClasses = new Map<unknown, abstract new () => object>([
-  [counter.empty, Counter],
-  [lastWriterMap.empty, LastWriterMap],
-  [orSet.empty, OrSet],
-  [register.empty, Register],
-])
-
 /**
  * Throws VALUE_INVALID for a state of the wrong class. A merge could mistake it for an empty state and remove the
  * stored value.
  */
 function assertStateClass(key: string, type: AnyValueType | undefined, state: unknown): void {
-  const stateClass = stateClasses.get(type?.empty)
+  const stateClass = type && rulesOf(type).stateClass
   if (type === undefined || stateClass === undefined || state instanceof stateClass) return
   if (isCopyOf(type.empty() as object, Object(state))) return
   throw writeError(key, type.codecId, 'merge-failed', new Error('pass the result of an edit, such as set or add'))

@@ -1,7 +1,7 @@
 import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
-import { type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
+import type { WithPlainClock } from '@hearsay/runtime/internal'
 import { assertCompatibleType } from '../contract/copies.ts'
-import type { KvDelegate, KvHost, KvPeers } from '../contract/delegate.ts'
+import type { KvDelegate } from '../contract/delegate.ts'
 import { KvError, type Propagation } from '../contract/errors.ts'
 import {
   callChecks,
@@ -13,23 +13,18 @@ import {
 import { remediesOf } from '../contract/remedies.ts'
 import { asUnixMs, type KvSystem, nodeSystem, randomName } from '../contract/system.ts'
 import type { AnyValueType, ValueType } from '../contract/value-type.ts'
-import { FullStateFallback } from '../gossip/full-state-fallback.ts'
-import { SentChanges } from '../gossip/queue.ts'
-import { DirectReplicator } from '../peers/direct-replicator.ts'
-import { type PropagationOptions, Propagations } from '../peers/propagation.ts'
-import { MAX_SENT_STATE_BYTES } from '../replication/capacity.ts'
-import { decodeSnapshot, encodeSnapshot, prependedLogBytes, prependLog, type Snapshot } from '../replication/codec.ts'
-import { EMPTY_LOG } from '../replication/deletion-log.ts'
+import type { DirectReplicator } from '../peers/direct-replicator.ts'
+import type { PropagationOptions } from '../peers/propagation.ts'
+import { decodeSnapshot, encodeSnapshot, type Snapshot } from '../replication/codec.ts'
 import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from '../replication/entry.ts'
-import type { Content, KvEffect, KvInput } from '../replication/inputs-effects.ts'
-import { type LogMergeTarget, mergeLogInSteps } from '../replication/log-merge.ts'
+import type { KvEffect, KvInput } from '../replication/inputs-effects.ts'
 import { KvMachine } from '../replication/machine.ts'
-import { LOG_PAIR } from '../replication/stale-data.ts'
 import { hintOf, type KvHint, type UndeclaredPair } from '../replication/unmerged-pairs.ts'
 import { MessageHistory } from '../telemetry/message-history.ts'
 import { Counters, type KvMetrics, RequestTimes } from '../telemetry/metrics.ts'
 import { builtInTypes } from '../values/built-in-types.ts'
 import { register } from '../values/register.ts'
+import { ClusterLink } from './cluster-link.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import {
   type Awaitable,
@@ -41,9 +36,6 @@ import {
   type UpdatedValue,
   type UpdateResult,
 } from './edits.ts'
-import { EncodeAhead } from './encode-ahead.ts'
-import { PairQueue, type QueuedPair } from './pair-queue.ts'
-import { DEFAULT_MERGE_SLICE_MS, Receiver } from './receiver.ts'
 import { type SavedStore, savedValues } from './saved-store.ts'
 import {
   assertValidName,
@@ -60,12 +52,6 @@ import { WriteTurns } from './write-turns.ts'
 
 /** Number of peers to push/pull with when a type is declared after startup. */
 const DECLARE_PUSH_PULL_PEERS = 2
-
-/**
- * Deletion log size above which a full state is sent uncompressed. LZW takes about 20 ms per MiB on each side, and the
- * log consists mostly of incompressible hashes.
- */
-const LARGE_LOG_BYTES = 512 * 1024
 
 const describeEntry = (entry: Entry | undefined): KvEntry | undefined =>
   entry && {
@@ -95,14 +81,7 @@ export class KvStore {
   readonly #closing = new AbortController()
   /** Aborts when writes are rejected: at the end of a leave, or when the store is closed. */
   readonly #writing = new AbortController()
-  readonly #pairs: PairQueue
-  readonly #receiver: Receiver
-  readonly #sent: SentChanges
-  readonly #fullStateFallback: FullStateFallback
-  readonly #encodeAhead: EncodeAhead
-  /** Direct replication, or `undefined` if the host offers no connections to other stores. */
-  #peers: DirectReplicator | undefined
-  readonly #propagations: Propagations
+  readonly #cluster: ClusterLink
   readonly #edits: Edits
   readonly #requests = new RequestTimes()
   readonly #writeTurns: WriteTurns
@@ -110,8 +89,6 @@ export class KvStore {
   readonly #driver: Driver<KvInput, KvEffect>
   readonly #logger: Pick<ProblemLogger, 'warn'> | undefined
   readonly #onSkippedValue: (key: string, error: unknown) => void
-  #stopWatchingClock: (() => void) | undefined
-  #isQuiesced = false
   /** Recently sent and received messages, if the `messageHistoryBytes` option is set. */
   readonly history: MessageHistory
 
@@ -126,31 +103,8 @@ export class KvStore {
     this.#system = system
     this.#machine = machine
     this.history = new MessageHistory(settings.messageHistoryBytes ?? 0)
-    this.#sent = new SentChanges(this.#counters, settings.maxGossipedBytes ?? Number.POSITIVE_INFINITY)
-    this.#fullStateFallback = new FullStateFallback({
-      system,
-      stateBytes: () => machine.stateBytes,
-      sent: this.#sent,
-      isReached: (member) => this.#peers?.isReplicatedDirectly(member) ?? false,
-    })
-    this.#sent.onWaiting = () => this.#fullStateFallback.changeWaits()
-    this.#subscribers = new Subscribers((key) => machine.entry(key), system)
-    this.#propagations = new Propagations(system, remedies)
+    this.#subscribers = new Subscribers(machine, system)
     this.#writeTurns = new WriteTurns(system, this.#requests)
-    this.#pairs = new PairQueue(settings.inboxPairsPerKey)
-    const sliceMs = settings.mergeSliceMs ?? DEFAULT_MERGE_SLICE_MS
-    this.#encodeAhead = new EncodeAhead({ system, sliceMs, encode: () => machine.encodeInSteps() })
-    this.#receiver = new Receiver(this.#pairs, {
-      system,
-      counters: this.#counters,
-      sliceMs,
-      reading: (pair) => machine.reading(pair),
-      // Gossip delivers most changes several times. Duplicates are needed for the history, and to confirm propagation.
-      mayRepeat: (key) => !this.history.isOn && !this.#propagations.isWaitedFor(key),
-      merge: (item, content, isPart) => this.#merge(item, content, isPart),
-      mergeLog: (log, onChanged) => this.#mergeRemoteLog(machine.staleData.log.withoutKnown(log), onChanged),
-      reject: (rejection) => this.#subscribers.reject(rejection),
-    })
     // A store with an injected system, as in a simulation, emits no process warnings by default.
     const { logger = settings.system ? false : undefined } = settings
     this.#edits = new Edits({
@@ -174,6 +128,16 @@ export class KvStore {
       },
       system,
     )
+    this.#cluster = new ClusterLink({
+      settings,
+      system,
+      machine,
+      driver: this.#driver,
+      counters: this.#counters,
+      history: this.history,
+      closing: this.closing,
+      reject: (rejection) => this.#subscribers.reject(rejection),
+    })
     for (const type of [...(settings.types ?? []), ...builtInTypes]) this.declare(type)
     this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
     this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
@@ -194,7 +158,7 @@ export class KvStore {
     if (problems.length > 0) throw new KvError('OPTION_INVALID', `invalid value type: ${problems.join(', ')}`)
     assertCompatibleType(this.#machine.type(type.codecId), type)
     const effects = this.#driver.handle({ kind: 'declare', type })
-    if (effects.length > 0) this.#sent.host?.requestPushPull?.(DECLARE_PUSH_PULL_PEERS)
+    if (effects.length > 0) this.#cluster.sent.host?.requestPushPull?.(DECLARE_PUSH_PULL_PEERS)
   }
 
   /** Returns the declared type with this codec id. */
@@ -241,6 +205,11 @@ export class KvStore {
    */
   keys(prefix = ''): string[] {
     return this.#listed(prefix).map((entry) => entry.key)
+  }
+
+  /** @internal Returns those of {@link keys} that hold a hash ring or a partition ring. */
+  ringKeys(): string[] {
+    return [...this.#machine.ringKeys]
   }
 
   /** Returns the metadata of every key in {@link keys}, without values. */
@@ -380,36 +349,7 @@ export class KvStore {
 
   /** Returns the delegate for the membership layer: `memberlist.use(store.delegate())`. */
   delegate(): Required<KvDelegate> {
-    const propagations = this.#propagations
-    return {
-      attach: (host) => {
-        this.#sent.host = host
-        propagations.host = host
-        if (host.peers) this.#connect(host, host.peers)
-      },
-      onPeerMessage: (payload, member) => {
-        if (!this.closing.aborted) this.#peers?.received(payload, member)
-      },
-      peersChanged: () => this.#peers?.membersChanged(),
-      keepsUp: (member) => this.#peers?.isReplicatedDirectly(member) ?? false,
-      // The push/pulls of a handover are joins, which would omit a state that was exchanged recently.
-      needsState: () => this.#peers?.isHandingOver || this.#machine.staleData.isWithheld(this.#system.now()),
-      onMessage: (payload, { member }) => {
-        if (!this.closing.aborted) this.#receiver.broadcast(payload, member && propagations.processOf(member))
-      },
-      localState: (join) => (this.closing.aborted ? new Uint8Array(0) : this.#localState(join)),
-      isIncompressible: (state) => prependedLogBytes(state, LOG_PAIR) > LARGE_LOG_BYTES,
-      mergeRemoteState: (state, _join, { member }) => {
-        if (this.closing.aborted) return
-        if (member) {
-          this.#sent.answered(member)
-          this.#peers?.pushPullAnswered(member, state)
-        }
-        this.#peers?.stateArrived(member)
-        const process = member && propagations.processOf(member)
-        this.#receiver.fullState(state, process, process ? propagations.answered(process) : undefined)
-      },
-    }
+    return this.#cluster.delegate()
   }
 
   /**
@@ -431,7 +371,7 @@ export class KvStore {
     if (entry === undefined) throw new KvError('KEY_UNKNOWN', `${JSON.stringify(key)}: no such key`)
     const { type, deleted, deletedAt } = entry
     const state = entry.isGone ? entry.state : (options.change ?? entry.state)
-    return this.#propagations.wait({ key, type, state, deleted, deletedAt: deletedAt || undefined }, options)
+    return this.#cluster.propagations.wait({ key, type, state, deleted, deletedAt: deletedAt || undefined }, options)
   }
 
   /**
@@ -478,7 +418,7 @@ export class KvStore {
       values: savedValues(this.#machine, this.#subscribers, this.#system),
       snapshot: (logPair) => this.#snapshot(logPair),
       mergeLog: (encoded) =>
-        this.#mergeLog(encoded, (part, places) => {
+        this.#cluster.mergeLog(encoded, (part, places) => {
           // Skip the timestamp check: saved records have passed it, and a clock that is now behind would reject them.
           for (const place of log.merge(part, asUnixMs(Number.POSITIVE_INFINITY)) ?? []) places.add(place)
         }),
@@ -516,13 +456,13 @@ export class KvStore {
    * later arrivals.
    */
   idle(): Promise<void> {
-    return this.#receiver.idle()
+    return this.#cluster.receiver.idle()
   }
 
   /** Resolves to true when every local change has been sent, or to false if the signal aborts first. */
   async flushed(signal?: AbortSignal): Promise<boolean> {
-    const isSentDirectly = (await this.#peers?.flushed(signal)) ?? true
-    return (await this.#sent.flushed(signal)) && isSentDirectly
+    const isSentDirectly = (await this.#cluster.peers?.flushed(signal)) ?? true
+    return (await this.#cluster.sent.flushed(signal)) && isSentDirectly
   }
 
   /** @internal An installed copy of the previous `@hearsay/persistence` ignores the saved deletion log without this. */
@@ -532,12 +472,12 @@ export class KvStore {
 
   /** @internal See `DirectReplicator.hasUnspreadRepair`. */
   hasUnspreadRepair(signal: AbortSignal): Promise<boolean> | undefined {
-    return this.#peers?.hasUnspreadRepair(signal)
+    return this.#cluster.peers?.hasUnspreadRepair(signal)
   }
 
   /** @internal The replication over connections, for the flush and the handover of a leaving member. */
   get replicator(): DirectReplicator | undefined {
-    return this.#peers
+    return this.#cluster.peers
   }
 
   /** @internal An upper bound of the size of the full state. */
@@ -547,7 +487,7 @@ export class KvStore {
 
   /** Sends the full state to up to eight of these members. Resolves when they have received it or the signal aborts. */
   sendTo(members: readonly string[], signal: AbortSignal): Promise<void> {
-    return this.#sent.exchange(members, signal, this.#system)
+    return this.#cluster.sent.exchange(members, signal, this.#system)
   }
 
   /** @internal Returns the codec ids of the replicated keys that are not deleted. */
@@ -577,7 +517,7 @@ export class KvStore {
 
   /** Stops all outgoing replication, for the time between leaving the cluster and closing. Local edits still work. */
   quiesce(): void {
-    this.#isQuiesced = true
+    this.#cluster.isQuiesced = true
     this.#driver.handle({ kind: 'stop' })
   }
 
@@ -586,8 +526,8 @@ export class KvStore {
     const machine = this.#machine
     return {
       ...this.#counters.all(),
-      messagesInBroadcastQueue: this.#sent.queued,
-      messagesInBroadcastQueueBytes: this.#sent.queuedBytes,
+      messagesInBroadcastQueue: this.#cluster.sent.queued,
+      messagesInBroadcastQueueBytes: this.#cluster.sent.queuedBytes,
       storeCount: machine.size,
       valueTombstones: new Map(machine.tombstones()),
       foreignBytes: machine.undeclared.bytes,
@@ -597,9 +537,9 @@ export class KvStore {
       listenerErrors: this.#subscribers.listenerErrors,
       typeErrors: this.#subscribers.typeErrors,
       requests: this.#requests.all(),
-      disagreements: this.#peers?.disagreementCount ?? 0,
-      inboxPairs: this.#pairs.size,
-      inboxBytes: this.#pairs.bytes,
+      disagreements: this.#cluster.peers?.disagreementCount ?? 0,
+      inboxPairs: this.#cluster.pairs.size,
+      inboxBytes: this.#cluster.pairs.bytes,
     }
   }
 
@@ -607,7 +547,7 @@ export class KvStore {
    * Whether a membership layer has started with this store's {@link delegate}. Until then, the store is not replicated.
    */
   get isAttached(): boolean {
-    return this.#sent.host !== undefined
+    return this.#cluster.sent.host !== undefined
   }
 
   /** A signal that aborts when the store is closed. */
@@ -624,12 +564,7 @@ export class KvStore {
     this.#closing.abort(new KvError('STOPPED', 'the store was closed'))
     this.#writing.abort(this.closing.reason)
     this.#driver.stop()
-    this.#fullStateFallback.close()
-    this.#peers?.close()
-    this.#stopWatchingClock?.()
-    this.#receiver.close()
-    this.#encodeAhead.close()
-    this.#propagations.close(this.closing.reason)
+    this.#cluster.close()
     this.#subscribers.close()
   }
 
@@ -638,124 +573,11 @@ export class KvStore {
     this.close()
   }
 
-  #localState(join: boolean): Uint8Array {
-    const isWithheld = this.#machine.staleData.isWithheld(this.#system.now())
-    const state = this.#machine.fullState(() => this.#counters.messagesToBroadcastDropped++, isWithheld)
-    this.#counters.statePulls++
-    this.#counters.statePullsBytes += state.length
-    if (this.history.isOn) this.history.sentState(this.#machine.sendable(), this.#system.wallNow())
-    // Anti-entropy keeps the deletion logs of connected members in sync, so only a joining member needs the whole log.
-    return !isWithheld && (join || this.#peers === undefined) ? this.#withLog(state) : state
-  }
-
-  /**
-   * Prepends the deletion log, so that it takes effect before the values are merged. If it does not fit, anti-entropy
-   * delivers it.
-   */
-  #withLog(state: Uint8Array): Uint8Array {
-    const { maySend, maxStateBytes = MAX_SENT_STATE_BYTES } = this.#options
-    const { log } = this.#machine.staleData
-    if (log.isEmpty || maySend?.(register.codecId) === false) return state
-    const both = prependLog(state, LOG_PAIR, log.chunks())
-    return both.length > maxStateBytes ? state : both
-  }
-
-  *#mergeRemoteLog(encoded: Uint8Array, onChanged: LogMergeTarget['onChanged']): Generator<void, void> {
-    yield* this.#mergeLog(encoded, (log, places) => this.#driver.handle({ kind: 'remote-log', log, places }), onChanged)
-    this.#driver.handle({ kind: 'remote-log', log: EMPTY_LOG })
-  }
-
-  #mergeLog(
-    encoded: Uint8Array,
-    mergePart: LogMergeTarget['mergePart'],
-    onChanged: LogMergeTarget['onChanged'] = (keys) => this.#receiver.applyLog(keys),
-  ): Generator<void, void> {
-    const machine = this.#machine
-    return mergeLogInSteps(encoded, {
-      log: machine.staleData.log,
-      entries: () => machine.entries(),
-      mergePart,
-      onChanged,
-    })
-  }
-
-  #connect(host: KvHost, peers: KvPeers): void {
-    const machine = this.#machine
-    const { maySend = () => true } = this.#options
-    const store = {
-      digests: machine.digests,
-      entries: () => machine.entries(),
-      log: machine.staleData.log,
-      types: () => machine.types().filter((type) => maySend(type.codecId)),
-    }
-    this.#peers = new DirectReplicator({
-      host,
-      peers,
-      system: this.#system,
-      sliceMs: this.#options.mergeSliceMs ?? DEFAULT_MERGE_SLICE_MS,
-      counters: this.#counters,
-      store,
-      maySend: (codecId) => !this.#isQuiesced && maySend(codecId),
-      merge: ({ pairs, isWhole, isRouted }, name, onMerged) => {
-        const source = isWhole ? 'repair' : isRouted ? 'routed' : 'unrouted'
-        this.#receiver.pairs(pairs, { source, member: this.#propagations.processOf(name), onMerged })
-      },
-      mergeLog: (log) => (log ? this.#receiver.log(log) : this.#driver.handle({ kind: 'remote-log', log })),
-      idle: () => this.idle(),
-      gossip: (item) => this.#sent.send(item),
-      isGossipSaturated: () => this.#sent.isSaturated,
-    })
-    this.#propagations.peers = this.#peers
-    // Watch for clock jumps, so that even an idle store refetches the values that it rejected while its clock was
-    // wrong.
-    this.#stopWatchingClock = watchClockJumps(this.#system, () => this.#driver.input({ kind: 'deadline' }))
-  }
-
-  /** Merges a received pair. Returns true if the store now contains all of it. */
-  #merge(item: QueuedPair, content?: Content, isPart?: boolean): boolean {
-    const { pair, channel, source, member, message } = item
-    if (item.appliesLog) return this.#driver.handle({ kind: 'apply-log', key: pair.key }).every(isAccepted)
-    if (source === 'unrouted' && message) this.#peers?.dissemination.receivedByGossip(message)
-    const effects = this.#driver.handle({
-      kind: 'remote-pair',
-      pair,
-      channel,
-      source,
-      member,
-      message,
-      content,
-      isPart,
-    })
-    if (this.history.isOn && !isPart) this.history.received({ pair, channel }, effects, this.#system.wallNow())
-    for (const effect of effects) {
-      if (effect.kind !== 'correction') continue
-      if (this.#peers) this.#peers.correct(member && this.#propagations.memberOf(member), effect.codecId, effect.item)
-      else this.#sent.send(effect.item)
-    }
-    return effects.every(isAccepted)
-  }
-
   #perform(effect: KvEffect): void {
     this.#counters.observe(effect)
     this.#subscribers.note(effect)
-    if (effect.kind === 'broadcast') {
-      if (this.#peers) this.#peers.dissemination.disseminate(effect.item, effect.source)
-      else this.#sent.send(effect.item)
-      // Without a host, no full state is ever requested.
-      if (this.#sent.host && this.#machine.isLarge) this.#encodeAhead.changed()
-      if (this.history.isOn) this.history.sent(effect.item, this.#system.wallNow())
-    } else if (effect.kind === 'log-changed') this.#receiver.applyLog(effect.keys)
-    else if (effect.kind === 'clock-stepped') {
-      logClockSetBack(this.#logger, effect.setBackMs)
-      this.#peers?.clockStepped()
-    } else if (effect.kind === 'deletions-unknown') logUnknownDeletions(this.#logger, effect)
-    else if (effect.kind === 'received' && effect.report && this.#propagations.isWaitedFor(effect.key))
-      this.#propagations.check(effect.report)
+    this.#cluster.perform(effect)
+    if (effect.kind === 'clock-stepped') logClockSetBack(this.#logger, effect.setBackMs)
+    else if (effect.kind === 'deletions-unknown') logUnknownDeletions(this.#logger, effect)
   }
 }
-
-/** Returns false if an effect shows that a received pair was rejected in whole or in part. */
-const isAccepted = (effect: KvEffect): boolean =>
-  effect.kind === 'received'
-    ? effect.outcome === 'stored' || effect.outcome === 'shrunk' || effect.outcome === 'unchanged'
-    : effect.kind !== 'implausible'

@@ -1,7 +1,6 @@
 /** The queue of received pairs waiting to be merged. */
 import { Fifo } from '@hearsay/runtime'
-import type { KvPair } from '../replication/codec.ts'
-import type { ChangeSource, PairChannel } from '../replication/inputs-effects.ts'
+import type { RemotePair } from '../replication/inputs-effects.ts'
 
 /** A group of received key-value pairs and full states, delimited by calls of `Receiver.idle`. */
 export interface Arrivals {
@@ -21,14 +20,7 @@ export const MAX_INBOX_BYTES = 256 * 1024 * 1024
 const PAIR_OVERHEAD_BYTES = 64
 
 /** A received pair waiting to be merged. */
-export interface QueuedPair {
-  readonly pair: KvPair
-  readonly channel: PairChannel
-  readonly source?: ChangeSource
-  /** The sender, if the pair is known to come from the sender's own state. */
-  readonly member: string | undefined
-  /** The broadcast that the pair was decoded from. */
-  readonly message?: Uint8Array | undefined
+export interface QueuedPair extends RemotePair {
   /** The hash of `message`, if it was computed on arrival. */
   digest?: number | undefined
   /** Marks a placeholder item that carries no value. It requests that the deletion log be applied to its key. */

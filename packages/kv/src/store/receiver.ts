@@ -7,9 +7,10 @@ import { Fifo } from '@hearsay/runtime'
 import type { KvSystem } from '../contract/system.ts'
 import { decodePair, FullStateReader, fullStateBytes, type KvPair, MAX_STATE_PAIRS } from '../replication/codec.ts'
 import { digestOf } from '../replication/digests.ts'
-import { NEVER } from '../replication/entry.ts'
-import type { ChangeSource, Content, PairChannel } from '../replication/inputs-effects.ts'
+import type { ChangeSource, PairChannel } from '../replication/inputs-effects.ts'
 import type { Reading } from '../replication/reading.ts'
+import { LARGE_VALUE_BYTES } from '../replication/reading.ts'
+import { NEVER } from '../rules/type-rules.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import type { Arrivals, PairQueue, QueuedPair } from './pair-queue.ts'
 import type { KvRejection } from './subscribers.ts'
@@ -30,6 +31,9 @@ export const MAX_STATE_BYTES = 192 * 1024 * 1024
 
 /** Number of pairs read from a full state per step, which takes well under 1 ms. */
 const PAIRS_PER_STEP = 256
+
+/** Maximum number of pairs that are merged between two readings of the clock. */
+const MAX_MERGED_PAIRS = 64
 
 /** Maximum number of recent changes remembered in order to skip duplicates. */
 const MAX_RECENT_CHANGES = 4096
@@ -52,11 +56,8 @@ export interface ReceiverOptions {
   readonly reading: (pair: KvPair) => Reading | undefined
   /** Whether duplicates of a change to this key may be skipped. */
   readonly mayRepeat?: ((key: string) => boolean) | undefined
-  /**
-   * Merges a pair, and returns true if the store now contains all of it. `content` is set for a value that was decoded
-   * in steps, and `isPart` if the content is only one part of the value.
-   */
-  readonly merge: (item: QueuedPair, content?: Content, isPart?: boolean) => boolean
+  /** Merges pairs of distinct keys. Returns those that were rejected in whole or in part. */
+  readonly merge: (batch: readonly QueuedPair[]) => readonly QueuedPair[]
   /**
    * Merges a deletion log in steps. The log is borrowed for the call. `onChanged` receives the keys to which it must be
    * applied.
@@ -339,16 +340,20 @@ export class Receiver {
     // With a fixed slice, the backlog would grow without bound in a process with long event loop turns.
     const restOfTurnMs = now - (this.#yieldedAt ?? now)
     const until = now + Math.min(Math.max(sliceMs, BACKLOG_SHARE * restOfTurnMs), MAX_SLICE_STRETCH * sliceMs)
+    let count = 1
     do {
-      this.#step()
+      const startedAt = now
+      this.#step(count)
       now = system.now()
+      // Batches grow only while they are fast, so that slow value types and listeners do not overrun the slice.
+      count = now - startedAt < sliceMs / 8 ? Math.min(2 * count, MAX_MERGED_PAIRS) : 1
     } while (this.#isBusy && now < until)
     this.#yieldedAt = this.#isBusy ? now : undefined
     if (this.#isBusy) this.#schedule()
   }
 
-  /** Decodes one step of the first state and of the first large value, and merges one pair. */
-  #step(): void {
+  /** Decodes one step of the first state and of the first large value, and merges up to `count` pairs. */
+  #step(count: number): void {
     const state = this.#states.first
     // Limit read-ahead, because pairs decoded long before their merge would survive several garbage collections.
     if (state && readPairs(state, this.#pairs.size < PAIRS_PER_STEP ? PAIRS_PER_STEP : 1)) {
@@ -358,52 +363,55 @@ export class Receiver {
     }
     const large = this.#largeValues.first
     if (large && this.#readLarge(large)) return
-    const item = this.#pairs.take()
-    if (item === undefined) return
-    if (item.digest !== undefined) this.#queuedChanges.delete(item.digest)
-    const reading = this.#options.reading(item.pair)
-    if (reading === undefined) return this.#merge(item)
-    this.#pairs.hold(item)
-    this.#largeValues.push({ item, reading, isAccepted: true })
+    const batch = this.#takeBatch(count)
+    const rejected = this.#options.merge(batch)
+    for (const item of batch) this.#finish(item, !rejected.includes(item))
+  }
+
+  /** Dequeues up to `count` pairs, and returns those that are neither duplicates nor need decoding in steps. */
+  #takeBatch(count: number): QueuedPair[] {
+    const batch: QueuedPair[] = []
+    for (let taken = 0, sizeBytes = 0; taken < count && sizeBytes < LARGE_VALUE_BYTES; taken++) {
+      const item = this.#pairs.take()
+      if (item === undefined) break
+      sizeBytes += item.pair.value.length
+      if (item.digest !== undefined) this.#queuedChanges.delete(item.digest)
+      const reading = this.#options.reading(item.pair)
+      item.digest = reading ? undefined : this.#digestIfRepeatable(item)
+      if (reading) {
+        this.#pairs.hold(item)
+        this.#largeValues.push({ item, reading, isAccepted: true })
+      } else if (item.digest !== undefined && this.#recent.has(item.digest)) {
+        this.#skip(item)
+        this.#finish(item, true)
+      } else batch.push(item)
+    }
+    return batch
   }
 
   /** Decodes one step of a large value. Returns true if the step also merged content. */
   #readLarge(large: LargeValue): boolean {
     const { item, reading } = large
     const content = reading.step()
-    if (reading.isDone) {
-      this.#largeValues.shift()
-      this.#pairs.release(item)
-    }
-    if (content && !this.#options.merge(item, content, reading.isInParts)) large.isAccepted = false
-    if (reading.isDone) {
-      item.onDone?.(large.isAccepted)
-      this.#done(item.arrivals)
-    }
+    if (reading.isDone) this.#largeValues.shift()
+    if (content && this.#options.merge([{ ...item, content, isPart: reading.isInParts }]).length > 0)
+      large.isAccepted = false
+    if (reading.isDone) this.#finish(item, large.isAccepted)
     return content !== undefined
   }
 
-  #merge(item: QueuedPair): void {
+  #finish(item: QueuedPair, isAccepted: boolean): void {
+    // A listener may have closed the store, which empties the queue.
+    if (this.#isClosed) return
     this.#pairs.release(item)
-    const isAccepted = this.#mergeOnce(item)
+    const { digest } = item
+    if (isAccepted && digest !== undefined && !this.#recent.has(digest)) {
+      this.#recent.add(digest)
+      this.#recentOrder.push(digest)
+      if (this.#recent.size > MAX_RECENT_CHANGES) this.#recent.delete(this.#recentOrder.shift()!)
+    }
     item.onDone?.(isAccepted)
     this.#done(item.arrivals)
-  }
-
-  #mergeOnce(item: QueuedPair): boolean {
-    const { merge } = this.#options
-    const digest = this.#digestIfRepeatable(item)
-    if (digest === undefined) return merge(item)
-    if (this.#recent.has(digest)) {
-      this.#skip(item)
-      return true
-    }
-    const isAccepted = merge(item)
-    if (!isAccepted) return false
-    this.#recent.add(digest)
-    this.#recentOrder.push(digest)
-    if (this.#recent.size > MAX_RECENT_CHANGES) this.#recent.delete(this.#recentOrder.shift()!)
-    return true
   }
 
   #digestIfRepeatable({ pair, source, message, digest }: QueuedPair): number | undefined {

@@ -9,10 +9,13 @@ import { guarded } from '@hearsay/runtime/internal'
 import { KvError } from '../contract/errors.ts'
 import type { KvSystem } from '../contract/system.ts'
 import type { ImplausibleEntry } from '../contract/value-type.ts'
-import type { Entry } from '../replication/entry.ts'
 import type { KvEffect, KvOutcome, KvTypeFailure, PairChannel } from '../replication/inputs-effects.ts'
+import { isAccepted } from '../replication/inputs-effects.ts'
+import type { KvMachine } from '../replication/machine.ts'
 import type { ChangeNote, ChangeOrigin } from '../replication/pending-changes.ts'
 import { PendingChanges } from '../replication/pending-changes.ts'
+import { rulesOf } from '../rules/resolve.ts'
+import { WatcherIndex } from './watcher-index.ts'
 
 /**
  * Default number of keys with pending changes buffered for a prefix watcher. It equals the store's default key limit:
@@ -88,13 +91,13 @@ export function assertValidName(name: unknown): void {
 }
 
 /** Returns whether a listener needs a change. It must not throw. */
-export type ChangeFilter = (change: KvChange) => boolean
+export type ChangeFilter = (change: Pick<ChangeNote, 'key' | 'type'>) => boolean
 
 /** The watchers and listeners of a store. */
 export class Subscribers {
-  readonly #entry: (key: string) => Entry | undefined
+  readonly #machine: Pick<KvMachine, 'entry' | 'read'>
   readonly #system: Pick<KvSystem, 'wallNow'>
-  readonly #watchers = new Map<{ readonly name: string; readonly prefix: boolean }, EventStream<KvChange, ChangeNote>>()
+  readonly #watchers = new WatcherIndex<EventStream<KvChange, ChangeNote>>()
   readonly #listeners = new EventEmitter<KvStoreEvents>()
   /** The filters of those `change` listeners that have one. */
   readonly #filters = new Map<unknown, ChangeFilter>()
@@ -110,18 +113,18 @@ export class Subscribers {
   listenerErrors = 0
   typeErrors = 0
 
-  constructor(entry: (key: string) => Entry | undefined, system: Pick<KvSystem, 'wallNow'>) {
-    this.#entry = entry
+  constructor(machine: Pick<KvMachine, 'entry' | 'read'>, system: Pick<KvSystem, 'wallNow'>) {
+    this.#machine = machine
     this.#system = system
   }
 
   get watcherCount(): number {
-    return this.#watchers.size
+    return this.#watchers.all.size
   }
 
   /** Watches a key, or all keys with a prefix. For a slow reader, changes are coalesced into one per key. */
   watch(name: string, prefix: boolean, maxKeys: number, signal?: AbortSignal): AsyncIterableIterator<KvChange> {
-    const watched = { name, prefix }
+    let remove: (() => void) | undefined
     const pending = new PendingChanges(maxKeys)
     const stream = new EventStream<KvChange, ChangeNote>({
       signal,
@@ -137,9 +140,9 @@ export class Subscribers {
         },
       },
       onLost: () => this.dropped.set(name, (this.dropped.get(name) ?? 0) + 1),
-      onEnd: () => this.#watchers.delete(watched),
+      onEnd: () => remove?.(),
     })
-    if (!signal?.aborted) this.#watchers.set(watched, stream)
+    if (!signal?.aborted) remove = this.#watchers.add(name, prefix, stream)
     return stream.reader()
   }
 
@@ -171,7 +174,7 @@ export class Subscribers {
         return this.#waiting.push(() => this.#emit('implausible', { key, codecId, entries }))
       }
       case 'received':
-        if (effect.outcome === 'stored' || effect.outcome === 'shrunk' || effect.outcome === 'unchanged') return
+        if (isAccepted(effect.outcome)) return
         return this.#waiting.push(() => this.#emit('rejected', rejectionOf(effect)))
     }
   }
@@ -192,22 +195,20 @@ export class Subscribers {
 
   /** Ends all watches. */
   close(): void {
-    for (const stream of [...this.#watchers.values()]) stream.end()
+    for (const stream of [...this.#watchers.all]) stream.end()
   }
 
   #publish(note: ChangeNote): void {
-    for (const [{ name, prefix }, stream] of this.#watchers)
-      if (prefix ? note.key.startsWith(name) : note.key === name) stream.push(note)
-    const listeners = this.#listeners.listeners('change')
-    const change = listeners.length > 0 || this.onChange ? this.#read(note) : undefined
-    if (change === undefined) return
+    for (const stream of this.#watchers.of(note.key)) stream.push(note)
     try {
       this.onChange?.(note)
     } catch (error) {
       this.#listenerFailed(error)
     }
-    for (const listener of listeners)
-      if (this.#filters.get(listener)?.(change) ?? true) guarded(() => listener(change), this.#listenerFailed)
+    const listeners = this.#listeners.listeners('change').filter((each) => this.#filters.get(each)?.(note) ?? true)
+    // A custom type is read even without listeners, so that its errors are reported.
+    const change = (listeners.length > 0 || (this.onChange && !rulesOf(note.type).isPackable)) && this.#read(note)
+    if (change) for (const listener of listeners) guarded(() => listener(change), this.#listenerFailed)
   }
 
   /** Calls every listener, even if an earlier one throws. */
@@ -234,13 +235,13 @@ export class Subscribers {
    */
   #read(note: ChangeNote): KvChange | undefined {
     const { key, type, change, origin } = note
-    const entry = this.#entry(key)
+    const entry = this.#machine.entry(key)
     // Deliver the change of a key that was emptied and then purged, so that a slow watcher does not miss the removal.
-    if (entry ? entry.type !== type : note.deleted || type.writtenAfter === undefined) return undefined
+    if (entry ? entry.type !== type : note.deleted || !rulesOf(type).isSwept) return undefined
     const { version, deleted } = entry ?? note
     const { codecId } = type
     try {
-      const value = entry === undefined ? type.empty() : entry.visible
+      const value = entry === undefined ? type.empty() : this.#machine.read(entry)
       return { key, codecId, value, change, version, deleted, origin }
     } catch (cause) {
       this.#typeFailed({ key, codecId, cause })

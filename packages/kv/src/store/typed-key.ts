@@ -8,7 +8,7 @@ import type { WriteOptions } from '../values/common.ts'
 import { decodeValue } from '../values/msgpack.ts'
 import { type Register, register } from '../values/register.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
-import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValue } from './edits.ts'
+import { assertFunction, type CasOptions, type UpdatedValue, type UpdateResult, withValueOf } from './edits.ts'
 import type { KvStore } from './kv-store.ts'
 import type { WatchOptions } from './subscribers.ts'
 
@@ -94,14 +94,16 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
     let value: unknown
     // Validates the encoded value, which is what readers get.
     const validated = (state: Register<unknown>): Register<unknown> => {
-      value = read(state, 'the new value')
+      if (schema) value = read(state, 'the new value')
       return state
     }
     const edit = (state: Register<unknown>): Register<unknown> | Promise<Register<unknown>> => {
       const edited = next(state)
       return edited instanceof Promise ? edited.then(validated) : validated(edited)
     }
-    return store.update(name, type, edit, options).then((result) => withValue({ ...result }, value))
+    return store
+      .update(name, type, edit, options)
+      .then((result) => withValueOf({ ...result }, () => (schema ? value : result.value.value)))
   }
   // As with `kv.update`, an unawaited write to a closed store causes no unhandled rejection.
   const isClosed = (): boolean => store.closing.aborted

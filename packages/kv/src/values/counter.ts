@@ -23,6 +23,7 @@ import { clearedLine, correctionsOf, keepConcurrentAdds, removalsOf, restoredLin
 import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './counts.ts'
 import { contextAt, stampAfter } from './merge-context.ts'
 import { decodeValue, encodePooled, encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
+import type { BuiltIn } from './traits.ts'
 import { editResult } from './unused-edits.ts'
 
 /** An edit that the store has not stamped yet. */
@@ -370,3 +371,10 @@ const type: ValueType<Counter, CounterJson> = {
  * expire.
  */
 export const counter = callable<ValueType<Counter, CounterJson>, () => ValueType<Counter, CounterJson>>(type)
+
+export const counterTraits: BuiltIn<Counter> = {
+  type,
+  stateClass: Counter,
+  removesObserved: true,
+  inheritsExpiry: true,
+}

@@ -10,6 +10,7 @@ import { Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import { PartMap, partMapMethods, withParts } from './part-map.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
+import type { BuiltIn } from './traits.ts'
 import { editResult } from './unused-edits.ts'
 
 /**
@@ -150,3 +151,8 @@ const type: LastWriterMapType<PlainValue> = {
  * `encodeValue`).
  */
 export const lastWriterMap = callable<LastWriterMapType<PlainValue>, <T>() => LastWriterMapType<T>>(type)
+
+export const mapTraits: BuiltIn<Any> = {
+  type,
+  stateClass: LastWriterMap,
+}

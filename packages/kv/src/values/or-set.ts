@@ -24,6 +24,7 @@ import { contextAt, removedUpTo, stampAfter } from './merge-context.ts'
 import { decodeValue, encodeValue, freeze, type PlainValue, toJsonValue, withSortedProperties } from './msgpack.ts'
 import { type Part, PartMap, partMapMethods, withParts } from './part-map.ts'
 import { coveringRemoval, deletion, replacement } from './removals.ts'
+import type { BuiltIn } from './traits.ts'
 import { editResult } from './unused-edits.ts'
 
 /**
@@ -560,7 +561,7 @@ function tombstonesFor({ parts }: Any, find: FindRemoval, wallNow: UnixMs): Any 
 }
 
 /** Returns the elements of `stored` whose names also occur in `named`. */
-export function sameElements(stored: OrSet<unknown>, named: OrSet<unknown>): OrSet<unknown> {
+function sameElements(stored: Any, named: Any): Any {
   const elements = Array.from(named.parts.entries(), ([name]) => [name, stored.parts.get(name)] as const)
   return withParts<Element, Any>(empty, elements)
 }
@@ -585,3 +586,5 @@ const type: OrSetType<PlainValue> = {
  * (see `encodeValue`).
  */
 export const orSet = callable<OrSetType<PlainValue>, <T>() => OrSetType<T>>(type)
+
+export const setTraits: BuiltIn<Any> = { type, stateClass: OrSet, removesObserved: true, replacementsFor: sameElements }

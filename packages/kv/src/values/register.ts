@@ -6,6 +6,7 @@ import { callable, type WriteOptions } from './common.ts'
 import { Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, encodePooled, encodeValue, type PlainValue } from './msgpack.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
+import type { BuiltIn } from './traits.ts'
 import { editResult } from './unused-edits.ts'
 
 /** The name of the only part of a register. */
@@ -137,3 +138,14 @@ const type: RegisterType<PlainValue> = {
  * directly, or call it to set the value's type: `register<Settings>()`. Values must be plain data (see `encodeValue`).
  */
 export const register = callable<RegisterType<PlainValue>, <T>() => RegisterType<T>>(type)
+
+const registersByValue = new WeakMap<object, Any>()
+
+export const registerTraits: BuiltIn<Any> = {
+  type,
+  stateClass: Register,
+  anchor(state) {
+    const { value } = state
+    if (typeof value === 'object' && value !== null) registersByValue.set(value, state)
+  },
+}

@@ -13,6 +13,7 @@ import {
   required,
 } from '@hearsay/runtime/internal'
 import { invalidOptions, RingError } from '../errors.ts'
+import { ringDesc } from '../instances/merge-and-tombstones.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
 import type { InstanceView } from '../lookup/ring-view.ts'
 import type { DeathWatch } from '../ring-changes.ts'
@@ -44,7 +45,11 @@ type WatchedStore = RingStore & {
   keys(): readonly string[]
   get(key: string): unknown
   /** @internal `filter` only saves work, so a store may ignore it. */
-  on(type: 'change', listener: (change: StoreChange) => void, filter: (change: StoreChange) => boolean): unknown
+  on(
+    type: 'change',
+    listener: (change: StoreChange) => void,
+    filter: (change: { readonly type: { readonly codecId: string } }) => boolean,
+  ): unknown
   on(type: 'change', listener: (change: StoreChange) => void): unknown
   off(type: 'change', listener: (change: StoreChange) => void): unknown
 }
@@ -147,7 +152,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
   for (const member of memberlist.members()) onMember({ type: eventOfStatus[member.status], member })
   for (const key of store.keys()) onChange({ key, value: store.get(key) })
   memberlist.on('member', onMember)
-  store.on('change', onChange, ({ value }) => value instanceof RingDesc)
+  store.on('change', onChange, ({ type }) => type.codecId === ringDesc.codecId)
   watched.add(memberlist)
   let isClosed = false
   return {

@@ -18,7 +18,7 @@ export const clockMutants: readonly Mutant[] = [
     name: 'future not restored',
     wrong: 'a restart drops saved values that are dated far ahead of the clock',
     at: 'restore-future',
-    change: code('asUnixMs(Math.max(wallNow, takenAt))'),
+    change: code('asUnixMs(Math.max(_wallNow, _savedAt))'),
   },
   {
     name: 'refused deletion kept',

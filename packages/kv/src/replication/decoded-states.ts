@@ -1,0 +1,46 @@
+/** Bounds the decoded states that a store keeps beside the encodings of its entries. */
+
+import { Fifo } from '@hearsay/runtime'
+import type { Entry } from './entry.ts'
+
+/** Maximum number of small values that stay decoded after a read. Older ones stay while the application holds them. */
+export const MAX_DECODED_KEYS = 8192
+
+/** Number of states that stay decoded after the store itself has used them: two versions of each key of a batch. */
+const RECENT_STATES = 128
+
+export class DecodedStates {
+  readonly #entries: ReadonlyMap<string, Entry>
+  /** A ring buffer. */
+  readonly #recent: Entry[] = []
+  #next = 0
+  readonly #readKeys = new Set<string>()
+  readonly #readOrder = new Fifo<string>()
+
+  constructor(entries: ReadonlyMap<string, Entry>) {
+    this.#entries = entries
+  }
+
+  /** See {@link Entry.trackDecoding}. */
+  readonly onDecoded = (entry: Entry): void => {
+    this.#recent[this.#next]?.trim()
+    this.#recent[this.#next] = entry
+    this.#next = (this.#next + 1) % RECENT_STATES
+  }
+
+  /**
+   * Returns the visible value of an entry for the application, which gets the same object for as long as it holds it.
+   */
+  read(entry: Entry): unknown {
+    if (entry.retain() && !this.#readKeys.has(entry.key)) {
+      if (this.#readKeys.size >= MAX_DECODED_KEYS) {
+        const oldest = this.#readOrder.shift()!
+        this.#readKeys.delete(oldest)
+        this.#entries.get(oldest)?.release()
+      }
+      this.#readKeys.add(entry.key)
+      this.#readOrder.push(entry.key)
+    }
+    return entry.visible
+  }
+}

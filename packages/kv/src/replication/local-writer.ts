@@ -1,0 +1,81 @@
+/** Turns local edits and deletions into merges, under this store's writer name. */
+
+import type { ImplausibleEntry } from '../contract/value-type.ts'
+import type { Known, TypeRules } from '../rules/type-rules.ts'
+import { NEVER } from '../rules/type-rules.ts'
+import { writerName } from '../values/common.ts'
+import type { KvInput } from './inputs-effects.ts'
+import type { Replica, Result } from './replica.ts'
+
+export class LocalWriter {
+  readonly #replica: Replica
+  readonly #name: string
+  /** The name for types with `inheritsExpiry`. It changes whenever the clock is set back. */
+  #nameSinceSetBack: string
+  #setBackCount = 0
+
+  constructor(replica: Replica, name: string) {
+    this.#replica = replica
+    this.#name = writerName(name)
+    this.#nameSinceSetBack = this.#name
+  }
+
+  clockSetBack(): void {
+    this.#nameSinceSetBack = writerName(`${this.#name}+${++this.#setBackCount}`)
+  }
+
+  write({ key, codecId, mode, state, expectedVersion }: Extract<KvInput, { kind: 'write' }>): Result {
+    const replica = this.#replica
+    const rules = replica.types.get(codecId)
+    if (key === '') return { outcome: 'empty-key' }
+    if (rules === undefined) return { outcome: 'unknown-codec' }
+    if (expectedVersion > 0 && expectedVersion !== replica.entry(key)?.version) return { outcome: 'version-mismatch' }
+    const cause = this.#timeProblem(key, rules, state)
+    if (cause) return { outcome: 'implausible', cause }
+    const { type, traits } = rules
+    const writer = traits.inheritsExpiry ? this.#nameSinceSetBack : this.#name
+    const known = this.#knownOf(key, rules)
+    return replica.merge(key, { type, state, mode, writer, deleted: false, deletedAt: NEVER, known }, 'local')
+  }
+
+  delete(key: string): Result {
+    const replica = this.#replica
+    const entry = replica.entry(key)
+    if (entry === undefined || entry.deleted) return { outcome: 'unchanged' }
+    const { rules } = entry
+    const deletion = rules.deletion(entry, this.#name, rules.timesOf(replica.clock.times), this.#knownOf(key, rules))
+    // Sent as a relayed change, so that a shutdown does not wait for it.
+    return replica.merge(key, deletion, 'relayed')
+  }
+
+  #knownOf(key: string, { type, logs }: TypeRules): Known | undefined {
+    if (logs === 'nothing') return undefined
+    const { clock, staleData, tombstoneTimeoutOf } = this.#replica
+    const afterMs = clock.purgedUpTo(tombstoneTimeoutOf(type)) // mutant: stamp-after-purged
+    const { keyDeletedAt, find, latestMs } = staleData.deletionsOf(key, type, clock.times.plausibleNow)
+    return { keyDeletedAt, find, latestMs, afterMs }
+  }
+
+  /**
+   * Returns an error if a local edit adds a far-future timestamp. Stored ones are allowed, since the clock may have
+   * been set back.
+   */
+  #timeProblem(key: string, rules: TypeRules, state: unknown): Error | undefined {
+    const { type } = rules
+    if (!type.withoutImplausible) return undefined
+    const { plausibleNow } = rules.timesOf(this.#replica.clock.times)
+    const added = type.implausible?.(state, plausibleNow) ?? []
+    if (added.length === 0) return undefined
+    const known = type.implausible?.(this.#replica.knownState(type, key) ?? type.empty(), plausibleNow) ?? []
+    const found = added.find(
+      (each) => !known.some((old) => old.name === each.name && old.timestampMs === each.timestampMs),
+    )
+    return found && new Error(futureProblem(found))
+  }
+}
+
+function futureProblem({ name, timestampMs }: ImplausibleEntry): string {
+  const date = new Date(timestampMs)
+  const time = Number.isNaN(date.getTime()) ? `${timestampMs} ms after 1970` : date.toISOString()
+  return `${JSON.stringify(name)} has the timestamp ${time}, more than an hour ahead of the local clock`
+}

@@ -1,0 +1,268 @@
+/**
+ * The data of one store, and the single path by which it changes: merge, admit, log, store, notify and broadcast. Local
+ * edits, received pairs and snapshots all end here.
+ */
+
+import type { KvMachineOptions } from '../contract/options.ts'
+import type { UnixMs } from '../contract/system.ts'
+import { asUnixMs } from '../contract/system.ts'
+import type { AnyValueType } from '../contract/value-type.ts'
+import { rulesOf } from '../rules/resolve.ts'
+import type { Incoming, NoMerge, TypeRules } from '../rules/type-rules.ts'
+import { DEFAULT_TOMBSTONE_TIMEOUT_MS, NEVER } from '../rules/type-rules.ts'
+import { Capacity, MAX_SENT_STATE_BYTES } from './capacity.ts'
+import { encodePooledPair, isAllOf, MAX_STATE_PAIRS } from './codec.ts'
+import { placeOf } from './digests.ts'
+import type { Swept } from './entries.ts'
+import { EntryTable } from './entries.ts'
+import { type Entry, pairOf } from './entry.ts'
+import type { KvEffect, KvOutcome, PairChannel, RemotePair } from './inputs-effects.ts'
+import type { Merge } from './merge.ts'
+import { mergeEntry } from './merge.ts'
+import type { ChangeNote, ChangeOrigin } from './pending-changes.ts'
+import { PendingChanges } from './pending-changes.ts'
+import { asIncoming, correctionPair, StaleData } from './stale-data.ts'
+import { StoreClock } from './store-clock.ts'
+import { Deletions } from './unknown-deletions.ts'
+
+/** Default key limit of a store. For comparison, Mimir's HA tracker uses tens of thousands of keys. */
+export const DEFAULT_MAX_KEYS = 262_144
+
+/** Default retention for a deleted key. dskit's 30 s is shorter than the push/pull interval of a large cluster. */
+export const DEFAULT_OBSOLETE_TIMEOUT_MS = 5 * 60_000
+
+export interface Result {
+  readonly outcome: KvOutcome
+  readonly cause?: unknown
+  readonly change?: unknown
+}
+
+export class Replica {
+  /** The rules of the declared types, by codec id. */
+  readonly types = new Map<string, TypeRules>()
+  readonly clock: StoreClock = new StoreClock()
+  readonly entries: EntryTable
+  readonly staleData: StaleData
+  readonly deletions: Deletions
+  readonly tombstoneTimeoutOf: (type: AnyValueType) => number
+  /** The shortest time for which every kind of removal leaves a tombstone. */
+  readonly retentionMs: number
+  readonly maxBytes: number
+  readonly maySend: (codecId: string) => boolean
+  /** The changes that wait for the notify interval to end at `notifyAt`. */
+  readonly pendingChanges: PendingChanges = new PendingChanges(Number.POSITIVE_INFINITY)
+  notifyAt: number | undefined
+  isStopped = false
+  /** The monotonic time of the input being handled. `wallNow` and `effects` also belong to that input. */
+  now = 0
+  wallNow: UnixMs = asUnixMs(0)
+  effects: KvEffect[] = []
+  readonly #capacity: Capacity
+  readonly #notifyIntervalMs: number
+
+  constructor(options: KvMachineOptions) {
+    const {
+      leftIngestersTimeoutMs = DEFAULT_TOMBSTONE_TIMEOUT_MS,
+      obsoleteEntriesTimeoutMs: purgeAfterMs = DEFAULT_OBSOLETE_TIMEOUT_MS,
+    } = options
+    this.tombstoneTimeoutOf = (type) => rulesOf(type).tombstoneTimeoutMs(leftIngestersTimeoutMs, purgeAfterMs)
+    this.retentionMs = Math.min(leftIngestersTimeoutMs || Infinity, purgeAfterMs || Infinity)
+    this.maxBytes = options.maxStateBytes ?? MAX_SENT_STATE_BYTES
+    this.maySend = options.maySend ?? (() => true)
+    this.entries = new EntryTable(purgeAfterMs, this.tombstoneTimeoutOf, this.clock)
+    this.staleData = new StaleData(this.tombstoneTimeoutOf)
+    this.deletions = new Deletions(purgeAfterMs)
+    const maxKeys = Math.min(options.maxKeys ?? DEFAULT_MAX_KEYS, MAX_STATE_PAIRS)
+    this.#capacity = new Capacity(maxKeys, this.maxBytes, this.entries, (key) => this.purged(key))
+    this.#notifyIntervalMs = options.notifyIntervalMs ?? 0
+  }
+
+  entry(key: string): Entry | undefined {
+    return this.entries.byKey.get(key)
+  }
+
+  /** Expires a key ahead of the timer, which may be late, so that no merge or edit sees expired parts. */
+  expire(key: string): void {
+    if (this.entries.needsSweep(key, this.wallNow)) this.report(this.entries.sweepKey(key, this.now, this.wallNow))
+  }
+
+  /** Returns the stored state of a key, if it has the given type. */
+  knownState(type: AnyValueType, key: string): unknown {
+    const entry = this.entries.byKey.get(key)
+    return entry?.type === type ? entry.state : undefined
+  }
+
+  /** The entry of a key if it is known to have exactly this value. */
+  storedAs(type: AnyValueType, key: string, value: Uint8Array): Entry | undefined {
+    const entry = this.entries.byKey.get(key)
+    return entry?.type === type && entry.isEncodedAs(value) ? entry : undefined
+  }
+
+  mergeLog(log: Uint8Array, channel: PairChannel, wallNow: UnixMs, collected?: Set<number>): void {
+    const places = this.staleData.log.merge(log, wallNow)
+    if (places === undefined) {
+      const cause = new Error(`invalid deletion log length: ${log.length} bytes`)
+      this.effects.push({ kind: 'received', key: '', codecId: '', channel, outcome: 'malformed', cause })
+    } else if (collected) for (const place of places) collected.add(place)
+    else if (places.size > 0) {
+      const keys = [...this.entries.byKey.keys()].filter((key) => places.has(placeOf(key)))
+      this.effects.push({ kind: 'log-changed', keys })
+    }
+  }
+
+  /**
+   * Applies the deletion log to a key. The resulting tombstones are replicated, so that they also reach members without
+   * a log.
+   */
+  applyLog(key: string): void {
+    const current = this.entry(key)
+    if (current === undefined) return
+    try {
+      const correction = this.staleData.correctionOf(key, current, this.clock.logNow)
+      if (correction === undefined) return
+      const pair = correctionPair(key, correction)
+      this.merge(key, asIncoming(correction), 'relayed', { pair, channel: 'full-state', source: 'repair' }, false)
+    } catch (cause) {
+      this.effects.push({ kind: 'type-failed', failure: { key, codecId: current.type.codecId, cause } })
+    }
+  }
+
+  /**
+   * Merges a state into a key. `received` is the pair that carried the state, or `undefined` for a local edit.
+   * `isWhole` is true if `incoming` is that pair's complete value.
+   */
+  merge(
+    key: string,
+    incoming: Incoming,
+    broadcastClass: 'local' | 'relayed',
+    received?: RemotePair,
+    isWhole = true,
+  ): Result {
+    const current = this.entry(key)
+    let merged: Merge | NoMerge
+    try {
+      merged = this.#mergeEntry(key, current, incoming)
+      const problem = typeof merged === 'string' ? undefined : merged.entry.type.tooLarge?.(merged.entry.state)
+      if (problem !== undefined) return { outcome: 'merge-failed', cause: new Error(problem) }
+    } catch (cause) {
+      return { outcome: 'merge-failed', cause }
+    }
+    if (typeof merged === 'string') {
+      if (current === undefined && incoming.deleted) this.deletions.add(key, incoming.deletedAt, this.wallNow)
+      return { outcome: merged }
+    }
+    const noKey = current === undefined ? this.#capacity.admitKey(merged.entry) : undefined
+    if (noKey) return noKey
+    if (current === undefined && received) merged = this.deletions.applyAfter(merged, this.wallNow)
+    const source = isWhole && merged.change === incoming.state ? received : undefined
+    let payload: Uint8Array | undefined
+    let sizeBytes = 0
+    try {
+      if (this.#isSent(merged)) {
+        const value = source?.pair.value ?? merged.entry.rules.encodeBorrowed(merged.change)
+        payload = payloadOf(merged.entry, value, source)
+        sizeBytes = value.length
+      }
+    } catch (cause) {
+      // Reject a local edit that cannot be encoded. A peer's change is kept, although this member cannot forward it.
+      if (received === undefined) return { outcome: 'encode-failed', cause }
+      this.effects.push({ kind: 'broadcast-dropped', key, cause })
+    }
+    const { entry, names, change, outcome } = merged
+    const refusal = payload && !received ? this.#capacity.admitEdit(merged, payload.length) : undefined
+    if (refusal) return refusal
+    if (payload && received && this.entries.canEvict) this.#capacity.makeRoom(entry, payload.length)
+    if (!received) this.record(merged, current)
+    if (payload && change === entry.state && !entry.pack(payload, sizeBytes) && !received)
+      entry.cache(payload, sizeBytes)
+    this.store(merged, received ? 'remote' : 'local', payload?.length ?? 0)
+    if (payload !== undefined) {
+      const { rules, version } = entry
+      const part = rules.coalescible(entry, change)
+      const item = { key, names, version, class: broadcastClass, payload, part } // mutant: spread-change
+      this.effects.push({ kind: 'broadcast', item, source: received ? (received.source ?? 'unrouted') : 'local' })
+    }
+    return { outcome, change }
+  }
+
+  /** Computes the merged entry without storing it. Propagates errors from the value type. */
+  #mergeEntry(key: string, current: Entry | undefined, given: Incoming): Merge | NoMerge {
+    const { type, known } = given
+    const rules = rulesOf(type)
+    const times = rules.timesOf(this.clock.times)
+    const incoming = current === undefined ? this.deletions.applyBefore(key, given, this.wallNow) : given
+    const merged = mergeEntry(key, current, incoming, times, this.tombstoneTimeoutOf(type))
+    if (known === undefined || rules.usesMergeContext) return merged
+    // A custom type may ignore the merge context. If a logged deletion would remove its edit, merge again with a later
+    // timestamp.
+    const coveredAt = (result: Merge | NoMerge): number | undefined =>
+      typeof result === 'string'
+        ? undefined
+        : this.staleData.coveredAt(key, result.entry, result.change, times.plausibleNow)
+    const afterMs = coveredAt(merged)
+    if (afterMs === undefined) return merged
+    const later = { ...incoming, known: { ...known, afterMs: Math.max(afterMs, known.afterMs) } }
+    const again = mergeEntry(key, current, later, times, this.tombstoneTimeoutOf(type))
+    // Reject an edit that the log would still remove, unless the type is like a counter, whose entries can be removed
+    // concurrently.
+    return type.changesInPlace || coveredAt(again) === undefined ? again : 'deleted'
+  }
+
+  purged(key: string): void {
+    this.effects.push({ kind: 'purged', key })
+  }
+
+  /** Turns sweep results into effects. Expiries are not replicated, because every member expires values itself. */
+  report(results: readonly Swept[]): void {
+    for (const swept of results) {
+      const { key, type } = swept.entry
+      if (swept.kind === 'purged') this.purged(key)
+      else if (swept.kind === 'failed')
+        this.effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause: swept.cause } })
+      else {
+        if (swept.change !== undefined) this.#notify(swept.entry, swept.change, 'expiry')
+        // If setting the clock back has revived an expired entry, check the deletion log: the entry may have been
+        // deleted in the meantime.
+        if (swept.change !== undefined && swept.isSetBack) this.applyLog(key)
+      }
+    }
+  }
+
+  /** Logs the deletions in a local edit or a restored pair. */
+  record({ entry: { key, type, deletedAt }, change, watcherChange }: Merge, before: Entry | undefined): void {
+    try {
+      const state = type.changesInPlace ? watcherChange : change
+      this.staleData.record(key, { type, state, deletedAt }, before, this.clock.times.plausibleNow)
+    } catch (cause) {
+      this.effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause } })
+    }
+  }
+
+  store({ entry, tombstones, watcherChange }: Merge, origin: ChangeOrigin, addedBytes: number): void {
+    this.entries.set(entry, tombstones, addedBytes, this.now, this.wallNow)
+    this.#notify(entry, watcherChange, origin)
+  }
+
+  /** Whether the change of a merge is replicated. */
+  #isSent({ entry, outcome }: Merge): boolean {
+    return outcome === 'stored' && !this.isStopped && this.maySend(entry.type.codecId)
+  }
+
+  #notify({ key, type, version, deleted }: Entry, change: unknown, origin: ChangeOrigin): void {
+    const note: ChangeNote = { key, type, change, version, deleted, origin }
+    if (this.#notifyIntervalMs <= 0) return void this.effects.push({ kind: 'notify', note })
+    this.pendingChanges.add(note, this.wallNow)
+    this.notifyAt ??= this.now + this.#notifyIntervalMs
+  }
+}
+
+/**
+ * Encodes a change for replication. `received` is the pair that it arrived in, if the change is all of that pair's
+ * value.
+ */
+function payloadOf(entry: Entry, value: Uint8Array, received: RemotePair | undefined): Uint8Array {
+  if (received === undefined) return encodePooledPair(pairOf(entry, value))
+  const { pair, message } = received
+  const isUnchanged = entry.deletedAt === NEVER && message && isAllOf(message, pair)
+  return isUnchanged ? message : encodePooledPair(pairOf(entry, value)) // mutant: pass-on-change
+}

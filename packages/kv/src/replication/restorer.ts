@@ -1,0 +1,107 @@
+/** Merges the pairs of a snapshot, each as soon as its age and its type allow. */
+
+import type { UnixMs } from '../contract/system.ts'
+import { asUnixMs } from '../contract/system.ts'
+import type { NoMerge, TypeRules } from '../rules/type-rules.ts'
+import type { KvPair } from './codec.ts'
+import { pairBytes, valueBytes } from './codec.ts'
+import type { Entry } from './entry.ts'
+import type { KvOutcome } from './inputs-effects.ts'
+import type { Merge } from './merge.ts'
+import { mergeEntry } from './merge.ts'
+import { LARGE_VALUE_BYTES } from './reading.ts'
+import type { Replica, Result } from './replica.ts'
+import { asDeleted } from './unknown-deletions.ts'
+import type { SavedPair } from './unmerged-pairs.ts'
+import { DEFAULT_HINT_GRACE_MS, SnapshotPairs } from './unmerged-pairs.ts'
+
+export class Restorer {
+  readonly unmerged: SnapshotPairs
+  readonly #replica: Replica
+  readonly #graceMs: number
+
+  constructor(replica: Replica, graceMs: number = DEFAULT_HINT_GRACE_MS) {
+    this.#replica = replica
+    this.#graceMs = graceMs
+    this.unmerged = new SnapshotPairs(replica.retentionMs, graceMs)
+  }
+
+  restore(pairs: readonly KvPair[], takenAt: UnixMs): void {
+    const { types, staleData, now, wallNow } = this.#replica
+    // Use the later time, so that the saved log survives a start with a clock that is far behind.
+    const latest = asUnixMs(Math.max(wallNow, takenAt))
+    for (const { deletionLog } of pairs) if (deletionLog) this.#replica.mergeLog(deletionLog, 'snapshot', latest)
+    const values = pairs.filter(({ deletionLog }) => deletionLog === undefined)
+    const merged = this.unmerged.add(values, takenAt, now, wallNow, (codecId) => types.get(codecId)?.logs === 'parts')
+    for (const pair of merged) this.#restore(pair)
+    if (merged.some((pair) => this.unmerged.isOld(pair, wallNow))) staleData.withhold(now + this.#graceMs)
+  }
+
+  declared({ type: { codecId }, logs }: TypeRules): void {
+    for (const pair of this.unmerged.takeCodec(codecId)) this.#restore(pair)
+    if (logs === 'parts') for (const pair of this.unmerged.takeHintsOf(codecId)) this.#restore(pair)
+  }
+
+  /** Merges the hints of a key, or all hints. */
+  useHints(key?: string): void {
+    for (const pair of this.unmerged.takeHints(key)) this.#restore(pair)
+  }
+
+  /** Called when a peer's value of a key has been stored. */
+  peerHas(key: string): void {
+    this.unmerged.takeHints(key)
+  }
+
+  /** Merges a pair without replicating it. A pair that cannot be merged is kept for the next snapshot. */
+  #restore(pair: SavedPair): void {
+    const { key, codecId } = pair
+    const rules = this.#replica.types.get(codecId)
+    if (rules === undefined) return this.unmerged.keep(pair)
+    let result: Result
+    try {
+      result = { outcome: this.#merge(pair, rules) }
+    } catch (cause) {
+      result = { outcome: 'decode-failed', cause }
+    }
+    if (result.outcome === 'decode-failed' || result.outcome === 'type-mismatch') this.unmerged.keep(pair)
+    this.#replica.effects.push({ kind: 'received', key, codecId, channel: 'snapshot', ...result })
+  }
+
+  /** Propagates errors from the value type. */
+  #merge(pair: SavedPair, rules: TypeRules): KvOutcome {
+    const replica = this.#replica
+    const current = replica.entry(pair.key)
+    const merged = this.#mergeEntry(pair, rules, current)
+    if (typeof merged === 'string') return merged
+    if (rules.logs === 'parts' && this.unmerged.isOld(pair, replica.wallNow))
+      replica.staleData.restoredOld(pair.savedAtMs)
+    replica.record(merged, current)
+    if (current === undefined && pair.value.length < LARGE_VALUE_BYTES && rules.isPackable) merged.entry.pack()
+    replica.store(merged, 'snapshot', replica.maySend(pair.codecId) ? pairBytes(pair) : 0)
+    replica.applyLog(pair.key)
+    return merged.outcome
+  }
+
+  /** Merges a pair as if a peer had sent it, except that deleted keys are also created. */
+  #mergeEntry(pair: SavedPair, rules: TypeRules, current: Entry | undefined): Merge | NoMerge {
+    const { deletions, clock, wallNow, tombstoneTimeoutOf } = this.#replica
+    const { key, deleted, updateTimeMs: deletedAt } = pair
+    const { type } = rules
+    const isDeletedKey = current === undefined && deleted
+    const saved = type.decode(valueBytes(pair))
+    const latest = rules.restoreTime(wallNow, pair.savedAtMs)
+    const state = type.implausible?.(saved, latest).length ? (type.withoutImplausible?.(saved, latest) ?? saved) : saved
+    const given = {
+      type,
+      state,
+      mode: 'merge',
+      writer: undefined,
+      deleted: deleted && !isDeletedKey,
+      deletedAt,
+    } as const
+    const incoming = current === undefined ? deletions.applyBefore(key, given, wallNow) : given
+    const merged = mergeEntry(key, current, incoming, rules.timesOf(clock.times), tombstoneTimeoutOf(type))
+    if (current !== undefined || typeof merged === 'string' || !rules.isDeletionSticky) return merged
+    return deletions.applyAfter(isDeletedKey ? asDeleted(merged, deletedAt) : merged, wallNow)
+  }
+}

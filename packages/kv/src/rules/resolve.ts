@@ -1,0 +1,42 @@
+/** Resolves a value type into its rules. No other code of the store tests which kind of type it has. */
+
+import type { AnyValueType } from '../contract/value-type.ts'
+import { builtInTraits } from '../values/built-in-types.ts'
+import type { BuiltIn } from '../values/traits.ts'
+import { sticky } from './sticky.ts'
+import { timestamped } from './timestamped.ts'
+import type { TypeRules } from './type-rules.ts'
+
+const resolved = new WeakMap<AnyValueType, TypeRules>()
+
+/** Returns the rules of a type. They are resolved by the first call, when the type is declared. */
+export function rulesOf(type: AnyValueType): TypeRules {
+  let rules = resolved.get(type)
+  if (rules === undefined) {
+    rules = resolve(type)
+    resolved.set(type, rules)
+  }
+  return rules
+}
+
+/**
+ * Applications derive types by spreading a built-in one and overriding some methods. Such a type inherits each rule for
+ * which it has kept the relevant methods.
+ */
+function resolve(type: AnyValueType): TypeRules {
+  const origin = (...methods: (keyof AnyValueType)[]): BuiltIn<unknown> | undefined =>
+    builtInTraits.find((builtIn) => methods.every((method) => builtIn.type[method] === type[method]))
+  const isPackable = origin('merge', 'replace', 'encode', 'decode', 'dropTombstones') !== undefined
+  // Inherited `removals` may not fit the states of another `merge`.
+  const logsParts = type.removals && type.tombstonesFor && origin('removals') === origin('removals', 'merge')
+  return {
+    ...(type.writtenAfter ? timestamped : sticky),
+    type,
+    logs: !type.writtenAfter ? 'nothing' : logsParts ? 'parts' : 'keys',
+    usesMergeContext: origin('merge', 'replace') !== undefined,
+    isPackable,
+    stateClass: origin('empty')?.stateClass,
+    traits: origin('merge') ?? {},
+    encodeBorrowed: (isPackable && type.encodePooled) || ((state) => type.encode(state)),
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * dskit's rules, for types without `writtenAfter`: a deletion overrides every write until the key is purged, tombstones
+ * are dropped only in merges, and only the local wall clock is used.
+ */
+
+import { asUnixMs } from '../contract/system.ts'
+import type { Incoming, Joined, NoMerge, OrderingRules, StoredValue, Times } from './type-rules.ts'
+import { NEVER, timesAt } from './type-rules.ts'
+
+export const sticky: OrderingRules = {
+  isDeletionSticky: true,
+  isSwept: false,
+  timesOf: (times) => (times.orderNow === times.wallNow ? times : timesAt(times.wallNow)),
+  join,
+  deletion: ({ type, state }, _writer, { orderNow }) => {
+    const deletedAt = asUnixMs(Math.floor(orderNow))
+    return { type, state, mode: 'merge', writer: undefined, deleted: true, deletedAt }
+  },
+  deletionTimeOf: ({ deleted, updateTimeMs }) => (deleted ? updateTimeMs : NEVER),
+  isDeletedAfterExpiry: ({ deleted }) => deleted,
+  isPurgeable: ({ deletedAt }, limit) => deletedAt < limit,
+  tombstoneTimeoutMs: (leftIngestersMs) => leftIngestersMs,
+  restoreTime: (wallNow, savedAt) => asUnixMs(Math.max(wallNow, savedAt)),
+  coalescible: () => undefined,
+}
+
+function join(current: StoredValue | undefined, incoming: Incoming, { wallNow }: Times): Joined | NoMerge {
+  // Ignore the deletion of an unknown key, which would otherwise recreate a key that has been purged.
+  if (current === undefined && incoming.deleted) return 'unchanged'
+  if (current !== undefined && current.type.codecId !== incoming.type.codecId) return 'type-mismatch'
+  const type = current?.type ?? incoming.type
+  const mode = current !== undefined && incoming.mode === 'replace' ? 'replace' : 'merge'
+  const { state, change } = type[mode](current?.state ?? type.empty(), incoming.state, wallNow, incoming.writer)
+  const wasDeleted = current?.deleted ?? false
+  const before = current?.deletedAt ?? NEVER
+  const isDeletion = incoming.deleted && incoming.deletedAt > before
+  const deleted = isDeletion || wasDeleted // mutant: stays-deleted
+  const deletedAt = isDeletion ? incoming.deletedAt : before
+  return { type, state, change, removed: undefined, deleted, deletedAt, isDeletionNew: deleted !== wasDeleted }
+}

@@ -1,0 +1,119 @@
+/** The rules by which the store treats the values of one type. `rulesOf` resolves them. */
+
+import type { ChangedPart } from '../contract/delegate.ts'
+import type { UnixMs } from '../contract/system.ts'
+import { asUnixMs } from '../contract/system.ts'
+import type { AnyValueType, KnownDeletions } from '../contract/value-type.ts'
+import { MAX_TIMESTAMP_MS } from '../values/common.ts'
+import type { MergeTraits } from '../values/traits.ts'
+
+/** The deletion time of an entry that was never deleted. */
+export const NEVER: UnixMs = asUnixMs(0)
+
+/** A `wallNow` for `writtenAfter` that keeps parts with future timestamps, because the local clock may be behind. */
+export const END_OF_TIME: UnixMs = asUnixMs(MAX_TIMESTAMP_MS)
+
+/** Default retention for tombstones inside values: Mimir's `left-ingesters-timeout`. */
+export const DEFAULT_TOMBSTONE_TIMEOUT_MS = 5 * 60_000
+
+/** How writes and deletions are ordered, and how long their traces are kept. Methods propagate errors from the type. */
+export interface OrderingRules {
+  /** Whether a deletion is a flag beside the value, which stays readable and absorbs writes until the purge. */
+  readonly isDeletionSticky: boolean
+  /** Whether old tombstones are dropped without a write, and the key with the last of them. */
+  readonly isSwept: boolean
+  /** Selects the clock readings that apply to the type. */
+  timesOf(times: Times): Times
+  join(current: StoredValue | undefined, incoming: Incoming, times: Times): Joined | NoMerge
+  /** Builds a local deletion of the key. */
+  deletion(current: StoredValue, writer: string, times: Times, known: Known | undefined): Incoming
+  /** Returns the deletion time that a received pair attests to, or {@link NEVER}. */
+  deletionTimeOf(pair: { readonly deleted: boolean; readonly updateTimeMs: UnixMs }): UnixMs
+  /** Whether a key counts as deleted once an expiry has reduced its value to `state`. */
+  isDeletedAfterExpiry(before: StoredValue, state: unknown): boolean
+  /** Whether a deleted key may be purged, with deletions kept since `limit`. `isIdle` says that it is as old. */
+  isPurgeable(current: StoredValue, limit: UnixMs, isIdle: boolean): boolean
+  /** Returns the retention of tombstones inside a value, from the store's two options. 0 keeps them forever. */
+  tombstoneTimeoutMs(leftIngestersMs: number, obsoleteEntriesMs: number): number
+  /** Returns the time against which the timestamps of a saved value are checked for plausibility. */
+  restoreTime(wallNow: UnixMs, savedAt: UnixMs): UnixMs
+  /** Returns a change in the form in which later changes can be coalesced with it, if they can. */
+  coalescible(current: StoredValue, change: unknown): ChangedPart | undefined
+}
+
+export interface TypeRules extends OrderingRules {
+  readonly type: AnyValueType
+  /** The removals that the deletion log records: none, those of whole keys, or also those of parts of a value. */
+  readonly logs: 'nothing' | 'keys' | 'parts'
+  /** Whether edits are known to be stamped after the deletions in their `MergeContext`. */
+  readonly usesMergeContext: boolean
+  /** Whether decoding is known to be fast and lossless, so that a state can be dropped in favor of its encoding. */
+  readonly isPackable: boolean
+  /** The class of the states, if it is a built-in one. */
+  readonly stateClass: (abstract new () => object) | undefined
+  readonly traits: MergeTraits<unknown>
+  /** Encodes a state for a caller that copies the result immediately. */
+  encodeBorrowed(state: unknown): Uint8Array
+}
+
+/** The part of an entry that the rules depend on. */
+export interface StoredValue {
+  readonly type: AnyValueType
+  readonly rules: TypeRules
+  readonly state: unknown
+  readonly deleted: boolean
+  readonly deletedAt: UnixMs
+}
+
+/** The clock readings used while handling one input. */
+export interface Times {
+  /** The local wall clock, for expiry. */
+  readonly wallNow: UnixMs
+  /** The time used for timestamps and for the age of tombstones. */
+  readonly orderNow: UnixMs
+  /**
+   * The reference for rejecting future timestamps. It is earlier than `wallNow` only if the local clock is clearly
+   * wrong, so that peers with slow clocks cannot invalidate stored data.
+   */
+  readonly plausibleNow: UnixMs
+}
+
+export const timesAt = (wallNow: UnixMs): Times => ({ wallNow, orderNow: wallNow, plausibleNow: wallNow })
+
+/** A state to merge into a key. */
+export interface Incoming {
+  readonly type: AnyValueType
+  /** The whole value, or only a change. */
+  readonly state: unknown
+  /** In `replace` mode, used by local edits, stored parts that are missing from `state` are removed. */
+  readonly mode: 'merge' | 'replace'
+  /** The writer of a local edit. */
+  readonly writer: string | undefined
+  readonly deleted: boolean
+  /** When the key was deleted; 0 if it was not. */
+  readonly deletedAt: UnixMs
+  /** The known deletions of the key. Set for a local edit of a type with `writtenAfter`. */
+  readonly known?: Known | undefined
+}
+
+/** The deletions of a key that are recorded outside its entry. A local edit gets a later timestamp than all of them. */
+export interface Known extends KnownDeletions {
+  /** The edit's timestamp must be later than this time. */
+  readonly afterMs: number
+}
+
+/** The reason why a merge changed nothing. */
+export type NoMerge = 'unchanged' | 'type-mismatch' | 'deleted'
+
+/** The merged value and deletion status of a key. */
+export interface Joined {
+  readonly type: AnyValueType
+  readonly state: unknown
+  /** The delta of the value, or `undefined` if it did not change. */
+  readonly change: unknown
+  /** Tombstones for the parts that a key deletion removed. Other members derive them from the deletion time. */
+  readonly removed: unknown
+  readonly deleted: boolean
+  readonly deletedAt: UnixMs
+  readonly isDeletionNew: boolean
+}

@@ -1,0 +1,254 @@
+/** Connects a store to its cluster: passes what arrives to the state machine, and its changes to their routes. */
+
+import type { Driver } from '@hearsay/runtime'
+import { watchClockJumps } from '@hearsay/runtime/internal'
+import type { KvBroadcast, KvDelegate, KvHost, KvPeers } from '../contract/delegate.ts'
+import type { KvStoreOptions } from '../contract/options.ts'
+import { remediesOf } from '../contract/remedies.ts'
+import type { KvSystem } from '../contract/system.ts'
+import { FullStateFallback } from '../gossip/full-state-fallback.ts'
+import { SentChanges } from '../gossip/queue.ts'
+import { DirectReplicator } from '../peers/direct-replicator.ts'
+import { Propagations } from '../peers/propagation.ts'
+import { MAX_SENT_STATE_BYTES } from '../replication/capacity.ts'
+import { prependedLogBytes, prependLog } from '../replication/codec.ts'
+import { EMPTY_LOG } from '../replication/deletion-log.ts'
+import type { KvEffect, KvInput } from '../replication/inputs-effects.ts'
+import { isAccepted } from '../replication/inputs-effects.ts'
+import type { LogMergeTarget } from '../replication/log-merge.ts'
+import { mergeLogInSteps } from '../replication/log-merge.ts'
+import type { KvMachine } from '../replication/machine.ts'
+import { LOG_PAIR } from '../replication/stale-data.ts'
+import type { MessageHistory } from '../telemetry/message-history.ts'
+import type { Counters } from '../telemetry/metrics.ts'
+import { register } from '../values/register.ts'
+import { EncodeAhead } from './encode-ahead.ts'
+import type { QueuedPair } from './pair-queue.ts'
+import { PairQueue } from './pair-queue.ts'
+import { DEFAULT_MERGE_SLICE_MS, Receiver } from './receiver.ts'
+import type { KvRejection } from './subscribers.ts'
+
+/**
+ * Deletion log size above which a full state is sent uncompressed. LZW takes about 20 ms per MiB on each side, and the
+ * log consists mostly of incompressible hashes.
+ */
+const LARGE_LOG_BYTES = 512 * 1024
+
+/** The parts of a store that its {@link ClusterLink} depends on. */
+export interface LinkedStore {
+  readonly settings: KvStoreOptions
+  readonly system: KvSystem
+  readonly machine: KvMachine
+  readonly driver: Driver<KvInput, KvEffect>
+  readonly counters: Counters
+  readonly history: MessageHistory
+  readonly closing: AbortSignal
+  readonly reject: (rejection: KvRejection) => void
+}
+
+export class ClusterLink {
+  readonly pairs: PairQueue
+  readonly receiver: Receiver
+  readonly sent: SentChanges
+  readonly propagations: Propagations
+  /** Direct replication, or `undefined` if the host offers no connections to other stores. */
+  peers: DirectReplicator | undefined
+  isQuiesced = false
+  readonly #store: LinkedStore
+  readonly #fullStateFallback: FullStateFallback
+  readonly #encodeAhead: EncodeAhead
+  #stopWatchingClock: (() => void) | undefined
+
+  constructor(store: LinkedStore) {
+    const { settings, system, machine } = store
+    this.#store = store
+    this.sent = new SentChanges(this.#store.counters, settings.maxGossipedBytes ?? Number.POSITIVE_INFINITY)
+    this.#fullStateFallback = new FullStateFallback({
+      system,
+      stateBytes: () => machine.stateBytes,
+      sent: this.sent,
+      isReached: (member) => this.peers?.isReplicatedDirectly(member) ?? false,
+    })
+    this.sent.onWaiting = () => this.#fullStateFallback.changeWaits()
+    this.propagations = new Propagations(system, remediesOf(settings))
+    this.pairs = new PairQueue(settings.inboxPairsPerKey)
+    const sliceMs = settings.mergeSliceMs ?? DEFAULT_MERGE_SLICE_MS
+    this.#encodeAhead = new EncodeAhead({ system, sliceMs, encode: () => machine.encodeInSteps() })
+    this.receiver = new Receiver(this.pairs, {
+      system,
+      counters: this.#store.counters,
+      sliceMs,
+      reading: (pair) => machine.reading(pair),
+      // Gossip delivers most changes several times. Duplicates are needed for the history, and to confirm propagation.
+      mayRepeat: (key) => !this.#store.history.isOn && !this.propagations.isWaitedFor(key),
+      merge: (batch) => this.#merge(batch),
+      mergeLog: (log, onChanged) => this.#mergeRemoteLog(machine.staleData.log.withoutKnown(log), onChanged),
+      reject: store.reject,
+    })
+  }
+
+  delegate(): Required<KvDelegate> {
+    const propagations = this.propagations
+    return {
+      attach: (host) => {
+        this.sent.host = host
+        propagations.host = host
+        if (host.peers) this.#connect(host, host.peers)
+      },
+      onPeerMessage: (payload, member) => {
+        if (!this.#store.closing.aborted) this.peers?.received(payload, member)
+      },
+      peersChanged: () => this.peers?.membersChanged(),
+      keepsUp: (member) => this.peers?.isReplicatedDirectly(member) ?? false,
+      // The push/pulls of a handover are joins, which would omit a state that was exchanged recently.
+      needsState: () => this.peers?.isHandingOver || this.#store.machine.staleData.isWithheld(this.#store.system.now()),
+      onMessage: (payload, { member }) => {
+        if (!this.#store.closing.aborted) this.receiver.broadcast(payload, member && propagations.processOf(member))
+      },
+      localState: (join) => (this.#store.closing.aborted ? new Uint8Array(0) : this.#localState(join)),
+      isIncompressible: (state) => prependedLogBytes(state, LOG_PAIR) > LARGE_LOG_BYTES,
+      mergeRemoteState: (state, _join, { member }) => {
+        if (this.#store.closing.aborted) return
+        if (member) {
+          this.sent.answered(member)
+          this.peers?.pushPullAnswered(member, state)
+        }
+        this.peers?.stateArrived(member)
+        const process = member && propagations.processOf(member)
+        this.receiver.fullState(state, process, process ? propagations.answered(process) : undefined)
+      },
+    }
+  }
+
+  close(): void {
+    this.#fullStateFallback.close()
+    this.peers?.close()
+    this.#stopWatchingClock?.()
+    this.receiver.close()
+    this.#encodeAhead.close()
+    this.propagations.close(this.#store.closing.reason)
+  }
+
+  #localState(join: boolean): Uint8Array {
+    const isWithheld = this.#store.machine.staleData.isWithheld(this.#store.system.now())
+    const state = this.#store.machine.fullState(() => this.#store.counters.messagesToBroadcastDropped++, isWithheld)
+    this.#store.counters.statePulls++
+    this.#store.counters.statePullsBytes += state.length
+    if (this.#store.history.isOn)
+      this.#store.history.sentState(this.#store.machine.sendable(), this.#store.system.wallNow())
+    // Anti-entropy keeps the deletion logs of connected members in sync, so only a joining member needs the whole log.
+    return !isWithheld && (join || this.peers === undefined) ? this.#withLog(state) : state
+  }
+
+  /**
+   * Prepends the deletion log, so that it takes effect before the values are merged. If it does not fit, anti-entropy
+   * delivers it.
+   */
+  #withLog(state: Uint8Array): Uint8Array {
+    const { maySend, maxStateBytes = MAX_SENT_STATE_BYTES } = this.#store.settings
+    const { log } = this.#store.machine.staleData
+    if (log.isEmpty || maySend?.(register.codecId) === false) return state
+    const both = prependLog(state, LOG_PAIR, log.chunks())
+    return both.length > maxStateBytes ? state : both
+  }
+
+  *#mergeRemoteLog(encoded: Uint8Array, onChanged: LogMergeTarget['onChanged']): Generator<void, void> {
+    yield* this.mergeLog(
+      encoded,
+      (log, places) => this.#store.driver.handle({ kind: 'remote-log', log, places }),
+      onChanged,
+    )
+    this.#store.driver.handle({ kind: 'remote-log', log: EMPTY_LOG })
+  }
+
+  mergeLog(
+    encoded: Uint8Array,
+    mergePart: LogMergeTarget['mergePart'],
+    onChanged: LogMergeTarget['onChanged'] = (keys) => this.receiver.applyLog(keys),
+  ): Generator<void, void> {
+    const machine = this.#store.machine
+    return mergeLogInSteps(encoded, {
+      log: machine.staleData.log,
+      entries: () => machine.entries(),
+      mergePart,
+      onChanged,
+    })
+  }
+
+  #connect(host: KvHost, peers: KvPeers): void {
+    const machine = this.#store.machine
+    const { maySend = () => true } = this.#store.settings
+    const store = {
+      digests: machine.digests,
+      entries: () => machine.entries(),
+      log: machine.staleData.log,
+      types: () => machine.types().filter((type) => maySend(type.codecId)),
+    }
+    this.peers = new DirectReplicator({
+      host,
+      peers,
+      system: this.#store.system,
+      sliceMs: this.#store.settings.mergeSliceMs ?? DEFAULT_MERGE_SLICE_MS,
+      counters: this.#store.counters,
+      store,
+      maySend: (codecId) => !this.isQuiesced && maySend(codecId),
+      merge: ({ pairs, isWhole, isRouted }, name, onMerged) => {
+        const source = isWhole ? 'repair' : isRouted ? 'routed' : 'unrouted'
+        this.receiver.pairs(pairs, { source, member: this.propagations.processOf(name), onMerged })
+      },
+      mergeLog: (log) => (log ? this.receiver.log(log) : this.#store.driver.handle({ kind: 'remote-log', log })),
+      idle: () => this.receiver.idle(),
+      gossip: (item) => this.sent.send(item),
+      isGossipSaturated: () => this.sent.isSaturated,
+    })
+    this.propagations.peers = this.peers
+    // Watch for clock jumps, so that even an idle store refetches the values that it rejected while its clock was
+    // wrong.
+    this.#stopWatchingClock = watchClockJumps(this.#store.system, () => this.#store.driver.input({ kind: 'deadline' }))
+  }
+
+  /** See {@link ReceiverOptions.merge}. */
+  #merge(batch: readonly QueuedPair[]): readonly QueuedPair[] {
+    const { driver, history, system } = this.#store
+    const pairs: QueuedPair[] = []
+    for (const item of batch) {
+      if (item.source === 'unrouted' && item.message) this.peers?.dissemination.receivedByGossip(item.message)
+      if (item.appliesLog) driver.handle({ kind: 'apply-log', key: item.pair.key })
+      else pairs.push(item)
+    }
+    if (pairs.length === 0) return []
+    const effects = driver.handle({ kind: 'remote-pairs', pairs })
+    const rejected: QueuedPair[] = []
+    let next = 0
+    for (const item of pairs) {
+      const first = next
+      let effect: KvEffect
+      do {
+        effect = effects[next++]!
+        if (effect.kind === 'correction') this.#correct(item.member, effect.codecId, effect.item)
+        else if (effect.kind === 'implausible') rejected.push(item)
+      } while (effect.kind !== 'received' || effect.channel !== item.channel)
+      if (!isAccepted(effect.outcome)) rejected.push(item)
+      if (history.isOn && !item.isPart) history.received(item, effects.slice(first, next), system.wallNow())
+    }
+    return rejected
+  }
+
+  #correct(process: string | undefined, codecId: string, item: KvBroadcast): void {
+    if (this.peers) this.peers.correct(process && this.propagations.memberOf(process), codecId, item)
+    else this.sent.send(item)
+  }
+
+  perform(effect: KvEffect): void {
+    if (effect.kind === 'broadcast') {
+      if (this.peers) this.peers.dissemination.disseminate(effect.item, effect.source)
+      else this.sent.send(effect.item)
+      // Without a host, no full state is ever requested.
+      if (this.sent.host && this.#store.machine.isLarge) this.#encodeAhead.changed()
+      if (this.#store.history.isOn) this.#store.history.sent(effect.item, this.#store.system.wallNow())
+    } else if (effect.kind === 'log-changed') this.receiver.applyLog(effect.keys)
+    else if (effect.kind === 'clock-stepped') this.peers?.clockStepped()
+    else if (effect.kind === 'received' && effect.report && this.propagations.isWaitedFor(effect.key))
+      this.propagations.check(effect.report)
+  }
+}

@@ -1,0 +1,28 @@
+/** Finds the watchers of a key without visiting those of other keys. */
+export class WatcherIndex<Watcher> {
+  readonly all = new Set<Watcher>()
+  /** Watchers by the number of leading characters that they compare, which is `Infinity` for a key, and by name. */
+  readonly #byLength = new Map<number, Map<string, Set<Watcher>>>()
+
+  /** Returns a function that removes the watcher. */
+  add(name: string, isPrefix: boolean, watcher: Watcher): () => void {
+    const length = isPrefix ? name.length : Number.POSITIVE_INFINITY
+    const byName = this.#byLength.get(length) ?? new Map<string, Set<Watcher>>()
+    const watchers = byName.get(name) ?? new Set<Watcher>()
+    this.#byLength.set(length, byName.set(name, watchers.add(watcher)))
+    this.all.add(watcher)
+    return () => {
+      if (!this.all.delete(watcher)) return
+      watchers.delete(watcher)
+      if (watchers.size === 0) byName.delete(name)
+      if (byName.size === 0) this.#byLength.delete(length)
+    }
+  }
+
+  of(key: string): Watcher[] {
+    const found: Watcher[] = []
+    for (const [length, byName] of this.#byLength)
+      for (const watcher of byName.get(key.slice(0, length)) ?? []) found.push(watcher)
+    return found
+  }
+}

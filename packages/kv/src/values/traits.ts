@@ -1,0 +1,19 @@
+/** What a built-in value type supplies to the store beyond the `ValueType` contract. */
+import type { ValueType } from '../contract/value-type.ts'
+
+/** The rules that follow from a type's merge function. */
+export interface MergeTraits<State> {
+  /** Set if a removal covers only observed writes, so that its log record is valid whatever its timestamp. */
+  readonly removesObserved?: true
+  /** Set if a writer's later edits inherit the expiry of earlier ones, which a wrong clock may have set. */
+  readonly inheritsExpiry?: true
+  /** Returns the parts of `visible` that must accompany tombstones, which alone would hide them on a peer. */
+  replacementsFor?(visible: State, tombstones: State): State
+  /** Keeps a state from being garbage collected while the application references only the value inside it. */
+  anchor?(state: State): void
+}
+
+export interface BuiltIn<State> extends MergeTraits<State> {
+  readonly type: ValueType<State>
+  readonly stateClass: abstract new () => object
+}
