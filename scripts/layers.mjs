@@ -69,7 +69,18 @@ const layers = {
  * from the files directly in `src`. Of those, only the entry points may import from a folder.
  */
 const folders = {
-  'packages/kv': ['contract', 'values', 'rules', 'replication', 'telemetry', 'gossip', 'peers', 'store', 'clients', 'node'],
+  'packages/kv': [
+    'contract',
+    'values',
+    'rules',
+    'replication',
+    'telemetry',
+    'gossip',
+    'peers',
+    'store',
+    'clients',
+    'node',
+  ],
   'packages/messaging': ['wire', 'telemetry', 'sessions', 'calls', 'clocks', 'topics', 'presence', 'node'],
 }
 const isEntryPoint = (file) => /\/src\/(index|internal|contract|laws|deprecated)\.ts$/.test(file)
