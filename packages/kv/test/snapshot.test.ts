@@ -220,13 +220,38 @@ describe('a snapshot older than the tombstone retention, of a type that the dele
     expect(names(next)).toEqual(['stays', 'goes'])
   })
 
-  it('is not used for a key that a peer sends, so removed entries are not resurrected', async () => {
+  it('does not resurrect an entry whose tombstone a peer still has', async () => {
     const { system, b, back, tell } = await old()
     await tell(b, back)
-    expect(names(back)).toEqual(['stays', 'new'])
     expect(back.hints()).toEqual([])
     await system.advance(GRACE_MS)
     expect(names(back)).toEqual(['stays', 'new'])
+  })
+
+  it('is merged with the value that a peer sends, with a warning that removed entries may be back', async () => {
+    const { system, make, b, bytes, tell } = await old()
+    await system.advance(2 * TOMBSTONES_MS)
+    const warnings: unknown[] = []
+    const back = make({ logger: { warn: (_: string, fields: unknown) => warnings.push(fields) } })
+    back.restore(bytes)
+    await tell(b, back)
+    expect(names(back).sort()).toEqual(['goes', 'new', 'stays'])
+    expect(back.hints()).toEqual([])
+    expect(warnings).toMatchObject([{ key: 'k', code: 'HEARSAY_DELETIONS_UNKNOWN' }])
+  })
+
+  it('is replaced by the value that a peer sends if it is a ring', async () => {
+    const ring = { ...unlogged, codecId: 'ringDesc' }
+    const { system, make, tell } = stores([ring])
+    const [a, b, back] = [make(), make(), make()]
+    await a.update('k', ring, (map) => map.set('former', 1))
+    const bytes = a.snapshot()
+    await system.advance(TOMBSTONES_MS + 1)
+    await b.update('k', ring, (map) => map.set('current', 1))
+    back.restore(bytes)
+    await tell(b, back)
+    await system.advance(GRACE_MS)
+    expect([...back.get('k', ring)!]).toEqual([['current', 1]])
   })
 
   it('is merged if no peer has sent the key within the grace period', async () => {

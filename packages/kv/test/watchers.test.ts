@@ -98,13 +98,13 @@ describe('watching a key', () => {
     expect(await pending(watch.next())).toBe('waiting')
   })
 
-  it('skips a change whose key was purged in the meantime', async () => {
+  it('reports a deletion whose key was purged in the meantime', async () => {
     const peer = new StorePeer({ obsoleteEntriesTimeoutMs: 1000 })
     await set(peer, 'k', 'a', 1)
     const watch = peer.store.watch('k')
     await peer.store.delete('k')
     await peer.system.advance(3000)
-    expect(await pending(watch.next())).toBe('waiting')
+    expect((await watch.next()).value).toMatchObject({ key: 'k', deleted: true, value: { size: 0 } })
   })
 })
 

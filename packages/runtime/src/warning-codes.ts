@@ -87,10 +87,20 @@ export type WarningCode =
    */
   | 'HEARSAY_DATA_DIR_TAKEN'
   /**
-   * Deleted data may reappear, because the deletion log has overflowed or a member runs a release without one. Fix:
-   * delete the data again. Empty any `dataDir` older than `logBeginsAt` before using it.
+   * Deleted data may reappear, because the deletion log has overflowed, does not cover a custom type, or a member runs
+   * a release without one. Fix: delete the data again. Empty any `dataDir` older than `logBeginsAt` before using it.
    */
   | 'HEARSAY_DELETIONS_UNKNOWN'
+  /**
+   * A prefix watcher missed changes, because more keys were waiting for it than its buffer holds. Fix: read the watch
+   * faster, close it if it is unused, or raise `watchPrefixBufferSize`.
+   */
+  | 'HEARSAY_CHANGES_DROPPED'
+  /**
+   * A deleted key of a type without `writtenAfter` was written, and the write will be purged with the key. Fix: write
+   * it again after the purge. To empty such a value, remove its entries instead of deleting the key.
+   */
+  | 'HEARSAY_WRITE_TO_DELETED_KEY'
   /**
    * A `deletions-*.log` in `dataDir` is missing, or was corrupt and has been renamed. The values are intact, and other
    * running members still have the deletion log. Fix: check the disk, and copy or restore `dataDir` only as a whole.

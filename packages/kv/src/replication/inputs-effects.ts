@@ -179,6 +179,8 @@ export type KvEffect =
   | { readonly kind: 'deletions-unknown'; readonly reason: UnknownDeletions; readonly horizonMs: number }
   /** The wall clock or the cluster's time has stepped, so values that were rejected or had expired may be valid now. */
   | { readonly kind: 'clock-stepped'; readonly setBackMs: number }
+  /** A stale saved value has added entries to a peer's value, which may have been removed since. */
+  | { readonly kind: 'hint-merged'; readonly key: string }
   | { readonly kind: 'purged'; readonly key: string }
   /** A type threw when a value expired. */
   | { readonly kind: 'type-failed'; readonly failure: KvTypeFailure }

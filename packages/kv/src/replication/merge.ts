@@ -18,7 +18,10 @@ export interface Merge {
   readonly change: unknown
   /** Names of the parts that differ. */
   readonly names: readonly string[]
-  /** The delta for watchers, which also has tombstones for the parts that a key deletion removed. */
+  /**
+   * The delta for watchers, which also has tombstones for the parts that a key deletion removed. It is `undefined` if
+   * the merge only renewed timestamps.
+   */
   readonly watcherChange: unknown
   readonly tombstones: TombstoneCount | undefined
 }
@@ -48,27 +51,34 @@ export function mergeEntry(
     changed.length === 0 || limit === undefined ? joined.change : type.dropTombstones(joined.change, limit).state
   const recentNames = changed.length === 0 ? [] : recent === joined.change ? changed : type.names(recent)
 
-  const version = (current?.version ?? 0) + 1 // mutant: raise-version
+  // Watchers must learn of a removal even if its tombstone is too old to be kept or replicated.
+  const isShrunk = recent !== joined.change && current !== undefined && hides(type, current, joined.change)
+  if (recentNames.length === 0 && !isDeletionNew && !isShrunk) return 'unchanged'
+  // When only the deletion is new, other members need the whole value with it.
+  const isWhole = recentNames.length === 0 && isDeletionNew
+  const change = isWhole ? state : recent
+  const delta = isShrunk && !isWhole ? joined.change : change
+  const full = removed === undefined ? delta : isWhole ? removed : mergeAt(type, removed, delta, times).state
+  const names = removed === undefined && !isWhole ? recentNames : type.names(full)
+  const withoutRewrites = !isDeletionNew && current?.type === type && current.rules.traits.withoutRewrites
+  const watcherChange = withoutRewrites ? withoutRewrites(full, current.state) : full
+
+  const raised = (current?.version ?? 0) + 1 // mutant: raise-version
+  const { version, updatedAt } =
+    current && watcherChange === undefined ? current : { version: raised, updatedAt: wallNow }
   // A new key starts as expired, so that it stays hidden if it has only tombstones.
   const isExpired = current?.isExpired ?? !deleted
-  const entry = new Entry({ key, type, state, version, deleted, deletedAt, updatedAt: wallNow, isExpired })
-  if (recentNames.length === 0 && !isDeletionNew) {
-    if (current === undefined || !hides(type, current, joined.change)) return 'unchanged'
-    return { outcome: 'shrunk', entry, change: joined.change, names: changed, watcherChange: joined.change, tombstones }
-  }
-  // When only the deletion is new, other members need the whole value with it.
-  const isWhole = recentNames.length === 0
-  const change = isWhole ? state : recent
-  const watcherChange = removed === undefined ? change : isWhole ? removed : mergeAt(type, removed, recent, times).state
-  const names = removed === undefined && !isWhole ? recentNames : type.names(watcherChange)
-  return { outcome: 'stored', entry, change, names, watcherChange, tombstones }
+  const entry = new Entry({ key, type, state, version, deleted, deletedAt, updatedAt, isExpired })
+  return recentNames.length > 0 || isWhole
+    ? { outcome: 'stored', entry, change, names, watcherChange, tombstones }
+    : { outcome: 'shrunk', entry, change: delta, names: changed, watcherChange, tombstones }
 }
 
 /** Returns the time before which tombstones are dropped, or `undefined` if they are kept forever. */
 const tombstoneLimit = (wallNow: UnixMs, timeoutMs: number): UnixMs | undefined =>
   timeoutMs > 0 ? asUnixMs(wallNow - timeoutMs) : undefined // mutant: tombstone-limit
 
-/** Whether `change`, which consists only of tombstones past their retention, removes visible data from `current`. */
+/** Whether `change` concerns a visible part of `current`. */
 function hides(type: AnyValueType, current: Entry, change: unknown): boolean {
   const seen = new Set(type.names(current.visible))
   return type.names(change).some((name) => seen.has(name))

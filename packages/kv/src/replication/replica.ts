@@ -168,8 +168,9 @@ export class Replica {
       if (received === undefined) return { outcome: 'encode-failed', cause }
       this.effects.push({ kind: 'broadcast-dropped', key, cause })
     }
-    const { entry, names, change, outcome } = merged
-    const refusal = payload && !received ? this.#capacity.admitEdit(merged, payload.length) : undefined
+    const { entry, names, change, outcome, watcherChange } = merged
+    const isRewrite = watcherChange === undefined
+    const refusal = payload && !received && !isRewrite ? this.#capacity.admitEdit(merged, payload.length) : undefined
     if (refusal) return refusal
     if (payload && received && this.entries.canEvict) this.#capacity.makeRoom(entry, payload.length)
     if (!received) this.record(merged, current)
@@ -182,7 +183,8 @@ export class Replica {
       const item = { key, names, version, class: broadcastClass, payload, part } // mutant: spread-change
       this.effects.push({ kind: 'broadcast', item, source: received ? (received.source ?? 'unrouted') : 'local' })
     }
-    return { outcome, change }
+    if (isRewrite && !received) return { outcome: 'unchanged' }
+    return { outcome, change: incoming.deleted ? change : watcherChange }
   }
 
   /** Computes the merged entry without storing it. Propagates errors from the value type. */
@@ -240,7 +242,9 @@ export class Replica {
 
   store({ entry, tombstones, watcherChange }: Merge, origin: ChangeOrigin, addedBytes: number): void {
     this.entries.set(entry, tombstones, addedBytes, this.now, this.wallNow)
-    this.#notify(entry, watcherChange, origin)
+    // After a rewrite, the new state carries the decoded values that the application may hold.
+    if (watcherChange === undefined) this.entries.decoded.read(entry)
+    else this.#notify(entry, watcherChange, origin)
   }
 
   /** Whether the change of a merge is replicated. */

@@ -2,6 +2,7 @@
 
 import type { UnixMs } from '../contract/system.ts'
 import { asUnixMs } from '../contract/system.ts'
+import { hasRemovableParts } from '../rules/states.ts'
 import type { NoMerge, TypeRules } from '../rules/type-rules.ts'
 import type { KvPair } from './codec.ts'
 import { pairBytes, valueBytes } from './codec.ts'
@@ -47,9 +48,19 @@ export class Restorer {
     for (const pair of this.unmerged.takeHints(key)) this.#restore(pair)
   }
 
-  /** Called when a peer's value of a key has been stored. */
+  /** Called when a peer's value of a key has been stored. That peer may be just as stale, so hints are merged too. */
   peerHas(key: string): void {
-    this.unmerged.takeHints(key)
+    const replica = this.#replica
+    for (const pair of this.unmerged.takeHints(key)) {
+      const rules = replica.types.get(pair.codecId)
+      // A sticky deletion this old would remove whatever has been written since its purge.
+      if (rules?.isSoftState || (pair.deleted && rules?.isDeletionSticky)) continue
+      const before = replica.entry(key)
+      this.#restore(pair)
+      const after = replica.entry(key)!
+      if (after !== before && hasRemovableParts(after.type, after.state, replica.wallNow))
+        replica.effects.push({ kind: 'hint-merged', key })
+    }
   }
 
   /** Merges a pair without replicating it. A pair that cannot be merged is kept for the next snapshot. */

@@ -73,7 +73,7 @@ export type SavedPair = KvPair & { readonly savedAtMs: UnixMs }
 /**
  * The unmerged pairs of a snapshot. A snapshot older than the tombstone retention would resurrect entries removed
  * since, unless the deletion log covers their type. Pairs of other types, such as rings, are therefore kept as hints
- * until the key is written locally or the grace period ends without a peer sending it.
+ * until the key is written or received, or the grace period ends.
  *
  * Pairs whose type is undeclared or fails to decode them are kept as well. The next snapshot includes them, so that
  * starting without a type loses no data.
@@ -81,8 +81,8 @@ export type SavedPair = KvPair & { readonly savedAtMs: UnixMs }
 export class SnapshotPairs {
   /** Hints by key. Values of several types may have been saved for one key. */
   readonly #hints = new Map<string, readonly SavedPair[]>()
-  /** Pairs that cannot be merged, by codec id and key. */
-  readonly #kept = new Map<string, SavedPair>()
+  /** Pairs that cannot be merged, possibly several of one key and type. */
+  #kept: SavedPair[] = []
   /** Monotonic time at which the remaining pairs of a stale snapshot are merged. */
   useAt: number | undefined
   readonly #maxAgeMs: number
@@ -104,7 +104,7 @@ export class SnapshotPairs {
 
   /** All unmerged pairs, for the next snapshot. */
   get all(): readonly SavedPair[] {
-    return [...this.#kept.values(), ...this.hints]
+    return [...this.#kept, ...this.hints]
   }
 
   /**
@@ -147,14 +147,14 @@ export class SnapshotPairs {
 
   /** Keeps a pair that cannot be merged in this process, or not until its type is declared. */
   keep(pair: SavedPair): void {
-    this.#kept.set(`${pair.codecId.length} ${pair.codecId}${pair.key}`, pair)
+    this.#kept.push(pair)
   }
 
   /** Removes and returns the kept pairs of a type that is declared now. */
   takeCodec(codecId: string): readonly SavedPair[] {
-    const taken = [...this.#kept].filter(([, pair]) => pair.codecId === codecId)
-    for (const [name] of taken) this.#kept.delete(name)
-    return taken.map(([, pair]) => pair)
+    const taken = this.#kept.filter((pair) => pair.codecId === codecId)
+    this.#kept = this.#kept.filter((pair) => pair.codecId !== codecId)
+    return taken
   }
 
   /** Removes and returns the hints of a key, or all hints. */

@@ -7,6 +7,9 @@ import { sticky } from './sticky.ts'
 import { timestamped } from './timestamped.ts'
 import type { TypeRules } from './type-rules.ts'
 
+/** The codecs of dskit and Mimir, whose entries are heartbeats. */
+const SOFT_STATE_CODECS: readonly string[] = ['ringDesc', 'partitionRingDesc', 'replicaDesc', 'propagationDelayTracker']
+
 const resolved = new WeakMap<AnyValueType, TypeRules>()
 
 /** Returns the rules of a type. They are resolved by the first call, when the type is declared. */
@@ -35,6 +38,7 @@ function resolve(type: AnyValueType): TypeRules {
     logs: !type.writtenAfter ? 'nothing' : logsParts ? 'parts' : 'keys',
     usesMergeContext: origin('merge', 'replace') !== undefined,
     isPackable,
+    isSoftState: SOFT_STATE_CODECS.includes(type.codecId),
     stateClass: origin('empty')?.stateClass,
     traits: origin('merge') ?? {},
     encodeBorrowed: (isPackable && type.encodePooled) || ((state) => type.encode(state)),

@@ -1,4 +1,6 @@
 /** Operations on the states of any value type. */
+
+import type { UnixMs } from '../contract/system.ts'
 import type { AnyValueType, Merged } from '../contract/value-type.ts'
 import type { Times } from './type-rules.ts'
 
@@ -21,3 +23,12 @@ export const isEmpty = (type: AnyValueType, state: unknown): boolean =>
 /** Merges a state that already has timestamps, as opposed to a local edit. */
 export const mergeAt = (type: AnyValueType, base: unknown, state: unknown, times: Times): Merged<unknown> =>
   type.merge(base, state, times.plausibleNow, undefined, { expiryNow: times.wallNow, stampMs: times.orderNow })
+
+/** Whether an edit can remove parts of a state, as opposed to a grow-only one. */
+export function hasRemovableParts(type: AnyValueType, state: unknown, wallNow: UnixMs): boolean {
+  try {
+    return type.replace(state, type.empty(), wallNow).change !== undefined
+  } catch {
+    return true
+  }
+}

@@ -49,6 +49,8 @@ export interface TypeRules extends OrderingRules {
   readonly usesMergeContext: boolean
   /** Whether decoding is known to be fast and lossless, so that a state can be dropped in favor of its encoding. */
   readonly isPackable: boolean
+  /** Whether running members keep rewriting their entries, so that an old copy can only add those of former ones. */
+  readonly isSoftState: boolean
   /** The class of the states, if it is a built-in one. */
   readonly stateClass: (abstract new () => object) | undefined
   readonly traits: MergeTraits<unknown>

@@ -13,11 +13,14 @@ import { type KvSystem, sleep } from '../contract/system.ts'
 import type { AnyValueType, ValueType } from '../contract/value-type.ts'
 import type { Entry } from '../replication/entry.ts'
 import type { KvEffect, KvInput, KvOutcome } from '../replication/inputs-effects.ts'
+import { isAccepted } from '../replication/inputs-effects.ts'
 import type { KvMachine } from '../replication/machine.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { Counters } from '../telemetry/metrics.ts'
-import { checkingEdits } from '../values/unused-edits.ts'
+import { withRewrites } from '../values/rewrites.ts'
+import { checkingEdits, forgetUnlessInUse } from '../values/unused-edits.ts'
 import { RetryQueues } from './retry-queues.ts'
+import type { WarnOfKey } from './warnings.ts'
 
 /** Default number of attempts for `cas`, as in dskit. */
 export const DEFAULT_CAS_ATTEMPTS = 10
@@ -93,8 +96,7 @@ export interface EditedStore {
   /** Aborts when the store stops accepting writes. */
   readonly closing: AbortSignal
   readonly handle: (input: KvInput) => readonly KvEffect[]
-  /** Called when an update function created a new value, but neither returned nor read it. */
-  readonly onUnusedEdit: (key: string) => void
+  readonly warn: WarnOfKey
 }
 
 type Settled = Extract<KvEffect, { readonly kind: 'settled' }>
@@ -162,8 +164,10 @@ export class Edits {
     return this.#compareAndSet({ key, type, decide, attempts, options, isUpdate: false })
   }
 
-  mergeIn<State>(key: string, type: ValueType<State>, state: State): UpdateResult {
+  mergeIn<State>(key: string, type: ValueType<State>, given: State): UpdateResult {
     this.#assertWritable(key, type)
+    const state = withRewrites(given)
+    forgetUnlessInUse(given)
     const { codecId } = type
     assertNotDeleted(key, this.#store.machine.entry(key))
     return resultOf(this.#settle({ kind: 'write', mode: 'merge', key, codecId, state, expectedVersion: 0 }), codecId, 1)
@@ -188,7 +192,7 @@ export class Edits {
     fn: (input: Input) => Output | Promise<Output>,
     input: Input,
   ): Output | Promise<Output> {
-    return checkingEdits(fn, input, rulesOf(type).stateClass ? () => this.#store.onUnusedEdit(key) : undefined)
+    return checkingEdits(fn, input, rulesOf(type).stateClass ? () => this.#store.warn('unused-edit', key) : undefined)
   }
 
   #compareAndSet<State>(edit: CasEdit<State>): Awaitable<UpdateResult> {
@@ -301,7 +305,11 @@ export class Edits {
       assertCompatibleState(declared, input.state)
       assertStateClass(input.key, declared, input.state)
     }
-    return this.#store.handle(input).findLast(isSettled)!
+    const settled = this.#store.handle(input).findLast(isSettled)!
+    const { key, outcome, entry } = settled
+    if (input.kind === 'write' && isAccepted(outcome) && entry?.deleted && !entry.isGone)
+      this.#store.warn('write-to-deleted-key', key)
+    return settled
   }
 
   #assertWritable(key: string, type: AnyValueType): void {
@@ -409,10 +417,14 @@ function assertValidKey(key: unknown): void {
 
 /**
  * Normalizes a key to the form that other members decode: a lone surrogate becomes U+FFFD. U+DC80 to U+DCFF are kept,
- * because they represent the non-UTF-8 bytes of a Go peer's key. A non-string is returned unchanged, for the caller to
- * reject.
+ * because they represent the non-UTF-8 bytes of a Go peer's key. Throws KEY_EMPTY for a key definition. Any other
+ * non-string is returned unchanged, for the caller to reject.
  */
-export const storedKey = (key: string): string => (typeof key === 'string' ? asReceived(key) : key)
+export function storedKey(key: string): string {
+  if (typeof key === 'string') return asReceived(key)
+  if (typeof Object(key).for !== 'function') return key
+  throw new KvError('KEY_EMPTY', 'the key must be a string. For the result of defineKey(), use kv.key(definition)')
+}
 
 /** Creates the error for a local edit that the store rejected. */
 function writeError(key: string, codecId: string, outcome: KvOutcome, cause: unknown): KvError {

@@ -47,7 +47,8 @@ import {
   type WatchOptions,
 } from './subscribers.ts'
 import { bindKey, type CrdtKey, logSkippedValues, type TypedKey } from './typed-key.ts'
-import { logClockSetBack, logFaults, logStoreProblems, logUnknownDeletions, logUnusedEdits } from './warnings.ts'
+import type { WarnOfKey } from './warnings.ts'
+import { logClockSetBack, logFaults, logKeyProblems, logStoreProblems, logUnknownDeletions } from './warnings.ts'
 import { WriteTurns } from './write-turns.ts'
 
 /** Number of peers to push/pull with when a type is declared after startup. */
@@ -88,6 +89,7 @@ export class KvStore {
   readonly #subscribers: Subscribers
   readonly #driver: Driver<KvInput, KvEffect>
   readonly #logger: Pick<ProblemLogger, 'warn'> | undefined
+  readonly #warn: WarnOfKey
   readonly #onSkippedValue: (key: string, error: unknown) => void
   /** Recently sent and received messages, if the `messageHistoryBytes` option is set. */
   readonly history: MessageHistory
@@ -107,6 +109,9 @@ export class KvStore {
     this.#writeTurns = new WriteTurns(system, this.#requests)
     // A store with an injected system, as in a simulation, emits no process warnings by default.
     const { logger = settings.system ? false : undefined } = settings
+    this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
+    this.#warn = this.#logger ? logKeyProblems(this.#logger, system) : () => {}
+    this.#subscribers.onDropped = (prefix) => this.#warn('changes-dropped', prefix)
     this.#edits = new Edits({
       system,
       counters: this.#counters,
@@ -114,7 +119,7 @@ export class KvStore {
       remedies,
       closing: this.#writing.signal,
       handle: (input) => this.#driver.handle(input),
-      onUnusedEdit: logger === false ? () => {} : logUnusedEdits(loggerOf<'warn'>(logger), system),
+      warn: this.#warn,
     })
     this.#driver = new Driver<KvInput, KvEffect>(
       {
@@ -139,7 +144,6 @@ export class KvStore {
       reject: (rejection) => this.#subscribers.reject(rejection),
     })
     for (const type of [...(settings.types ?? []), ...builtInTypes]) this.declare(type)
-    this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
     this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
     if (this.#logger) logStoreProblems(this.#subscribers, this.#logger, system, remedies)
     const logFault = logFaults(loggerOf<'warn'>(settings.logger), system)
@@ -361,10 +365,11 @@ export class KvStore {
    * store closes. Not awaiting the promise does not cause an unhandled rejection.
    */
   whenPropagated(key: string, options: PropagationOptions = {}): Promise<Propagation> {
-    return droppable(this.#whenPropagated(storedKey(key), options))
+    return droppable(this.#whenPropagated(key, options))
   }
 
-  async #whenPropagated(key: string, options: PropagationOptions): Promise<Propagation> {
+  async #whenPropagated(name: string, options: PropagationOptions): Promise<Propagation> {
+    const key = storedKey(name)
     this.closing.throwIfAborted()
     checkCallOptions(options, callChecks.whenPropagated)
     const entry = this.#machine.entry(key)
@@ -397,8 +402,8 @@ export class KvStore {
    *
    * Registers, maps, sets and counters are merged immediately, and the other members' deletion log removes whatever has
    * been deleted since. The log does not cover other types, such as rings. If the snapshot is older than the tombstone
-   * retention, those values become {@link hints}, which are merged only if no peer sends the key within `hintGraceMs`,
-   * or when the key is written locally.
+   * retention, those values become {@link hints}, which are merged after `hintGraceMs`, or when the key is written
+   * locally or sent by a peer. For dskit's own types, the value of a peer replaces the hint instead.
    */
   restore(snapshot: Uint8Array): void {
     this.closing.throwIfAborted()
@@ -578,6 +583,7 @@ export class KvStore {
     this.#subscribers.note(effect)
     this.#cluster.perform(effect)
     if (effect.kind === 'clock-stepped') logClockSetBack(this.#logger, effect.setBackMs)
+    else if (effect.kind === 'hint-merged') this.#warn(effect.kind, effect.key)
     else if (effect.kind === 'deletions-unknown') logUnknownDeletions(this.#logger, effect)
   }
 }

@@ -106,6 +106,7 @@ export class Subscribers {
   #isFlushing = false
   /** Changes that did not fit into the buffer of a prefix watcher, by prefix. */
   readonly dropped = new Map<string, number>()
+  onDropped: ((prefix: string) => void) | undefined
   /** Receives the errors that no `fault` listener has handled. */
   onUnhandledFault: ((error: unknown) => void) | undefined
   /** Called for each change. Unlike a listener, it runs in the current async context, which is cheaper. */
@@ -139,7 +140,10 @@ export class Subscribers {
           return undefined
         },
       },
-      onLost: () => this.dropped.set(name, (this.dropped.get(name) ?? 0) + 1),
+      onLost: () => {
+        this.dropped.set(name, (this.dropped.get(name) ?? 0) + 1)
+        guarded(() => this.onDropped?.(name), this.#listenerFailed)
+      },
       onEnd: () => remove?.(),
     })
     if (!signal?.aborted) remove = this.#watchers.add(name, prefix, stream)
@@ -229,15 +233,12 @@ export class Subscribers {
     this.#emit('type-failed', failure)
   }
 
-  /**
-   * Builds a change event with the key's latest value. Returns `undefined` if the key was deleted and purged, or its
-   * type threw.
-   */
+  /** Builds a change event with the key's latest value. Returns `undefined` if its type threw. */
   #read(note: ChangeNote): KvChange | undefined {
     const { key, type, change, origin } = note
-    const entry = this.#machine.entry(key)
-    // Deliver the change of a key that was emptied and then purged, so that a slow watcher does not miss the removal.
-    if (entry ? entry.type !== type : note.deleted || !rulesOf(type).isSwept) return undefined
+    const stored = this.#machine.entry(key)
+    // A key that was purged or has another type by now is reported as empty, so that its removal is not missed.
+    const entry = stored?.type === type ? stored : undefined
     const { version, deleted } = entry ?? note
     const { codecId } = type
     try {

@@ -67,15 +67,35 @@ export function logStoreProblems(
   })
 }
 
-/** Returns a function that logs an update whose function discarded an edit: one line a minute. */
-export function logUnusedEdits(logger: Pick<ProblemLogger, 'warn'>, clock: { now(): number }): (key: string) => void {
-  const log = new ThrottledLogger(clock, logger)
-  return (key) =>
-    log.warn(
-      'unused edit',
+const keyWarnings = {
+  'unused-edit': {
+    message:
       'an update discarded the result of set, add, delete or clear, so that edit was not written. Values are immutable: return the result',
-      { key, code: 'HEARSAY_EDIT_DISCARDED' },
-    )
+    code: 'HEARSAY_EDIT_DISCARDED',
+  },
+  'write-to-deleted-key': {
+    message:
+      'the key is deleted, and with its value type this write will be purged with it. Write it again after the purge',
+    code: 'HEARSAY_WRITE_TO_DELETED_KEY',
+  },
+  'changes-dropped': {
+    message:
+      'a prefix watcher missed changes, because its buffer is full. Read it faster, or raise watchPrefixBufferSize',
+    code: 'HEARSAY_CHANGES_DROPPED',
+  },
+  'hint-merged': {
+    message:
+      'a stale saved value was merged, and the deletion log does not cover its type, so entries removed since the save may have reappeared. Remove them again',
+    code: 'HEARSAY_DELETIONS_UNKNOWN',
+  },
+} as const
+
+export type WarnOfKey = (problem: keyof typeof keyWarnings, key: string) => void
+
+/** Returns a function that logs a problem with a key: one line a minute for each problem. */
+export function logKeyProblems(logger: Pick<ProblemLogger, 'warn'>, clock: { now(): number }): WarnOfKey {
+  const log = new ThrottledLogger(clock, logger)
+  return (problem, key) => log.warn(problem, keyWarnings[problem].message, { key, code: keyWarnings[problem].code })
 }
 
 const unknownDeletionMessages: Readonly<Record<UnknownDeletions, string>> = {

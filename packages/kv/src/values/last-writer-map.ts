@@ -6,10 +6,11 @@ import { isPlausible } from '../contract/system.ts'
 import type { ValueType } from '../contract/value-type.ts'
 import type { ChunkedMap } from './chunked-map.ts'
 import { callable, jsonObject, type WriteOptions } from './common.ts'
-import { Written, type WrittenJson } from './lww-value.ts'
+import { isRewriteOf, Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import { PartMap, partMapMethods, withParts } from './part-map.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
+import { noteRewrite } from './rewrites.ts'
 import type { BuiltIn } from './traits.ts'
 import { editResult } from './unused-edits.ts'
 
@@ -56,7 +57,7 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
 
   /**
    * Returns a map with the entry set to `value`, which must be plain data. Returns this map if the entry already has
-   * that value and does not expire. Throws VALUE_INVALID.
+   * that value and does not expire; the store then only renews the timestamp. Throws VALUE_INVALID.
    */
   set(name: string, value: T, options: WriteOptions = {}): LastWriterMap<T> {
     if (typeof name !== 'string')
@@ -65,7 +66,12 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
         `the name of a map entry must be a string, not ${shown(name)}: use String(name)`,
       )
     const next = Written.edit(value, options)
-    return this.parts.get(storedName(name))?.isSameAs(next) ? this : withEntry(this, name, next)
+    const part = storedName(name)
+    const written = this.parts.get(part)
+    if (!written?.isSameAs(next)) return withEntry(this, name, next)
+    return noteRewrite<LastWriterMap<T>>(this, part, (map) =>
+      map.parts.get(part) === written ? withParts(map, [[part, written.rewrite()]]) : map,
+    )
   }
 
   /** Returns a map without this entry. */
@@ -155,4 +161,10 @@ export const lastWriterMap = callable<LastWriterMapType<PlainValue>, <T>() => La
 export const mapTraits: BuiltIn<Any> = {
   type,
   stateClass: LastWriterMap,
+  withoutRewrites(change, before) {
+    const rewrites: [string, undefined][] = []
+    for (const [name, written] of change.parts.entries())
+      if (isRewriteOf(written, before.parts.get(name))) rewrites.push([name, undefined])
+    return rewrites.length === change.parts.size ? undefined : withParts<Part, Any>(change, rewrites)
+  },
 }

@@ -26,6 +26,9 @@ import type { Part } from './part-map.ts'
 /** The placeholder timestamp of an edit until the store stamps it. */
 const UNSTAMPED = asUnixMs(0)
 
+/** Marks a rewrite in the encoded writer name, which members of every release store and forward unchanged. */
+const REWRITE_SUFFIX = '~again'
+
 /** An immutable value with its timestamp and writer. It is forwarded as received and decoded only when read. */
 export class Written<T> implements Part<Written<T>> {
   static {
@@ -43,10 +46,12 @@ export class Written<T> implements Part<Written<T>> {
    */
   readonly expiresAtMs: UnixMs | undefined
   #value: { readonly value: T } | undefined
+  readonly #isRewrite: boolean
 
   constructor(timestampMs: UnixMs, writer: string, bytes: Uint8Array | undefined, expiresAtMs?: UnixMs) {
     this.timestampMs = timestampMs
-    this.writer = writer
+    this.#isRewrite = writer.endsWith(REWRITE_SUFFIX)
+    this.writer = this.#isRewrite ? writer.slice(0, -REWRITE_SUFFIX.length) : writer
     this.bytes = bytes
     this.expiresAtMs = expiresAtMs
   }
@@ -61,6 +66,16 @@ export class Written<T> implements Part<Written<T>> {
     if (this.bytes === undefined) return undefined
     this.#value ??= { value: freeze(decodeValue(this.bytes)) as T }
     return this.#value.value
+  }
+
+  /** @internal Whether the writer already had this value; see `rewrites.ts`. */
+  get isRewrite(): boolean {
+    return this.#isRewrite
+  }
+
+  /** @internal Returns an edit that writes this value again. */
+  rewrite(): Written<T> {
+    return this.isStamped ? new Written<T>(UNSTAMPED, REWRITE_SUFFIX, this.bytes) : this
   }
 
   get isTombstone(): boolean {
@@ -135,6 +150,17 @@ export class Written<T> implements Part<Written<T>> {
     const next = this.expiryAt(expiryNow) ?? this
     const stamped =
       next.isStamped && !context.deletions ? next : afterKnown(next, current, wallNow, writer, context, name)
+    if (current && #value in current && isRewriteOf(stamped, current)) {
+      // Several rewrites per millisecond would push the timestamp ahead of the clock.
+      if (
+        !this.isStamped &&
+        current.#isRewrite &&
+        current.timestampMs >= Math.floor(context.stampMs) &&
+        isPlausible(current.timestampMs, wallNow)
+      )
+        return undefined
+      stamped.#value ??= current.#value
+    }
     return current === undefined || compare(stamped, current, wallNow, expiryNow) > 0 ? stamped : undefined
   }
 
@@ -179,7 +205,7 @@ export class Written<T> implements Part<Written<T>> {
   /** Returns `[timestamp, writer, value bytes or nil]`, followed by the expiry time if there is one. */
   encode(): readonly PlainValue[] {
     if (!this.isStamped) throw new KvError('VALUE_INVALID', 'an edit cannot be encoded before the store has stamped it')
-    const fields = [this.timestampMs, this.writer, this.bytes ?? null]
+    const fields = [this.timestampMs, encodedWriter(this), this.bytes ?? null]
     return this.expiresAtMs === undefined ? fields : [...fields, this.expiresAtMs]
   }
 
@@ -199,8 +225,8 @@ export class Written<T> implements Part<Written<T>> {
   }
 
   toJson(): WrittenJson {
-    const { timestampMs, writer, expiresAtMs } = this
-    const times = { timestampMs, writer, ...(expiresAtMs === undefined ? {} : { expiresAtMs }) }
+    const { timestampMs, expiresAtMs } = this
+    const times = { timestampMs, writer: encodedWriter(this), ...(expiresAtMs === undefined ? {} : { expiresAtMs }) }
     if (this.bytes === undefined) return { deleted: true, ...times }
     const exact = isExactInJson(this.value) ? {} : { encoded: Buffer.from(this.bytes).toString('base64') }
     return { value: toJsonValue(this.value as PlainValue), ...exact, ...times }
@@ -258,6 +284,13 @@ export interface WrittenJson {
 const plausibleStamp = (current: Written<unknown> | undefined, wallNow: UnixMs): number =>
   current && isPlausible(current.timestampMs, wallNow) ? current.timestampMs : 0
 
+const encodedWriter = (written: Written<unknown>, writer: string = written.writer): string =>
+  written.isRewrite ? writer + REWRITE_SUFFIX : writer
+
+/** Whether a write only renews the timestamp of `current`. */
+export const isRewriteOf = <T>(next: Written<T> | undefined, current: Written<T> | undefined): boolean =>
+  next?.isRewrite === true && current?.isSameAs(next) === true
+
 /** Whether a tombstone comes from an expiry that is still in the future by the local clock. */
 const isExpiredEarly = ({ bytes, expiresAtMs }: Written<unknown>, expiryNow: UnixMs): boolean =>
   bytes === undefined && (expiresAtMs ?? 0) > expiryNow
@@ -280,7 +313,7 @@ function afterKnown<T>(
   const knownMs = Math.max(currentMs, removedUpTo(name, isStamped ? timestampMs : context.stampMs, context))
   if (isStamped && timestampMs > knownMs) return written // mutant: stamp-write-back
   const deadline = isStamped ? expiresAtMs : expiresAtMs && expiryOf(expiresAtMs, context.expiryNow)
-  return new Written<T>(stampAfter(knownMs, context), writer, bytes, deadline)
+  return new Written<T>(stampAfter(knownMs, context), encodedWriter(written, writer), bytes, deadline)
 }
 
 /**
@@ -300,7 +333,7 @@ function compare(a: Written<unknown>, b: Written<unknown>, wallNow: UnixMs, expi
     const order = compareBytes(a.bytes, b.bytes)
     if (order !== 0) return order
   }
-  if (a.writer !== b.writer) return a.writer < b.writer ? -1 : 1
+  if (encodedWriter(a) !== encodedWriter(b)) return encodedWriter(a) < encodedWriter(b) ? -1 : 1
   const [ours, theirs] = [a.expiresAtMs ?? Number.POSITIVE_INFINITY, b.expiresAtMs ?? Number.POSITIVE_INFINITY]
   return ours === theirs ? 0 : ours - theirs
 }

@@ -3,9 +3,10 @@ import { KvError } from '../contract/errors.ts'
 import { isPlausible, type UnixMs } from '../contract/system.ts'
 import type { MergeContext, Merged, Trimmed, ValueType } from '../contract/value-type.ts'
 import { callable, type WriteOptions } from './common.ts'
-import { Written, type WrittenJson } from './lww-value.ts'
+import { isRewriteOf, Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, encodePooled, encodeValue, type PlainValue } from './msgpack.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
+import { noteRewrite } from './rewrites.ts'
 import type { BuiltIn } from './traits.ts'
 import { editResult } from './unused-edits.ts'
 
@@ -36,11 +37,15 @@ export class Register<T> {
 
   /**
    * Returns a register set to `value`, which must be plain data. Returns this register if it already has that value and
-   * does not expire. Throws VALUE_INVALID.
+   * does not expire; the store then only renews the timestamp. Throws VALUE_INVALID.
    */
   set(value: T, options: WriteOptions = {}): Register<T> {
     const next = Written.edit(value, options)
-    return this.written?.isSameAs(next) ? this : editResult(this, new Register(next))
+    const { written } = this
+    if (!written?.isSameAs(next)) return editResult(this, new Register(next))
+    return noteRewrite<Register<T>>(this, NAME, (state) =>
+      state.written === written ? new Register(written.rewrite()) : state,
+    )
   }
 
   /** Returns a register without a value. */
@@ -144,6 +149,7 @@ const registersByValue = new WeakMap<object, Any>()
 export const registerTraits: BuiltIn<Any> = {
   type,
   stateClass: Register,
+  withoutRewrites: (change, before) => (isRewriteOf(change.written, before.written) ? undefined : change),
   anchor(state) {
     const { value } = state
     if (typeof value === 'object' && value !== null) registersByValue.set(value, state)

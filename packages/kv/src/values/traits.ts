@@ -9,6 +9,8 @@ export interface MergeTraits<State> {
   readonly inheritsExpiry?: true
   /** Returns the parts of `visible` that must accompany tombstones, which alone would hide them on a peer. */
   replacementsFor?(visible: State, tombstones: State): State
+  /** Returns a change without the parts that only renew a timestamp, or `undefined` if it has no others. */
+  withoutRewrites?(change: State, before: State): State | undefined
   /** Keeps a state from being garbage collected while the application references only the value inside it. */
   anchor?(state: State): void
 }

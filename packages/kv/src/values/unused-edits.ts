@@ -3,6 +3,7 @@
  * edit counts as unused if its result is neither returned nor read. A function that inspects a result and then decides
  * against it has used it.
  */
+import { forgetRewrites, inheritRewrites, withRewrites } from './rewrites.ts'
 
 /** One call of an update function. */
 interface Call {
@@ -52,10 +53,10 @@ class FirstRead<Value extends object> implements ProxyHandler<Value> {
  */
 export function editResult<Value extends object>(from: object, result: Value): Value {
   const call = callEditing(from)
-  if (call === undefined) return result
+  if (call === undefined) return inheritRewrites(from, result)
   const watched = new Proxy(result, new FirstRead<Value>(call))
   if (running === undefined) origins.set(watched, call)
-  return watched
+  return inheritRewrites(from, watched)
 }
 
 /**
@@ -66,7 +67,7 @@ const isThenable = <T>(value: T | PromiseLike<T>): value is PromiseLike<T> =>
   typeof (value as PromiseLike<T> | undefined)?.then === 'function'
 
 /**
- * Returns `fn(input)`, as a native promise if it is asynchronous.
+ * Returns `fn(input)`, with its rewrites applied, as a native promise if it is asynchronous.
  *
  * @param onUnused Called if `fn` succeeded and left an edit unused. Without it, edits are not tracked.
  */
@@ -80,21 +81,30 @@ export function checkingEdits<Input, Output>(
     // The output already counts as read, because its `then` property was accessed, either below or by promise
     // resolution.
     if (call.unusedCount > 0) onUnused?.()
-    return output
+    return withRewrites(output)
   }
   const outer = running
-  let output: Output | PromiseLike<Output>
+  forgetUnlessInUse(input)
   running = onUnused && call
   try {
-    output = fn(input)
+    const output = fn(input)
+    if (!isThenable(output)) return finish(output)
+    if (!onUnused || typeof input !== 'object' || input === null) return Promise.resolve(output).then(finish)
+    const calls = suspended.get(input) ?? new Set<Call>()
+    suspended.set(input, calls.add(call))
+    return Promise.resolve(output)
+      .then(finish)
+      .finally(() => {
+        calls.delete(call)
+        forgetUnlessInUse(input)
+      })
   } finally {
     running = outer
+    forgetUnlessInUse(input)
   }
-  if (!isThenable(output)) return finish(output)
-  if (!onUnused || typeof input !== 'object' || input === null) return Promise.resolve(output).then(finish)
-  const calls = suspended.get(input) ?? new Set<Call>()
-  suspended.set(input, calls.add(call))
-  return Promise.resolve(output)
-    .finally(() => calls.delete(call))
-    .then(finish)
+}
+
+/** Readers and later updates share the input of an update, and must not repeat its rewrites. */
+export function forgetUnlessInUse(input: unknown): void {
+  if (!suspended.get(input as object)?.size) forgetRewrites(input)
 }

@@ -1,0 +1,187 @@
+// Writes, saved values and notifications that look redundant must not be dropped without proof.
+import { describe, expect, it } from 'vitest'
+import { defineKey, type KvChange, type KvStore, lastWriterMap, register, type ValueType } from '../src/index.ts'
+import { Stores } from './stores.ts'
+
+const MINUTE_MS = 60_000
+
+function warnings() {
+  const codes: unknown[] = []
+  return { codes, logger: { warn: (_: string, fields?: Record<string, unknown>) => void codes.push(fields?.code) } }
+}
+
+function changesOf(...stores: KvStore[]) {
+  const changes: KvChange[] = []
+  for (const store of stores) store.on('change', (change) => changes.push(change))
+  return changes
+}
+
+describe('setting the value that is already stored', () => {
+  const writes = {
+    register: (store, value) => store.update('k', register, (state) => state.set(value)),
+    'typed key': (store, value) => store.key(defineKey<string>('k')).set(value),
+    map: (store, value) => store.update('k', lastWriterMap, (map) => map.set('flag', value).set('other', 1)),
+    'async update': (store, value) => store.update('k', register, async (state) => state.set(await value)),
+    mergeIn: (store, value) => store.mergeIn('k', register, (store.get('k', register) ?? register.empty()).set(value)),
+  } satisfies Record<string, (store: KvStore, value: string) => Promise<{ changed: boolean }>>
+  const read = (store: KvStore) => Object(store.get('k')).value ?? store.get('k', lastWriterMap)!.get('flag')
+
+  async function pair(write: (store: KvStore, value: string) => Promise<unknown>) {
+    const stores = new Stores()
+    const [a, b] = [stores.start('a'), stores.start('b')]
+    await write(a, 'off')
+    await stores.exchange(a, b)
+    await stores.system.advance(1000)
+    return { stores, a, b }
+  }
+
+  it.each(Object.entries(writes))('wins against an earlier write from a partition: %s', async (_, write) => {
+    const { stores, a, b } = await pair(write)
+    await write(b, 'on')
+    await stores.system.advance(10_000)
+    await write(a, 'off')
+    const changes = changesOf(b)
+    await stores.exchange(stores.restart(a, 'a2'), b, a)
+    expect([read(a), read(b), changes.length]).toEqual(['off', 'off', 1])
+  })
+
+  it.each(Object.entries(writes))('is reported as no change on any member: %s', async (_, write) => {
+    const { stores, a, b } = await pair(write)
+    const changes = changesOf(a, b)
+    expect(await write(a, 'off')).toEqual({ changed: false, version: 1, attempts: 1, change: undefined })
+    await stores.exchange(a, b)
+    expect([changes, b.entry('k')!.version]).toEqual([[], 1])
+  })
+
+  it('is left out of the change of an update that also changes another entry', async () => {
+    const { stores, a, b } = await pair(writes.map)
+    const changes = changesOf(a, b)
+    await a.update('k', lastWriterMap, (map) => map.set('flag', 'off').set('other', 2))
+    await stores.exchange(a, b)
+    expect(changes.map(({ change }) => lastWriterMap.names(change as never))).toEqual([['other'], ['other']])
+    expect(b.get('k', lastWriterMap)!.written.get('flag')).toMatchObject({
+      writer: 'a',
+      timestampMs: stores.system.wallNow(),
+    })
+  })
+
+  it('is not written by a later call if its result was discarded or its update failed', async () => {
+    const { stores, a, b } = await pair(writes.register)
+    await writes.register(b, 'on')
+    await stores.system.advance(1000)
+    const saved = a.get('k', register)!
+    expect(saved.set('off')).toBe(saved)
+    await a.update('k', register, (state) => state)
+    await expect(a.update('k', register, (state) => state.set('off').set(Symbol() as never))).rejects.toThrow()
+    await a.mergeIn('k', register, saved)
+    await stores.exchange(a, b)
+    expect(read(a)).toBe('on')
+  })
+
+  it('does not move the timestamp ahead of the clock when it is repeated', async () => {
+    const { stores, a } = await pair(writes.register)
+    for (let count = 0; count < 100; count++) await writes.register(a, 'off')
+    expect(a.get('k', register)!.written!.timestampMs).toBe(stores.system.wallNow())
+  })
+
+  it('still notifies every member if the edit starts from the empty value', async () => {
+    const { stores, a, b } = await pair(writes.register)
+    const changes = changesOf(a, b)
+    await a.mergeIn('k', register, register.empty().set('off'))
+    await stores.exchange(a, b)
+    expect(changes).toHaveLength(2)
+  })
+
+  it('keeps the identity of the value', async () => {
+    const stores = new Stores()
+    const key = stores.start('a').key(defineKey<object>('k'))
+    const { value } = await key.set({ on: true })
+    await stores.system.advance(1000)
+    await key.set({ on: true })
+    expect(key.get()).toBe(value)
+  })
+})
+
+const union = (state: string[], incoming: string[]) => {
+  const added = incoming.filter((name) => !state.includes(name))
+  return added.length === 0 ? { state, change: undefined } : { state: [...state, ...added].sort(), change: added }
+}
+const growOnlySet: ValueType<string[]> = {
+  codecId: 'test.growOnlySet',
+  empty: () => [],
+  encode: (state) => Buffer.from(JSON.stringify(state)),
+  decode: (bytes) => JSON.parse(Buffer.from(bytes).toString()),
+  merge: union,
+  replace: union,
+  names: (state) => state,
+  dropTombstones: (state) => ({ state, removedCount: 0, remainingCount: 0 }),
+  toJson: (state) => state,
+  fromJson: (json) => json as string[],
+}
+
+describe('an old snapshot of a custom type', () => {
+  const types = [growOnlySet]
+
+  it.each([false, true])('is merged with the value of a peer, unless it was deleted (%s)', async (isDeleted) => {
+    const stores = new Stores()
+    const { codes, logger } = warnings()
+    const [a, b] = [stores.start('a', { types }), stores.start('b', { types })]
+    await a.mergeIn('k', growOnlySet, ['a'])
+    await b.mergeIn('k', growOnlySet, ['b'])
+    if (isDeleted) await b.delete('k')
+    const snapshot = b.snapshot()
+    await stores.system.advance(6 * MINUTE_MS)
+    const back = stores.start('b2', { types, logger })
+    back.restore(snapshot)
+    await stores.exchange(a, back)
+    expect(a.entry('k')).toMatchObject({ deleted: false, state: isDeleted ? ['a'] : ['a', 'b'] })
+    expect(codes).toEqual([])
+  })
+
+  it('survives a start without the type beside a newer value of the same key', async () => {
+    const stores = new Stores()
+    const first = stores.start('a', { types })
+    await first.mergeIn('k', growOnlySet, ['old'])
+    const broken = { ...growOnlySet, decode: () => JSON.parse('') }
+    const second = stores.start('b', { types: [broken] })
+    second.restore(first.snapshot())
+    await second.mergeIn('k', broken, ['new'])
+    const last = stores.restart(stores.restart(second, 'c'), 'd')
+    last.declare(growOnlySet)
+    expect(last.get('k')).toEqual(['new', 'old'])
+  })
+})
+
+it('warns of a write that will be purged with its deleted key', async () => {
+  const { codes, logger } = warnings()
+  const store = new Stores().start('a', { types: [growOnlySet], logger })
+  await store.mergeIn('k', growOnlySet, ['a'])
+  await store.delete('k')
+  expect(codes).toEqual([])
+  await store.mergeIn('k', growOnlySet, ['b'])
+  expect(codes).toEqual(['HEARSAY_WRITE_TO_DELETED_KEY'])
+})
+
+it('warns when a prefix watcher misses a change', async () => {
+  const { codes, logger } = warnings()
+  const store = new Stores().start('a', { watchPrefixBufferSize: 1, logger })
+  store.watch('')
+  for (const key of ['a', 'b']) await store.update(key, register, (state) => state.set(1))
+  expect(codes).toEqual(['HEARSAY_CHANGES_DROPPED'])
+})
+
+it('notifies of a removal by an old tombstone that arrives together with a new entry', async () => {
+  const stores = new Stores()
+  const [a, b] = [stores.start('a'), stores.start('b', { obsoleteEntriesTimeoutMs: 0 })]
+  await b.update('k', lastWriterMap, (map) => map.set('old', 1))
+  await stores.send(b, a)
+  await b.update('k', lastWriterMap, (map) => map.delete('old').set('new', 1))
+  await stores.system.advance(6 * MINUTE_MS)
+  const changes = changesOf(a)
+  await stores.send(b, a)
+  expect(changes.flatMap(({ change }) => lastWriterMap.names(change as never)).sort()).toEqual(['new', 'old'])
+})
+
+it('get() points to key() when it is given a definition', () => {
+  expect(() => new Stores().start('a').get(defineKey('k') as never)).toThrow(/kv\.key\(/)
+})

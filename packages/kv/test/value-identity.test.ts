@@ -1,0 +1,28 @@
+// A value keeps its identity while the application holds it, and is freed otherwise.
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { expect, it } from 'vitest'
+import { KvStore, register } from '../src/index.ts'
+import { MAX_DECODED_KEYS } from '../src/replication/decoded-states.ts'
+
+setFlagsFromString('--expose-gc')
+const collectGarbage = runInNewContext('gc') as () => void
+
+it('results, changes and reads share one object beyond the cache, which frees the values that nobody holds', async () => {
+  const store = new KvStore()
+  const write = (key: string) => store.update(key, register, (state) => state.set({ key }))
+  const changes = store.watch('state')
+  const { value: state } = await write('state')
+  const inner = (await write('inner')).value.value
+  const unheld = new WeakRef((await write('unheld')).value)
+  for (let at = 0; at < MAX_DECODED_KEYS; at++) await write(`${at}`).then(() => store.get(`${at}`))
+  await nextTurn()
+  collectGarbage()
+  expect(unheld.deref()).toBeUndefined()
+  expect((await changes.next()).value.value).toBe(state)
+  expect(store.get('state')).toBe(state)
+  expect(store.get('inner', register)!.value).toBe(inner)
+  expect(store.get('unheld', register)!.value).toEqual({ key: 'unheld' })
+  store.close()
+})
