@@ -3,8 +3,9 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { asUnixMs } from '../src/contract/system.ts'
+import { decodeSnapshot, encodePair, encodeSnapshot } from '../src/replication/codec.ts'
 import type { KvStore } from '../src/store/kv-store.ts'
-import { type Counter, type CounterAddOptions, counter } from '../src/values/counter.ts'
+import { Counter, type CounterAddOptions, counter } from '../src/values/counter.ts'
 import { Stores } from './stores.ts'
 
 const add = (store: KvStore, amount: number, options?: CounterAddOptions) =>
@@ -147,4 +148,70 @@ it('the encoded size of a counter grows with each process, and shrinks when one 
   await add(store, 1)
   expect(values(store)).toEqual([1102])
   expect(store.entry('k')!.sizeBytes).toBeLessThan(200)
+})
+
+describe('a counter that is compacted repeatedly while a writer is cut off', () => {
+  const compact = (store: KvStore) => store.update('k', counter, (c) => c.clear().add(c.value))
+  const PURGED_MS = 400_000
+
+  /** `a` compacts the 1 of `b`, and then receives its 10. */
+  async function compactedOnce(lateAmount = 10) {
+    const stores = new Stores()
+    const [a, b] = [stores.start('a'), stores.start('b')]
+    await add(b, 1)
+    await stores.exchange(a, b)
+    await compact(a)
+    await add(b, lateAmount)
+    await stores.send(b, a)
+    return { stores, a, b }
+  }
+
+  it.each([0, PURGED_MS])('keeps all increments if the outage ends %i ms after the second compaction', async (ms) => {
+    const { stores, a, b } = await compactedOnce()
+    await add(b, 100)
+    await stores.system.advance(PURGED_MS)
+    await compact(a)
+    await add(b, 1000)
+    await stores.system.advance(ms)
+    await stores.send(b, a)
+    expect(values(a)).toEqual([1111])
+    await stores.send(a, b)
+    expect(values(a, b)).toEqual([1111, 1111])
+  })
+
+  it.each([0, PURGED_MS])('keeps the increments of a writer that saw only the first one (%i ms)', async (ms) => {
+    const { stores, a, b } = await compactedOnce(-10)
+    await add(b, 100)
+    await stores.send(a, b)
+    await stores.system.advance(PURGED_MS)
+    await compact(a)
+    await stores.system.advance(ms)
+    await stores.exchange(a, b)
+    expect(values(a, b)).toEqual([91, 91])
+  })
+
+  it('keeps all increments if an earlier release has purged the totals of the first compaction', async () => {
+    const { stores, a, b } = await compactedOnce(-10)
+    await stores.system.advance(PURGED_MS)
+    const { pairs, takenAt } = decodeSnapshot(a.snapshot())
+    const value = counter.encode(a.get('k', counter)!)
+    const purged = pairs.map((pair) => encodePair(pair.key === 'k' ? { ...pair, value } : pair))
+    const upgraded = stores.start('a2')
+    upgraded.restore(encodeSnapshot(purged, takenAt))
+    await compact(upgraded)
+    await add(b, 1000)
+    await stores.system.advance(PURGED_MS)
+    await stores.exchange(upgraded, b)
+    expect(values(upgraded, b)).toEqual([991, 991])
+  })
+})
+
+it('a writer does not count an increment twice if the change that preserves it overtakes the clear()', () => {
+  const now = asUnixMs(1e12)
+  const first = counter.merge(counter.empty(), counter.empty().add(1), now, 'b').state
+  const cleared = counter.replace(first, first.clear(), now, 'a').state
+  const second = counter.merge(first, first.add(10), now, 'b').state
+  const reset = counter.merge(cleared, second, now).state
+  const preserved = new Map([...reset.counts].filter(([name]) => /^~(reached|kept)/.test(name)))
+  expect(counter.merge(second, new Counter(preserved), now).state.value).toBe(10)
 })

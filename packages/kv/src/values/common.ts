@@ -129,5 +129,5 @@ export function addDigests(a: number, b: number): number {
 export const subtractDigests = (sum: number, digest: number): number => addDigests(sum, DIGEST_MODULUS - digest)
 
 /** Returns per-writer entries sorted by writer name, so that equal values have equal bytes on every member. */
-export const inOrder = <T>(byWriter: ReadonlyMap<string, T>): (readonly [writer: string, T])[] =>
-  byWriter.size < 2 ? [...byWriter] : [...byWriter].sort(([a], [b]) => (a < b ? -1 : 1))
+export const inOrder = <T>(byWriter: Iterable<readonly [string, T]>): (readonly [writer: string, T])[] =>
+  [...byWriter].sort(([a], [b]) => (a < b ? -1 : 1))

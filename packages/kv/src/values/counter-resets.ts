@@ -3,6 +3,7 @@
 import { asUnixMs, type UnixMs } from '../contract/system.ts'
 import type { FindRemoval, MergeContext, Removal } from '../contract/value-type.ts'
 import { MAX_WRITER_LENGTH, timeAfter, writerName } from './common.ts'
+import type { CountTable } from './count-table.ts'
 import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './counts.ts'
 import { stampAfter } from './merge-context.ts'
 
@@ -16,7 +17,8 @@ import { stampAfter } from './merge-context.ts'
  *   cannot keep them, since the next `add` replaces it.
  * - `kept` is live, and is `reached` minus `cleared`.
  *
- * The last two are computed from the other entries and grow monotonically, so any member may derive them.
+ * The last two are computed from the other entries and grow monotonically, so any member may derive them. The two
+ * tombstones travel with `kept` and are not purged before it, because a later `clear` needs their totals.
  *
  * A `restored` entry is live, and holds a count that was written back after its removal.
  */
@@ -30,20 +32,41 @@ interface CountId {
 
 const lineName = (kind: LineKind, { epochMs, writer }: CountId): string => `~${kind}/${epochMs}/${writer}`
 
-/**
- * Parses the writer and epoch from the name of an auxiliary entry. Returns `undefined` if the entry is not of this
- * kind.
- */
-function countIdOf(kind: LineKind, name: string): CountId | undefined {
-  const match = name.startsWith('~') ? /^~(\w+)\/([1-9]\d*)\/(.*)$/s.exec(name) : null
-  return match?.[1] === kind ? { epochMs: Number(match[2]), writer: match[3]! } : undefined
+/** Parses the name of an auxiliary entry that belongs to a `clear`. Returns `undefined` for any other name. */
+function parseLine(name: string): (CountId & { readonly kind: string }) | undefined {
+  const match = name.startsWith('~') ? /^~(cleared|reached|kept)\/([1-9]\d*)\/(.*)$/s.exec(name) : null
+  return match ? { kind: match[1]!, epochMs: Number(match[2]), writer: match[3]! } : undefined
 }
+
+/** Returns the count that an auxiliary entry belongs to, or `undefined` if the entry is not of this kind. */
+function countIdOf(kind: LineKind, name: string): CountId | undefined {
+  const line = parseLine(name)
+  return line?.kind === kind ? line : undefined
+}
+
+/** Whether a tombstone must outlast its retention, because a live `kept` entry derives from it. */
+export function isInUse(counts: CountTable, name: string): boolean {
+  const id = parseLine(name)
+  return id !== undefined && isLiveLine(counts.get(lineName('kept', id)))
+}
+
+const isLiveLine = (count: Count | undefined): boolean => count !== undefined && isLive(count)
+
+const exceeds = (a: Count, b: Count): boolean => a.added > b.added || a.subtracted > b.subtracted
 
 /** Adds two amounts, capped at the maximum that readers accept, because a merge must not throw on overflow. */
 const cappedSum = (a: number, b: number): number => Math.min(a + b, Number.MAX_SAFE_INTEGER)
 
-/** Adds to `news` the auxiliary entries that preserve increments made concurrently with a `clear`. */
-export function keepConcurrentAdds(state: Counts, incoming: Counts, news: Map<string, Count>, wallNow: UnixMs): void {
+/**
+ * Adds to `news` the auxiliary entries that preserve increments made concurrently with a `clear`. Only the counts that
+ * the `arrived` entries belong to are examined.
+ */
+export function keepConcurrentAdds(
+  state: CountTable,
+  arrived: Counts,
+  news: Map<string, Count>,
+  wallNow: UnixMs,
+): void {
   const line = (name: string): Count | undefined => news.get(name) ?? state.get(name)
   const raise = (name: string, count: Count): void => {
     const before = line(name)
@@ -51,29 +74,27 @@ export function keepConcurrentAdds(state: Counts, incoming: Counts, news: Map<st
     const joined = before ? joinCounts(before, next, wallNow) : next
     if (joined !== before) news.set(name, joined)
   }
-  const clears = new Map<string, CountId>()
-  for (const names of [state.keys(), news.keys()])
-    for (const name of names) {
-      const id = countIdOf('cleared', name)
-      if (id) clears.set(name, id)
-    }
-  for (const [name, id] of clears) {
-    const cleared = line(name)!
-    const { resetAtMs } = cleared
-    if (resetAtMs === 0) continue
+  const ids = Array.from(arrived, ([name, { epochMs }]) => parseLine(name) ?? { writer: name, epochMs })
+  for (const id of ids) {
+    const [clearedName, reachedName] = [lineName('cleared', id), lineName('reached', id)]
+    const cleared = line(clearedName)
+    const resetAtMs = (cleared ?? line(reachedName))?.resetAtMs
+    if (!resetAtMs) continue
+    // Either tombstone proves the reset, which may have been missed or purged. The count would be added to `kept`.
+    const own = line(id.writer)
+    if (own?.epochMs === id.epochMs && own.resetAtMs === 0) raise(id.writer, { ...own, resetAtMs }) // mutant: implied-reset
     // A reset count includes concurrent increments. Send the `cleared` entry with it, or the receiver would log those
     // as cleared too.
-    if (news.get(id.writer)?.epochMs === id.epochMs) news.set(name, cleared) // mutant: cleared-with-count
-    for (const count of [state.get(id.writer), incoming.get(id.writer)])
-      if (count?.epochMs === id.epochMs && (count.added > cleared.added || count.subtracted > cleared.subtracted))
-        raise(lineName('reached', id), { ...count, resetAtMs })
-    if (line(lineName('reached', id)) === undefined) continue
-    raise(lineName('reached', id), cleared)
-    const reached = line(lineName('reached', id))!
-    const kept = line(lineName('kept', id))
-    const isAllCleared = reached.added === cleared.added && reached.subtracted === cleared.subtracted
-    if (isAllCleared && !(kept && isLive(kept))) continue
-    raise(lineName('kept', id), {
+    if (cleared && news.get(id.writer)?.epochMs === id.epochMs) news.set(clearedName, cleared) // mutant: cleared-with-count
+    for (const count of [state.get(id.writer), arrived.get(id.writer)])
+      if (count?.epochMs === id.epochMs && (!cleared || exceeds(count, cleared)))
+        raise(reachedName, { ...count, resetAtMs })
+    if (cleared === undefined || line(reachedName) === undefined) continue
+    raise(reachedName, cleared)
+    const reached = line(reachedName)!
+    const keptName = lineName('kept', id)
+    if (!exceeds(reached, cleared) && !isLiveLine(line(keptName))) continue
+    raise(keptName, {
       // Use the reset time as the epoch, so that each later `clear` starts a new epoch for the increments that it did
       // not observe.
       epochMs: resetAtMs,
@@ -83,6 +104,8 @@ export function keepConcurrentAdds(state: Counts, incoming: Counts, news: Map<st
       resetAtMs: 0,
       isExpired: false,
     })
+    const names = [clearedName, reachedName, keptName]
+    if (names.some((name) => line(name) !== state.get(name))) for (const name of names) news.set(name, line(name)!)
   }
 }
 
@@ -90,17 +113,46 @@ export function keepConcurrentAdds(state: Counts, incoming: Counts, news: Map<st
  * Returns the `cleared` tombstone that records the totals observed by a reset, or `undefined` if concurrent increments
  * cannot be preserved.
  */
-export function clearedLine(counts: Counts, name: string, count: Count, wallNow: UnixMs): [string, Count] | undefined {
+export function clearedLine(
+  counts: CountTable,
+  name: string,
+  count: Count,
+  { stampMs, deletions }: MergeContext,
+): [string, Count] | undefined {
   const keptOf = countIdOf('kept', name)
-  const seen = keptOf ? counts.get(lineName('reached', keptOf)) : count
+  const seen = keptOf
+    ? (counts.get(lineName('reached', keptOf)) ?? (deletions && reachedFromLog(keptOf, count, deletions.find)))
+    : count
   const cleared = lineName('cleared', keptOf ?? { writer: name, epochMs: count.epochMs })
   if (seen === undefined || cleared.length > MAX_WRITER_LENGTH) return undefined
   // The reset time becomes the epoch of the next `kept` entry, so it must exceed both the old epoch and a key deletion
   // made now.
   return [
     cleared,
-    { ...seen, resetAtMs: timeAfter(Math.max(keptOf ? count.epochMs : 0, Math.floor(wallNow)), wallNow) },
+    { ...seen, resetAtMs: timeAfter(Math.max(keptOf ? count.epochMs : 0, Math.floor(stampMs)), stampMs) },
   ]
+}
+
+/** Returns the `cleared` entry of a count according to the deletion log, with the expiry of `like`. */
+function clearedFromLog(id: CountId, like: Count, find: FindRemoval): Count | undefined {
+  const added = find(loggedPart('added', id))
+  if (added === undefined) return undefined
+  const subtracted = find(loggedPart('subtracted', id))?.upTo ?? 0
+  return { ...like, epochMs: id.epochMs, added: added.upTo, subtracted, resetAtMs: added.atMs }
+}
+
+/**
+ * Recomputes the `reached` entry of a `kept` one, after an earlier release has purged it or a key deletion has dropped
+ * it. Returns `undefined` if the log lacks the `clear` that `kept` derives from.
+ */
+function reachedFromLog(id: CountId, kept: Count, find: FindRemoval): Count | undefined {
+  const cleared = clearedFromLog(id, kept, find)
+  if (cleared === undefined || cleared.resetAtMs < kept.epochMs) return undefined
+  return {
+    ...cleared,
+    added: Math.max(cleared.added, kept.added - cleared.subtracted),
+    subtracted: Math.max(cleared.subtracted, kept.subtracted - cleared.added),
+  }
 }
 
 const loggedPart = (what: 'added' | 'subtracted' | 'expiry' | 'replaced', { epochMs, writer }: CountId): string =>
@@ -112,7 +164,7 @@ const loggedPart = (what: 'added' | 'subtracted' | 'expiry' | 'replaced', { epoc
  * writer's concurrent increments. The name is deterministic, so restoring a count twice is idempotent.
  */
 export function restoredLine(
-  stored: Counts,
+  stored: CountTable,
   name: string,
   count: Count,
   context: MergeContext,
@@ -130,6 +182,7 @@ export function restoredLine(
     (count.expiresAtMs === 0 && (expiresAtMs || Number.POSITIVE_INFINITY) <= context.expiryNow) ||
     count.epochMs <= deletions.keyDeletedAt ||
     (ours !== undefined && (ours.epochMs > count.epochMs || (ours.epochMs === count.epochMs && ours.resetAtMs > 0))) ||
+    stored.get(lineName('cleared', id)) !== undefined ||
     deletions.find(loggedPart('added', id)) !== undefined ||
     deletions.find(loggedPart('replaced', id)) !== undefined
   if (!isRemoved) return undefined
@@ -145,15 +198,15 @@ export function restoredLine(
  * Yields the log records for a change: cleared amounts, an expiry set on a count that had none, and counts replaced by
  * a later epoch.
  */
-export function* removalsOf(counts: Counts, before: Counts): Generator<Removal, void> {
-  for (const [name, { epochMs, added, subtracted, resetAtMs: atMs, expiresAtMs }] of counts) {
+export function* removalsOf(counts: CountTable, before: CountTable): Generator<Removal, void> {
+  for (const [name, { epochMs, added, subtracted, resetAtMs: atMs, expiresAtMs }] of counts.entries()) {
     if (countIdOf('reached', name)) continue
     const clearedId = countIdOf('cleared', name)
     const id = clearedId ?? { writer: name, epochMs }
     // A reset count includes concurrent increments, so log its totals only for an earlier release, which writes no
     // `cleared` entry. A delta with a concurrent increment may omit the `cleared` entry, but then contains the
     // `reached` entry.
-    const has = (kind: LineKind): boolean => counts.has(lineName(kind, id)) || before.has(lineName(kind, id))
+    const has = (kind: LineKind): boolean => !!(counts.get(lineName(kind, id)) ?? before.get(lineName(kind, id)))
     if (atMs > 0 && (clearedId || !(has('cleared') || has('reached')))) {
       yield { part: loggedPart('added', id), upTo: added, atMs }
       if (subtracted > 0) yield { part: loggedPart('subtracted', id), upTo: subtracted, atMs }
@@ -185,8 +238,8 @@ function removalOfKept(name: string, kept: Count, find: FindRemoval): ReturnType
  */
 function missedLines(name: string, count: Count, find: FindRemoval): [string, Count][] {
   const id = { writer: name, epochMs: count.epochMs }
-  const cleared = find(loggedPart('added', id))
-  const resetAtMs = (cleared ?? find(loggedPart('replaced', id)) ?? removalOfKept(name, count, find))?.atMs
+  const cleared = clearedFromLog(id, count, find)
+  const resetAtMs = cleared?.resetAtMs ?? (find(loggedPart('replaced', id)) ?? removalOfKept(name, count, find))?.atMs
   if (resetAtMs === undefined) {
     const expiry = count.expiresAtMs === 0 ? find(loggedPart('expiry', id)) : undefined
     return expiry ? [[name, { ...count, expiresAtMs: expiry.upTo }]] : []
@@ -194,21 +247,31 @@ function missedLines(name: string, count: Count, find: FindRemoval): [string, Co
   const reset = { ...count, resetAtMs }
   const clearedName = lineName('cleared', id)
   if (!cleared || countIdOf('kept', name) || clearedName.length > MAX_WRITER_LENGTH) return [[name, reset]]
-  const seen = { ...reset, added: cleared.upTo, subtracted: find(loggedPart('subtracted', id))?.upTo ?? 0 }
   return [
     [name, reset],
-    [clearedName, seen],
+    [clearedName, cleared],
   ]
+}
+
+/** Returns the `cleared` entry of a later `clear` than the one that a live `kept` entry derives from. */
+function missedClear(counts: CountTable, name: string, kept: Count, find: FindRemoval): [string, Count][] {
+  const id = countIdOf('kept', name)
+  const cleared = id && counts.get(lineName('reached', id)) && clearedFromLog(id, kept, find)
+  return cleared && cleared.resetAtMs > kept.epochMs ? [[lineName('cleared', id), cleared]] : []
 }
 
 /**
  * Returns the change that applies the log to the counts of a member that was offline, preserving what it has added
  * since.
  */
-export function correctionsOf(counts: Counts, find: FindRemoval): Counts {
-  const missedIn = (lines: Counts): Map<string, Count> =>
-    new Map([...lines].flatMap(([name, count]) => (isLive(count) ? missedLines(name, count, find) : [])))
-  const changed = missedIn(counts)
+export function correctionsOf(counts: CountTable, find: FindRemoval): Counts {
+  const missedIn = (lines: Iterable<readonly [string, Count]>): Map<string, Count> =>
+    new Map(
+      [...lines]
+        .filter(([, count]) => isLive(count))
+        .flatMap(([name, count]) => [...missedLines(name, count, find), ...missedClear(counts, name, count, find)]),
+    )
+  const changed = missedIn(counts.entries())
   if (changed.size === 0) return changed
   // Include the `kept` entries in the change, because a key deletion drops the entries that they derive from. The merge
   // checks expiry.

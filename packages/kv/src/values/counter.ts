@@ -19,7 +19,8 @@ import {
   type WriteOptions,
   withoutZeros,
 } from './common.ts'
-import { clearedLine, correctionsOf, keepConcurrentAdds, removalsOf, restoredLine } from './counter-resets.ts'
+import { CountTable } from './count-table.ts'
+import { clearedLine, correctionsOf, isInUse, keepConcurrentAdds, removalsOf, restoredLine } from './counter-resets.ts'
 import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './counts.ts'
 import { contextAt, stampAfter } from './merge-context.ts'
 import { decodeValue, encodePooled, encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
@@ -84,7 +85,20 @@ function sum(a: number, b: number): number {
   throw new KvError('VALUE_INVALID', 'counter overflow: the limit is 2^53 − 1')
 }
 
-const noCounts: Counts = new Map()
+/** The key of a counter's table. A private field would be unreachable through the proxy of {@link editResult}. */
+const TABLE = Symbol('table')
+
+/** Returns the table of a counter. A spread copy, or a counter from another copy of this package, has only `counts`. */
+const tableOf = (state: Counter): CountTable =>
+  (state as { readonly [TABLE]?: CountTable })[TABLE] ?? CountTable.empty.with(state.counts)
+
+/** Defines `counts` as an own enumerable getter, so that the map is built only if it is read or copied. */
+const countsOnRead: PropertyDescriptor = {
+  enumerable: true,
+  get(this: Counter): Counts {
+    return tableOf(this).toMap()
+  },
+}
 
 /**
  * A distributed counter that every store can increment and decrement without lost updates. Immutable: `add` returns a
@@ -96,18 +110,21 @@ export class Counter {
   }
 
   /** The per-writer counts, including those that were reset. */
-  readonly counts: Counts
+  declare readonly counts: Counts
   /** Edits that the store has not stamped yet. */
   readonly pending: PendingCount | undefined
   readonly value: number
 
   /** Use `counter.empty()` and {@link add}. */
-  constructor(counts: Counts = noCounts, pending?: PendingCount) {
-    this.counts = counts
+  constructor(counts?: Counts, pending?: PendingCount)
+  /** @internal */
+  constructor(table: CountTable, pending?: PendingCount)
+  constructor(counts: Counts | CountTable = CountTable.empty, pending?: PendingCount) {
+    const table = counts instanceof CountTable ? counts : CountTable.empty.with(counts)
+    Object.defineProperty(this, TABLE, { value: table })
+    Object.defineProperty(this, 'counts', countsOnRead)
     this.pending = pending
-    let value = (pending?.added ?? 0) - (pending?.subtracted ?? 0)
-    for (const count of counts.values()) if (isLive(count)) value += count.added - count.subtracted
-    this.value = value
+    this.value = table.sum + ((pending?.added ?? 0) - (pending?.subtracted ?? 0))
   }
 
   /**
@@ -124,7 +141,7 @@ export class Counter {
       throw new KvError('VALUE_INVALID', `a counter amount must be an integer within ±(2^53 − 1), not ${shown(amount)}`)
     if (step === 0 && !ttlMs && !windowMs) return this
     const { pending } = this
-    const next = new Counter(this.counts, {
+    const next = new Counter(tableOf(this), {
       added: (pending?.added ?? 0) + Math.max(0, step),
       subtracted: (pending?.subtracted ?? 0) + Math.max(0, -step),
       ttlMs: longer(pending?.ttlMs, ttlMs),
@@ -135,7 +152,7 @@ export class Counter {
 
   /** Returns this counter reset to 0. Only counts known to this store are removed, so concurrent additions survive. */
   clear(): Counter {
-    return this.counts.size === 0 && !this.pending ? this : editResult(this, new Counter())
+    return tableOf(this).size === 0 && !this.pending ? this : editResult(this, new Counter())
   }
 }
 
@@ -154,33 +171,22 @@ export interface CounterJson {
 
 const empty = new Counter()
 
-/** Returns the counts that `change` modifies, with their new values. */
-function changedCounts({ counts }: Counter, change: (count: Count, writer: string) => Count | undefined): Counts {
-  const changed = new Map<string, Count>()
-  for (const [writer, count] of counts) {
-    const next = change(count, writer)
-    if (next !== undefined && next !== count) changed.set(writer, next)
-  }
-  return changed
-}
-
 /**
  * Applies changed counts. It reuses objects, so that the store can keep and forward the `received` bytes without
  * encoding them again.
  */
 function withCounts(state: Counter, changed: Counts, received?: Counter): Merged<Counter> {
   if (changed.size === 0) return { state, change: undefined }
-  let isAllNew = received?.counts.size === changed.size
-  let keptCount = state.counts.size
+  const table = tableOf(state)
+  const theirs = received && tableOf(received)
+  let isAllNew = theirs?.size === changed.size
+  let keptCount = table.size
   for (const [writer, count] of changed) {
-    isAllNew &&= received?.counts.get(writer) === count
-    if (state.counts.has(writer)) keptCount--
+    isAllNew &&= theirs?.get(writer) === count
+    if (table.get(writer)) keptCount--
   }
   const change = received && isAllNew ? received : new Counter(changed)
-  if (keptCount === 0) return { state: change, change }
-  const counts = new Map(state.counts)
-  for (const [writer, count] of changed) counts.set(writer, count)
-  return { state: new Counter(counts), change }
+  return { state: keptCount === 0 ? change : new Counter(table.with(changed)), change }
 }
 
 function merge(
@@ -191,22 +197,22 @@ function merge(
   context = contextAt(wallNow),
 ): Merged<Counter> {
   const { expiryNow } = context
+  const stored = tableOf(state)
   const news = new Map<string, Count>()
-  let restored: Set<string> | undefined
-  for (const [from, count] of incoming.counts) {
-    if (state.counts.get(from) === count) continue
+  const arrived = new Map<string, Count>()
+  for (const [from, count] of tableOf(incoming).entriesUnlike(stored)) {
+    if (stored.get(from) === count) continue
     const checked = checkExpiry(count, expiryNow)
-    const [name, theirs] = restoredLine(state.counts, from, checked, context) ?? [from, checked] // mutant: count-write-back
-    if (name !== from) restored = (restored ?? new Set<string>()).add(from)
-    const ours = news.get(name) ?? state.counts.get(name)
+    const [name, theirs] = restoredLine(stored, from, checked, context) ?? [from, checked] // mutant: count-write-back
+    // A count that is written back after its removal must not also be treated as a concurrent increment.
+    if (name === from) arrived.set(name, count)
+    const ours = news.get(name) ?? stored.get(name)
     const joined = ours === undefined ? theirs : joinCounts(ours, theirs, expiryNow)
     if (joined !== ours) news.set(name, joined)
   }
-  // Exclude counts that were written back after a deletion, so that they are not also treated as concurrent increments.
-  const others = restored ? new Map([...incoming.counts].filter(([name]) => !restored.has(name))) : incoming.counts
-  keepConcurrentAdds(state.counts, others, news, expiryNow)
+  keepConcurrentAdds(stored, arrived, news, expiryNow)
   const { pending } = incoming
-  if (pending) news.set(writer, countMore(news.get(writer) ?? state.counts.get(writer), pending, context))
+  if (pending) news.set(writer, countMore(news.get(writer) ?? stored.get(writer), pending, context))
   return withCounts(state, news, writer === '' && !pending && incoming.constructor === Counter ? incoming : undefined)
 }
 
@@ -218,56 +224,70 @@ function replace(
   context = contextAt(wallNow),
 ): Merged<Counter> {
   const resets = new Map<string, Count>()
-  const { counts } = next
-  for (const [name, count] of state.counts) {
-    if (!isLive(count) || counts.get(name)?.epochMs === count.epochMs) continue
+  const [stored, wanted] = [tableOf(state), tableOf(next)]
+  for (const [name, count] of stored.withoutTombstones().entriesUnlike(wanted)) {
+    if (wanted.get(name)?.epochMs === count.epochMs) continue
     resets.set(name, { ...count, resetAtMs: Math.floor(context.stampMs) })
-    const cleared = clearedLine(state.counts, name, count, context.stampMs)
+    const cleared = clearedLine(stored, name, count, context)
     if (cleared) resets.set(...cleared)
   }
+  keepConcurrentAdds(stored, resets, resets, context.expiryNow)
   const reset = withCounts(state, resets)
   const merged = merge(reset.state, next, wallNow, writer, context)
   if (reset.change === undefined || merged.change === undefined)
     return { state: merged.state, change: merged.change ?? reset.change }
-  return { state: merged.state, change: new Counter(new Map([...resets, ...merged.change.counts])) }
+  return { state: merged.state, change: new Counter(tableOf(reset.change).with(tableOf(merged.change).entries())) }
 }
 
-function countWhere({ counts }: Counter, matches: (count: Count) => boolean): number {
-  let total = 0
-  for (const count of counts.values()) if (matches(count)) total++
-  return total
+/** Returns a counter with only the counts in `kept`, a subset of its `table`. Returns `state` if that is all of them. */
+function reducedTo(state: Counter, table: CountTable, kept: CountTable): Counter {
+  if (kept.size === table.size) return state
+  return kept.size === 0 && !state.pending ? empty : new Counter(kept, state.pending)
 }
 
-/** Filters the counts of a counter. Returns the same object if all are kept. */
-function keep(state: Counter, keeps: (count: Count) => boolean): Counter {
-  if (countWhere(state, keeps) === state.counts.size) return state
-  const kept = [...state.counts].filter(([, count]) => keeps(count))
-  return kept.length === 0 && !state.pending ? empty : new Counter(new Map(kept), state.pending)
+const without = (table: CountTable, counts: readonly (readonly [string, Count])[]): CountTable =>
+  table.with(counts.map(([name]) => [name, undefined]))
+
+function dropTombstones(state: Counter, olderThan: UnixMs | undefined): Trimmed<Counter> {
+  const table = tableOf(state)
+  const isUnused = ([name]: readonly [string, Count]): boolean => !isInUse(table, name) // mutant: lines-in-use
+  const kept =
+    olderThan === undefined
+      ? table.withoutTombstones()
+      : without(table, table.tombstonesBefore(olderThan).filter(isUnused))
+  const removedCount = table.size - kept.size
+  return { state: reducedTo(state, table, kept), removedCount, remainingCount: kept.tombstoneCount }
 }
 
 /**
- * The start of a tombstone's retention. It is at least the epoch, so that a count created after the purge has a later
- * epoch.
+ * Individual adds have no timestamps, so a count that started before `time` is removed with everything added to it
+ * since.
  */
-const retainedFrom = ({ resetAtMs, expiresAtMs, epochMs }: Count): number => Math.max(resetAtMs || expiresAtMs, epochMs)
-
-function dropTombstones(state: Counter, olderThan: UnixMs | undefined): Trimmed<Counter> {
-  const limit = olderThan ?? Number.POSITIVE_INFINITY
-  const kept = keep(state, (count) => isLive(count) || retainedFrom(count) >= limit)
-  const remainingCount = kept.counts.size - countWhere(kept, isLive)
-  return { state: kept, removedCount: state.counts.size - kept.counts.size, remainingCount }
+function writtenAfter(state: Counter, time: UnixMs): Counter {
+  const table = tableOf(state)
+  const earlier = table.entries().filter(([, { epochMs }]) => epochMs <= time)
+  return reducedTo(state, table, without(table, earlier))
 }
 
-function nextExpiry({ counts }: Counter): UnixMs | undefined {
-  let next = Number.POSITIVE_INFINITY
-  for (const count of counts.values())
-    if (isLive(count) && count.expiresAtMs > 0) next = Math.min(next, count.expiresAtMs)
-  return next === Number.POSITIVE_INFINITY ? undefined : asUnixMs(next)
+function nextExpiry(state: Counter): UnixMs | undefined {
+  const { earliestExpiryMs } = tableOf(state)
+  return earliestExpiryMs === Number.POSITIVE_INFINITY ? undefined : asUnixMs(earliestExpiryMs)
 }
 
-function toItems({ counts, pending }: Counter): PlainValue {
-  if (pending) throw new KvError('VALUE_INVALID', 'an edit cannot be encoded before the store has stamped it')
-  return inOrder(counts).map(([writer, { epochMs, added, subtracted, resetAtMs, expiresAtMs }]) =>
+/** Also checks the tombstones, because a clock that is set back undoes an expiry. */
+function expire(state: Counter, wallNow: UnixMs): Merged<Counter> {
+  const table = tableOf(state)
+  const changed = new Map<string, Count>()
+  for (const [name, count] of [...table.expiredBy(wallNow), ...table.tombstonesBefore(Number.POSITIVE_INFINITY)]) {
+    const checked = checkExpiry(count, wallNow)
+    if (checked !== count) changed.set(name, checked)
+  }
+  return withCounts(state, changed)
+}
+
+function toItems(state: Counter): PlainValue {
+  if (state.pending) throw new KvError('VALUE_INVALID', 'an edit cannot be encoded before the store has stamped it')
+  return inOrder(tableOf(state).entries()).map(([writer, { epochMs, added, subtracted, resetAtMs, expiresAtMs }]) =>
     encodeNumbers(writer, [epochMs, added, subtracted, resetAtMs, expiresAtMs]),
   )
 }
@@ -333,27 +353,24 @@ const type: ValueType<Counter, CounterJson> = {
   decode,
   merge,
   replace,
-  names: ({ counts }) => [...counts.keys()],
-  tooLarge: ({ counts }) =>
-    counts.size * ITEMS_PER_LINE >= MAX_VALUE_ITEMS
-      ? `the counter has too many writers (${counts.size}) for other members to decode. Delete the key, and count with ttlMs or windowMs.`
-      : undefined,
+  names: (state) => Array.from(tableOf(state).entries(), ([name]) => name),
+  isEmpty: (state) => tableOf(state).size === 0,
+  tooLarge: (state) => {
+    const { size } = tableOf(state)
+    return size * ITEMS_PER_LINE >= MAX_VALUE_ITEMS
+      ? `the counter has too many writers (${size}) for other members to decode. Delete the key, and count with ttlMs or windowMs.`
+      : undefined
+  },
   dropTombstones,
-  removals: (incoming, before) => removalsOf(incoming.counts, before.counts),
-  tombstonesFor: ({ counts }, find) => {
-    const changed = correctionsOf(counts, find)
+  removals: (incoming, before) => removalsOf(tableOf(incoming), tableOf(before)),
+  tombstonesFor: (state, find) => {
+    const changed = correctionsOf(tableOf(state), find)
     return changed.size === 0 ? undefined : new Counter(changed)
   },
   changesInPlace: true,
-  // Individual adds have no timestamps, so a count that started before `time` is removed with everything added to it
-  // since.
-  writtenAfter: (state, time) => keep(state, ({ epochMs }) => epochMs > time),
+  writtenAfter,
   nextExpiry,
-  expire: (state, wallNow) =>
-    withCounts(
-      state,
-      changedCounts(state, (count) => checkExpiry(count, wallNow)),
-    ),
+  expire,
   toJson: ({ value, counts }) => ({
     value,
     counts: Object.fromEntries(
