@@ -31,6 +31,8 @@ export class PeerNetwork {
   /** Pairs that were sent as packets. They arrive only if the test delivers them. */
   readonly packets: Passing[] = []
   readonly unreachable: string[] = []
+  /** Selects messages that fail instead of arriving. */
+  drops: (passing: Passing) => boolean = () => false
   onPassing: (passing: Passing) => void = () => {}
 
   add(name: string, options: KvStoreOptions = {}): KvStore {
@@ -95,7 +97,8 @@ export class PeerNetwork {
       this.system.arm(this.delayMs.get(link) ?? this.delayMs.get(to) ?? 1, () => {
         if (!this.#underWay.delete(lose)) return
         const target = this.members.get(to)
-        if (this.#cut.has(link) || target === undefined) return reject(new Error(`${link} is cut`))
+        if (this.#cut.has(link) || target === undefined || this.drops(passing))
+          return reject(new Error(`${link} is cut`))
         this.passed.push(passing)
         this.onPassing(passing)
         // The receiver only borrows the bytes.

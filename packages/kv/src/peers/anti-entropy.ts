@@ -33,6 +33,7 @@ import {
   type ReceiptMessage,
   type TotalsMessage,
 } from './messages.ts'
+import type { UnappliedPairs } from './unapplied-pairs.ts'
 
 /** Interval between comparisons with a random member, unless a loss or a repair triggers one earlier. */
 export const COMPARE_INTERVAL_MS = 30_000
@@ -66,13 +67,15 @@ const SETTLE_EVERY_MS = 10_000
 const MAX_POSTPONED = 5
 /**
  * Maximum number of repairs of a key that keeps differing in the same way. After that it counts as a disagreement,
- * caused for example by a missing type.
+ * unless expiry explains the difference.
  */
 const MAX_ATTEMPTS = 3
 /** Maximum number of disagreements remembered. */
 export const MAX_DISAGREEMENTS = 65_536
 /** Interval after which the repair of a disagreement is attempted again. */
 const RETRY_DISAGREEMENT_MS = 3_600_000
+/** Interval at which a store checks whether it would now accept the values that it has rejected. */
+const REVIEW_INTERVAL_MS = 10_000
 
 /** The parts of a store that anti-entropy reads. */
 export interface ComparedStore {
@@ -82,6 +85,9 @@ export interface ComparedStore {
   types(): readonly AnyValueType[]
   /** The deletion log. This module sends only its digest; `log-sync.ts` exchanges the records. */
   readonly log?: DeletionLog | undefined
+  readonly unapplied: UnappliedPairs
+  /** The number of new keys that the store would accept. */
+  freeKeys(): number
 }
 
 type ComparisonMessage = TotalsMessage | BucketsMessage | KeysMessage | DifferencesMessage
@@ -93,6 +99,10 @@ export type ComparisonInput =
   | { readonly kind: 'lost'; readonly member: string }
   /** A repair delivered data that other members may lack too. */
   | { readonly kind: 'learned' }
+  /** A member has connected again, so earlier repairs may have been lost with its connection or its process. */
+  | { readonly kind: 'greeted'; readonly member: string }
+  /** This store has rejected a value. */
+  | { readonly kind: 'rejected' }
   /** The clock has stepped, so values that were rejected earlier may be accepted now. */
   | { readonly kind: 'clock-stepped' }
   /** This member is leaving, and needs to compare with all of `members` now, and learn which of `codecs` they have. */
@@ -154,6 +164,9 @@ interface Options {
   readonly random?: (() => number) | undefined
 }
 
+/** Whether a value expires or awaits its purge, which each member does by its own clock. */
+const isEnding = ({ expiresAt, deleted }: Entry): boolean => expiresAt !== undefined || deleted
+
 export class AntiEntropy {
   readonly #store: ComparedStore
   readonly #random: (() => number) | undefined
@@ -191,6 +204,8 @@ export class AntiEntropy {
   /** How often each key was deferred to the next comparison with a member. */
   readonly #postponed = new Map<string, number>()
   #settlesAgainAt = 0
+  #reviewAt = Number.POSITIVE_INFINITY
+  #reviewCount = 0
   #now = 0
   #wallNow = asUnixMs(0)
   #effects: ComparisonEffect[] = []
@@ -218,6 +233,12 @@ export class AntiEntropy {
         break
       case 'learned':
         this.#compareSoon()
+        break
+      case 'greeted':
+        this.#forgetAttempts(input.member)
+        break
+      case 'rejected':
+        this.#reviewAt = Math.min(this.#reviewAt, now + REVIEW_INTERVAL_MS)
         break
       case 'clock-stepped':
         this.#startOver()
@@ -250,8 +271,8 @@ export class AntiEntropy {
   }
 
   nextDeadline(): { readonly at: number } | undefined {
-    const at = this.#round?.endsAt ?? this.#nextAt
-    return at === undefined ? undefined : { at }
+    const at = this.#round?.endsAt ?? Math.min(this.#nextAt ?? this.#reviewAt, this.#reviewAt)
+    return at === Number.POSITIVE_INFINITY ? undefined : { at }
   }
 
   /** Number of keys on which this store cannot converge with a peer: the maximum over all peers. */
@@ -272,6 +293,7 @@ export class AntiEntropy {
       for (const name of gone) if (!now.has(name)) gone.delete(name)
     for (const gone of [this.#repairs, this.#disagreements, this.#urgentRounds, this.#covered ?? new Map()])
       for (const name of gone.keys()) if (!now.has(name)) gone.delete(name)
+    for (const name of before) if (!now.has(name)) this.#forgetAttempts(name)
     if (this.#round && !now.has(this.#round.member)) this.#endRound()
     const added = names.filter((name) => !before.has(name))
     this.#makeSomeDue(added)
@@ -290,6 +312,23 @@ export class AntiEntropy {
     this.#attempts.clear()
     for (const name of this.#names) this.#lossy.add(name)
     this.#makeSomeDue([...this.#names])
+    this.#gapMs = FIRST_GAP_MS
+    this.#compareSoon()
+  }
+
+  #forgetAttempts(member: string): void {
+    for (const name of this.#attempts.keys()) if (name.startsWith(`${member} `)) this.#attempts.delete(name)
+  }
+
+  /** Schedules comparisons with the members whose rejected values this store would now accept. */
+  #reviewRejections(): void {
+    const { unapplied } = this.#store
+    unapplied.review(this.#store.freeKeys())
+    this.#reviewCount++
+    this.#reviewAt = unapplied.hasRejections ? this.#now + REVIEW_INTERVAL_MS : Number.POSITIVE_INFINITY
+    if (unapplied.wanted.size === 0) return
+    const senders = new Set(Array.from(unapplied.wanted.values(), ({ member }) => member))
+    for (const name of this.#names) if (senders.has(name)) this.#due.add(name)
     this.#gapMs = FIRST_GAP_MS
     this.#compareSoon()
   }
@@ -324,6 +363,7 @@ export class AntiEntropy {
       if (this.#round.endsAt <= this.#now) this.#failRound()
       return
     }
+    if (this.#reviewAt <= this.#now) this.#reviewRejections()
     if (this.#nextAt === undefined || this.#nextAt > this.#now) return
     this.#nextAt = undefined
     const member = this.#nextMember()
@@ -380,6 +420,8 @@ export class AntiEntropy {
       else this.#endPass(member)
     }
     if (this.#round?.member !== member) return
+    // Any member may answer for a sender that is no longer connected.
+    if (!isCut) this.#store.unapplied.requested((sender) => sender === member || !this.#names.includes(sender))
     if (differences === 0 && !isCut) this.#gapMs = FIRST_GAP_MS
     else {
       if (isCut) this.#due.add(member)
@@ -408,6 +450,8 @@ export class AntiEntropy {
   #failRepair(member: string): void {
     this.#repairs.delete(member)
     this.#covered?.delete(member)
+    // The member may have counted attempts for values that were never delivered.
+    this.#lossy.add(member)
     this.#due.add(member)
     this.#compareSoon()
   }
@@ -489,6 +533,11 @@ export class AntiEntropy {
       const { digests } = bucketFor(entry.type.codecId, place)!
       if (digest > 0) digests.set(place, addDigests(digests.get(place) ?? 0, digest))
     }
+    // A member of any release resends a value that it has given up on if the digests differ in a new way.
+    for (const [place, { codecId }] of this.#store.unapplied.wanted) {
+      const digests = bucketFor(codecId, place)?.digests
+      digests?.set(place, addDigests(digests.get(place) ?? 0, this.#reviewCount))
+    }
     const buckets: BucketKeys[] = []
     let keyCount = 0
     // Start at a random bucket, so that the key limit does not always exclude the same ones.
@@ -517,15 +566,16 @@ export class AntiEntropy {
     const places = new Set<number>()
     const isFresh = ({ updatedAt }: Entry): boolean => this.#wallNow - updatedAt < SETTLED_AFTER_MS
     const fresh = new Set(isLossy ? [] : selected.filter(({ entry }) => isFresh(entry)).map(({ place }) => place))
-    let disagreements = 0
+    const ending = new Set(selected.filter(({ entry }) => isEnding(entry)).map(({ place }) => place))
+    const disagreements = new Set<number>()
     for (const [digests, ours] of own)
       for (const place of new Set([...digests.keys(), ...ours.keys()])) {
         const [a, b] = [digests.get(place) ?? 0, ours.get(place) ?? 0]
         if (a === b || (fresh.has(place) && this.#postpone(member, place))) continue
         if (this.#mayAgree(member, place, a, b) || isLossy) places.add(place)
-        else disagreements++
+        else if (!this.#store.unapplied.differsByTime(place, ending.has(place))) disagreements.add(place)
       }
-    this.#disagreements.set(member, disagreements)
+    this.#disagreements.set(member, disagreements.size)
     this.#send(member, { kind: 'differences', places })
     this.#repair(member, this.#sendable(selected.filter(({ place }) => places.has(place))))
   }

@@ -386,6 +386,11 @@ export class DirectReplicator {
     this.#comparisonDriver.input({ kind: 'clock-stepped' }) // mutant: resync-after-step
   }
 
+  /** Must be called after a rejection was added to the store's `unapplied` pairs. */
+  valueRejected(): void {
+    this.#comparisonDriver.input({ kind: 'rejected' })
+  }
+
   /** Whether a member is expected to get every change over connections, from this member or through relays. */
   isReplicatedDirectly(member: string): boolean {
     const links = this.#links
@@ -403,7 +408,7 @@ export class DirectReplicator {
   received(payload: Uint8Array, member: string): void {
     const { counters } = this.#options
     // Older releases, which do not relay, send an empty message as their handshake.
-    if (payload.length === 0) return this.#links.greetedBy(member, false)
+    if (payload.length === 0) return this.#greetedBy(member, false)
     counters.peerMessagesReceived++
     counters.peerMessagesReceivedBytes += payload.length
     let message: StoreMessage | undefined
@@ -551,6 +556,11 @@ export class DirectReplicator {
     for (const check of this.#whenSent) check()
   }
 
+  #greetedBy(member: string, canRelay: boolean): void {
+    this.#links.greetedBy(member, canRelay)
+    this.#comparisonDriver.input({ kind: 'greeted', member })
+  }
+
   #connected(added: string | undefined): void {
     for (const member of this.#behind) if (!this.#links.find(member)) this.#behind.delete(member)
     this.#comparisonDriver.input({ kind: 'members', names: this.#links.connected() })
@@ -565,7 +575,7 @@ export class DirectReplicator {
    */
   #takePairs(message: PairsMessage, member: string): void {
     const { pairs, range, receipt } = message
-    if (pairs.length === 0 && range !== undefined) this.#links.greetedBy(member, true)
+    if (pairs.length === 0 && range !== undefined) this.#greetedBy(member, true)
     if (message.isWhole) this.stateArrived(member)
     const afterMerge: (() => void)[] = []
     let refused: readonly number[] | undefined

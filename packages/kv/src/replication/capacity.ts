@@ -39,6 +39,11 @@ export class Capacity {
     this.#onEvicted = onEvicted
   }
 
+  /** The number of new keys that fit, if expired keys are evicted. */
+  get freeKeys(): number {
+    return Math.max(0, this.#maxKeys - this.#entries.byKey.size) + this.#entries.evictableCount
+  }
+
   /** Rejects a local edit that would exceed the size limit, unless the edit only removes data. */
   admitEdit({ entry, change }: Merge, addedBytes: number): Refusal | undefined {
     try {

@@ -12,6 +12,10 @@ export class DueKeys {
   readonly #heap: Item[] = []
   readonly #byKey = new Map<string, Item>()
 
+  get size(): number {
+    return this.#heap.length
+  }
+
   /** The key with the earliest time. */
   get first(): string | undefined {
     return this.#heap[0]?.key

@@ -131,8 +131,8 @@ export class EntryTable {
     return reserve !== undefined && this.reserved[reserve].size < MAX_RESERVED_KEYS
   }
 
-  get canEvict(): boolean {
-    return this.#evictable.first !== undefined
+  get evictableCount(): number {
+    return this.#evictable.size
   }
 
   /**

@@ -4,7 +4,7 @@
  */
 
 import type { KvMachineOptions } from '../contract/options.ts'
-import { isPlausible, type UnixMs } from '../contract/system.ts'
+import { isPlausible, MAX_CLOCK_SKEW_MS, type UnixMs } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import { type EncodedPair, encodePair, type KvPair, unpackBytes } from './codec.ts'
@@ -174,6 +174,17 @@ export class KvMachine {
   /** Number of keys, deleted ones included. */
   get size(): number {
     return this.#replica.entries.byKey.size
+  }
+
+  /** See {@link Capacity.freeKeys}. */
+  get freeKeys(): number {
+    return this.#replica.capacity.freeKeys
+  }
+
+  /** Time from the last input until a timestamp of a declared type is no longer rejected as too far ahead. */
+  msUntilPlausible(codecId: string, timestampMs: number): number {
+    const { types, clock } = this.#replica
+    return timestampMs - MAX_CLOCK_SKEW_MS - types.get(codecId)!.timesOf(clock.times).plausibleNow
   }
 
   /** Pairs from a stale snapshot that have not been merged yet. */

@@ -57,7 +57,7 @@ export class Replica {
   now = 0
   wallNow: UnixMs = asUnixMs(0)
   effects: KvEffect[] = []
-  readonly #capacity: Capacity
+  readonly capacity: Capacity
   readonly #notifyIntervalMs: number
 
   constructor(options: KvMachineOptions) {
@@ -73,7 +73,7 @@ export class Replica {
     this.staleData = new StaleData(this.tombstoneTimeoutOf)
     this.deletions = new Deletions(purgeAfterMs)
     const maxKeys = Math.min(options.maxKeys ?? DEFAULT_MAX_KEYS, MAX_STATE_PAIRS)
-    this.#capacity = new Capacity(maxKeys, this.maxBytes, this.entries, (key) => this.purged(key))
+    this.capacity = new Capacity(maxKeys, this.maxBytes, this.entries, (key) => this.purged(key))
     this.#notifyIntervalMs = options.notifyIntervalMs ?? 0
   }
 
@@ -151,7 +151,7 @@ export class Replica {
       if (current === undefined && incoming.deleted) this.deletions.add(key, incoming.deletedAt, this.wallNow)
       return { outcome: merged }
     }
-    const noKey = current === undefined ? this.#capacity.admitKey(merged.entry) : undefined
+    const noKey = current === undefined ? this.capacity.admitKey(merged.entry) : undefined
     if (noKey) return noKey
     if (current === undefined && received) merged = this.deletions.applyAfter(merged, this.wallNow)
     const source = isWhole && merged.change === incoming.state ? received : undefined
@@ -170,9 +170,9 @@ export class Replica {
     }
     const { entry, names, change, outcome, watcherChange } = merged
     const isRewrite = watcherChange === undefined
-    const refusal = payload && !received && !isRewrite ? this.#capacity.admitEdit(merged, payload.length) : undefined
+    const refusal = payload && !received && !isRewrite ? this.capacity.admitEdit(merged, payload.length) : undefined
     if (refusal) return refusal
-    if (payload && received && this.entries.canEvict) this.#capacity.makeRoom(entry, payload.length)
+    if (payload && received && this.entries.evictableCount > 0) this.capacity.makeRoom(entry, payload.length)
     if (!received) this.record(merged, current)
     if (payload && change === entry.state && !entry.pack(payload, sizeBytes) && !received)
       entry.cache(payload, sizeBytes)

@@ -10,10 +10,12 @@ import { FullStateFallback } from '../gossip/full-state-fallback.ts'
 import { SentChanges } from '../gossip/queue.ts'
 import { DirectReplicator } from '../peers/direct-replicator.ts'
 import { Propagations } from '../peers/propagation.ts'
+import { type Rejection, UnappliedPairs } from '../peers/unapplied-pairs.ts'
 import { MAX_SENT_STATE_BYTES } from '../replication/capacity.ts'
 import { prependedLogBytes, prependLog } from '../replication/codec.ts'
 import { EMPTY_LOG } from '../replication/deletion-log.ts'
-import type { KvEffect, KvInput } from '../replication/inputs-effects.ts'
+import type { Entry } from '../replication/entry.ts'
+import type { KvEffect, KvInput, MemberReport } from '../replication/inputs-effects.ts'
 import { isAccepted } from '../replication/inputs-effects.ts'
 import type { LogMergeTarget } from '../replication/log-merge.ts'
 import { mergeLogInSteps } from '../replication/log-merge.ts'
@@ -46,6 +48,21 @@ export interface LinkedStore {
   readonly reject: (rejection: KvRejection) => void
 }
 
+type Received = Extract<KvEffect, { readonly kind: 'received' }>
+type Implausible = Extract<KvEffect, { readonly kind: 'implausible' }>
+
+/** Whether a member's value may have parts that have expired by the local clock. */
+function hasExpiredPart({ type, state }: MemberReport, stored: Entry | undefined, wallNow: number): boolean {
+  try {
+    // A value with the same bytes as the stored one is not decoded, so its expired parts are already hidden.
+    if (stored && !stored.isPacked && stored.state === state) return stored.visible !== state
+    return (type.nextExpiry?.(state) ?? Infinity) <= wallNow
+  } catch {
+    // The error is reported when the type stores a value.
+    return false
+  }
+}
+
 export class ClusterLink {
   readonly pairs: PairQueue
   readonly receiver: Receiver
@@ -57,6 +74,7 @@ export class ClusterLink {
   readonly #store: LinkedStore
   readonly #fullStateFallback: FullStateFallback
   readonly #encodeAhead: EncodeAhead
+  readonly #unapplied = new UnappliedPairs()
   #stopWatchingClock: (() => void) | undefined
 
   constructor(store: LinkedStore) {
@@ -182,6 +200,8 @@ export class ClusterLink {
       digests: machine.digests,
       entries: () => machine.entries(),
       log: machine.staleData.log,
+      unapplied: this.#unapplied,
+      freeKeys: () => machine.freeKeys,
       types: () => machine.types().filter((type) => maySend(type.codecId)),
     }
     this.peers = new DirectReplicator({
@@ -223,15 +243,54 @@ export class ClusterLink {
     for (const item of pairs) {
       const first = next
       let effect: KvEffect
+      let implausible: Implausible | undefined
       do {
         effect = effects[next++]!
         if (effect.kind === 'correction') this.#correct(item.member, effect.codecId, effect.item)
-        else if (effect.kind === 'implausible') rejected.push(item)
+        else if (effect.kind === 'implausible') implausible = effect
       } while (effect.kind !== 'received' || effect.channel !== item.channel)
-      if (!isAccepted(effect.outcome)) rejected.push(item)
+      if (implausible || !isAccepted(effect.outcome)) {
+        rejected.push(item)
+        this.#noteRejected(item, effect, implausible)
+      } else this.#noteAccepted(item, effect)
       if (history.isOn && !item.isPart) history.received(item, effects.slice(first, next), system.wallNow())
     }
     return rejected
+  }
+
+  /** Tells anti-entropy when a rejected value is worth fetching again. */
+  #noteRejected({ pair, member }: QueuedPair, { outcome }: Received, implausible: Implausible | undefined): void {
+    if (this.peers === undefined || member === undefined) return
+    const { machine, system } = this.#store
+    const { key, codecId } = pair
+    let awaits: Rejection['awaits']
+    if (outcome === 'store-full') awaits = 'capacity'
+    else if (outcome === 'unknown-codec') awaits = () => machine.type(codecId) !== undefined
+    else if (outcome === 'type-mismatch') {
+      const wasGone = machine.entry(key)?.isGone
+      awaits = () => {
+        const entry = machine.entry(key)
+        return entry === undefined || entry.type.codecId === codecId || (entry.isGone && !wasGone)
+      }
+    } else if (implausible) {
+      const earliestMs = implausible.entries.reduce((least, each) => Math.min(least, each.timestampMs), Infinity)
+      const plausibleAt = system.now() + machine.msUntilPlausible(codecId, earliestMs)
+      awaits = () => system.now() > plausibleAt
+    }
+    // One comparison fetches all keys of a new type, so they share a record.
+    const name = outcome === 'unknown-codec' ? `\0${codecId}` : key
+    this.#unapplied.rejected(name, { member: this.propagations.memberOf(member), codecId, awaits })
+    this.peers.valueRejected()
+  }
+
+  #noteAccepted({ pair, member, source, isPart }: QueuedPair, { outcome, report }: Received): void {
+    if (this.peers === undefined) return
+    if (outcome === 'stored' && !isPart) return this.#unapplied.accepted(pair.key)
+    if (source !== 'repair' || member === undefined) return
+    if (!isPart) this.#unapplied.accepted(pair.key, this.propagations.memberOf(member))
+    const { machine, system } = this.#store
+    if (pair.deleted || (report && hasExpiredPart(report, machine.entry(pair.key), system.wallNow())))
+      this.#unapplied.expired(pair.key)
   }
 
   #correct(process: string | undefined, codecId: string, item: KvBroadcast): void {

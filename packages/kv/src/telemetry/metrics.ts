@@ -80,8 +80,8 @@ export interface KvMetrics {
   /** Whole values sent by anti-entropy. */
   readonly repairedPairs: number
   /**
-   * Keys on which this store cannot converge with the last peer that compared with it, for example because a value type
-   * is missing.
+   * Keys on which this store cannot converge with the last peer that compared with it, for example because they have
+   * two value types. A value that has expired by only one member's clock does not count.
    */
   readonly disagreements: number
   /** Pairs waiting to be merged. */
