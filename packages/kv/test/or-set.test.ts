@@ -4,8 +4,10 @@ import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { asUnixMs } from '../src/contract/system.ts'
 import { checkLaws, type Random } from '../src/laws.ts'
+import { decodeFullState, encodeFullState, encodePair } from '../src/replication/codec.ts'
 import { encodeValue, type PlainValue } from '../src/values/msgpack.ts'
 import { type OrSet, orSet } from '../src/values/or-set.ts'
+import { Stores } from './stores.ts'
 
 const NOW = asUnixMs(1_700_000_000_000)
 const at = (ms: number) => asUnixMs(NOW + ms)
@@ -230,4 +232,23 @@ describe('malformed sets', () => {
   ])('are rejected as JSON, with the path in the error: %j', (json, path) => {
     expect(() => orSet.fromJson(json)).toThrowError(path)
   })
+})
+
+it.each([
+  ['stays', ['x']],
+  ['is then deleted', []],
+])('a member keeps a re-added element while it has only the deletion log, if the element %s', async (_, left) => {
+  const stores = new Stores()
+  const [a, b] = [stores.start('a'), stores.start('b')]
+  await a.update('k', orSet, (set) => set.add('x'))
+  await stores.exchange(a, b)
+  await b.update('k', orSet, (set) => set.add('x'))
+  if (left.length === 0) await b.update('k', orSet, (set) => set.delete('x'))
+  await stores.system.advance(400_000)
+  const log = decodeFullState(b.delegate().localState(false)).pairs.filter(({ deletionLog }) => deletionLog)
+  a.delegate().mergeRemoteState(encodeFullState(log.map(encodePair)), false, { from: 'b', channel: 'stream' })
+  await stores.system.advance(20_000)
+  expect([...a.get('k', orSet)!]).toEqual(['x'])
+  await stores.exchange(a, b)
+  expect([...(b.get('k', orSet) ?? [])]).toEqual(left)
 })

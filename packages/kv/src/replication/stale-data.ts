@@ -88,9 +88,9 @@ export class StaleData {
 
   /**
    * Returns the change that removes logged deletions from a value, or `undefined` if the value has no deleted data. Key
-   * deletions up to `value.deletedAt` count as already applied. Propagates errors from the value type.
+   * deletions up to `value.deletedAt` count as already applied. `current` is the stored entry. Propagates errors from the value type.
    */
-  correctionOf(key: string, value: Correction, wallNow: UnixMs): Correction | undefined {
+  correctionOf(key: string, value: Correction, current: Entry | undefined, wallNow: UnixMs): Correction | undefined {
     if (this.log.size === 0) return undefined
     const { type, state } = value
     let hasRecord = false
@@ -101,7 +101,10 @@ export class StaleData {
     const find: FindRemoval = (part) => this.log.find(key, partOf(type, part))
     if (hasRecord && this.#tombstoneTimeoutOf(type) > 0 && type.tombstonesFor?.(state, find, END_OF_TIME) !== undefined)
       this.pending.add(key) // mutant: pending-records
-    return correction
+    const { withoutPremature } = rulesOf(type).traits
+    if (!correction || !withoutPremature || current?.type !== type || correction.deletedAt > NEVER) return correction
+    const due = withoutPremature(correction.state, current.state, find)
+    return due === undefined ? undefined : { ...correction, state: due }
   }
 
   /** Returns the logged deletions of a key, so that a local edit can get a later timestamp. */

@@ -528,15 +528,21 @@ function addFromJson(elements: Map<string, Element>, name: string, json: unknown
 
 const loggedPart = (name: string, writer: string): string => `${writer.length} ${writer}${name}`
 
+/** Names the log record that says that an element stayed in the set, by another addition, when this one was removed. */
+const outlivedPart = (name: string, writer: string): string => `outlived ${loggedPart(name, writer)}`
+
 /**
  * Yields deletion log records for removed additions, and for additions overwritten with a shorter TTL. An ordinary
  * expiry needs no record.
  */
 function* removals({ parts }: Any, before: Any): Generator<Removal, void> {
-  for (const [name, { additions }] of parts.entries())
+  for (const [name, { additions, isVisible }] of parts.entries())
     for (const [writer, addition] of additions) {
       const { addedAtMs, expiresAtMs, removedUpToMs, buriedAtMs } = addition
-      if (!isLive(addition) && !isExpired(addition)) yield deletion(loggedPart(name, writer), removedUpToMs, buriedAtMs)
+      if (!isLive(addition) && !isExpired(addition)) {
+        yield deletion(loggedPart(name, writer), removedUpToMs, buriedAtMs)
+        if (isVisible) yield { part: outlivedPart(name, writer), upTo: removedUpToMs, atMs: buriedAtMs }
+      }
       const last = expiresAtMs > 0 ? before.parts.get(name)?.additions.get(writer) : undefined
       if (last && (isLive(last) || isExpired(last)) && last.addedAtMs < addedAtMs && lasts(last) > expiresAtMs)
         yield replacement(loggedPart(name, writer), addedAtMs, expiresAtMs)
@@ -558,6 +564,25 @@ function tombstonesFor({ parts }: Any, find: FindRemoval, wallNow: UnixMs): Any 
     if (removed) elements.push([name, new Element(bytes, removed)])
   }
   return elements.length === 0 ? undefined : withParts<Element, Any>(empty, elements)
+}
+
+/**
+ * Omits the tombstones that would hide an element of `stored` although it has outlived their additions. They wait for
+ * the newer addition, or for a correction from a member that no longer has the old one.
+ */
+function withoutPremature(tombstones: Any, stored: Any, find: FindRemoval): Any | undefined {
+  const premature: [string, undefined][] = []
+  for (const [name, removed] of tombstones.parts.entries()) {
+    const ours = stored.parts.get(name)
+    if (!ours?.isVisible) continue
+    const live = [...ours.additions].filter(([, addition]) => isLive(addition))
+    const isRemoved = ([writer, { addedAtMs }]: [string, Addition]): boolean =>
+      addedAtMs <= (removed.additions.get(writer)?.removedUpToMs ?? 0)
+    const isOutlived = ([writer]: [string, Addition]): boolean =>
+      find(outlivedPart(name, writer))?.upTo === (find(`deleted ${loggedPart(name, writer)}`)?.upTo ?? -1)
+    if (live.every(isRemoved) && live.some(isOutlived)) premature.push([name, undefined]) // mutant: outlived-addition
+  }
+  return premature.length === tombstones.parts.size ? undefined : withParts<Element, Any>(tombstones, premature)
 }
 
 /** Returns the elements of `stored` whose names also occur in `named`. */
@@ -587,4 +612,10 @@ const type: OrSetType<PlainValue> = {
  */
 export const orSet = callable<OrSetType<PlainValue>, <T>() => OrSetType<T>>(type)
 
-export const setTraits: BuiltIn<Any> = { type, stateClass: OrSet, removesObserved: true, replacementsFor: sameElements }
+export const setTraits: BuiltIn<Any> = {
+  type,
+  stateClass: OrSet,
+  removesObserved: true,
+  replacementsFor: sameElements,
+  withoutPremature,
+}

@@ -1,5 +1,5 @@
 /** What a built-in value type supplies to the store beyond the `ValueType` contract. */
-import type { ValueType } from '../contract/value-type.ts'
+import type { FindRemoval, ValueType } from '../contract/value-type.ts'
 
 /** The rules that follow from a type's merge function. */
 export interface MergeTraits<State> {
@@ -9,6 +9,8 @@ export interface MergeTraits<State> {
   readonly inheritsExpiry?: true
   /** Returns the parts of `visible` that must accompany tombstones, which alone would hide them on a peer. */
   replacementsFor?(visible: State, tombstones: State): State
+  /** Returns the tombstones from the log without those whose replacements `stored` lacks, or `undefined` for none. */
+  withoutPremature?(tombstones: State, stored: State, find: FindRemoval): State | undefined
   /** Returns a change without the parts that only renew a timestamp, or `undefined` if it has no others. */
   withoutRewrites?(change: State, before: State): State | undefined
   /** Keeps a state from being garbage collected while the application references only the value inside it. */

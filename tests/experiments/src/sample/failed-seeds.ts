@@ -99,6 +99,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: clocks, seeds: [245], reason: 'a deletion by a fast clock removed a later write' },
   { command: clocks, seeds: [301], reason: 'a count that was read before it got a TTL could not be written back' },
   { command: clocks, seeds: [481], reason: 'a removal by a fast clock was lost after a correction and a restart' },
+  { command: clocks, seeds: [485], reason: 'the deletion log hid a re-added element before its new addition arrived' },
   { command: clocks, seeds: [549], reason: 'a count that a fast clock had expired stayed hidden after the correction' },
   {
     command: clocks,
