@@ -57,7 +57,7 @@ export interface LeavingParts {
  */
 export async function leaveCluster(
   parts: LeavingParts,
-  { flushTimeoutMs, transferTimeoutMs, goodbyeTimeoutMs, logger }: Settings,
+  { flushTimeoutMs, transferTimeoutMs, goodbyeTimeoutMs, logger, kvTraffic, dataDir }: Settings,
   limit: TimeLimit,
 ): Promise<RingError | undefined> {
   const { rings, published, presences, witness, store, memberlist, messaging, isNameInUse, serf } = parts
@@ -94,6 +94,7 @@ export async function leaveCluster(
   await within(flushLimit, (signal) => messaging.drain.finishLateArrivals(signal))
   await storeHandover?.finishAfterAnnouncement()
   storeHandover?.report(logger, parts.unreachedSeeds())
+  if (kvTraffic && dataDir === undefined) storeHandover?.reportUnsent(logger)
   return failure
 }
 

@@ -1,5 +1,6 @@
 // Over direct connections, a change reaches every member promptly and exactly once.
 import { describe, expect, it } from 'vitest'
+import { MAX_PAIR_BYTES } from '../src/peers/messages.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { register } from '../src/values/register.ts'
 import { mapType } from './machine-peer.ts'
@@ -321,6 +322,31 @@ describe('whenPropagated', () => {
     await network.system.advance(2000)
     expect(a.get('k', own)?.get('entry')).toBe(2)
     expect(wait).toEqual({})
+  })
+
+  it('does not count a receipt that was meant for an earlier process of this member', async () => {
+    const { network, stores, system } = await settledCluster(2)
+    network.delayMs.set('m1 m0', 50)
+    await write(network, 'm0', 'earlier')
+    watched(stores[0]!.whenPropagated('earlier'))
+    await system.advance(10)
+    stores[0]!.close()
+    const restarted = network.add('m0')
+    network.delayMs.set('m0 m1', 70)
+    await write(network, 'm0', 'k')
+    const wait = watched(restarted.whenPropagated('k').then(() => stores[1]!.keys()))
+    await system.advance(1000)
+    expect(wait.value).toContain('k')
+  })
+
+  it('exchanges states to confirm a value that has grown too large for a message', async () => {
+    const { network, stores, system } = await settledCluster(2)
+    network.deaf.add('m1')
+    for (const name of ['a', 'b', 'c'])
+      await stores[0]!.update('k', lastWriterMap, (map) => map.set(name, new Uint8Array((MAX_PAIR_BYTES / 3 + 1) >> 0)))
+    watched(stores[0]!.whenPropagated('k'))
+    await system.advance(1000)
+    expect(network.asked).toContain('m0 m1')
   })
 
   it('includes members that get the change through a relay', async () => {

@@ -509,6 +509,22 @@ it.each(
   expect(old.warnings.includes(LOSS)).toBe(isLost)
 })
 
+it.each([
+  { options: { allowForeignCodecs: false }, isDeleted: false, isLost: true },
+  { options: { allowForeignCodecs: false }, isDeleted: true, isLost: false },
+  { options: { allowForeignCodecs: false, dataDir: '/data' }, isDeleted: false, isLost: false },
+  { options: { kvTraffic: false }, isDeleted: false, isLost: false },
+])('a member with $options reports a value that it may not send: $isLost', async ({ options, isDeleted, isLost }) => {
+  const { cluster, old, leave } = await setUp(options)
+  const peer = await cluster.start('peer', old)
+  await cluster.finish(old.node.kv.update('own', register, (held) => held.set(1)))
+  await cluster.finish(peer.node.kv.update('received', register, (held) => held.set(1)))
+  if (isDeleted) await cluster.finish(old.node.kv.delete('own'))
+  await cluster.wait(1000)
+  await leave()
+  expect(old.warnings.includes(LOSS)).toBe(isLost)
+})
+
 /** Starts a member and `count` peers that replicate only by gossip and push/pull, as Go members do. */
 async function amongGoMembers(count: number) {
   const stage = await setUp()

@@ -137,6 +137,16 @@ export class StoreHandover {
     )
   }
 
+  /** Warns if the member has written values whose types it may not send, and other members stay. */
+  reportUnsent(logger: Pick<ProblemLogger, 'warn'>): void {
+    const keys = this.#store.unsentKeys()
+    if (keys.length === 0 || !this.#store.replicator?.copies().staying.length) return
+    logger.warn(
+      'this member is leaving with values of types that it does not replicate, so they are lost; set allowForeignCodecs, or use dataDir',
+      { key: keys[0], keys: keys.length, code: 'HEARSAY_STORE_NOT_TRANSFERRED' },
+    )
+  }
+
   async #handOver(isAnnounced: boolean): Promise<void> {
     const { timers } = this.#limit
     const { replicator, stateBytes } = this.#store

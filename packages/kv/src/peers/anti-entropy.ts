@@ -160,6 +160,7 @@ interface Repair {
 
 interface Options {
   readonly store: ComparedStore
+  readonly receiptOffset: number
   /** Returns a uniform random number in [0, 1). Default: `Math.random`. */
   readonly random?: (() => number) | undefined
 }
@@ -187,7 +188,7 @@ export class AntiEntropy {
   #probedCodecs: readonly number[] = []
   /** The members that lack a value despite the repairs of the current pass over the store. */
   readonly #incomplete = new Set<string>()
-  #nextReceipt = FIRST_REPAIR_RECEIPT
+  #nextReceipt: number
   #nextAt: number | undefined
   #gapMs = FIRST_GAP_MS
   /**
@@ -210,7 +211,8 @@ export class AntiEntropy {
   #wallNow = asUnixMs(0)
   #effects: ComparisonEffect[] = []
 
-  constructor({ store, random }: Options) {
+  constructor({ store, random, receiptOffset }: Options) {
+    this.#nextReceipt = FIRST_REPAIR_RECEIPT + receiptOffset
     this.#store = store
     this.#random = random
   }

@@ -62,15 +62,16 @@ interface Reroute {
 export class BroadcastTree {
   readonly #links: PeerLinks
   readonly #hasName: boolean
-  #lastReceipt = 0
+  #lastReceipt: number
 
   /**
    * `hasName` is true if the store knows the local member's name. Without it the store cannot build a tree, and sends
    * to each member directly.
    */
-  constructor(links: PeerLinks, hasName: boolean) {
+  constructor(links: PeerLinks, hasName: boolean, lastReceipt: number) {
     this.#links = links
     this.#hasName = hasName
+    this.#lastReceipt = lastReceipt
   }
 
   /**

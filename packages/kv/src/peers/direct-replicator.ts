@@ -27,6 +27,7 @@ import {
   type LogBucketsMessage,
   MAX_PAIR_BYTES,
   type PairsMessage,
+  receiptOffsetAt,
   type StoreMessage,
   type TotalsMessage,
 } from './messages.ts'
@@ -163,7 +164,8 @@ export class DirectReplicator {
     this.#options = options
     const { system, store, counters } = options
     this.departures = new Departures(options.host)
-    this.#comparisons = new AntiEntropy({ store, random: system.random })
+    const receiptOffset = receiptOffsetAt(system.wallNow())
+    this.#comparisons = new AntiEntropy({ store, random: system.random, receiptOffset })
     this.#comparisonDriver = new Driver<ComparisonInput, ComparisonEffect>(
       {
         handle: (input, now) => this.#comparisons.handle(input, now, system.wallNow()),
@@ -186,6 +188,7 @@ export class DirectReplicator {
     this.dissemination = new Dissemination({
       ...options,
       links: this.#links,
+      receiptOffset,
       scheduleAntiEntropy: () => this.#keyRepaired(),
       onProgress: () => {
         this.#checkSent()
@@ -398,10 +401,11 @@ export class DirectReplicator {
     return links.find(member)?.isUsable ?? !links.hasGossipOnlyMember
   }
 
-  /** Requests confirmation from members that they have merged a pair. */
+  /** Requests confirmation from members that they have merged a pair. One that is too large is left to push/pulls. */
   requestConfirmation(members: readonly string[], pair: PairToConfirm, onSettled: OnSettled): void {
-    if (this.#options.maySend(pair.codecId) && pair.payload.length <= MAX_PAIR_BYTES)
-      this.dissemination.requestConfirmation(members, pair, onSettled)
+    if (!this.#options.maySend(pair.codecId)) return
+    if (pair.payload.length > MAX_PAIR_BYTES) this.dissemination.hasOversizedValue = true
+    else this.dissemination.requestConfirmation(members, pair, onSettled)
   }
 
   /** Handles a message from a member. `payload` is borrowed. */

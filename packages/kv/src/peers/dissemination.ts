@@ -52,6 +52,7 @@ export interface DisseminationOptions {
   readonly host: KvHost
   readonly system: KvSystem
   readonly links: PeerLinks
+  readonly receiptOffset: number
   /** Whether this member may send pairs of a codec. */
   readonly maySend: (codecId: string) => boolean
   /** Queues a change for gossip. */
@@ -102,7 +103,7 @@ export class Dissemination {
   constructor(options: DisseminationOptions) {
     this.#options = options
     this.#links = options.links
-    this.#tree = new BroadcastTree(options.links, options.host.name !== undefined)
+    this.#tree = new BroadcastTree(options.links, options.host.name !== undefined, options.receiptOffset)
   }
 
   /** Sends or forwards a change that was new to this store, by the route that suits its source. */

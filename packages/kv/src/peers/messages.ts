@@ -3,7 +3,7 @@
  * later versions can add more. Integers are big-endian, and a digest has six bytes.
  */
 import { ByteReader, ByteWriter, encodeText } from '@hearsay/encoding'
-import { BUCKETS, type BucketSums } from '../replication/digests.ts'
+import { BUCKETS, type BucketSums, digestOf } from '../replication/digests.ts'
 import type { NameRange } from './overlay.ts'
 
 /** The kinds of messages. */
@@ -34,6 +34,12 @@ export const MAX_COMPARED_TYPES = 256
 
 /** The receipt ids of repairs start here. Lower ones belong to broadcasts. */
 export const FIRST_REPAIR_RECEIPT = 0x8000_0000
+
+/**
+ * Returns where the receipt ids of a process start in their range. A receipt is addressed to a name, so a late one can
+ * reach the next process of a member, where it must match nothing.
+ */
+export const receiptOffsetAt = (startedAt: number): number => digestOf(String(startedAt)) % (FIRST_REPAIR_RECEIPT / 2)
 
 /** A batch of changes or whole values. */
 export interface PairsMessage {

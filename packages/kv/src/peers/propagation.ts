@@ -278,7 +278,9 @@ export class Propagations {
     })
     if (requested.length === 0) return
     requested.length = Math.min(requested.length, MAX_ASKED_PEERS)
-    for (const name of requested) wait.retryAtRound.set(this.processOf(name), Number.POSITIVE_INFINITY)
+    // A member may restart between its receipt and the callback.
+    const processes = new Map(requested.map((name) => [name, this.processOf(name)]))
+    for (const process of processes.values()) wait.retryAtRound.set(process, Number.POSITIVE_INFINITY)
     let payload: Uint8Array
     try {
       const updateTimeMs = deletedAt ?? NEVER
@@ -287,7 +289,7 @@ export class Propagations {
       return
     }
     peers.requestConfirmation(requested, { key, codecId: type.codecId, payload }, (member, isAccepted) => {
-      const process = this.processOf(member)
+      const process = processes.get(member) ?? this.processOf(member)
       if (!this.#waits.has(wait)) return
       // mutant: receipt-proves
       if (isAccepted) this.#prove(wait, process)

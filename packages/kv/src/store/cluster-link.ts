@@ -71,6 +71,8 @@ export class ClusterLink {
   /** Direct replication, or `undefined` if the host offers no connections to other stores. */
   peers: DirectReplicator | undefined
   isQuiesced = false
+  /** The keys with local edits that `maySend` has kept from other members. */
+  readonly unsentKeys: Set<string> = new Set()
   readonly #store: LinkedStore
   readonly #fullStateFallback: FullStateFallback
   readonly #encodeAhead: EncodeAhead
@@ -306,7 +308,12 @@ export class ClusterLink {
       if (this.sent.host && this.#store.machine.isLarge) this.#encodeAhead.changed()
       if (this.#store.history.isOn) this.#store.history.sent(effect.item, this.#store.system.wallNow())
     } else if (effect.kind === 'log-changed') this.receiver.applyLog(effect.keys)
-    else if (effect.kind === 'clock-stepped') this.peers?.clockStepped()
+    else if (effect.kind === 'purged') this.unsentKeys.delete(effect.key)
+    else if (effect.kind === 'settled') {
+      const { key, outcome, entry } = effect
+      if (outcome === 'stored' && entry && this.#store.settings.maySend?.(entry.type.codecId) === false)
+        this.unsentKeys.add(key)
+    } else if (effect.kind === 'clock-stepped') this.peers?.clockStepped()
     else if (effect.kind === 'received' && effect.report && this.propagations.isWaitedFor(effect.key))
       this.propagations.check(effect.report)
   }

@@ -515,6 +515,11 @@ export class KvStore {
     if (!this.#machine.staleData.log.isEmpty && maySend(register.codecId)) yield register.codecId
   }
 
+  /** @internal Returns the keys with local edits that `maySend` has kept from other members. */
+  unsentKeys(): string[] {
+    return [...this.#cluster.unsentKeys].filter((key) => this.#machine.entry(key)?.isGone === false)
+  }
+
   /** @internal Rejects further writes, so that a leaving member can deliver all that have resolved. */
   rejectWrites(): void {
     this.#writing.abort(new KvError('STOPPED', 'the store is closing, because its member has left the cluster'))
