@@ -11,6 +11,7 @@ import { PUBLISHED_PREFIX } from '../replication/reserves.ts'
 import { storedKey } from '../store/edits.ts'
 import type { KvStore } from '../store/kv-store.ts'
 import type { KvChange } from '../store/subscribers.ts'
+import { WatcherIndex } from '../store/watcher-index.ts'
 import { type LastWriterMap, lastWriterMap } from '../values/last-writer-map.ts'
 import type { PlainValue } from '../values/msgpack.ts'
 import { type KvClient, prefixed } from './clients.ts'
@@ -58,8 +59,7 @@ export class PublishedState {
   readonly #own = new Map<string, { readonly value: PlainValue }>()
   /** For each key with entries, the monotonic time at which each departed publisher was first found to be gone. */
   readonly #goneSince = new Map<string, ReadonlyMap<string, number>>()
-  /** The key that each stream watches. */
-  readonly #streams = new Map<{ push(): void; end(): void }, string>()
+  readonly #streams = new WatcherIndex<{ push(): void; end(): void }>()
   #membersChanged = false
   readonly #closing = new AbortController()
   /** Keys in which the local member's entry is being repaired. */
@@ -141,10 +141,11 @@ export class PublishedState {
   watch<T>(key: string, signal?: AbortSignal): AsyncIterableIterator<ReadonlyMap<string, T>> {
     let mayDiffer = true
     let last: string | undefined
+    let remove: (() => void) | undefined
     const stream: EventStream<ReadonlyMap<string, T>, void> = new EventStream({
       signal,
       keepsWaiting: false,
-      onEnd: () => this.#streams.delete(stream),
+      onEnd: () => remove?.(),
       buffer: {
         push: () => {
           mayDiffer = true
@@ -162,17 +163,17 @@ export class PublishedState {
       },
     })
     if (this.#closing.signal.aborted) stream.end()
-    else if (!signal?.aborted) this.#streams.set(stream, storedKey(key))
+    else if (!signal?.aborted) remove = this.#streams.add(storedKey(key), false, stream)
     return stream.reader()
   }
 
   /** Must be called for every membership change. A burst of changes wakes each stream once. */
   memberChanged(): void {
-    if (this.#membersChanged || this.#streams.size === 0) return
+    if (this.#membersChanged || this.#streams.all.size === 0) return
     this.#membersChanged = true
     queueMicrotask(() => {
       this.#membersChanged = false
-      for (const stream of this.#streams.keys()) stream.push()
+      for (const stream of this.#streams.all) stream.push()
     })
   }
 
@@ -180,7 +181,7 @@ export class PublishedState {
   storeChanged({ key: fullKey }: KvChange): void {
     if (!fullKey.startsWith(PUBLISHED_PREFIX)) return
     const key = fullKey.slice(PUBLISHED_PREFIX.length)
-    for (const [stream, watched] of this.#streams) if (watched === key) stream.push()
+    for (const stream of this.#streams.of(key)) stream.push()
     if (!this.#goneSince.has(key)) this.#goneSince.set(key, new Map())
     if (!this.#isSweeping) void this.#sweepRegularly()
     // mutant: published-by-former
@@ -197,7 +198,7 @@ export class PublishedState {
     // mutant: published-closed
     this.#closing.abort()
     this.#stopWatchingClock?.()
-    for (const stream of [...this.#streams.keys()]) stream.end()
+    for (const stream of [...this.#streams.all]) stream.end()
   }
 
   #withOwn(map: Publications, own: { readonly value: PlainValue } | undefined): Publications {

@@ -9,6 +9,7 @@ import { DecodedStates } from './decoded-states.ts'
 import { BucketDigests } from './digests.ts'
 import { DueKeys } from './due-keys.ts'
 import { afterExpiry, Entry } from './entry.ts'
+import { PrefixIndex } from './prefix-index.ts'
 import { MAX_RESERVED_KEYS, type Reserve, reserveOf } from './reserves.ts'
 import type { StoreClock } from './store-clock.ts'
 
@@ -67,6 +68,7 @@ const FIRST_RETRY_MS = 1000
  */
 export class EntryTable {
   readonly byKey = new Map<string, Entry>()
+  readonly byPrefix: PrefixIndex = new PrefixIndex()
   /** Tombstone counts for each key that has or had tombstones. */
   readonly tombstones = new Map<string, KeyTombstones>()
   /** For each class of reserved capacity, the stored keys that belong to it. */
@@ -281,6 +283,7 @@ export class EntryTable {
     const before = this.byKey.get(key)
     this.revision++
     this.byKey.set(key, entry)
+    if (before === undefined) this.byPrefix.add(key)
     entry.trackDecoding(this.decoded.onDecoded)
     for (const listener of this.keyListeners) listener(key)
     this.digests.changed(entry, before)
@@ -307,6 +310,7 @@ export class EntryTable {
     const entry = this.byKey.get(key)!
     this.revision++
     this.byKey.delete(key)
+    this.byPrefix.delete(key)
     for (const listener of this.keyListeners) listener(key)
     this.digests.removed(entry)
     this.totalBytes -= entry.sentBytes

@@ -141,9 +141,12 @@ export class KvMachine {
     return this.#replica.entries.decoded.read(entry)
   }
 
-  /** Every entry, in the order in which the keys were created. */
-  entries(): IterableIterator<Entry> {
-    return this.#replica.entries.byKey.values()
+  /** The entries whose keys start with `prefix`, in the order in which the keys were created. */
+  entries(prefix = ''): IterableIterator<Entry> {
+    const { byKey, byPrefix } = this.#replica.entries
+    if (prefix === '') return byKey.values()
+    const keys = byPrefix.find(prefix)
+    return keys.map((key) => byKey.get(key)!).values()
   }
 
   /** The keys that hold rings, deleted ones included. */

@@ -231,9 +231,9 @@ export class KvStore {
   #listed(prefix: string): Entry[] {
     const wallNow = this.#system.wallNow()
     const listed: Entry[] = []
-    for (const stored of this.#machine.entries()) {
-      const entry = stored.key.startsWith(prefix) ? stored.at(wallNow) : undefined
-      if (entry && !entry.isEmpty) listed.push(entry)
+    for (const stored of this.#machine.entries(prefix)) {
+      const entry = stored.at(wallNow)
+      if (!entry.isEmpty) listed.push(entry)
     }
     return listed
   }

@@ -1,0 +1,24 @@
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { PrefixIndex } from '../src/replication/prefix-index.ts'
+
+it('the prefix index finds the same keys, in the same order, as a scan of a Set', () => {
+  const prefixes = ['', 'a', 'a/', 'a/1', 'a/12', 'b', 'b/999', 'c', '\uffff']
+  const range = fc.record({ folder: fc.constantFrom('a/', 'b/', 'a', '\uffff'), from: fc.nat(900), count: fc.nat(700) })
+  fc.assert(
+    fc.property(fc.array(fc.tuple(fc.boolean(), range), { maxLength: 8 }), (steps) => {
+      const index = new PrefixIndex()
+      const model = new Set<string>()
+      for (const [isRemoval, { folder, from, count }] of steps) {
+        for (let at = from; at < from + count; at++) {
+          const key = folder + at
+          if (isRemoval && model.delete(key)) index.delete(key)
+          if (!isRemoval && !model.has(key)) index.add(key)
+          if (!isRemoval) model.add(key)
+        }
+      }
+      for (const prefix of prefixes)
+        expect(index.find(prefix).join()).toBe([...model].filter((key) => key.startsWith(prefix)).join())
+    }),
+  )
+})
