@@ -1,7 +1,7 @@
 // Goal: a `dataDir` survives an upgrade from each release and a rollback to it. Method: their real nodes, on one real
 // directory.
 
-import { mkdtemp, readdir, rm } from 'node:fs/promises'
+import { cp, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -22,9 +22,9 @@ async function directory(): Promise<string> {
  * Starts a node, writes one key and deletes another, and returns the values and the logged deletions that it started
  * with.
  */
-async function run({ createNode, register }: Version, dataDir: string, name: string) {
-  const warnings: string[] = []
-  const warn = (message: string): void => void warnings.push(message)
+async function run({ createNode, register }: Version, dataDir: string, name: string, expectedCodes: string[] = []) {
+  const warnings: unknown[] = []
+  const warn = (message: string, fields?: { code?: unknown }): void => void warnings.push(fields?.code ?? message)
   const logger = { debug() {}, info() {}, warn, error: warn }
   const node = await createNode({ name: 'a', bindAddress: '127.0.0.1', bindPort: 0, dataDir, logger })
   const { kv } = node
@@ -33,8 +33,26 @@ async function run({ createNode, register }: Version, dataDir: string, name: str
   for (const key of [name, `${name}/deleted`]) await kv.update(key, register, (state) => state.set(1))
   await kv.delete(`${name}/deleted`)
   await node.close()
-  expect(warnings).toEqual([])
+  expect(warnings).toEqual(expectedCodes)
   return { values, records }
+}
+
+/** Returns the directory of a large store after a clean stop, and a copy in which `late` is only in a change file. */
+async function largeStore() {
+  const [stopped, crashed] = [await directory(), await directory()]
+  const store = new KvStore()
+  const dataDir = new DataDir({ path: stopped, name: 'a', store, snapshotIntervalMs: 5 })
+  await store.update('ballast', register, (state) => state.set('x'.repeat(100_000)))
+  await store.update('early', register, (state) => state.set(1))
+  await dataDir.open()
+  await expect.poll(() => readdir(stopped)).toContain('store.snapshot')
+  await store.update('late', register, (state) => state.set(1))
+  const head = join(stopped, (await readdir(stopped)).find((name) => name.startsWith('changes-'))!)
+  await expect.poll(() => readFile(head, 'latin1')).toContain('late')
+  await cp(stopped, crashed, { recursive: true, filter: (path) => !path.endsWith('in-use.json') })
+  await store.close()
+  await dataDir.close()
+  return { stopped, crashed }
 }
 
 describe.each(RELEASES)('a dataDir of %s', (release) => {
@@ -47,6 +65,22 @@ describe.each(RELEASES)('a dataDir of %s', (release) => {
     expect(await readdir(dataDir)).toContainEqual(expect.stringMatching(/^deletions-/))
     expect((await run(released, dataDir, 'rolled-back')).values).toEqual(['old', 'upgraded'])
     expect(await run(today, dataDir, 'again')).toEqual({ values: ['old', 'upgraded', 'rolled-back'], records: 3 })
+  })
+
+  it('has all values of a large store after a clean stop and a rollback', async () => {
+    const { stopped } = await largeStore()
+    const released = await importReleased<Version>(release, 'node')
+    expect((await run(released, stopped, 'rolled-back')).values).toEqual(['early', 'late'])
+    expect((await run(today, stopped, 'again')).values).toEqual(['early', 'late', 'rolled-back'])
+  })
+
+  it('keeps and reports, but does not apply, the changes that a rollback after a crash has left out', async () => {
+    const { crashed } = await largeStore()
+    const released = await importReleased<Version>(release, 'node')
+    expect((await run(released, crashed, 'rolled-back')).values).toEqual(['early'])
+    const { values } = await run(today, crashed, 'again', ['HEARSAY_STORE_CHANGES_ORPHANED'])
+    expect(values).toEqual(['early', 'rolled-back'])
+    expect(await readdir(crashed)).toContainEqual(expect.stringMatching(/^changes-.*\.damaged$/))
   })
 })
 

@@ -17,6 +17,8 @@ export {
   encodeFullState,
   encodePair,
   encodeSnapshot,
+  encodeSnapshotInSteps,
+  fullStateBytes,
   type KvPair,
   type Snapshot,
 } from './replication/codec.ts'
@@ -28,7 +30,7 @@ export type { ChangeNote } from './replication/pending-changes.ts'
 export { Reading } from './replication/reading.ts'
 export { PUBLISHED_PREFIX } from './replication/reserves.ts'
 export { LOG_PAIR } from './replication/stale-data.ts'
-export type { SavedStore, SavedValues } from './store/saved-store.ts'
+export { type CapturedValues, isRemoval, type SavedStore, type SavedValues } from './store/saved-store.ts'
 export { rejectionOf } from './store/subscribers.ts'
 export { Histogram } from './telemetry/metrics.ts'
 export { encodeValueAt } from './values/msgpack.ts'

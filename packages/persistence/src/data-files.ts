@@ -1,7 +1,7 @@
 /** The files of `dataDir`: the store, the tokens of instances in rings, and the incarnation. */
 import { dirname, join } from 'node:path'
-import { KvError, type KvStore } from '@hearsay/kv'
-import { decodeSnapshot, type SavedStore } from '@hearsay/kv/internal'
+import type { KvStore } from '@hearsay/kv'
+import { decodeSnapshot, type SavedStore, type Snapshot } from '@hearsay/kv/internal'
 import type { IncarnationStore } from '@hearsay/membership'
 import { RingError, type TokenStore } from '@hearsay/ring'
 import { formatTokensFile, MAX_TOKENS_FILE_BYTES, parseTokensFile } from '@hearsay/ring/internal'
@@ -10,7 +10,7 @@ import { backoff, hexDigits, messageOf, pause } from '@hearsay/runtime/internal'
 import { makeDirectory, replaceFile, textOf } from './atomic-files.ts'
 import type { Disk, PersistenceSystem } from './host.ts'
 import { LoggedSnapshot } from './logged-snapshot.ts'
-import { readWithin, setAside, TooLargeError } from './read-files.ts'
+import { isCorruptSnapshot, MAX_STORE_FILE_BYTES, readWithin, setAside, TooLargeError } from './read-files.ts'
 import { nodeSystem } from './system.ts'
 
 interface StoreSettings {
@@ -19,8 +19,6 @@ interface StoreSettings {
   readonly system: PersistenceSystem
 }
 
-/** Maximum size of a store file to read. It exceeds the largest state accepted from a peer. */
-const MAX_STORE_FILE_BYTES = 512 * 1024 * 1024
 /** Maximum size of an incarnation file to read. Valid files are much smaller. */
 const MAX_INCARNATION_FILE_BYTES = 4096
 /** Initial backoff after a failed save of the store. It doubles up to the snapshot interval. */
@@ -70,13 +68,24 @@ export class StoreFile {
    * error.
    */
   async open(): Promise<void> {
-    await this.#load()
-    this.#written = this.#store.revision
+    const isUnused = this.#store.revision === 0
+    const restore = await this.#load()
+    // What the store held before the restore is not in the file.
+    const isSaved = isUnused && this.#store.keys().length === 0
+    restore()
+    this.#written = isSaved ? this.#store.revision : -1
+    const keys = this.#store.hints().length
+    if (keys > 0)
+      this.#settings.logger?.info('the saved store is stale; its values are used only where no member has newer ones', {
+        keys,
+        file: this.#path,
+      })
     void this.#keep()
   }
 
   /** Stops saving, because another process has taken over the directory. */
   abandon(): void {
+    this.#logged?.detach()
     this.#closing.abort()
   }
 
@@ -84,18 +93,20 @@ export class StoreFile {
   async close(): Promise<void> {
     if (this.#closing.signal.aborted) return this.#writing
     this.#closing.abort()
-    await this.#save()
+    await this.#save(true)
     const { system, logger } = this.#settings
     const nextPauseMs = backoff(MIN_RETRY_PAUSE_MS, Number.POSITIVE_INFINITY, system.random)
     for (let retry = 0; this.#isFailing && retry < CLOSING_RETRIES; retry++) {
       await pause(system, nextPauseMs())
-      await this.#save()
+      await this.#save(true)
     }
-    if (this.#isFailing)
-      logger?.warn('the store was closed with unsaved changes, which survive only if other members have them', {
-        file: this.#path,
-        code: 'HEARSAY_STORE_UNSAVED',
-      })
+    this.#logged?.detach()
+    if (!this.#isFailing) return
+    const what =
+      this.#written === this.#store.revision
+        ? 'the store was closed with changes outside its snapshot, which older releases do not read'
+        : 'the store was closed with unsaved changes, which survive only if other members have them'
+    logger?.warn(what, { file: this.#path, code: 'HEARSAY_STORE_UNSAVED' })
   }
 
   async #keep(): Promise<void> {
@@ -104,7 +115,7 @@ export class StoreFile {
     let nextRetryPauseMs: (() => number) | undefined
     while (!signal.aborted) {
       await pause(system, nextRetryPauseMs?.() ?? snapshotIntervalMs, signal, false)
-      if (!signal.aborted) await this.#save()
+      if (!signal.aborted) await this.#save(false)
       if (!this.#isFailing) nextRetryPauseMs = undefined
       else
         nextRetryPauseMs ??= backoff(
@@ -115,37 +126,40 @@ export class StoreFile {
     }
   }
 
-  async #load(): Promise<void> {
-    const { logger } = this.#settings
+  /** Reads the files, and returns the function that restores their values. */
+  async #load(): Promise<() => void> {
     await makeDirectory(this.#disk, dirname(this.#path))
+    const file = await this.#read()
+    const snapshot = await this.#logged?.load(file?.snapshot)
+    return () => {
+      if (snapshot) savedStoreOf(this.#store)?.restore(snapshot)
+      else if (file) this.#store.restore(file.bytes)
+    }
+  }
+
+  async #read(): Promise<{ readonly bytes: Uint8Array; readonly snapshot: Snapshot } | undefined> {
     try {
-      const snapshot = await readWithin(this.#disk, this.#path, MAX_STORE_FILE_BYTES)
-      if (this.#logged) await this.#logged.restore(snapshot && decodeSnapshot(snapshot))
-      else if (snapshot) this.#store.restore(snapshot)
+      const bytes = await readWithin(this.#disk, this.#path, MAX_STORE_FILE_BYTES)
+      return bytes && { bytes, snapshot: decodeSnapshot(bytes) }
     } catch (error) {
-      if (!(error instanceof TooLargeError || (error instanceof KvError && error.code === 'SNAPSHOT_DAMAGED')))
-        throw error
+      if (!isCorruptSnapshot(error)) throw error
       const file = await setAside(this.#disk, this.#path)
       const what = 'the saved store is corrupt and was renamed; its values can be recovered only from other members'
-      logger?.warn(what, { why: error.message, file, code: 'HEARSAY_STORE_DAMAGED' })
-      return this.#logged?.restore(undefined)
+      this.#settings.logger?.warn(what, { why: error.message, file, code: 'HEARSAY_STORE_DAMAGED' })
+      return undefined
     }
-    const keys = this.#store.hints().length
-    if (keys > 0)
-      logger?.info('the saved store is stale; its values are used only where no member has newer ones', {
-        keys,
-        file: this.#path,
-      })
   }
 
   /** Saves the store if it has changed. Saves run one at a time. */
-  #save(): Promise<void> {
+  #save(isLast: boolean): Promise<void> {
     this.#writing = this.#writing.then(async () => {
       const { revision } = this.#store
-      if (this.#written === undefined || revision === this.#written) return
+      if (this.#written === undefined) return
       try {
-        await (this.#logged?.save() ?? replaceFile(this.#disk, this.#path, this.#store.snapshot()))
+        if (revision !== this.#written)
+          await (this.#logged?.save(isLast) ?? replaceFile(this.#disk, this.#path, this.#store.snapshot()))
         this.#written = revision
+        if (isLast) await this.#logged?.compact()
         this.#isFailing = false
       } catch (error) {
         const fields = { why: messageOf(error), file: this.#path, code: 'HEARSAY_STORE_UNSAVED' } as const

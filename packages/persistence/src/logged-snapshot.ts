@@ -1,16 +1,15 @@
 /**
  * A snapshot whose deletion log is in files beside it, so that a save writes only the records that changed.
  *
- * A save writes a log file, then the snapshot with the number of that file, and then removes the files that the new one
- * replaces. Replacing the snapshot commits both. Without the number, a crash could leave the record of a deletion but
- * not the write that followed it.
+ * A save writes a log file, then the values with the number of that file, and then removes the files that the new one
+ * replaces. Writing the values commits both. Without the number, a crash could leave the record of a deletion but not
+ * the write that followed it.
  */
 import { dirname, join } from 'node:path'
 import {
   concatLogs,
   EMPTY_LOG,
   encodePair,
-  encodeSnapshot,
   type KvPair,
   LOG_PAIR,
   type SavedStore,
@@ -27,7 +26,8 @@ import {
   logFileName,
   type SaveRange,
 } from './log-files.ts'
-import { readWithin, setAside, TooLargeError } from './read-files.ts'
+import { readWithin, setAside, TooLargeError, yieldToIo } from './read-files.ts'
+import { type PrepareSave, ValueFiles } from './value-files.ts'
 
 /** Maximum number of deletion log files in `dataDir`. Beyond it, they are compacted into one. */
 const MAX_LOG_FILES = 512
@@ -60,11 +60,11 @@ interface LogFile extends SaveRange {
 }
 
 export class LoggedSnapshot {
-  readonly #path: string
   readonly #directory: string
   readonly #store: SavedStore
   readonly #disk: Disk
   readonly #logger: ProblemLogger | undefined
+  readonly #values: ValueFiles
   /** The deletion log files that the current snapshot refers to. */
   #files: readonly LogFile[] = []
   /** The number of the last committed save. */
@@ -78,53 +78,65 @@ export class LoggedSnapshot {
   #tail: { readonly first: number; readonly log: Uint8Array } | undefined
 
   constructor(path: string, store: SavedStore, disk: Disk, logger: ProblemLogger | undefined) {
-    this.#path = path
     this.#directory = dirname(path)
     this.#store = store
     this.#disk = disk
     this.#logger = logger
+    this.#values = new ValueFiles(path, store, disk, logger)
   }
 
-  /** Restores the log and then the values. Rejects with the file system's error. */
-  async restore(snapshot: Snapshot | undefined): Promise<void> {
+  /** Restores the log, and returns the values to restore. Rejects with the file system's error. */
+  async load(base: Snapshot | undefined): Promise<Snapshot | undefined> {
+    const names = await this.#disk.readdir(this.#directory)
+    const snapshot = await this.#values.load(base, names)
     const { log } = this.#store
     const committed = snapshot && committedNumber(snapshot)
     const wasEmpty = log.isEmpty
-    const isComplete = await this.#loadFiles(committed)
+    const isComplete = await this.#loadFiles(listLogFiles(names), committed)
     if (isComplete && wasEmpty) {
       log.takeChanges()
       this.#savedRevision = log.revision
       this.#tail = { first: this.#last + 1, log: EMPTY_LOG }
     } else this.#savedRevision = -1
-    if (snapshot === undefined) return
+    if (snapshot === undefined) return undefined
     for (const { deletionLog } of snapshot.pairs) if (deletionLog) await this.#merge(deletionLog)
     const { takenAt } = snapshot
     const pairs = snapshot.pairs.filter(({ deletionLog }) => deletionLog === undefined)
     // Write the log file number into the snapshot before the log changes, because a snapshot without one would accept
     // uncommitted log files after a crash. If this fails, the next save reports the error.
-    if (committed !== this.#last || !isComplete)
-      await this.#commit((logPair) => encodeSnapshot([logPair, ...pairs.map(encodePair)], takenAt)).catch(() => {})
-    this.#store.restore({ pairs, takenAt })
+    if (committed !== this.#last || !isComplete || this.#values.hasChangeFiles)
+      await this.#commit(this.#values.rewrite({ pairs, takenAt })).catch(() => {})
+    return { pairs, takenAt }
   }
 
   /**
    * Saves the store. On failure, rejects with the file system's error; the previous save is intact, and the next one
    * has the changes.
    */
-  save(): Promise<void> {
-    return this.#commit((logPair) => this.#store.snapshot(logPair))
+  async save(isLast: boolean): Promise<void> {
+    await this.#commit(await this.#values.nextSave(isLast))
   }
 
-  async #commit(encode: (logPair: Uint8Array) => Uint8Array): Promise<void> {
+  /** Leaves all values in the snapshot, where older releases look for them. Rejects like {@link save}. */
+  async compact(): Promise<void> {
+    if (this.#values.hasChangeFiles) await this.#commit(this.#values.compaction())
+  }
+
+  /** Stops following the store's changes. */
+  detach(): void {
+    this.#values.detach()
+  }
+
+  async #commit(prepare: PrepareSave): Promise<void> {
     const { revision } = this.#store.log
     // The log and the values are read in the same turn, so that they are consistent.
     const next = revision === this.#savedRevision ? undefined : this.#nextFile()
-    const snapshot = encode(encodePair(commitPair(next?.last ?? this.#last)))
-    if (next === undefined) return replaceFile(this.#disk, this.#path, snapshot)
+    const writeValues = prepare(encodePair(commitPair(next?.last ?? this.#last)))
+    if (next === undefined) return writeValues()
     const { first, last, log } = next
-    await this.#yield()
+    await yieldToIo(this.#disk, this.#directory)
     await replaceFile(this.#disk, this.#pathOf(next), encodeLogFile(log))
-    await replaceFile(this.#disk, this.#path, snapshot)
+    await writeValues()
     const replaced = this.#files.filter((file) => file.last >= first)
     this.#files = [...this.#files.filter((file) => file.last < first), { first, last, sizeBytes: log.length }]
     this.#last = last
@@ -150,8 +162,7 @@ export class LoggedSnapshot {
   }
 
   /** Merges the committed files, and removes the others. Returns whether none is corrupt or missing. */
-  async #loadFiles(committed: number | undefined): Promise<boolean> {
-    const found = listLogFiles(await this.#disk.readdir(this.#directory))
+  async #loadFiles(found: readonly SaveRange[], committed: number | undefined): Promise<boolean> {
     const newest = found[0]?.last ?? 0
     // A save was interrupted if exactly one log file follows the snapshot's own. After a restore from backup, that file
     // is missing or several follow.
@@ -201,15 +212,7 @@ export class LoggedSnapshot {
   }
 
   async #merge(encoded: Uint8Array): Promise<void> {
-    for (const _step of this.#store.mergeLog(encoded)) await this.#yield()
-  }
-
-  /**
-   * Yields to the event loop. A file operation does that sooner than a timer, and also works while an injected clock is
-   * paused.
-   */
-  async #yield(): Promise<void> {
-    await this.#disk.stat(this.#directory)
+    for (const _step of this.#store.mergeLog(encoded)) await yieldToIo(this.#disk, this.#directory)
   }
 
   #remove(file: SaveRange): Promise<void> {

@@ -1,10 +1,18 @@
 /** Reading files that may be missing, too large or corrupt. */
+import { KvError } from '@hearsay/kv'
 import { isMissing } from './atomic-files.ts'
 import type { Disk } from './host.ts'
+
+/** Maximum size of a store file to read. It exceeds the largest state accepted from a peer. */
+export const MAX_STORE_FILE_BYTES = 512 * 1024 * 1024
 
 export class TooLargeError extends Error {
   readonly code = 'TOO_LARGE'
 }
+
+/** Whether an error means that a file in the snapshot format is corrupt, as opposed to unreadable. */
+export const isCorruptSnapshot = (error: unknown): error is Error =>
+  error instanceof TooLargeError || (error instanceof KvError && error.code === 'SNAPSHOT_DAMAGED')
 
 /** Reads a file, or returns `undefined` if it does not exist. Throws {@link TooLargeError} if it exceeds `maxBytes`. */
 export async function readWithin(disk: Disk, path: string, maxBytes: number): Promise<Uint8Array | undefined> {
@@ -25,12 +33,20 @@ export async function setAside(disk: Disk, path: string): Promise<string> {
   }
 }
 
+/**
+ * Yields to the event loop. A file operation does that sooner than a timer, and also works while an injected clock is
+ * paused.
+ */
+export async function yieldToIo(disk: Disk, directory: string): Promise<void> {
+  await disk.stat(directory)
+}
+
 async function sizeOf(disk: Disk, path: string): Promise<number | undefined> {
   return (await unlessMissing(disk.stat(path)))?.size
 }
 
 /** Returns the result of a file operation, or `undefined` if the file does not exist. */
-async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
+export async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
   try {
     return await operation
   } catch (error) {

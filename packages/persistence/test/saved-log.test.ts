@@ -3,48 +3,23 @@
 // with the original.
 import { KvStore, register, type UnixMs } from '@hearsay/kv'
 import { describe, expect, it } from 'vitest'
-import { StoreFile } from '../src/data-files.ts'
-import { nodeSystem } from '../src/system.ts'
-import { type Files, MemoryDisk } from './memory-disk.ts'
+import { openStoreFile } from './manual-saves.ts'
+import type { Files } from './memory-disk.ts'
 
 const NOW = 1_800_000_000_000 as UnixMs
 const DAY_MS = 86_400_000
 const RECORD_BYTES = 26
 
 async function open(files?: Files, wallNow: number = NOW) {
-  const disk = new MemoryDisk(files)
-  const warnings: { readonly code: unknown; readonly file?: unknown }[] = []
-  const warn = (_message: string, fields: (typeof warnings)[number]): void => void warnings.push(fields)
   const clock = { now: () => 0, wallNow: () => wallNow as UnixMs, arm: () => () => {}, afterIo: queueMicrotask }
   const store = new KvStore({ writer: 'a', system: clock })
-  let endPause = (): void => {}
-  let onPause = (): void => {}
-  const arm = (_delayMs: number, run: () => void) => {
-    endPause = run
-    onPause()
-    return () => {}
-  }
-  await new StoreFile('/data', store, {
-    snapshotIntervalMs: 5000,
-    logger: { debug() {}, info() {}, warn, error: warn },
-    system: { ...nodeSystem, arm, disk: disk.disk },
-  }).open()
+  const file = await openStoreFile(store, files)
   const { log } = store.savedStore()
   let count = 0
   return {
-    disk,
+    ...file,
     store,
     log,
-    warnings,
-    /** Saves the store, and returns the number of bytes written. */
-    async save(): Promise<number> {
-      const before = disk.writtenBytes
-      await new Promise<void>((resolve) => {
-        onPause = resolve
-        endPause()
-      })
-      return disk.writtenBytes - before
-    },
     set: (key: string, value: number) => store.update(key, register, (state) => state.set(value)),
     /**
      * Adds records to the deletion log. With `first`, it updates the existing records from that index on with a later

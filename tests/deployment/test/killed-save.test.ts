@@ -10,7 +10,9 @@ import { createNode, register } from '@hearsay/node'
 import { build } from 'esbuild'
 import { expect, it, onTestFinished } from 'vitest'
 
-const MOMENTS = [/\.log\.new$/, /\.log$/, /\.snapshot\.new$/, /\.snapshot$/]
+/** The files that commit a save: the snapshot, and for a large store the first change file. */
+const COMMIT = /(\.snapshot|-0\.log)$/
+const MOMENTS = [/\.log\.new$/, /\.log$/, /(\.snapshot|-0\.log)\.new$/, COMMIT]
 /** Number of completed saves before the kill, so that each process saves something. */
 const SAVES = 3
 
@@ -36,7 +38,7 @@ it('a process killed during a save leaves a consistent snapshot and deletion log
     let saves = 0
     const watcher = watch(dataDir, (_, name) => {
       if (saves >= SAVES && moment.test(name ?? '')) child.kill('SIGKILL')
-      if (name === 'store.snapshot') saves++
+      if (COMMIT.test(name ?? '')) saves++
     })
     const [, signal] = await exited
     watcher.close()

@@ -355,17 +355,39 @@ export interface Snapshot {
   readonly pairs: readonly KvPair[]
 }
 
+/** The size of the pairs that are encoded or copied in one step, which takes a few milliseconds. */
+export const STEP_BYTES = 128 * 1024
+
 /** Encodes a snapshot from pairs returned by {@link encodePair}. */
 export function encodeSnapshot(pairs: readonly EncodedPair[], takenAt: UnixMs): Uint8Array {
-  const state = encodeFullState(pairs)
-  const bytes = new Uint8Array(HEADER_BYTES + state.length + CHECKSUM_BYTES)
+  const steps = encodeSnapshotInSteps(pairs, takenAt)
+  for (;;) {
+    const step = steps.next()
+    if (step.done) return step.value
+  }
+}
+
+/** Like {@link encodeSnapshot}, but yields between steps. */
+export function* encodeSnapshotInSteps(pairs: readonly EncodedPair[], takenAt: UnixMs): Generator<void, Uint8Array> {
+  const stateBytes = fullStateBytes(pairs)
+  const bytes = new Uint8Array(HEADER_BYTES + stateBytes + CHECKSUM_BYTES)
   const view = new DataView(bytes.buffer)
   view.setUint32(0, MAGIC)
   view.setUint8(4, VERSION)
   view.setBigUint64(5, BigInt(Math.floor(takenAt)))
-  view.setUint32(13, state.length)
-  bytes.set(state, HEADER_BYTES)
-  view.setUint32(bytes.length - CHECKSUM_BYTES, crc32(bytes.subarray(0, bytes.length - CHECKSUM_BYTES)))
+  view.setUint32(13, stateBytes)
+  let offset = HEADER_BYTES
+  let checksum = crc32(bytes.subarray(0, offset))
+  for (let end = 0; end < pairs.length; ) {
+    const start = end
+    if (start > 0) yield
+    for (let size = 0; size < STEP_BYTES && end < pairs.length; end++) size += pairs[end]!.length
+    const part = encodeFullState(pairs.slice(start, end))
+    bytes.set(part, offset)
+    offset += part.length
+    checksum = crc32(part, checksum)
+  }
+  view.setUint32(offset, checksum)
   return bytes
 }
 

@@ -21,7 +21,7 @@ import { Replica } from './replica.ts'
 import { Restorer } from './restorer.ts'
 import type { StaleData, UnknownDeletions } from './stale-data.ts'
 import type { ClusterClock } from './store-clock.ts'
-import { type SavedPair, SnapshotPairs, type UndeclaredPair, UndeclaredPairs } from './unmerged-pairs.ts'
+import { type SavedPair, type SnapshotPairs, type UndeclaredPair, UndeclaredPairs } from './unmerged-pairs.ts'
 
 /** The order in which simultaneous deadlines are handled. */
 const deadlineReasons: readonly KvDeadlineReason[] = ['notify', 'expiry', 'purge', 'hints', 'log']
@@ -154,9 +154,9 @@ export class KvMachine {
     return this.#replica.entries.reserved.rings
   }
 
-  /** A counter that increases with each change to the entries or the deletion log. */
+  /** A counter that increases with each change to the entries, the deletion log or the unmerged pairs. */
   get revision(): number {
-    return this.#replica.entries.revision + this.staleData.log.revision
+    return this.#replica.entries.revision + this.staleData.log.revision + this.unmerged.revision
   }
 
   /** See {@link EntryTable.keyListeners}. */
@@ -164,9 +164,9 @@ export class KvMachine {
     return this.#replica.entries.keyListeners
   }
 
-  /** See {@link SnapshotPairs.all}. */
-  get unmergedPairs(): readonly SavedPair[] {
-    return this.#restorer.unmerged.all
+  /** The restored pairs that have not been merged. */
+  get unmerged(): Pick<SnapshotPairs, 'all' | 'revision'> {
+    return this.#restorer.unmerged
   }
 
   /** The digests that anti-entropy compares. */

@@ -85,6 +85,8 @@ export class SnapshotPairs {
   #kept: SavedPair[] = []
   /** Monotonic time at which the remaining pairs of a stale snapshot are merged. */
   useAt: number | undefined
+  /** A counter that increases whenever {@link all} changes. */
+  revision = 0
   readonly #maxAgeMs: number
   readonly #graceMs: number
 
@@ -124,6 +126,7 @@ export class SnapshotPairs {
       if (!this.isOld(saved, wallNow) || isLogged(pair.codecId)) recent.push(saved)
       else this.#hints.set(pair.key, [...(this.#hints.get(pair.key) ?? []), saved])
     }
+    this.revision += pairs.length - recent.length
     if (this.#hints.size > 0) this.useAt = now + this.#graceMs
     return recent
   }
@@ -141,6 +144,7 @@ export class SnapshotPairs {
       if (others.length > 0) this.#hints.set(key, others)
       else this.#hints.delete(key)
     }
+    this.revision += taken.length
     if (this.#hints.size === 0) this.useAt = undefined
     return taken
   }
@@ -148,12 +152,14 @@ export class SnapshotPairs {
   /** Keeps a pair that cannot be merged in this process, or not until its type is declared. */
   keep(pair: SavedPair): void {
     this.#kept.push(pair)
+    this.revision++
   }
 
   /** Removes and returns the kept pairs of a type that is declared now. */
   takeCodec(codecId: string): readonly SavedPair[] {
     const taken = this.#kept.filter((pair) => pair.codecId === codecId)
     this.#kept = this.#kept.filter((pair) => pair.codecId !== codecId)
+    this.revision += taken.length
     return taken
   }
 
@@ -163,6 +169,7 @@ export class SnapshotPairs {
     const taken = key === undefined ? this.hints : (this.#hints.get(key) ?? none)
     if (key === undefined) this.#hints.clear()
     else this.#hints.delete(key)
+    this.revision += taken.length
     if (this.#hints.size === 0) this.useAt = undefined
     return taken
   }
