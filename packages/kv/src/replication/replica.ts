@@ -222,7 +222,7 @@ export class Replica {
       else if (swept.kind === 'failed')
         this.effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause: swept.cause } })
       else {
-        if (swept.change !== undefined) this.#notify(swept.entry, swept.change, 'expiry')
+        if (swept.change !== undefined) this.#notify(swept.entry, swept.change, 'expiry') // mutant: notify-expiry
         // If setting the clock back has revived an expired entry, check the deletion log: the entry may have been
         // deleted in the meantime.
         if (swept.change !== undefined && swept.isSetBack) this.applyLog(key)

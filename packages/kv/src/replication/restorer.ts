@@ -54,7 +54,7 @@ export class Restorer {
     for (const pair of this.unmerged.takeHints(key)) {
       const rules = replica.types.get(pair.codecId)
       // A sticky deletion this old would remove whatever has been written since its purge.
-      if (rules?.isSoftState || (pair.deleted && rules?.isDeletionSticky)) continue
+      if (rules?.isSoftState || (pair.deleted && rules?.isDeletionSticky)) continue // mutant: merge-hint
       const before = replica.entry(key)
       this.#restore(pair)
       const after = replica.entry(key)!

@@ -25,6 +25,7 @@ export const forgetRewrites = (state: unknown): void => void noted.delete(state 
 /** Returns the state with its rewrites as pending edits. */
 export function withRewrites<State>(state: State): State {
   let result: unknown = state
+  // mutant: apply-rewrites
   for (const rewrite of noted.get(state as object)?.values() ?? []) result = rewrite(result as never)
   return result as State
 }

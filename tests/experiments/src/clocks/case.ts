@@ -14,12 +14,15 @@ export const SNAPSHOT_MS = 2000
 export const MAX_OFFSET_MS = 3 * DAY_MS
 export const MAX_NODES = 4
 
-export const typeNames = ['register', 'map', 'set', 'counter'] as const
-export type TypeName = (typeof typeNames)[number]
+/** The only member that compacts counters, as the manual requires. */
+export const COMPACTOR = 0
+
+const typeNames = ['register', 'map', 'set', 'counter'] as const
+export type TypeName = (typeof typeNames)[number] | 'custom'
 
 /** Each key keeps its value type. */
 export type Key = `${TypeName}/${1 | 2}`
-export const keys: readonly Key[] = typeNames.flatMap((type) => [`${type}/1`, `${type}/2`] as const)
+export const keys: readonly Key[] = [...typeNames.flatMap((type) => [`${type}/1`, `${type}/2`] as const), 'custom/1']
 export const typeOf = (key: Key): TypeName => key.slice(0, -2) as TypeName
 
 export interface Lifetime {
@@ -32,11 +35,18 @@ export type Edit = { readonly member: number; readonly key: Key } & (
   /** Removes a part of a map or set, or clears a register or counter. */
   | { readonly kind: 'remove'; readonly part: string }
   | { readonly kind: 'delete' }
+  /** Writes the value that a register, or a part of a map, already has. */
+  | { readonly kind: 'rewrite'; readonly part: string }
+  /** Clears a counter and adds its total back. */
+  | { readonly kind: 'compact' }
   /** Reads the value and saves it for a later write-back. */
   | { readonly kind: 'keep' }
   /** `choice`, in [0, 1), selects one of the saved values of the key's type. */
   | { readonly kind: 'write-back'; readonly choice: number; readonly via: 'mergeIn' | 'update' | 'JSON' }
 )
+
+/** What a member that is cut off loses: all traffic, one direction of it, or only the link to the next member. */
+export const outages = ['both', 'inbound', 'outbound', 'one link'] as const
 
 export type Fault =
   | { readonly kind: 'clock'; readonly member: number; readonly offsetMs: number }
@@ -44,7 +54,7 @@ export type Fault =
   | { readonly kind: 'skip'; readonly ms: number }
   | { readonly kind: 'leave' | 'crash' | 'start'; readonly member: number }
   /** Cuts these members off from the rest. Without members, it heals the network. */
-  | { readonly kind: 'partition'; readonly members: readonly number[] }
+  | { readonly kind: 'partition'; readonly members: readonly number[]; readonly outage?: (typeof outages)[number] }
 
 export type Step = Edit | Fault | { readonly kind: 'wait'; readonly ms: number }
 
@@ -62,7 +72,7 @@ const farOffsetsMs = [2 * HOUR_MS, 8 * HOUR_MS, MAX_OFFSET_MS]
 const ttlsMs = [10_000, 30_000, 100_000, 20 * MINUTE_MS, 30 * DAY_MS]
 const skipsMs = [5 * MINUTE_MS, 70 * MINUTE_MS, 9 * HOUR_MS]
 
-export function drawClocksCase(seed: number, maxNodes = MAX_NODES): ClocksCase {
+export function drawSkewCase(seed: number, maxNodes: number): ClocksCase {
   const random = randomFrom(seedOf('clocks', seed))
   const below = (count: number): number => Math.floor(random() * count)
   const pick = <T>(items: readonly T[]): T => items[below(items.length)]!
@@ -105,6 +115,8 @@ export function drawClocksCase(seed: number, maxNodes = MAX_NODES): ClocksCase {
     const target = { member: below(size), key: `${type}/${pick([1, 1, 1, 2] as const)}` } as const
     const part = pick(['a', 'a', 'b'])
     const kind = isRewriting ? 'write' : pick(editKinds)
+    if (kind === 'write' && seed % 8 === 4 && (type === 'register' || type === 'map') && random() < 0.4)
+      return { ...target, kind: 'rewrite', part }
     if (kind === 'remove') return { ...target, kind, part }
     if (kind === 'write-back')
       return { ...target, kind, choice: random(), via: pick(['mergeIn', 'update', 'JSON'] as const) }

@@ -22,6 +22,9 @@ export type Happening =
   | Fault
   | Edited
   | { readonly kind: 'rejected'; readonly member: number; readonly key: Key; readonly what: string }
+  | { readonly kind: 'compact'; readonly member: number; readonly key: Key }
+  /** A notification, or the result of an edit, has reported a change to the value that the member already had. */
+  | { readonly kind: 'repeat'; readonly member: number; readonly key: Key }
   | { readonly kind: 'warning'; readonly member: number; readonly code: string }
   /**
    * The values read by each member, `undefined` for a stopped member. `isFinal` is set once the cluster has settled
@@ -30,6 +33,8 @@ export type Happening =
   | {
       readonly kind: 'read'
       readonly values: readonly (Readonly<Record<Key, Parts>> | undefined)[]
+      /** The view that each member has built from its notifications. */
+      readonly watched?: readonly (Readonly<Record<Key, Parts>> | undefined)[]
       readonly isFinal: boolean
     }
 
@@ -74,7 +79,9 @@ function eventText(event: Event, key: Key): string {
     return `    read ${event.values.map((each, member) => `m${member} ${each ? partsText(key, each[key]) : 'down'}`).join('  ')}`
   if (event.kind === 'skip') return `${duration(event.ms)} pass on all clocks`
   if (event.kind === 'partition')
-    return event.members.length > 0 ? `m${event.members.join(', m')} cut off` : 'network healed'
+    return event.members.length > 0
+      ? `m${event.members.join(', m')} cut off${event.outage ? ` (${event.outage})` : ''}`
+      : 'network healed'
   const outcome = 'after' in event ? `: ${partsText(key, event.before)} -> ${partsText(key, event.after)}` : ''
   return `m${event.member} ${actionText(event)}${outcome}`
 }
@@ -93,6 +100,10 @@ function actionText(event: Extract<Event, { readonly member: number }>): string 
       return `removes ${event.parts.join(' ')}`
     case 'delete':
       return 'deletes the key'
+    case 'compact':
+      return 'compacts the counter'
+    case 'repeat':
+      return 'reports a change to the same value'
     case 'keep':
       return `keeps ${event.key} as copy ${event.id}`
     case 'write-back':

@@ -1,6 +1,6 @@
 /** Compares every read of a history with the model. */
 import type { Violation } from '@hearsay/simulator'
-import { type ClocksCase, type Key, keys, typeOf } from './case.ts'
+import { type ClocksCase, COMPACTOR, type Key, keys, typeOf } from './case.ts'
 import { duration, type Event, historyOf, type Moment, partsText, timeText } from './history.ts'
 import { Knowledge, type Member, type Operation, PLAUSIBLE_MS } from './knowledge.ts'
 import { isExpired, Model } from './model.ts'
@@ -12,6 +12,9 @@ export type Invariant =
   | 'expires-on-time'
   | 'stays-removed'
   | 'counted-once'
+  | 'last-writer-wins'
+  | 'silent-rewrite'
+  | 'watchers-follow'
   | 'convergence'
   | 'no-exception'
 
@@ -21,6 +24,11 @@ export interface ClocksViolation extends Violation {
   /** The history of the key up to the violation. */
   readonly history: readonly string[]
 }
+
+/** Writes that are further apart are ordered by their time, if all clocks are correct. */
+const CONCURRENT_MS = 100
+/** A notification follows a change, or an expiry that reads show at once, within this time. */
+const NOTIFY_MS = 3000
 
 type Problem = readonly [checker: Invariant, what: string]
 
@@ -36,30 +44,42 @@ export function judge(
   const model = new Model(knowledge, events)
   const violations: ClocksViolation[] = []
   const counts: Record<string, number> = {}
+  const compacted = new Set<Key>()
+  const watcherLags = new Map<string, number>()
+  const hasCorrectClocks = events.every(({ kind }) => kind !== 'clock')
   for (const [index, event] of events.entries()) {
+    const report = (key: Key, member: number | undefined, [checker, what]: Problem): void => {
+      if (violations.some((known) => known.key === key)) return
+      const node = member === undefined ? undefined : `m${member}`
+      const history = historyOf(events.slice(0, index + 1), key)
+      violations.push({ checker, key, atMs: event.atMs, node, what: `${key}: ${node ?? 'members'} ${what}`, history })
+    }
     counts[event.kind] = (counts[event.kind] ?? 0) + 1
     if ('before' in event) model.apply(event)
-    else if (event.kind === 'read') {
+    // A compaction must not change the total, so the model has no operation for it.
+    else if (event.kind === 'compact') compacted.add(event.key)
+    else if (event.kind === 'repeat') {
+      if (hasCorrectClocks && hasOnlyPermanentWrites(model, event.key))
+        report(event.key, event.member, ['silent-rewrite', 'reports a change to the value that it already had'])
+    } else if (event.kind === 'read') {
       knowledge.advance(model.operations, event)
       for (const key of keys) {
-        if (violations.some((known) => known.key === key)) continue
-        const report = (node: string | undefined, [checker, what]: Problem): void => {
-          const history = historyOf(events.slice(0, index + 1), key)
-          violations.push({
-            checker,
-            key,
-            atMs: event.atMs,
-            node,
-            what: `${key}: ${node ?? 'members'} ${what}`,
-            history,
-          })
-        }
         const values = event.values.map((each) => each?.[key])
-        const problems = values.map((parts, at) => parts && checkRead(model, key, parts, knowledge.members[at]!, event))
-        const at = problems.findIndex((problem) => problem !== undefined)
-        const disagreement = event.isFinal ? checkConvergence(model, key, values, event) : undefined
-        if (at >= 0) report(`m${at}`, problems[at]!)
-        else if (disagreement) report(undefined, disagreement)
+        // A member withholds an old snapshot of a custom type for up to a minute, which has passed by the last read.
+        const isWithheld = typeOf(key) === 'custom' && index < events.length - 1
+        for (const [at, parts] of values.entries()) {
+          if (parts === undefined) continue
+          const member = knowledge.members[at]!
+          // After its tombstones are purged, a compaction arrives in two steps: the new total, and the deletion log.
+          const isPartial = compacted.has(key) && at !== COMPACTOR && !knowledge.isSettled(event)
+          const problem =
+            (isWithheld || isPartial ? undefined : checkRead(model, key, parts, member, event)) ??
+            (hasCorrectClocks ? checkLastWriter(model, key, parts, member) : undefined) ??
+            checkWatcher(watcherLags, key, at, event)
+          if (problem) report(key, at, problem)
+        }
+        const disagreement = event.isFinal && !isWithheld ? checkConvergence(model, key, values, event) : undefined
+        if (disagreement) report(key, undefined, disagreement)
       }
     } else if (event.kind !== 'warning' && event.kind !== 'rejected') knowledge.apply(event, event)
   }
@@ -101,6 +121,41 @@ function checkRead(
     if (writes.length === 1 && !member.holds.has(writes[0]!)) member.holds.set(writes[0]!, atMs)
   }
   return undefined
+}
+
+/** Whether a key has had no deletion, TTL or write-back, after which the same value can be a change. */
+const hasOnlyPermanentWrites = (model: Model, key: Key): boolean => model.on(key).every(isPermanentWrite)
+
+const isPermanentWrite = ({ value, copy, deadline }: Operation): boolean =>
+  value !== undefined && copy === undefined && deadline.earliestMs === Number.POSITIVE_INFINITY
+
+/** Checks that concurrent writes of a register or map entry are ordered by time. Requires correct clocks. */
+function checkLastWriter(model: Model, key: Key, parts: Parts, member: Member): Problem | undefined {
+  if (typeOf(key) !== 'register' && typeOf(key) !== 'map') return undefined
+  for (const [part, value] of Object.entries(parts)) {
+    const all = model.on(key, part)
+    const readAtMs = all.findLast((each) => each.value === value)?.atMs ?? 0
+    const later = all.find(
+      (each) => each.atMs > readAtMs + CONCURRENT_MS && isPermanentWrite(each) && member.holds.has(each),
+    )
+    if (later) return ['last-writer-wins', `reads ${partsText(key, { [part]: value })}, older than ${named(later)}`]
+  }
+  return undefined
+}
+
+/** Compares a member's read with its watcher's view. `lags` has the time since which each view has differed. */
+function checkWatcher(
+  lags: Map<string, number>,
+  key: Key,
+  member: number,
+  { values, watched = values, atMs }: Extract<Event, { readonly kind: 'read' }>,
+): Problem | undefined {
+  const [read, view] = [values, watched].map((each) => Object.entries(each[member]![key]).sort().join(' '))
+  const id = `${member} ${key}`
+  if (read === view) return void lags.delete(id)
+  lags.set(id, lags.get(id) ?? atMs)
+  if (atMs - lags.get(id)! < NOTIFY_MS) return undefined
+  return ['watchers-follow', `was notified only of ${partsText(key, watched[member]![key])}`]
 }
 
 /**

@@ -139,6 +139,13 @@ export class Knowledge {
     }
   }
 
+  /** Whether all members have been running and connected for long enough to have the same older data. */
+  isSettled({ atMs }: Moment): boolean {
+    const isStable = ({ process, isCutOff, disturbedAtMs }: Member): boolean =>
+      process !== undefined && !isCutOff && atMs - disturbedAtMs >= SETTLE_MS
+    return atMs - this.#partitionedAtMs >= SETTLE_MS && this.members.every(isStable)
+  }
+
   /**
    * The highest clock offset that a member may use for timestamps: its own, or one that two peers have reached, which
    * outvotes it.

@@ -1,5 +1,5 @@
 /** One run: whole nodes perform the steps of a case, and the recorded history is checked against the model. */
-import { createNode, type HearsayNode } from '@hearsay/node'
+import { counter, createNode, type HearsayNode } from '@hearsay/node'
 import { Host, type HostProcess, World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
 import { advance, finish } from '../nodes/time.ts'
@@ -20,6 +20,7 @@ import {
 import type { Event, Happening } from './history.ts'
 import { type ClocksViolation, judge } from './invariants.ts'
 import { MAX_ADDITIONS, type Parts, valuesOf } from './values.ts'
+import { Watcher } from './watcher.ts'
 
 const READ_INTERVAL_MS = 4000
 
@@ -43,7 +44,7 @@ export const clocksTrial = (each: ClocksCase): Promise<ClocksResult> => new Tria
 interface Member {
   readonly host: Host
   offsetMs: number
-  running: { readonly process: HostProcess; readonly node: HearsayNode } | undefined
+  running: { readonly process: HostProcess; readonly node: HearsayNode; readonly watcher: Watcher } | undefined
 }
 
 class Trial {
@@ -118,10 +119,15 @@ class Trial {
       for (const { host } of this.#members) host.jumpClock(fault.ms)
     } else if (fault.kind === 'partition') {
       this.#network.heal()
-      for (const inside of fault.members)
-        for (const [outside, { host }] of this.#members.entries())
-          if (!fault.members.includes(outside))
-            this.#network.cut(this.#members[inside]!.host.address, host.address, 'both')
+      const { members, outage = 'both' } = fault
+      for (const inside of members)
+        for (const [outside, { host }] of this.#members.entries()) {
+          if (members.includes(outside)) continue
+          if (outage === 'one link' && outside !== (inside + 1) % this.#members.length) continue
+          const { address } = this.#members[inside]!.host
+          if (outage !== 'inbound') this.#network.cut(address, host.address)
+          if (outage !== 'outbound') this.#network.cut(host.address, address)
+        }
     } else {
       const member = this.#members[fault.member]!
       const { running } = member
@@ -155,9 +161,12 @@ class Trial {
       name: `m${member}`,
       join: this.#members.filter((_, other) => other !== member).map(({ host }) => host.address),
       dataDir: this.#case.hasDataDir ? '/data' : undefined,
+      values: this.#case.steps.some((step) => 'key' in step && step.key === 'custom/1') ? [valuesOf.custom.type] : [],
       logger: { debug() {}, info() {}, warn, error: warn },
     })
-    return { process, node: await finish(this.#world, 'a start', starting) }
+    const node = await finish(this.#world, 'a start', starting)
+    const watcher = new Watcher(node, valuesIn(node), (key) => this.#record({ kind: 'repeat', member, key }))
+    return { process, node, watcher }
   }
 
   async #edit(edit: Edit): Promise<void> {
@@ -191,11 +200,23 @@ class Trial {
     switch (edit.kind) {
       case 'write': {
         if (name === 'counter' && this.#additionCount === MAX_ADDITIONS) return undefined
-        const part = name === 'counter' ? `n${this.#additionCount++}` : name === 'register' ? 'value' : edit.part
+        const part =
+          name === 'counter' ? `n${this.#additionCount++}` : name === 'custom' ? `n${++this.#writeCount}` : partOf(edit)
         const value = name === 'register' || name === 'map' ? ++this.#writeCount : 1
         await kv.update(key, type, (state) => write(state, part, value, edit.lifetime))
         return { kind: 'write', part, value, lifetime: edit.lifetime, ...outcome() }
       }
+      case 'rewrite': {
+        const part = partOf(edit)
+        const value = before[part]
+        if (value === undefined) return undefined
+        const { changed } = await kv.update(key, type, (state) => write(state, part, value, {}))
+        if (changed) this.#record({ kind: 'repeat', member, key })
+        return { kind: 'write', part, value, lifetime: {}, ...outcome() }
+      }
+      case 'compact':
+        await kv.update(key, counter, (count) => count.clear().add(count.value))
+        return { kind: 'compact', member, key }
       case 'remove': {
         const parts = name === 'map' || name === 'set' ? present.filter((part) => part === edit.part) : present
         if (parts.length === 0) return undefined
@@ -225,10 +246,9 @@ class Trial {
   }
 
   #read(isFinal = false): void {
-    const valuesIn = (node: HearsayNode) =>
-      Object.fromEntries(keys.map((key) => [key, partsOf(node, key)])) as Record<Key, Parts>
     const values = this.#members.map(({ running }) => running && valuesIn(running.node))
-    this.#record({ kind: 'read', values, isFinal })
+    const watched = this.#members.map(({ running }) => running && { ...running.watcher.view })
+    this.#record({ kind: 'read', values, watched, isFinal })
   }
 
   #record(happening: Happening): void {
@@ -236,8 +256,14 @@ class Trial {
   }
 }
 
+const partOf = ({ key, part }: { readonly key: Key; readonly part: string }): string =>
+  typeOf(key) === 'register' ? 'value' : part
+
+const valuesIn = (node: HearsayNode): Record<Key, Parts> =>
+  Object.fromEntries(keys.map((key) => [key, partsOf(node, key)])) as Record<Key, Parts>
+
 function partsOf({ kv }: HearsayNode, key: Key): Parts {
-  const { type, parts } = valuesOf[typeOf(key)]
-  const state = kv.get(key, type)
+  const { parts } = valuesOf[typeOf(key)]
+  const state = kv.get(key)
   return state === undefined ? {} : parts(state)
 }

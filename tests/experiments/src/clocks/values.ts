@@ -1,5 +1,5 @@
-/** The four value types behind one interface, with values that show which writes they contain. */
-import type { ValueType } from '@hearsay/kv'
+/** The value types behind one interface, with values that show which writes they contain. */
+import type { Merged, ValueType } from '@hearsay/kv'
 import { counter, lastWriterMap, orSet, register } from '@hearsay/node'
 import type { Lifetime, TypeName } from './case.ts'
 
@@ -24,6 +24,25 @@ export interface Values<State = unknown> {
 
 const values = <State>(each: Values<State>): Values => each as Values
 
+function union(state: string[], incoming: string[]): Merged<string[]> {
+  const added = incoming.filter((name) => !state.includes(name))
+  return added.length === 0 ? { state, change: undefined } : { state: [...state, ...added].sort(), change: added }
+}
+
+/** A custom CRDT, which the deletion log does not cover. */
+const growOnlySet: ValueType<string[]> = {
+  codecId: 'experiments.growOnlySet',
+  empty: () => [],
+  encode: (state) => Buffer.from(JSON.stringify(state)),
+  decode: (bytes) => JSON.parse(Buffer.from(bytes).toString()),
+  merge: union,
+  replace: union,
+  names: (state) => state,
+  dropTombstones: (state) => ({ state, removedCount: 0, remainingCount: 0 }),
+  toJson: (state) => state,
+  fromJson: (json) => json as string[],
+}
+
 export const valuesOf: Readonly<Record<TypeName, Values>> = {
   register: values({
     type: register<number>(),
@@ -42,6 +61,12 @@ export const valuesOf: Readonly<Record<TypeName, Values>> = {
     parts: (state) => Object.fromEntries([...state].sort().map((part) => [part, 1])),
     write: (state, part, _, lifetime) => state.add(part, lifetime),
     remove: (state, part) => state.delete(part),
+  }),
+  custom: values({
+    type: growOnlySet,
+    parts: (state) => Object.fromEntries(state.map((part) => [part, 1])),
+    write: (state, part) => [...state, part],
+    remove: (state) => state,
   }),
   counter: values({
     type: counter(),

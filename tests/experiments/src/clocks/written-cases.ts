@@ -2,7 +2,8 @@
  * Fixed cases for mutants that random faults reach too rarely for a short search. They are checked against the same
  * model.
  */
-import { type ClocksCase, drawClocksCase, HOUR_MS, type Key, MINUTE_MS, SETTLE_MS, type Step } from './case.ts'
+import { type ClocksCase, HOUR_MS, type Key, MINUTE_MS, SETTLE_MS, type Step } from './case.ts'
+import { drawClocksCase } from './draw.ts'
 
 const key: Key = 'map/1'
 const write = (member: number, ttlMs?: number, part = 'a'): Step => ({
@@ -18,6 +19,16 @@ const start = (member: number): Step => ({ kind: 'start', member })
 const cutOff = (...members: number[]): Step => ({ kind: 'partition', members })
 const spread: Step = { kind: 'wait', ms: 4000 }
 const settle: Step = { kind: 'wait', ms: SETTLE_MS + 4000 }
+
+const add: Step = { kind: 'write', member: 1, key: 'counter/1', part: 'a', lifetime: {} }
+const compact: Step = { kind: 'compact', member: 0, key: 'counter/1' }
+const oneWay: Step = { kind: 'partition', members: [1], outage: 'inbound' }
+const gossip: Step = { kind: 'wait', ms: 1500 }
+/** Frequent reads, which catch a wrong value that the next exchange repairs. */
+const watchClosely = Array.from({ length: 200 }, (): Step => ({ kind: 'wait', ms: 100 }))
+/** Member 1 keeps adding while a compaction cannot reach it. */
+const compactedOneWay = [add, spread, oneWay, compact, add, gossip]
+const custom = (member: number): Step => ({ kind: 'write', member, key: 'custom/1', part: 'a', lifetime: {} })
 
 const written = (size: number, ...steps: Step[]): ClocksCase => ({ seed: 1, size, hasDataDir: true, steps })
 
@@ -113,4 +124,22 @@ export const writtenCases: readonly ClocksCase[] = [
   { ...drawClocksCase(694), seed: 1 },
   { ...drawClocksCase(893), seed: 4 },
   { ...drawClocksCase(3, 4), seed: 7 },
+  drawClocksCase(485),
+  // A counter is compacted twice during an outage. In the second case, the writer learns of the first compaction.
+  written(2, ...compactedOneWay, cutOff(1), add, settle, compact, add, cutOff(), ...watchClosely),
+  written(3, ...compactedOneWay, cutOff(0), add, settle, settle, compact, settle, cutOff()),
+  // The later of two concurrent writes repeats the value that its member has.
+  written(2, write(0), spread, cutOff(1), write(1), spread, { kind: 'rewrite', member: 0, key, part: 'a' }),
+  // The last member to stop has a write of a custom type, and starts after the other has used its old snapshot.
+  written(2, custom(0), spread, leave(0), custom(1), leave(1), settle, start(0), settle, settle, start(1)),
+  // A member misses a removal and a write for longer than the retention.
+  written(
+    2,
+    write(0),
+    spread,
+    cutOff(1),
+    { kind: 'remove', member: 0, key, part: 'a' },
+    write(0, undefined, 'b'),
+    settle,
+  ),
 ]

@@ -92,6 +92,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
   { command: clocks, seeds: [3, 25], reason: 'a deleted counter could not be written back' },
   { command: clocks, seeds: [5, 146], reason: 'a replaced value returned when its replacement expired' },
   { command: clocks, seeds: [7], reason: 'a value that was written back after its tombstone was purged was lost' },
+  { command: clocks, seeds: [9], reason: 'watchers missed an old removal that came with a deletion of the key' },
   { command: clocks, seeds: [143], reason: 'a peer with a slow clock made a member purge its tombstones' },
   { command: clocks, seeds: [165], reason: 'a reader with a fast clock expired an entry for the others' },
   { command: clocks, seeds: [223], reason: 'a deletion by a fast clock prolonged the next write' },
