@@ -313,12 +313,13 @@ export class SeedJoiner {
     const before = list.status().find((each) => each.seed === seed)
     if (outcome?.ok) this.#joined = true
     // Log a failure only when its reason changes, not on every retry.
-    else if (!isSelf && !this.#stopped.signal.aborted && status.reason !== before?.reason)
-      this.#settings.logger?.warn('a seed could not be joined', {
-        seed,
-        reason: status.reason,
-        code: 'HEARSAY_SEED_UNREACHABLE',
-      })
+    else if (!isSelf && !this.#stopped.signal.aborted && status.reason !== before?.reason) {
+      const { logger } = this.#settings
+      const { reason } = status
+      if (outcome?.isTransferring)
+        logger?.warn('a join is taking longer than joinTimeoutMs', { seed, reason, code: 'HEARSAY_JOIN_SLOW' })
+      else logger?.warn('a seed could not be joined', { seed, reason, code: 'HEARSAY_SEED_UNREACHABLE' })
+    }
     if (isSelf && !this.#memberlist.portRange && thisMachine.test(seed))
       this.#settings.logger?.warn(
         'a seed without a port resolves to this member itself: use HOST:PORT of another member',

@@ -202,6 +202,8 @@ export type JoinedSeed =
       readonly isSelf?: true
       /** Set if the seed has an address, such as that of a load balancer, whose connections led back to this member. */
       readonly reachedSelf?: true
+      /** Set if the seed has answered, and its state is still being transferred. */
+      readonly isTransferring?: true
       /** The address of another live member with this member's name, if that caused the failure. */
       readonly nameHolder?: string
     }
@@ -312,8 +314,15 @@ function resultOf({ seed, addresses, reason }: FoundSeed, outcomes: ReadonlyMap<
   // Each reason begins with the address, so the seed is not repeated if it is that address.
   const [first] = addresses
   const reachedSelf = answers.some((answer) => !answer.ok && answer.reachedSelf)
+  const isTransferring = answers.some((answer) => !answer.ok && answer.isTransferring)
   const explanation = (first === seed ? reasons : `${seed}: ${reasons}`) + portHint(seed)
-  return { seed, ok: false, reason: explanation, ...(reachedSelf && { reachedSelf }) }
+  return {
+    seed,
+    ok: false,
+    reason: explanation,
+    ...(reachedSelf && { reachedSelf }),
+    ...(isTransferring && { isTransferring }),
+  }
 }
 
 /**
@@ -371,7 +380,7 @@ class Contacts {
       const isCancelled = error instanceof MemberlistError && error.code === 'ABORTED'
       if (!isCancelled) throw error
       if (this.#host.isTransferringState?.(address))
-        this.outcomes.set(address, { address, ok: false, reason: stillTransferring(address) })
+        this.outcomes.set(address, { address, ok: false, reason: stillTransferring(address), isTransferring: true })
     } finally {
       const next = this.#waiting.shift()
       if (next) next()

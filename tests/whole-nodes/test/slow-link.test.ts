@@ -63,7 +63,8 @@ function slowLink() {
       close: () => transport.close(),
     }
     const ignore = (): void => {}
-    const warn = (_: string, fields?: Record<string, unknown>): void => void reasons.push(fields?.reason)
+    const warn = (_: string, fields?: Record<string, unknown>): void =>
+      void reasons.push(`${fields?.code}: ${fields?.reason}`)
     const logger = { debug: ignore, info: ignore, warn, error: warn }
     const tuning = { streamTimeoutMs: STREAM_TIMEOUT_MS }
     return world.finish(createNode({ name: address, system, transport: slow, logger, tuning, ...options }))
@@ -105,7 +106,7 @@ it('a transfer that outlasts joinTimeoutMs is reported as such, and is not repea
   await startWithStore(SEED)
   const joiner = await start('10.0.0.2:7946', { join: [SEED], joinTimeoutMs: 1000 })
   await world.advance(10_000)
-  expect(reasons).toEqual([expect.stringContaining('the state is still being transferred')])
+  expect(reasons).toEqual([expect.stringMatching(/^HEARSAY_JOIN_SLOW: .* the state is still being transferred/)])
   expect(joiner.kv.keys()).toHaveLength(KEYS)
   expect(link.sentBytes).toBeLessThan(1.1 * KEYS * VALUE_BYTES)
 })

@@ -75,6 +75,8 @@ export type SeedOutcome =
       readonly isSelf?: true
       /** Set if the address is not the local member's own, but every connection to it led back to the local member. */
       readonly reachedSelf?: true
+      /** Set if the member has answered, and the join continues in the background. */
+      readonly isTransferring?: true
       /** The address of another live member with the local member's name, if that caused the failure. */
       readonly nameHolder?: string
     }
