@@ -87,6 +87,24 @@ it('with slow probes, subscribe waits until the only publisher has noticed its o
   expect(sender.warnings).toContain('HEARSAY_MESSAGES_UNACKNOWLEDGED')
 })
 
+it('with slow probes, subscribe does not rely on a witness that leaves while it waits', async () => {
+  const cluster = new Cluster()
+  const receiver = await cluster.start('receiver', undefined, { profile: 'wan' })
+  const sender = await cluster.start('sender', receiver, { profile: 'wan' })
+  const witness = await cluster.start('witness', receiver, { profile: 'wan' })
+  await cluster.publish(sender, 'news', 'before')
+  await cluster.listen(receiver, 'other')
+  await cluster.wait(21_000)
+  for (const other of [receiver, witness]) {
+    cluster.hostOf(sender).reject(other.node.address)
+    cluster.hostOf(other).reject(sender.node.address)
+  }
+  cluster.world.schedule(1000, () => void witness.node.leave())
+  await cluster.listen(receiver, 'news')
+  await cluster.publish(sender, 'news', 'lost')
+  expect(sender.warnings).toContain('HEARSAY_MESSAGES_UNACKNOWLEDGED')
+})
+
 it('a sender is warned again if it is cut off just after a crashed receiver has restarted', async () => {
   const { cluster, sidecar, receiver, third, sender } = await setUp()
   await cluster.finish(third.node.leave())

@@ -245,15 +245,20 @@ export class InterestFeeds {
    */
   #keepWaiting(feed: Feed, sentAtMs: number): void {
     const { system, probeIntervalMs } = this.#host
-    // A member that still answers would report a later crash. Without one, only the publisher's own probes can tell.
-    const hasWitness = Array.from(this.#feeds.values()).some(
-      (other) => other !== feed && other.failures === 0 && (other.state === 'active' || other.state === 'idle'),
-    )
-    const dueAtMs = sentAtMs + Math.max(TOPIC_SYNC_MS, hasWitness ? 0 : NOTICE_PROBES * probeIntervalMs)
-    feed.disarmWait?.()
-    feed.disarmWait = system.arm(Math.max(0, dueAtMs - system.now()), () => {
+    const waitFor = (waitMs: number, then: () => void): void => {
+      feed.disarmWait?.()
+      feed.disarmWait = system.arm(Math.max(0, sentAtMs + waitMs - system.now()), then)
+    }
+    const giveUp = (): void => {
       feed.disarmWait = undefined
       this.#settle()
+    }
+    // A member that still answers would report a later crash. Without one, only the publisher's own probes can tell.
+    // That is decided after the first wait, when the others have answered, failed or left.
+    const isWitness = ({ failures, state }: Feed): boolean => failures === 0 && (state === 'active' || state === 'idle')
+    waitFor(TOPIC_SYNC_MS, () => {
+      if (Array.from(this.#feeds.values()).some(isWitness)) giveUp()
+      else waitFor(NOTICE_PROBES * probeIntervalMs, giveUp)
     })
   }
 
