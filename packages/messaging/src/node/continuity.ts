@@ -198,8 +198,9 @@ export class Continuity {
     if (!this.#liveMembers().some((other) => messaging.isConnected(other)))
       this.#alone = { sinceMs: this.#isCatchingUp ? this.#alone!.sinceMs : closedAtMs, asksUntilMs: Infinity }
     // A member that was already suspect may have been sending into a broken network.
+    const wasSuspect = memberlist.member(member)?.status === 'suspect'
     // mutant: doubt-suspect
-    if (memberlist.member(member)?.status === 'suspect') return void remember(this.#doubtedCloses, member, closedAtMs)
+    if (wasSuspect) remember(this.#doubtedCloses, member, closedAtMs)
     const isStillClosedAfter = async (delayMs: number): Promise<boolean> => {
       await pause(system, delayMs, signal, false)
       return !signal.aborted && messaging.process(member)?.closedAtMs === closedAtMs
@@ -210,7 +211,7 @@ export class Continuity {
       void this.#checkOwnNetwork(member, closedAtMs)
       // mutant: doubt-minority
       void this.#checkMajority(closedAtMs)
-      if (!(await this.#answersPing([member]))) return
+      if (wasSuspect || !(await this.#answersPing([member]))) return
       // Connects, because a restarted process may have answered.
       messaging.open(member)
       if (!(await isStillClosedAfter(CLOSE_TOLERANCE_MS))) return
@@ -395,6 +396,7 @@ export class Continuity {
     const repeated = all.find(({ guessedAtMs = -Infinity }) => guessedAtMs > sinceMs)
     for (const silent of all) {
       if (silent === repeated || (silent.guessedAtMs === undefined && isDue(silent))) this.#awaitReunion(silent, true)
+      // mutant: repeat-after-long-partition
       else if (silent.guessedAtMs !== undefined && repeated === undefined) this.#awaitReunion(silent, false)
     }
     this.#isIsolated = false
@@ -439,6 +441,7 @@ export class Continuity {
     })
     remember(this.#silent, member, { ...departure, disarm })
     const recent = Array.from(this.#silent.values()).filter(({ atMs }) => system.now() - atMs < MAX_PARTITION_MS)
+    // mutant: note-silent-majority
     if (recent.length > this.#liveMembers().length) for (const silent of recent) silent.isOfMajority = true
   }
 
@@ -456,7 +459,12 @@ export class Continuity {
       const reportedAtMs = this.#backlogs.get(keyOf(member, run)) ?? -Infinity
       // mutant: await-reporting-sender
       if (system.now() - reportedAtMs < REFUTATION_MS) return this.#reportUnlessRefuted(departure, process)
-      if (this.#isCloseDoubted(member, process)) this.#raise(member, run)
+      if (this.#isCloseDoubted(member, process) && !this.#closed.signal.aborted) {
+        // A silent process may outlive this gap, so its record is kept for another.
+        // mutant: keep-silent-after-gap
+        if (this.#silent.has(member)) this.#host.gap(member)
+        else this.#raise(member, run)
+      }
       this.witness.departed(departure, process.hasSent)
     })
   }

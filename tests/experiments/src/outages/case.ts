@@ -1,6 +1,6 @@
 /** Generates a case from a seed: a cluster, an outage of its last member's network, and what that member does in it. */
 import { randomFrom, seedOf } from '../statistics/random.ts'
-import { type Churn, churnCase, lateLossCase } from './churn.ts'
+import { type Churn, churnCase, lateLossCase, longPartitionCase } from './churn.ts'
 import { edgeCases, healCase, witnessCases } from './edge-cases.ts'
 
 export interface Outage {
@@ -21,6 +21,8 @@ export interface Outage {
   readonly startsAtJoin?: boolean
   /** Whether `refuse` resets only the end of a connection that writes, as a firewall does. */
   readonly resetsOnWrite?: boolean
+  /** Whether `drop` also hides that one end has closed a connection, until the outage ends. */
+  readonly hidesCloses?: boolean
   /** Whether the members that are cut off lose each other too. */
   readonly splitsNeighbors?: boolean
 }
@@ -111,6 +113,8 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   const between = (min: number, max: number): number => min + Math.floor(random() * (max - min + 1))
   const oneOf = <const Item>(...items: Item[]): Item => items[between(0, items.length - 1)]!
   const common = { seed, maxDelayMs: between(1, 10), isBalanced: random() < 0.25, slowValueCount: 0, dnsLagMs: 0 }
+  if (seed >= FIRST_CHURN_SEED && seed % 250 === 0)
+    return { ...common, ...longPartitionCase(between, seed % 500 === 0) }
   if (seed >= FIRST_CHURN_SEED) return { ...common, ...(seed % 50 === 48 ? lateLossCase : churnCase)(between) }
   if (seed >= EDGE_SEEDS.first && seed <= EDGE_SEEDS.last)
     return { ...common, ...edgeCases[(seed - EDGE_SEEDS.first) % edgeCases.length]!(between) }

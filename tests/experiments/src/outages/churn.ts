@@ -19,6 +19,8 @@ export interface Churn {
   readonly witness: 'stay' | 'leave' | 'replace' | 'crash'
   /** Whether the whole near side ends with the sender. After a crash, a successor joins the far side. */
   readonly endsSide?: boolean
+  /** How often each member of the near side is replaced after the message, new before old. */
+  readonly deployCount?: number
   /** Whether the sender has published through an earlier outage, which its connections have survived. */
   readonly hasEarlierOutage?: boolean
   /** Whether the message is a retained notification for the last member. */
@@ -82,6 +84,25 @@ export function lateLossCase(between: (min: number, max: number) => number): Chu
   }
 }
 
+/** Partitions that outlast the receiver's first gap, and every process that knew of the loss. */
+export function longPartitionCase(between: (min: number, max: number) => number, isDeployed: boolean): ChurnCase {
+  const common = { farCount: 1, sender: 'warm member', channel: 'topic', witness: 'stay' } as const
+  const churn: Churn = isDeployed
+    ? { ...common, receiver: 'member', receiverAtMs: 0, sendAtMs: between(180_000, 220_000), deployCount: 3 }
+    : { ...common, receiver: 'joiner', receiverAtMs: 150_000, sendAtMs: between(800_000, 900_000), endsSide: true }
+  return {
+    ...{ size: 3, isBalanced: false, senderCount: 0, churn, endingAfterMs: 0, ending: isDeployed ? 'stay' : 'crash' },
+    outage: {
+      protocol: 'both',
+      mode: 'drop',
+      direction: 'both',
+      isOneLink: false,
+      hidesCloses: isDeployed,
+      durationMs: churn.sendAtMs + 120_000,
+    },
+  }
+}
+
 interface Stage {
   readonly world: World
   readonly proxies: Proxies
@@ -100,6 +121,8 @@ export interface ChurnOutcome {
 
 /** Longer than a silent sender takes to cause a gap. */
 const SETTLING_MS = 170_000
+/** How long a replica and its successor both run during a deploy. */
+const OVERLAP_MS = 5000
 
 export async function runChurn(each: OutageCase, churn: Churn, stage: Stage): Promise<ChurnOutcome> {
   const { world, proxies, replicas, goMembers, start, trace } = stage
@@ -115,12 +138,23 @@ export async function runChurn(each: OutageCase, churn: Churn, stage: Stage): Pr
     else if (churn.receiver !== 'member') far.push(await start('joiner', far[0]!.address))
   }
 
+  async function deploy(count: number): Promise<void> {
+    const running = replicas.slice(0, split)
+    for (let index = 0; index < split * count; index++) {
+      running.push(await start(`deployed${index}`, running.at(-1)!.address))
+      near.push(running.at(-1)!)
+      await sleep(OVERLAP_MS)
+      await running.shift()!.leave(undefined, true)
+    }
+  }
+
   async function send(): Promise<Replica> {
     await sleep(churn.sendAtMs)
     const sender = churn.sender === 'job' ? await start('job', first.address) : first
     if (sender !== first) near.push(sender)
     await sender.send(churn.channel, churn.notifies ? replicas.at(-1)!.name : undefined)
     if (each.endingAfterMs > 0) await sleep(each.endingAfterMs)
+    if (churn.deployCount) await deploy(churn.deployCount)
     const ending = churn.endsSide ? replicas.slice(0, split) : [sender]
     if (each.ending === 'crash') for (const replica of ending) replica.crash()
     if (each.ending === 'leave') await Promise.all(ending.map((replica) => replica.leave(undefined, true)))
@@ -147,7 +181,8 @@ export async function runChurn(each: OutageCase, churn: Churn, stage: Stage): Pr
     proxies.set(undefined)
     trace('OUTAGE ENDS')
   })
-  const [sender] = await finish(world, 'the outage', Promise.all([send(), receive(), heal]), SETTLING_MS)
+  const limitMs = each.outage!.durationMs + SETTLING_MS
+  const [sender] = await finish(world, 'the outage', Promise.all([send(), receive(), heal]), limitMs)
   await advance(world, 5000)
   // The sides may have no acquaintance left, so only service discovery can introduce them.
   const survivor = near.find(({ state }) => state === 'running')

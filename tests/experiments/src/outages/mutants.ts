@@ -374,4 +374,25 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     change: drop,
     invariant: 'delivered-or-reported',
   },
+  {
+    name: 'last gap not repeated',
+    wrong: 'a joiner causes the only gap of a partition that lasts over ten minutes more',
+    at: 'repeat-after-long-partition',
+    change: condition(false),
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'early gap taken as final',
+    wrong: 'a sender that closes its connection while it is suspect causes no gap at the end of the partition',
+    at: 'keep-silent-after-gap',
+    change: condition(false),
+    invariant: 'delivered-or-reported',
+  },
+  {
+    name: 'silent majority forgotten',
+    wrong: 'a member that returns to several new members at once gets no gap',
+    at: 'note-silent-majority',
+    change: drop,
+    invariant: 'delivered-or-reported',
+  },
 ]

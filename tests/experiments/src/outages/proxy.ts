@@ -96,6 +96,7 @@ export class Proxies {
       bytesPerMs: this.bytesPerMs,
       mode: () => this.#modeOf('tcp', dialer, acceptor),
       resetsOnWrite: () => this.#fault?.resetsOnWrite === true,
+      hidesCloses: () => this.#fault?.hidesCloses === true,
       onClosed: () => this.#streams.delete(stream),
     })
     this.#streams.add(stream)
@@ -110,6 +111,7 @@ interface Path {
   arm(delayMs: number, callback: () => void): void
   mode(): Outage['mode'] | undefined
   resetsOnWrite(): boolean
+  hidesCloses(): boolean
   onClosed(): void
 }
 
@@ -156,7 +158,9 @@ class ProxiedStream implements TransportStream {
 
   destroy(): void {
     this.#queue.length = 0
-    if (!this.#isReset) this.#inner.destroy()
+    if (this.#isReset) return
+    if (this.#path.mode() === 'drop' && this.#path.hidesCloses()) this.#resetOwnEnd()
+    else this.#inner.destroy()
   }
 
   #resetOwnEnd(): void {

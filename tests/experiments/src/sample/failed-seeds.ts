@@ -87,6 +87,7 @@ export const failedSeeds: readonly FailedSeeds[] = [
     reason: 'a leave just after a refuted suspicion caused a gap',
   },
   { command: delivery, seeds: [236], reason: 'a return from a partition counted as a join that a sender had missed' },
+  { command: delivery, seeds: [41, 105, 155, 163, 197], reason: "a gap was passed on to a joiner's first member list" },
   { command: delivery, seeds: [812], reason: 'a quick restart erased the record of a complete leave' },
   { command: clocks, seeds: [1], reason: 'a value from another key was lost in a key that had been deleted' },
   { command: clocks, seeds: [3, 25], reason: 'a deleted counter could not be written back' },
@@ -165,5 +166,10 @@ export const failedSeeds: readonly FailedSeeds[] = [
     reason: "a field named version made a discarded copy's late commit count as another writer's",
   },
   { command: 'outages --seed SEED', seeds: [607], reason: 'a gap preceded the refutation of a reconnected sender' },
+  {
+    command: 'outages --seed SEED',
+    seeds: [2750],
+    reason: 'a gap early in a one-way partition was the only one',
+  },
   { command: 'delivery --seed SEED', seeds: [170], reason: 'a slow start-up was taken for a late discovery' },
 ]
