@@ -314,7 +314,7 @@ export class Witness {
     const joinedAtMs = this.#joinedAtMs.get(member)
     if (absence === undefined || joinedAtMs === undefined || atMs > absence.untilMs + CATCH_UP_MS) return false
     // The joins just before an inherited absence are this member's first member list, not new members.
-    const marginMs = absence.isInherited ? 0 : REFUTATION_MS
+    const marginMs = absence.isInherited ? 0 : REFUTATION_MS // mutant: inherited-margin
     return absence.sinceMs - marginMs < joinedAtMs && joinedAtMs <= absence.untilMs
   }
 

@@ -37,6 +37,8 @@ export type Change =
       readonly successor: 'restart' | 'replace' | 'later'
       /** The timeout of `leave()`. Generated cases have none. */
       readonly timeoutMs?: number
+      /** Extra latency of all that the process sends during `leave()`. Generated cases have none. */
+      readonly lagMs?: number
     }
   /**
    * `resubscribe`: new subscriptions. `burst`: over 1 MiB for re-entrant listeners. `hang`: a listener hangs on a quiet

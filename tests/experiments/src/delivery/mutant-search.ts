@@ -23,8 +23,27 @@ const timedOutLeave: DeliveryCase = {
   ],
 }
 
-/** Seed 812 is a regression seed beyond the range of a short search. */
-const fixedCases: readonly DeliveryCase[] = [timedOutLeave, drawDeliveryCase(812)]
+/**
+ * A successor's join overtakes the close of its predecessor's connection, which random latencies rarely cause. The
+ * paused member later reports the predecessor as stopped.
+ */
+const overtakenClose: DeliveryCase = {
+  seed: 1,
+  size: 3,
+  maxDelayMs: 2,
+  publishes: true,
+  episodes: [
+    {
+      fault: { kind: 'pause', replica: 0 },
+      durationMs: 80_000,
+      change: { kind: 'leave', replica: 1, successor: 'restart', lagMs: 30 },
+      changeAfterMs: 5666,
+    },
+  ],
+}
+
+/** Seed 41 is a regression seed, whose case would differ with the smaller clusters of a search. */
+const fixedCases: readonly DeliveryCase[] = [timedOutLeave, overtakenClose, drawDeliveryCase(41)]
 
 answerSearch(async (number, maxNodes) => {
   const each = fixedCases[number - 1] ?? drawDeliveryCase(number - fixedCases.length, Math.min(maxNodes, MAX_NODES))

@@ -89,4 +89,11 @@ export const deliveryMutants: readonly (Mutant & { readonly invariant: DeliveryV
     change: drop,
     invariant: 'no-needless-gap',
   },
+  {
+    name: 'first member list taken for joins',
+    wrong: 'a joiner passes a gap on to the members that ran before it',
+    at: 'inherited-margin',
+    change: condition(false),
+    invariant: 'no-needless-gap',
+  },
 ]

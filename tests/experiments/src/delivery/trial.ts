@@ -37,12 +37,16 @@ class Trial {
   readonly #replicas: { readonly host: Host; readonly application: Application }[] = []
   /** The addresses that a partition cuts off. */
   #minority: readonly string[] = []
+  /** Extra latency, by the sender's address. */
+  readonly #lagsMs = new Map<string, number>()
 
   constructor(each: DeliveryCase) {
     this.#case = each
     this.#world = new World({ seed: each.seed })
     const random = this.#world.random('delays')
-    this.#network = this.#world.network({ delayMs: () => 0.1 + random() * each.maxDelayMs })
+    this.#network = this.#world.network({
+      delayMs: (from) => 0.1 + random() * each.maxDelayMs + (this.#lagsMs.get(from) ?? 0),
+    })
     this.#history = new History(this.#world)
   }
 
@@ -162,7 +166,9 @@ class Trial {
     // A paused process can be killed, but does anything else only when it resumes.
     if (change.kind !== 'crash') await application.sleep(0)
     note(application)
+    if (change.kind === 'leave') this.#lagsMs.set(host.address, change.lagMs ?? 0)
     await (change.kind === 'leave' ? application.leave(change.timeoutMs) : application[change.kind]())
+    this.#lagsMs.clear()
     note(application)
     if (!('successor' in change) || change.successor === 'later') return
     const isRestart = change.successor === 'restart'
