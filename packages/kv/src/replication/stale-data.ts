@@ -88,7 +88,8 @@ export class StaleData {
 
   /**
    * Returns the change that removes logged deletions from a value, or `undefined` if the value has no deleted data. Key
-   * deletions up to `value.deletedAt` count as already applied. `current` is the stored entry. Propagates errors from the value type.
+   * deletions up to `value.deletedAt` count as already applied. `current` is the stored entry. Propagates errors from
+   * the value type.
    */
   correctionOf(key: string, value: Correction, current: Entry | undefined, wallNow: UnixMs): Correction | undefined {
     if (this.log.size === 0) return undefined

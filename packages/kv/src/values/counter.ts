@@ -239,7 +239,9 @@ function replace(
   return { state: merged.state, change: new Counter(tableOf(reset.change).with(tableOf(merged.change).entries())) }
 }
 
-/** Returns a counter with only the counts in `kept`, a subset of its `table`. Returns `state` if that is all of them. */
+/**
+ * Returns a counter with only the counts in `kept`, a subset of its `table`. Returns `state` if that is all of them.
+ */
 function reducedTo(state: Counter, table: CountTable, kept: CountTable): Counter {
   if (kept.size === table.size) return state
   return kept.size === 0 && !state.pending ? empty : new Counter(kept, state.pending)
