@@ -4,11 +4,14 @@ import { transform } from 'esbuild'
 import { describe, expect, it } from 'vitest'
 import { locate, markedFiles, withSwitches } from '../src/mutants/mutant.ts'
 import { targets } from '../src/mutants/targets.ts'
+import { routeSwitches } from '../src/routes/switches.ts'
+
+const groups = { ...targets, routes: { mutants: routeSwitches, sources: ['packages/kv/src'] } }
 
 const filesIn = (folders: Iterable<string>) =>
   [...folders].flatMap((folder) => markedFiles(join(import.meta.dirname, '../../..', folder)))
 
-describe.each(Object.entries(targets))('the mutants of the target %s', (_, { mutants, sources }) => {
+describe.each(Object.entries(groups))('the mutants of the target %s', (_, { mutants, sources }) => {
   const files = filesIn(sources)
 
   it.each(mutants)('$name can be applied to the source', async (mutant) => {
@@ -19,7 +22,7 @@ describe.each(Object.entries(targets))('the mutants of the target %s', (_, { mut
 })
 
 it('every mutant marker in the source is used', () => {
-  const all = Object.values(targets)
+  const all = Object.values(groups)
   const used = new Set(all.flatMap(({ mutants }) => mutants.map(({ at }) => at)))
   const marks = filesIn(new Set(all.flatMap(({ sources }) => sources))).flatMap(({ marks }) => marks)
   expect(marks.filter((mark) => !used.has(mark))).toEqual([])

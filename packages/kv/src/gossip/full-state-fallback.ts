@@ -68,7 +68,7 @@ export class FullStateFallback {
       sent.sentState()
     }
     const member = this.#members.pop()
-    if (member !== undefined) sent.host?.exchangeWith?.(member)
+    if (member !== undefined) sent.host?.exchangeWith?.(member) // mutant: burst-exchange
     if (this.#members.length > 0) this.#arm(NEXT_EXCHANGE_MS)
     else if (sent.lateBytes > 0) this.changeWaits()
   }

@@ -52,7 +52,7 @@ export class SentChanges {
   }
 
   send(item: KvBroadcast): void {
-    if (this.host === undefined) return
+    if (this.host === undefined) return // mutant: queue-gossip
     const { key, names, version, class: broadcastClass, payload } = item
     this.#queued[broadcastClass]++
     this.queuedBytes += payload.length

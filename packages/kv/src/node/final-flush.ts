@@ -29,7 +29,7 @@ export async function flushBeforeLeaving(
   gossipOnly.abort()
   if (isRepairPending) return store.sendTo(otherMembers(), signal)
   if (isFlushed || wouldDelayHandover(store)) return
-  const sent = store.sendTo(otherMembers(), signal)
+  const sent = store.sendTo(otherMembers(), signal) // mutant: final-exchange
   // Stop waiting for an unresponsive member once gossip has sent everything.
   await Promise.race([sent, store.flushed(signal).then((isComplete) => (isComplete ? undefined : sent))])
 }

@@ -369,7 +369,7 @@ export class AntiEntropy {
     if (this.#nextAt === undefined || this.#nextAt > this.#now) return
     this.#nextAt = undefined
     const member = this.#nextMember()
-    if (member !== undefined) this.#startRound(member)
+    if (member !== undefined) this.#startRound(member) // mutant: start-comparison
   }
 
   #startRound(member: string): void {

@@ -167,6 +167,7 @@ export class BroadcastTree {
     const mayHelp = (name: string): boolean =>
       name !== broadcast.batch.sender && links.find(name)?.canRelay === true && links.find(name)!.isHealthy
     const helper = links.overlay.peerNames().find(mayHelp)
+    // mutant: detour
     if (helper !== undefined)
       this.#deliver(broadcast, helper, { range: { from: member, to: `${member}\0` }, relayHops: 0 })
   }

@@ -125,10 +125,10 @@ export class Dissemination {
       // No broadcast tree covers this change. Gossip it, and also forward it to the successor, which reaches members
       // that gossip misses.
       gossip(change) // mutant: retransmit-gossip
-      this.#unrouted.push(change)
+      this.#unrouted.push(change) // mutant: forward-to-successor
       this.#flushSoon()
     } else {
-      if (source === 'local') this.#broadcast(change, part)
+      if (source === 'local') this.#broadcast(change, part) // mutant: broadcast-local
       // mutant: also-gossip
       if (this.#links.hasGossipOnlyMember) gossip(change)
       else this.#recent.add(change, system.now())

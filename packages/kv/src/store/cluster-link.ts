@@ -125,6 +125,7 @@ export class ClusterLink {
       onMessage: (payload, { member }) => {
         if (!this.#store.closing.aborted) this.receiver.broadcast(payload, member && propagations.processOf(member))
       },
+      // mutant: push-pull-state
       localState: (join) => (this.#store.closing.aborted ? new Uint8Array(0) : this.#localState(join)),
       isIncompressible: (state) => prependedLogBytes(state, LOG_PAIR) > LARGE_LOG_BYTES,
       mergeRemoteState: (state, _join, { member }) => {
