@@ -567,8 +567,9 @@ export type WarningCode =
   | 'HEARSAY_SOCKET_IO_CALLBACK_FAILED'
   /**
    * `leave()` ended before a member that stays had confirmed the store: the transfer stalled, a timeout expired, or
-   * `peers` are cut off, have failed, reject a value or have `kvTraffic: false`. Changes that no other member has are
-   * lost. Fix: allow `leave()` more time, check the link and the peers' logs, or keep the store in a `dataDir`.
+   * `peers` are cut off, have failed, reject a value or have `kvTraffic: false`. Or the value of `key` needs
+   * `allowForeignCodecs`. Changes that no other member has are lost. Fix: allow `leave()` more time, check the link and
+   * the peers' logs, or keep the store in a `dataDir`.
    */
   | 'HEARSAY_STORE_NOT_TRANSFERRED'
   /**

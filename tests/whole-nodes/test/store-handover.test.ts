@@ -510,7 +510,7 @@ it.each(
 })
 
 it.each([
-  { options: { allowForeignCodecs: false }, isDeleted: false, isLost: true },
+  { options: { profile: 'mimir' } as const, isDeleted: false, isLost: true },
   { options: { allowForeignCodecs: false }, isDeleted: true, isLost: false },
   { options: { allowForeignCodecs: false, dataDir: '/data' }, isDeleted: false, isLost: false },
   { options: { kvTraffic: false }, isDeleted: false, isLost: false },
