@@ -100,7 +100,7 @@ function withoutDeleted(replica: Replica, key: string, value: Correction): unkno
   const { times, logNow } = replica.clock
   const hasEffectiveRemoval = replica.staleData.record(key, value, current, times.plausibleNow)
   const deletedAt = asUnixMs(Math.max(value.deletedAt, current?.deletedAt ?? NEVER))
-  const theirs = replica.staleData.correctionOf(key, { ...value, deletedAt }, current, logNow)
+  const theirs = replica.staleData.correctionOf(key, { ...value, deletedAt }, logNow, current)
   if (theirs && !replica.isStopped && replica.maySend(type.codecId)) {
     // Use a name that no entry has, so that this broadcast does not supersede another change in the gossip queue.
     const item = {
@@ -116,6 +116,6 @@ function withoutDeleted(replica: Replica, key: string, value: Correction): unkno
   // Also apply the log to the local value, because an old tombstone alone would remove later local increments of a
   // counter.
   const ours =
-    hasEffectiveRemoval && current?.type === type && replica.staleData.correctionOf(key, current, current, logNow)
+    hasEffectiveRemoval && current?.type === type && replica.staleData.correctionOf(key, current, logNow, current)
   return ours ? corrected(state, ours, times) : state
 }

@@ -118,7 +118,7 @@ export class Replica {
     const current = this.entry(key)
     if (current === undefined) return
     try {
-      const correction = this.staleData.correctionOf(key, current, current, this.clock.logNow)
+      const correction = this.staleData.correctionOf(key, current, this.clock.logNow, current)
       if (correction === undefined) return
       const pair = correctionPair(key, correction)
       this.merge(key, asIncoming(correction), 'relayed', { pair, channel: 'full-state', source: 'repair' }, false)

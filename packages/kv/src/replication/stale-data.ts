@@ -91,7 +91,7 @@ export class StaleData {
    * deletions up to `value.deletedAt` count as already applied. `current` is the stored entry. Propagates errors from
    * the value type.
    */
-  correctionOf(key: string, value: Correction, current: Entry | undefined, wallNow: UnixMs): Correction | undefined {
+  correctionOf(key: string, value: Correction, wallNow: UnixMs, current?: Entry): Correction | undefined {
     if (this.log.size === 0) return undefined
     const { type, state } = value
     let hasRecord = false
