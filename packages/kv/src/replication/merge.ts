@@ -52,12 +52,12 @@ export function mergeEntry(
   const recentNames = changed.length === 0 ? [] : recent === joined.change ? changed : type.names(recent)
 
   // Watchers must learn of a removal even if its tombstone is too old to be kept or replicated.
-  const isShrunk = recent !== joined.change && current !== undefined && hides(type, current, joined.change) // mutant: notify-shrunk
+  const isShrunk = recent !== joined.change && current !== undefined && hides(type, current, joined.change)
   if (recentNames.length === 0 && !isDeletionNew && !isShrunk) return 'unchanged'
   // When only the deletion is new, other members need the whole value with it.
   const isWhole = recentNames.length === 0 && isDeletionNew
   const change = isWhole ? state : recent
-  const delta = isShrunk ? (isWhole ? joined.state : joined.change) : change // mutant: notify-shrunk-deletion
+  const delta = isShrunk ? (isWhole ? joined.state : joined.change) : change // mutant: notify-shrunk
   const full =
     removed === undefined ? delta : isWhole && !isShrunk ? removed : mergeAt(type, removed, delta, times).state
   const names = removed === undefined && !isWhole ? recentNames : type.names(full)

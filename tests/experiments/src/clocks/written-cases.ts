@@ -127,7 +127,7 @@ export const writtenCases: readonly ClocksCase[] = [
   drawClocksCase(485),
   // A counter is compacted twice during an outage. In the second case, the writer learns of the first compaction.
   written(2, ...compactedOneWay, cutOff(1), add, settle, compact, add, cutOff(), ...watchClosely),
-  written(3, ...compactedOneWay, cutOff(0), add, settle, settle, compact, settle, cutOff()),
+  written(3, ...compactedOneWay, cutOff(1), spread, add, cutOff(0), settle, settle, compact, settle, cutOff()),
   // The later of two concurrent writes repeats the value that its member has.
   written(2, write(0), spread, cutOff(1), write(1), spread, { kind: 'rewrite', member: 0, key, part: 'a' }),
   // The last member to stop has a write of a custom type, and starts after the other has used its old snapshot.
