@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { asUnixMs } from '../src/contract/system.ts'
 import { checkLaws, type Random } from '../src/laws.ts'
-import { decodeFullState, encodeFullState, encodePair } from '../src/replication/codec.ts'
+import { decodeFullState } from '../src/replication/codec.ts'
 import { encodeValue, type PlainValue } from '../src/values/msgpack.ts'
 import { type OrSet, orSet } from '../src/values/or-set.ts'
 import { Stores } from './stores.ts'
@@ -245,10 +245,23 @@ it.each([
   await b.update('k', orSet, (set) => set.add('x'))
   if (left.length === 0) await b.update('k', orSet, (set) => set.delete('x'))
   await stores.system.advance(400_000)
-  const log = decodeFullState(b.delegate().localState(false)).pairs.filter(({ deletionLog }) => deletionLog)
-  a.delegate().mergeRemoteState(encodeFullState(log.map(encodePair)), false, { from: 'b', channel: 'stream' })
+  const { deletionLog } = decodeFullState(b.delegate().localState(false)).pairs[0]!
+  for (const _step of a.savedStore().mergeLog(deletionLog!));
   await stores.system.advance(20_000)
   expect([...a.get('k', orSet)!]).toEqual(['x'])
   await stores.exchange(a, b)
   expect([...(b.get('k', orSet) ?? [])]).toEqual(left)
+})
+
+it('a full state removes an element that was added again and deleted while the member was away', async () => {
+  const stores = new Stores()
+  const [a, b] = [stores.start('a'), stores.start('b')]
+  await a.update('k', orSet, (set) => set.add('x').add('stays'))
+  await stores.exchange(a, b)
+  await b.update('k', orSet, (set) => set.add('x'))
+  await stores.system.advance(400_000)
+  await b.update('k', orSet, (set) => set.delete('x'))
+  await stores.system.advance(400_000)
+  await stores.send(b, a)
+  expect([...a.get('k', orSet)!]).toEqual(['stays'])
 })

@@ -22,7 +22,6 @@ describe('setting the value that is already stored', () => {
     'typed key': (store, value) => store.key(defineKey<string>('k')).set(value),
     map: (store, value) => store.update('k', lastWriterMap, (map) => map.set('flag', value).set('other', 1)),
     'async update': (store, value) => store.update('k', register, async (state) => state.set(await value)),
-    mergeIn: (store, value) => store.mergeIn('k', register, (store.get('k', register) ?? register.empty()).set(value)),
   } satisfies Record<string, (store: KvStore, value: string) => Promise<{ changed: boolean }>>
   const read = (store: KvStore) => Object(store.get('k')).value ?? store.get('k', lastWriterMap)!.get('flag')
 
@@ -74,6 +73,45 @@ describe('setting the value that is already stored', () => {
     await a.update('k', register, (state) => state)
     await expect(a.update('k', register, (state) => state.set('off').set(Symbol() as never))).rejects.toThrow()
     await a.mergeIn('k', register, saved)
+    await stores.exchange(a, b)
+    expect(read(a)).toBe('on')
+  })
+
+  const anySchema = { '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) } } as const
+  it.each<[string, (store: KvStore) => Promise<unknown>]>([
+    ['a typed update', (store) => store.key(defineKey<string>('k')).update((value) => value ?? 'default')],
+    [
+      'a typed update with a schema',
+      (store) => store.key(defineKey('k', { value: anySchema })).update((value) => value),
+    ],
+    ['an update that read the value', (store) => store.update('k', register, (state) => state.set(state.value ?? 1))],
+    [
+      'an async update that read it',
+      (store) => store.update('k', register, async (state) => state.set(await state.value!)),
+    ],
+    [
+      'a cas that fails',
+      (store) => expect(store.cas('k', register, (state) => state!.set('off'), { attempts: 1 })).rejects.toThrow(),
+    ],
+  ])('does not undo a concurrent write in %s', async (_, keep) => {
+    const { stores, a, b } = await pair(writes.register)
+    await writes.register(b, 'on')
+    await stores.system.advance(1000)
+    await keep(a)
+    await stores.exchange(a, b)
+    expect(read(a)).toBe('on')
+  })
+
+  it('is not written by a declined edit, or by another update while its own is failing', async () => {
+    const { stores, a, b } = await pair(writes.map)
+    await writes.map(b, 'on')
+    await stores.system.advance(1000)
+    await a.update('k', lastWriterMap, (map) => (map.set('flag', 'off').set('n', 1).size > 9 ? map.delete('n') : map))
+    const failing = a.update('k', lastWriterMap, async (map) => {
+      await map.set('flag', 'off')
+      throw new Error('declined')
+    })
+    await Promise.allSettled([failing, a.update('k', lastWriterMap, (map) => map.set('other', 2))])
     await stores.exchange(a, b)
     expect(read(a)).toBe('on')
   })
@@ -136,6 +174,37 @@ describe('an old snapshot of a custom type', () => {
     await stores.exchange(a, back)
     expect(a.entry('k')).toMatchObject({ deleted: false, state: isDeleted ? ['a'] : ['a', 'b'] })
     expect(codes).toEqual([])
+  })
+
+  it.each([
+    [
+      'waits for useHints() if a member has run since before the save',
+      -MINUTE_MS,
+      'HEARSAY_SAVED_VALUE_WITHHELD',
+      ['y'],
+    ],
+    ['is merged if every member started after the save', MINUTE_MS, 'HEARSAY_DELETIONS_UNKNOWN', ['x', 'y']],
+  ])('with removable entries %s', async (_, startOffsetMs, code, names) => {
+    const { removals: _removals, ...unlogged } = lastWriterMap
+    const stores = new Stores()
+    const { codes, logger } = warnings()
+    const [a, b] = [stores.start('a', { types: [unlogged] }), stores.start('b', { types: [unlogged] })]
+    await a.update('k', unlogged, (map) => map.set('y', 1))
+    await b.update('k', unlogged, (map) => map.set('x', 1))
+    const snapshot = b.snapshot()
+    const incarnation = Math.floor((stores.system.wallNow() + startOffsetMs - Date.UTC(2020, 0, 1)) / 1000)
+    await stores.system.advance(11 * MINUTE_MS)
+    const back = stores.start('b2', { types: [unlogged], logger })
+    back
+      .delegate()
+      .attach({ broadcast() {}, memberCount: () => 2, memberNames: () => ['a'], incarnationOf: () => incarnation })
+    back.restore(snapshot)
+    await stores.send(a, back)
+    await stores.system.advance(2 * MINUTE_MS)
+    const stored = () => unlogged.names(back.get('k', unlogged)!).toSorted()
+    expect([stored(), codes, back.hints().length]).toEqual([names, [code], 2 - names.length])
+    back.useHints()
+    expect(stored()).toEqual(['x', 'y'])
   })
 
   it('survives a start without the type beside a newer value of the same key', async () => {

@@ -76,7 +76,7 @@ export class StoreFile {
     this.#written = isSaved ? this.#store.revision : -1
     const keys = this.#store.hints().length
     if (keys > 0)
-      this.#settings.logger?.info('the saved store is stale; its values are used only where no member has newer ones', {
+      this.#settings.logger?.info('the saved store is stale; some of its values wait for those of other members', {
         keys,
         file: this.#path,
       })

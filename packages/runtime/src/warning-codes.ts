@@ -97,6 +97,12 @@ export type WarningCode =
    */
   | 'HEARSAY_CHANGES_DROPPED'
   /**
+   * A saved value of a custom type is older than the tombstones, and has entries that a member running since then
+   * lacks. Fix: nothing, if they were removed. Otherwise call `kv.useHints()` before this process ends; `kv.hints()`
+   * shows them.
+   */
+  | 'HEARSAY_SAVED_VALUE_WITHHELD'
+  /**
    * A deleted key of a type without `writtenAfter` was written, and the write will be purged with the key. Fix: write
    * it again after the purge. To empty such a value, remove its entries instead of deleting the key.
    */

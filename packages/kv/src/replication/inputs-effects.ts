@@ -40,6 +40,9 @@ export interface RemotePair {
   readonly isPart?: boolean | undefined
 }
 
+/** Whether another member is known to have been running since a time. */
+export type HasPeerSince = (time: UnixMs) => boolean
+
 /** An input to the store's state machine. */
 export type KvInput =
   /** Registers a value type. */
@@ -59,7 +62,7 @@ export type KvInput =
   /** Marks a key as deleted. Produces one `settled` effect. */
   | { readonly kind: 'delete'; readonly key: string }
   /** A batch of pairs from peers. */
-  | { readonly kind: 'remote-pairs'; readonly pairs: readonly RemotePair[] }
+  | { readonly kind: 'remote-pairs'; readonly pairs: readonly RemotePair[]; readonly hasPeerSince?: HasPeerSince }
   /** A batch of one. */
   | ({ readonly kind: 'remote-pair' } & RemotePair)
   /**
@@ -83,7 +86,7 @@ export type KvInput =
       readonly places?: Set<number> | undefined
     }
   /** Removes from a key the data that the deletion log marks as deleted. */
-  | { readonly kind: 'apply-log'; readonly key: string }
+  | { readonly kind: 'apply-log'; readonly key: string; readonly isAfterValues?: boolean }
   /** Handles the earliest deadline that is due. */
   | { readonly kind: 'deadline' }
   /** Stops all outgoing replication. Local edits are still possible. */
@@ -181,6 +184,8 @@ export type KvEffect =
   | { readonly kind: 'clock-stepped'; readonly setBackMs: number }
   /** A stale saved value has added entries to a peer's value, which may have been removed since. */
   | { readonly kind: 'hint-merged'; readonly key: string }
+  /** A stale saved value has entries that a longer-running peer lacks, and has probably removed. */
+  | { readonly kind: 'hint-set-aside'; readonly key: string }
   | { readonly kind: 'purged'; readonly key: string }
   /** A type threw when a value expired. */
   | { readonly kind: 'type-failed'; readonly failure: KvTypeFailure }

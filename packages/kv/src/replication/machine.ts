@@ -74,8 +74,10 @@ export class KvMachine {
         this.#settle(input.key, this.#writer.delete(input.key))
         break
       case 'remote-pair':
+        mergePairs(replica, this.#restorer, this.undeclared, [input])
+        break
       case 'remote-pairs':
-        mergePairs(replica, this.#restorer, this.undeclared, 'pairs' in input ? input.pairs : [input])
+        mergePairs(replica, this.#restorer, this.undeclared, input.pairs, input.hasPeerSince)
         break
       case 'restore':
         replica.clock.restored(input.takenAt)
@@ -89,12 +91,13 @@ export class KvMachine {
         this.#reportUnknown(this.staleData.checkSnapshot(input.log !== undefined))
         break
       case 'apply-log':
-        replica.applyLog(input.key)
+        replica.applyLog(input.key, input.isAfterValues)
         break
       case 'use-hints':
         if (input.key === undefined) this.staleData.release()
         else replica.expire(input.key)
         this.#restorer.useHints(input.key)
+        if (input.key === undefined) this.#restorer.useSetAside()
         break
       case 'deadline':
         this.#reachDeadline()
@@ -192,7 +195,7 @@ export class KvMachine {
 
   /** Pairs from a stale snapshot that have not been merged yet. */
   get hints(): readonly SavedPair[] {
-    return this.#restorer.unmerged.hints
+    return [...this.#restorer.unmerged.hints, ...this.#restorer.setAside]
   }
 
   /** The declared type of a codec id. */

@@ -112,13 +112,14 @@ export class Replica {
 
   /**
    * Applies the deletion log to a key. The resulting tombstones are replicated, so that they also reach members without
-   * a log.
+   * a log. `isAfterValues` says that the values of the log's sender have been merged, so no replacement is awaited.
    */
-  applyLog(key: string): void {
+  applyLog(key: string, isAfterValues = false): void {
     const current = this.entry(key)
     if (current === undefined) return
     try {
-      const correction = this.staleData.correctionOf(key, current, this.clock.logNow, current)
+      const awaiting = isAfterValues ? undefined : current
+      const correction = this.staleData.correctionOf(key, current, this.clock.logNow, awaiting)
       if (correction === undefined) return
       const pair = correctionPair(key, correction)
       this.merge(key, asIncoming(correction), 'relayed', { pair, channel: 'full-state', source: 'repair' }, false)

@@ -7,7 +7,7 @@ import type { NoMerge, TypeRules } from '../rules/type-rules.ts'
 import type { KvPair } from './codec.ts'
 import { pairBytes, valueBytes } from './codec.ts'
 import type { Entry } from './entry.ts'
-import type { KvOutcome } from './inputs-effects.ts'
+import type { HasPeerSince, KvOutcome } from './inputs-effects.ts'
 import type { Merge } from './merge.ts'
 import { mergeEntry } from './merge.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
@@ -18,6 +18,8 @@ import { DEFAULT_HINT_GRACE_MS, SnapshotPairs } from './unmerged-pairs.ts'
 
 export class Restorer {
   readonly unmerged: SnapshotPairs
+  /** The hints that only an explicit request merges. They are not saved again, so that no later start merges them. */
+  readonly setAside: SavedPair[] = []
   readonly #replica: Replica
   readonly #graceMs: number
 
@@ -48,18 +50,36 @@ export class Restorer {
     for (const pair of this.unmerged.takeHints(key)) this.#restore(pair)
   }
 
-  /** Called when a peer's value of a key has been stored. That peer may be just as stale, so hints are merged too. */
-  peerHas(key: string): void {
-    const replica = this.#replica
+  useSetAside(): void {
+    for (const pair of this.setAside.splice(0)) this.#restore(pair)
+  }
+
+  /**
+   * Called when a peer's value of a key has been stored. That peer may be just as stale, so hints are merged too. The
+   * exception is a hint with removable entries that a member has outlived: that member has been sent them.
+   */
+  peerHas(key: string, hasPeerSince: HasPeerSince | undefined): void {
+    const { types, effects } = this.#replica
     for (const pair of this.unmerged.takeHints(key)) {
-      const rules = replica.types.get(pair.codecId)
+      const rules = types.get(pair.codecId)
       // A sticky deletion this old would remove whatever has been written since its purge.
       if (rules?.isSoftState || (pair.deleted && rules?.isDeletionSticky)) continue // mutant: merge-hint
-      const before = replica.entry(key)
-      this.#restore(pair)
-      const after = replica.entry(key)!
-      if (after !== before && hasRemovableParts(after.type, after.state, replica.wallNow))
-        replica.effects.push({ kind: 'hint-merged', key })
+      const mayRevive = rules !== undefined && this.#mayRevive(pair, rules)
+      const isOutlived = mayRevive && hasPeerSince?.(pair.savedAtMs)
+      if (isOutlived) this.setAside.push(pair)
+      else this.#restore(pair)
+      if (mayRevive) effects.push({ kind: isOutlived ? 'hint-set-aside' : 'hint-merged', key })
+    }
+  }
+
+  /** Whether a pair would add to the stored value of its key, and an edit could have removed what it adds. */
+  #mayRevive(pair: SavedPair, rules: TypeRules): boolean {
+    try {
+      const merged = this.#mergeEntry(pair, rules, this.#replica.entry(pair.key))
+      return typeof merged !== 'string' && hasRemovableParts(rules.type, merged.entry.state, this.#replica.wallNow)
+    } catch {
+      // The merge reports the error.
+      return false
     }
   }
 

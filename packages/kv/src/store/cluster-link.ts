@@ -1,7 +1,7 @@
 /** Connects a store to its cluster: passes what arrives to the state machine, and its changes to their routes. */
 
 import type { Driver } from '@hearsay/runtime'
-import { watchClockJumps } from '@hearsay/runtime/internal'
+import { startedAtMs, watchClockJumps } from '@hearsay/runtime/internal'
 import type { KvBroadcast, KvDelegate, KvHost, KvPeers } from '../contract/delegate.ts'
 import type { KvStoreOptions } from '../contract/options.ts'
 import { remediesOf } from '../contract/remedies.ts'
@@ -236,11 +236,12 @@ export class ClusterLink {
     const pairs: QueuedPair[] = []
     for (const item of batch) {
       if (item.source === 'unrouted' && item.message) this.peers?.dissemination.receivedByGossip(item.message)
-      if (item.appliesLog) driver.handle({ kind: 'apply-log', key: item.pair.key })
+      if (item.appliesLog)
+        driver.handle({ kind: 'apply-log', key: item.pair.key, isAfterValues: item.appliesLog === 'after-values' })
       else pairs.push(item)
     }
     if (pairs.length === 0) return []
-    const effects = driver.handle({ kind: 'remote-pairs', pairs })
+    const effects = driver.handle({ kind: 'remote-pairs', pairs, hasPeerSince: this.#hasPeerSince })
     const rejected: QueuedPair[] = []
     let next = 0
     for (const item of pairs) {
@@ -259,6 +260,12 @@ export class ClusterLink {
       if (history.isOn && !item.isPart) history.received(item, effects.slice(first, next), system.wallNow())
     }
     return rejected
+  }
+
+  readonly #hasPeerSince = (time: number): boolean => {
+    const { host } = this.sent
+    const startOf = (name: string): number => startedAtMs(host?.incarnationOf?.(name) ?? 0) ?? Infinity
+    return host?.memberNames?.().some((name) => name !== host.name && startOf(name) < time) ?? false
   }
 
   /** Tells anti-entropy when a rejected value is worth fetching again. */

@@ -17,8 +17,7 @@ import { isAccepted } from '../replication/inputs-effects.ts'
 import type { KvMachine } from '../replication/machine.ts'
 import { rulesOf } from '../rules/resolve.ts'
 import type { Counters } from '../telemetry/metrics.ts'
-import { withRewrites } from '../values/rewrites.ts'
-import { checkingEdits, forgetUnlessInUse } from '../values/unused-edits.ts'
+import { observeUpdate } from '../values/update-calls.ts'
 import { RetryQueues } from './retry-queues.ts'
 import type { WarnOfKey } from './warnings.ts'
 
@@ -140,7 +139,7 @@ export class Edits {
   ): Awaitable<UpdatedValue<State>> {
     const decide: Decide<State> = (current) => {
       assertFunction(key, fn)
-      const next = this.#call(key, type, fn, current ?? type.empty())
+      const next = this.#call(key, type, fn, current ?? type.empty(), true)
       return next instanceof Promise ? next.then((state) => required(key, state)) : required(key, next)
     }
     const attempts = options.attempts ?? DEFAULT_UPDATE_ATTEMPTS
@@ -154,7 +153,7 @@ export class Edits {
     }
     const decide: Decide<State> = (current) => {
       try {
-        const next = this.#call(key, type, fn, current)
+        const next = this.#call(key, type, fn, current, false)
         return next instanceof Promise ? next.catch(fail) : next
       } catch (cause) {
         return fail(cause)
@@ -164,10 +163,8 @@ export class Edits {
     return this.#compareAndSet({ key, type, decide, attempts, options, isUpdate: false })
   }
 
-  mergeIn<State>(key: string, type: ValueType<State>, given: State): UpdateResult {
+  mergeIn<State>(key: string, type: ValueType<State>, state: State): UpdateResult {
     this.#assertWritable(key, type)
-    const state = withRewrites(given)
-    forgetUnlessInUse(given)
     const { codecId } = type
     assertNotDeleted(key, this.#store.machine.entry(key))
     return resultOf(this.#settle({ kind: 'write', mode: 'merge', key, codecId, state, expectedVersion: 0 }), codecId, 1)
@@ -184,15 +181,18 @@ export class Edits {
 
   /**
    * Calls an update function. Custom types get no unused-edit warning, because their states may hold edit results
-   * without reading them.
+   * without reading them. Only `update` applies rewrites, because `cas` fails if it changes nothing.
    */
   #call<Input, Output>(
     key: string,
     type: AnyValueType,
     fn: (input: Input) => Output | Promise<Output>,
     input: Input,
+    isUpdate: boolean,
   ): Output | Promise<Output> {
-    return checkingEdits(fn, input, rulesOf(type).stateClass ? () => this.#store.warn('unused-edit', key) : undefined)
+    const { stateClass, traits } = rulesOf(type)
+    const onUnused = stateClass && (() => this.#store.warn('unused-edit', key))
+    return observeUpdate(fn, input, onUnused, isUpdate && traits.withoutRewrites !== undefined)
   }
 
   #compareAndSet<State>(edit: CasEdit<State>): Awaitable<UpdateResult> {

@@ -403,7 +403,8 @@ export class KvStore {
    * Registers, maps, sets and counters are merged immediately, and the other members' deletion log removes whatever has
    * been deleted since. The log does not cover other types, such as rings. If the snapshot is older than the tombstone
    * retention, those values become {@link hints}, which are merged after `hintGraceMs`, or when the key is written
-   * locally or sent by a peer. For dskit's own types, the value of a peer replaces the hint instead.
+   * locally or sent by a peer. A peer's value replaces the hint of a dskit type instead. If another member has run
+   * since before the snapshot, a hint that could revive removed entries waits for {@link useHints}.
    */
   restore(snapshot: Uint8Array): void {
     this.closing.throwIfAborted()
@@ -588,7 +589,7 @@ export class KvStore {
     this.#subscribers.note(effect)
     this.#cluster.perform(effect)
     if (effect.kind === 'clock-stepped') logClockSetBack(this.#logger, effect.setBackMs)
-    else if (effect.kind === 'hint-merged') this.#warn(effect.kind, effect.key)
+    else if (effect.kind === 'hint-merged' || effect.kind === 'hint-set-aside') this.#warn(effect.kind, effect.key)
     else if (effect.kind === 'deletions-unknown') logUnknownDeletions(this.#logger, effect)
   }
 }

@@ -23,8 +23,11 @@ const PAIR_OVERHEAD_BYTES = 64
 export interface QueuedPair extends RemotePair {
   /** The hash of `message`, if it was computed on arrival. */
   digest?: number | undefined
-  /** Marks a placeholder item that carries no value. It requests that the deletion log be applied to its key. */
-  readonly appliesLog?: true
+  /**
+   * Marks a placeholder item that carries no value. It requests that the deletion log be applied to its key, and says
+   * whether the values of the log's sender have been merged.
+   */
+  readonly appliesLog?: 'after-values' | 'alone'
   /** The group of arrivals that the pair belongs to. Used only by `Receiver`. */
   readonly arrivals?: Arrivals
   /** Set for a pair received over a connection. Called with true if the pair was accepted in full. */

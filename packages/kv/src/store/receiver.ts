@@ -221,7 +221,7 @@ export class Receiver {
   *#applyLogInSteps(batches: readonly (readonly string[])[], arrivals: Arrivals): Generator<void, void> {
     for (const [index, keys] of batches.entries()) {
       if (index > 0) yield
-      this.applyLog(keys, arrivals)
+      this.applyLog(keys, arrivals, 'after-values')
     }
   }
 
@@ -276,11 +276,15 @@ export class Receiver {
    * Queues keys to which the deletion log has to be applied. They are handled in slices, and {@link idle} waits for
    * them.
    */
-  applyLog(keys: readonly string[], arrivals: Arrivals = this.#arrivals): void {
+  applyLog(
+    keys: readonly string[],
+    arrivals: Arrivals = this.#arrivals,
+    appliesLog: NonNullable<QueuedPair['appliesLog']> = 'alone',
+  ): void {
     const value = new Uint8Array(0)
     for (const key of keys) {
       const pair = { key, value, codecId: '', deleted: false, updateTimeMs: NEVER }
-      if (!this.#queue({ pair, channel: 'full-state', member: undefined, arrivals, appliesLog: true }))
+      if (!this.#queue({ pair, channel: 'full-state', member: undefined, arrivals, appliesLog }))
         this.#counters.statePairsSkipped++
     }
   }

@@ -120,6 +120,8 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
           assertFunction(name, fn)
           const { ttlMs, ...rest } = options
           return write((state) => {
+            // A schema reads only the bytes. This records the read, so that returning the current value writes nothing.
+            void state.value
             const next = fn(read(state))
             const set = (value: unknown): Register<unknown> => state.set(value, { ttlMs })
             // A synchronous function stays synchronous, so that concurrent updates need no retries.

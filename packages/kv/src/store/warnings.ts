@@ -88,6 +88,11 @@ const keyWarnings = {
       'a stale saved value was merged, and the deletion log does not cover its type, so entries removed since the save may have reappeared. Remove them again',
     code: 'HEARSAY_DELETIONS_UNKNOWN',
   },
+  'hint-set-aside': {
+    message:
+      'a stale saved value has entries that a member running since before the save lacks, so they count as removed. If they were never replicated, kv.useHints() restores them while this process runs',
+    code: 'HEARSAY_SAVED_VALUE_WITHHELD',
+  },
 } as const
 
 export type WarnOfKey = (problem: keyof typeof keyWarnings, key: string) => void

@@ -25,7 +25,7 @@ import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './coun
 import { contextAt, stampAfter } from './merge-context.ts'
 import { decodeValue, encodePooled, encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
 import type { BuiltIn } from './traits.ts'
-import { editResult } from './unused-edits.ts'
+import { editResult } from './update-calls.ts'
 
 /** An edit that the store has not stamped yet. */
 interface PendingCount {

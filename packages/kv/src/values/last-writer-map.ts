@@ -10,9 +10,8 @@ import { isRewriteOf, Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import { PartMap, partMapMethods, withParts } from './part-map.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
-import { noteRewrite } from './rewrites.ts'
 import type { BuiltIn } from './traits.ts'
-import { editResult } from './unused-edits.ts'
+import { editResult, noteRewrite } from './update-calls.ts'
 
 /**
  * Normalizes an entry name to the form that other members decode. A non-string from plain JavaScript is unchanged, and
@@ -57,7 +56,8 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
 
   /**
    * Returns a map with the entry set to `value`, which must be plain data. Returns this map if the entry already has
-   * that value and does not expire; the store then only renews the timestamp. Throws VALUE_INVALID.
+   * that value and does not expire; `update` then only renews the timestamp, unless its function has read the value.
+   * Throws VALUE_INVALID.
    */
   set(name: string, value: T, options: WriteOptions = {}): LastWriterMap<T> {
     if (typeof name !== 'string')
@@ -69,7 +69,7 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
     const part = storedName(name)
     const written = this.parts.get(part)
     if (!written?.isSameAs(next)) return withEntry(this, name, next)
-    return noteRewrite<LastWriterMap<T>>(this, part, (map) =>
+    return noteRewrite<LastWriterMap<T>>(this, written.readAtCall, (map) =>
       map.parts.get(part) === written ? withParts(map, [[part, written.rewrite()]]) : map,
     )
   }

@@ -22,6 +22,7 @@ import { encodeExactJson, isExactInJson } from './exact-json.ts'
 import { contextAt, removedUpTo, stampAfter } from './merge-context.ts'
 import { decodeValue, encodeValue, freeze, invalidValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import type { Part } from './part-map.ts'
+import { latestCallNumber } from './update-calls.ts'
 
 /** The placeholder timestamp of an edit until the store stamps it. */
 const UNSTAMPED = asUnixMs(0)
@@ -46,6 +47,7 @@ export class Written<T> implements Part<Written<T>> {
    */
   readonly expiresAtMs: UnixMs | undefined
   #value: { readonly value: T } | undefined
+  #readAtCall = 0
   readonly #isRewrite: boolean
 
   constructor(timestampMs: UnixMs, writer: string, bytes: Uint8Array | undefined, expiresAtMs?: UnixMs) {
@@ -64,11 +66,17 @@ export class Written<T> implements Part<Written<T>> {
   /** The frozen value, or `undefined` for a tombstone. Always the same object. */
   get value(): T | undefined {
     if (this.bytes === undefined) return undefined
+    this.#readAtCall = latestCallNumber()
     this.#value ??= { value: freeze(decodeValue(this.bytes)) as T }
     return this.#value.value
   }
 
-  /** @internal Whether the writer already had this value; see `rewrites.ts`. */
+  /** @internal The number of the latest update call at the last read of {@link value}. */
+  get readAtCall(): number {
+    return this.#readAtCall
+  }
+
+  /** @internal Whether the writer already had this value; see `update-calls.ts`. */
   get isRewrite(): boolean {
     return this.#isRewrite
   }

@@ -25,7 +25,7 @@ import { decodeValue, encodeValue, freeze, type PlainValue, toJsonValue, withSor
 import { type Part, PartMap, partMapMethods, withParts } from './part-map.ts'
 import { coveringRemoval, deletion, replacement } from './removals.ts'
 import type { BuiltIn } from './traits.ts'
-import { editResult } from './unused-edits.ts'
+import { editResult } from './update-calls.ts'
 
 /**
  * An encoding of an element other than the canonical one, typically with its properties in another order. Earlier

@@ -6,9 +6,8 @@ import { callable, type WriteOptions } from './common.ts'
 import { isRewriteOf, Written, type WrittenJson } from './lww-value.ts'
 import { decodeValue, encodePooled, encodeValue, type PlainValue } from './msgpack.ts'
 import { removalOf, tombstoneFor } from './removals.ts'
-import { noteRewrite } from './rewrites.ts'
 import type { BuiltIn } from './traits.ts'
-import { editResult } from './unused-edits.ts'
+import { editResult, noteRewrite } from './update-calls.ts'
 
 /** The name of the only part of a register. */
 const NAME = 'value'
@@ -37,13 +36,14 @@ export class Register<T> {
 
   /**
    * Returns a register set to `value`, which must be plain data. Returns this register if it already has that value and
-   * does not expire; the store then only renews the timestamp. Throws VALUE_INVALID.
+   * does not expire; `update` then only renews the timestamp, unless its function has read the value. Throws
+   * VALUE_INVALID.
    */
   set(value: T, options: WriteOptions = {}): Register<T> {
     const next = Written.edit(value, options)
     const { written } = this
     if (!written?.isSameAs(next)) return editResult(this, new Register(next))
-    return noteRewrite<Register<T>>(this, NAME, (state) =>
+    return noteRewrite<Register<T>>(this, written.readAtCall, (state) =>
       state.written === written ? new Register(written.rewrite()) : state,
     )
   }
