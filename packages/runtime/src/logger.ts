@@ -1,6 +1,7 @@
 import { guarded } from './callbacks.ts'
+import { nodeClock } from './driver.ts'
 import { stackOf, stringOf } from './thrown.ts'
-import type { WarningCode } from './warning-codes.ts'
+import { lossCodes, type WarningCode } from './warning-codes.ts'
 
 /** Receives log entries as a message and fields. Any object with these four methods can be used. */
 export interface Logger {
@@ -84,19 +85,33 @@ interface WarningHost {
 /** Log fields that may identify a peer, in order of precedence. */
 const peerFields = ['peer', 'from', 'writer', 'claimedBy', 'member', 'name', 'seed', 'publishedBy', 'address'] as const
 
+/** Process warnings that report a loss, per code and minute. The next one says how many were suppressed. */
+export const MAX_LOSS_WARNINGS = 10
+
 /**
- * Returns a logger that passes warnings and errors to `process.emitWarning`, once per combination of code, peer and
- * error.
+ * Returns a logger that passes warnings and errors to `process.emitWarning`. Losses are rate-limited, and everything
+ * else is emitted once per combination of code, peer and error.
  */
 function processWarnings(): ProblemLogger {
   const emitted = new Set<string>()
-  const warn = (message: string, { code, ...fields }: ProblemFields): void => {
+  const losses = new Map<WarningCode, { readonly sinceMs: number; count: number }>()
+  const warn = (message: string, { code, ...given }: ProblemFields): void => {
+    const fields: Record<string, unknown> = given
     const peer = peerFields.map((name) => fields[name]).find((value) => value !== undefined)
     const [error = '', ...stack] = stringOf(fields.error ?? '').split('\n')
-    // Deduplicate by host, since a peer that reconnects has a different source port.
-    const subject = [code, hostOf(peer), error].join(' ')
-    if (emitted.has(subject) || emitted.size >= MAX_LOGGED_SUBJECTS) return
-    emitted.add(subject)
+    if (lossCodes.has(code)) {
+      const now = nodeClock.now()
+      const period = losses.get(code)
+      if (period === undefined || now - period.sinceMs >= LOG_PERIOD_MS) {
+        losses.set(code, { sinceMs: now, count: 1 })
+        if (period && period.count > MAX_LOSS_WARNINGS) fields.suppressed = period.count - MAX_LOSS_WARNINGS
+      } else if (++period.count > MAX_LOSS_WARNINGS) return
+    } else {
+      // Deduplicate by host, since a peer that reconnects has a different source port.
+      const subject = [code, hostOf(peer), error].join(' ')
+      if (emitted.has(subject) || emitted.size >= MAX_LOGGED_SUBJECTS) return
+      emitted.add(subject)
+    }
     const shown = Object.entries({ ...fields, ...(error && { error }) })
       .filter(([, value]) => value !== undefined)
       .map(([name, value]) => `${name}=${typeof value === 'string' ? value : textOf(value)}`)

@@ -1,10 +1,12 @@
 // Tests that a repeated warning is logged once a minute, and that a peer cannot flood the log with new subjects.
+
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import {
   LOG_PERIOD_MS,
   type Logger,
   loggerOf,
   MAX_LOGGED_SUBJECTS,
+  MAX_LOSS_WARNINGS,
   type ProblemFields,
   ThrottledLogger,
 } from '../src/logger.ts'
@@ -66,6 +68,30 @@ describe('the logger option', () => {
     for (let peer = 0; peer < 2 * MAX_LOGGED_SUBJECTS; peer++)
       logger.warn('it happened', { peer: `${peer}.example`, code })
     expect(warned).toHaveBeenCalledTimes(MAX_LOGGED_SUBJECTS)
+  })
+
+  it('emits a repeated loss, even after other warnings have reached their limit', () => {
+    const warned = spyOnWarnings()
+    const logger = loggerOf(undefined)
+    for (let peer = 0; peer < MAX_LOGGED_SUBJECTS; peer++) logger.warn('it happened', { peer: `${peer}.example`, code })
+    warned.mockClear()
+    for (const _ of [1, 2]) logger.warn('lost', { members: 'a (1)', code: 'HEARSAY_MESSAGES_UNACKNOWLEDGED' })
+    expect(warned.mock.calls.map(([text]) => text)).toEqual(['lost (members=a (1))', 'lost (members=a (1))'])
+  })
+
+  it('limits the losses of each code per minute, and then reports how many were suppressed', () => {
+    const warned = spyOnWarnings()
+    const now = vi.spyOn(performance, 'now').mockReturnValue(0)
+    const logger = loggerOf(undefined)
+    const lose = () => logger.warn('lost', { code: 'HEARSAY_SHARDING_STATE_LOST' })
+    for (let count = 0; count < MAX_LOSS_WARNINGS + 3; count++) lose()
+    expect(warned).toHaveBeenCalledTimes(MAX_LOSS_WARNINGS)
+    warned.mockClear()
+    logger.warn('undelivered', { code: 'HEARSAY_MESSAGES_UNDELIVERED' })
+    now.mockReturnValue(LOG_PERIOD_MS)
+    lose()
+    lose()
+    expect(warned.mock.calls.map(([text]) => text)).toEqual(['undelivered', 'lost (suppressed=3)', 'lost'])
   })
 
   it('disables logging when it is false', () => {
