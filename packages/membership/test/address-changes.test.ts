@@ -72,6 +72,16 @@ describe('a member that left and is announced from a new address', () => {
     expect(bench.status('n2')).toBe('left')
   })
 
+  it.each([
+    ['stays left when its successor', 3, 'left'],
+    ['is revived when another member', 99, 'alive'],
+  ])('%s announces the old address during the check', (_what, sender, status) => {
+    const bench = left()
+    bench.hear(peer, moving(20))
+    bench.hear(endpoint(sender), aliveOf(2, 10))
+    expect(bench.status('n2')).toBe(status)
+  })
+
   it('is gossiped while the old address is checked, and no longer once that address responds', () => {
     const claim = expect.objectContaining({ type: 'alive', node: 'n2', address: ip(3), incarnation: 1 })
     const bench = left()

@@ -239,7 +239,6 @@ describe('a ping that requests a persistent connection', () => {
   })
 
   it.each<readonly [string, Partial<Ping>]>([
-    ['the name of a live member with another address', { sourceNode: 'a' }],
     ['the name of the recipient', { sourceNode: 'b' }],
     ['no name', { sourceNode: '' }],
     ['a name that is too long', { sourceNode: 'x'.repeat(300) }],
@@ -247,6 +246,17 @@ describe('a ping that requests a persistent connection', () => {
     const { world, network, b } = await pair()
     const opened = agreeing(b)
     expect(await ask(world, network, b, ping)).toEqual(ordinary)
+    expect(opened).toEqual([])
+    expect(b.metrics().drops).toMatchObject({ 'connection-from-stranger': 1 })
+  })
+
+  it('gets an error, unlike from a Go member, when its name is listed at another address', async () => {
+    const { world, network, b } = await pair()
+    const opened = agreeing(b)
+    expect(await ask(world, network, b, { sourceNode: 'a' })).toEqual({
+      answer: { type: 'error', error: `a is listed at ${b.member('a')!.address}` },
+      closed: true,
+    })
     expect(opened).toEqual([])
     expect(b.metrics().drops).toMatchObject({ 'connection-from-stranger': 1 })
   })

@@ -195,12 +195,19 @@ export class Connections {
 
   /**
    * Accepts a ping that requests a connection and returns the handler for the rest of the stream. Returns `undefined`
-   * if the ping should be answered as an ordinary one.
+   * if the ping should be answered as an ordinary one, and a text if it should be answered with that error.
    */
-  #accept({ ping, stream, rest, label }: Opening): StreamHandler | undefined {
+  #accept({ ping, stream, rest, label }: Opening): StreamHandler | string | undefined {
     const { self } = this.#members()
     const { sourceNode: member, connection } = ping
     if (!connection?.length || ping.node !== self.name || !this.#mayConnect(ping)) return undefined
+    // Unknown names are allowed, since gossip about a new member may lag.
+    const listed = this.#live(member)?.address
+    if (listed !== undefined && listed !== sourceOf(ping)) {
+      this.#network.counters.drops.add('connection-from-stranger')
+      // An ordinary ack would make a member that has restarted at a new address treat this one as a Go program.
+      return `${member} is listed at ${listed}` // mutant: refuse-moved-member
+    }
     const hello = connection.slice()
     const given = callGuarded((handler) => handler?.answer(member, hello), this.#handler, this.#handlerFailed)
     const answer = given && callGuarded(helloOf, given, this.#handlerFailed)
@@ -216,17 +223,10 @@ export class Connections {
     return following
   }
 
-  /**
-   * Returns whether the sender's claimed identity is plausible. Unknown names are allowed, since gossip about a new
-   * member may lag.
-   */
-  #mayConnect({ sourceNode, sourceAddress, sourcePort }: Ping): boolean {
-    const known = this.#live(sourceNode)
+  /** Returns whether another member can have the name that the sender claims. */
+  #mayConnect({ sourceNode }: Ping): boolean {
     const isPossible =
-      sourceNode !== '' &&
-      sourceNode !== this.#members().self.name &&
-      sourceNode.length <= MAX_NAME_BYTES &&
-      (known === undefined || known.address === formatAddress(sourceAddress ?? new Uint8Array(0), sourcePort))
+      sourceNode !== '' && sourceNode !== this.#members().self.name && sourceNode.length <= MAX_NAME_BYTES
     if (!isPossible) this.#network.counters.drops.add('connection-from-stranger')
     return isPossible
   }

@@ -65,10 +65,10 @@ export class Network implements TransportHandler {
   readonly turns: ReadingTurns
   readonly streams: Streams
   /**
-   * Called for each ping that requests a persistent stream. Returns the handler for the rest of the stream, or
-   * `undefined` to answer it as an ordinary ping.
+   * Called for each ping that requests a persistent stream. Returns the handler for the rest of the stream, the text
+   * of an error reply, or `undefined` to answer it as an ordinary ping.
    */
-  takeOver: ((opening: Opening) => StreamHandler | undefined) | undefined
+  takeOver: ((opening: Opening) => StreamHandler | string | undefined) | undefined
   /** If set, each outbound packet is offered to this carrier before the transport. */
   carried: CarriedPackets | undefined
   links: LinkHints | undefined

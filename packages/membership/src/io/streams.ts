@@ -213,6 +213,8 @@ export class Streams {
     this.#counters.messagesIn.add(`stream-${message.type}`)
     if (message.type === 'ping' && message.connection) {
       const next = this.#network.takeOver?.({ ping: message, stream: incoming.stream, rest, label })
+      if (typeof next === 'string')
+        return this.close({ kind: 'close-stream', exchange, reply: { type: 'error', error: next } })
       if (next) {
         incoming.next = next
         return this.#closed(exchange, incoming)

@@ -93,6 +93,11 @@ export class AddressChanges {
     return change
   }
 
+  /** Whether a change of the name to `endpoint` is pending. */
+  isMovingTo(name: string, endpoint: string | undefined): boolean {
+    return endpoint !== undefined && this.#byName.get(name)?.endpoint === endpoint
+  }
+
   /** Returns the new endpoints of the pending changes, which most likely belong to members. */
   newEndpoints(): string[] {
     return Array.from(this.#byName.values(), ({ endpoint }) => endpoint)

@@ -107,6 +107,10 @@ export class StatusChanges {
       if (table.status(peer) !== 'alive') this.#remind(peer, now)
       return out.ignored('stale-alive', from)
     }
+    // A successor repeats its takeover, which begins with an alive message for the old address. Applying that again
+    // would end in another leave, which closes the successor's connections.
+    if (table.status(peer) === 'left' && this.#parts.addressChanges.isMovingTo(message.node, from))
+      return out.ignored('address-change-pending', from)
     this.#accept(peer, message, source, now)
   }
 
