@@ -52,6 +52,12 @@ export class Cluster {
     this.#processes.get(name)!.crash()
   }
 
+  /** Gives the next process of a name another address. */
+  move(name: string): void {
+    this.#hosts.set(`${name} before ${this.#hosts.size}`, this.#hosts.get(name)!)
+    this.#hosts.set(name, new Host(this.world, this.network, `10.0.0.${this.#hosts.size}:7946`))
+  }
+
   hostOf({ node }: Member): Host {
     return this.#hosts.get(node.name)!
   }

@@ -39,6 +39,8 @@ const CLOSE_BEFORE_DEATH_MS = 60_000
 const CLOSE_TOLERANCE_MS = 1000
 /** How long the packets of a stopping process may lag behind the closing of its connections. */
 const LAST_PACKETS_MS = 100
+/** How long after a takeover's leave message the successor is listed: a probe timeout, and some rounds of gossip. */
+const TAKEOVER_MS = 2000
 /** Members that are pinged to test the local network when no connection is left. */
 const PINGED_WITNESSES = 8
 /** Connections that close within this time may have fallen to the same partition. */
@@ -479,8 +481,26 @@ export class Continuity {
     // The leave message is a sign of life, so the process could send while this member could not receive.
     const wasCutOff = closedAtMs !== undefined || (this.#wasPausedAt(atMs) && this.#host.messaging.isConnected(member))
     // mutant: doubt-leave
-    if (wasCutOff && !this.#hasLeft) this.senderGone(member, run)
+    if (wasCutOff && !this.#hasLeft) void this.#doubtLeave(member, process)
     this.witness.departed({ member, run, cause: 'left', atMs }, hasSent)
+  }
+
+  /**
+   * Raises the gap for a leave that followed a close. A successor at a new address sends a leave on behalf of its
+   * crashed predecessor, so after a close that looks like a crash, this first waits for such a successor.
+   */
+  async #doubtLeave(member: string, process: RemoteProcess): Promise<void> {
+    const { memberlist, system } = this.#host
+    const { run, closedAtMs: atMs } = process
+    // A successor first pings the old address, so a leave right after the close is the process's own.
+    if (atMs === undefined || system.now() - atMs <= LAST_PACKETS_MS) return this.senderGone(member, run)
+    const isCrash = (): boolean =>
+      this.#sawEnd({ member, run, cause: 'closed', atMs }) && !this.#isCloseDoubted(member, process)
+    const address = memberlist.member(member)?.address
+    // mutant: await-successor
+    if (isCrash()) await pause(system, TAKEOVER_MS, this.#closed.signal, false)
+    const hasMoved = (memberlist.member(member)?.address ?? address) !== address
+    if (!hasMoved || !isCrash()) this.senderGone(member, run)
   }
 
   /** Whether the connection of a crashed process closed while the local network worked. */
