@@ -1,7 +1,7 @@
 /** Generates a case from a seed: a cluster, an outage of its last member's network, and what that member does in it. */
 import { randomFrom, seedOf } from '../statistics/random.ts'
 import { type Churn, churnCase, lateLossCase, longPartitionCase } from './churn.ts'
-import { edgeCases, healCase, witnessCases } from './edge-cases.ts'
+import { edgeCases, healCase, movedCase, witnessCases } from './edge-cases.ts'
 
 export interface Outage {
   /** With the `tcp` transport, a fault of TCP affects packets too, which corresponds to `both`. */
@@ -79,6 +79,8 @@ export interface OutageCase {
   readonly endingAfterMs: number
   /** If set, the member restarts under the same name this long after it has stopped. */
   readonly restartAfterMs?: number
+  /** If set, it restarts at a new address, sends at once, and then stops in this way. */
+  readonly movedEnding?: 'leave' | 'crash'
   /** If set, the time within which every survivor must declare a crashed member dead. */
   readonly detectionLimitMs?: number
   readonly leaveTimeoutMs?: number
@@ -95,6 +97,7 @@ export const SLOW_BYTES_PER_MS = 62.5
 export const MAX_NODES = 20
 /** The seeds whose outages have a complication. */
 const COMPLICATED_SEEDS = { first: 1001, last: 1500 }
+const MOVED_SEEDS = { first: 1951, last: 2000 }
 const EDGE_SEEDS = { first: 2001, last: 2300 }
 const HEAL_SEEDS = { first: 2501, last: 2700 }
 const FIRST_CHURN_SEED = 2701
@@ -118,6 +121,8 @@ export function drawOutageCase(seed: number, maxNodes = MAX_NODES): OutageCase {
   if (seed >= FIRST_CHURN_SEED) return { ...common, ...(seed % 50 === 48 ? lateLossCase : churnCase)(between) }
   if (seed >= EDGE_SEEDS.first && seed <= EDGE_SEEDS.last)
     return { ...common, ...edgeCases[(seed - EDGE_SEEDS.first) % edgeCases.length]!(between) }
+  if (seed >= MOVED_SEEDS.first && seed <= MOVED_SEEDS.last)
+    return { ...common, isBalanced: false, ...movedCase(between) }
   if (seed >= HEAL_SEEDS.first && seed <= HEAL_SEEDS.last) return { ...common, isBalanced: false, ...healCase(between) }
   if (seed >= WITNESS_SEEDS.first && seed <= WITNESS_SEEDS.last) {
     const draw = witnessCases[(seed - WITNESS_SEEDS.first) % witnessCases.length]!

@@ -172,6 +172,17 @@ export const witnessCases: readonly ((between: Between) => EdgeCase)[] = [
   }),
 ]
 
+/** A member crashes, and restarts at a new address while its peers still list the old one. The network never fails. */
+export const movedCase = (between: Between): EdgeCase => ({
+  size: between(2, 4),
+  senderCount: 0,
+  outage: undefined,
+  ending: 'crash',
+  endingAfterMs: 0,
+  restartAfterMs: between(100, 900),
+  movedEnding: between(0, 1) === 1 ? 'leave' : 'crash',
+})
+
 /** The network works again, but member lists and subscription tables have not caught up. */
 export function healCase(between: Between): EdgeCase {
   const common = { ...staying, size: between(3, 5), senderCount: 0 }

@@ -74,6 +74,20 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'delivered-or-reported',
   },
   {
+    name: 'takeover counted as a sign of life',
+    wrong: 'an ordinary crash causes a gap if the member restarts at a new address',
+    at: 'await-successor',
+    change: condition(false),
+    invariant: 'no-needless-gap',
+  },
+  {
+    name: 'moved member declined',
+    wrong: 'a member that has restarted at a new address treats its peers as Go programs, and drops its topic messages',
+    at: 'refuse-moved-member',
+    change: code('undefined'),
+    invariant: 'job-delivered-or-reported',
+  },
+  {
     name: 'crash of a suspect trusted',
     wrong: 'a sender that crashes while its packets are dropped causes no gap',
     at: 'doubt-suspect',

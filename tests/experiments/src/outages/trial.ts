@@ -125,7 +125,11 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     else if (ending === 'crash') replica.crash()
     else if (ending !== 'stay') await replica.leave(each.leaveTimeoutMs, each.senderCount === 0)
     if (each.restartAfterMs !== undefined) await sleep(each.restartAfterMs)
-    successor = await (each.restartAfterMs === undefined ? starting : start(replica.name))
+    if (each.movedEnding) {
+      hosts.set(replica.name, hostOf('moved'))
+      job = await start(replica.name)
+      await (each.movedEnding === 'leave' ? job.leave(undefined) : job.publishAndCrash())
+    } else successor = await (each.restartAfterMs === undefined ? starting : start(replica.name))
   }
 
   async function run(): Promise<OutageViolation[]> {
@@ -143,7 +147,9 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     world.names.set(SEED_NAME, [replicas[0]!.address.split(':')[0]!])
     if (each.lateJoin === 'inbound') await finish(world, 'a join', replicas[0]!.node.join([affected.address]))
     await runUntil(world, () => each.size === 1 || affected.node.members().length > 1, RECOVERY_MS)
-    const settle = (durationMs: number): Promise<void> => advance(world, outage?.startsAtJoin ? 0 : durationMs)
+    // The takeover from a young process takes longest, because its successor must first raise its incarnation.
+    const isHasty = outage?.startsAtJoin || each.movedEnding !== undefined
+    const settle = (durationMs: number): Promise<void> => advance(world, isHasty ? 0 : durationMs)
     await settle(JOIN_MS)
     const wasReady = affected.node.joined
     await finish(world, 'the writes', affected.fill(slowValueCount))
