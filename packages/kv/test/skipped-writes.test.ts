@@ -116,6 +116,18 @@ describe('setting the value that is already stored', () => {
     expect(read(a)).toBe('on')
   })
 
+  it('belongs to its own async update when others overlap, and ignores a set outside any update', async () => {
+    const { stores, a, b } = await pair(writes.map)
+    await b.update('k', lastWriterMap, (map) => map.set('flag', 'on').set('other', 2))
+    await stores.system.advance(1000)
+    const declining = a.update('k', lastWriterMap, async (map) => await map)
+    a.get('k', lastWriterMap)!.set('other', 1)
+    await Promise.all([declining, a.update('k', lastWriterMap, async (map) => map.set('flag', await 'off'))])
+    await a.update('k', lastWriterMap, (map) => (map.has('other') ? map.set('other', 1) : map))
+    await stores.exchange(a, b)
+    expect(Object.fromEntries(a.get('k', lastWriterMap)!)).toEqual({ flag: 'off', other: 2 })
+  })
+
   it('does not move the timestamp ahead of the clock when it is repeated', async () => {
     const { stores, a } = await pair(writes.register)
     for (let count = 0; count < 100; count++) await writes.register(a, 'off')
@@ -176,35 +188,58 @@ describe('an old snapshot of a custom type', () => {
     expect(codes).toEqual([])
   })
 
-  it.each([
-    [
-      'waits for useHints() if a member has run since before the save',
-      -MINUTE_MS,
-      'HEARSAY_SAVED_VALUE_WITHHELD',
-      ['y'],
-    ],
-    ['is merged if every member started after the save', MINUTE_MS, 'HEARSAY_DELETIONS_UNKNOWN', ['x', 'y']],
-  ])('with removable entries %s', async (_, startOffsetMs, code, names) => {
-    const { removals: _removals, ...unlogged } = lastWriterMap
-    const stores = new Stores()
-    const { codes, logger } = warnings()
-    const [a, b] = [stores.start('a', { types: [unlogged] }), stores.start('b', { types: [unlogged] })]
-    await a.update('k', unlogged, (map) => map.set('y', 1))
-    await b.update('k', unlogged, (map) => map.set('x', 1))
-    const snapshot = b.snapshot()
-    const incarnation = Math.floor((stores.system.wallNow() + startOffsetMs - Date.UTC(2020, 0, 1)) / 1000)
-    await stores.system.advance(11 * MINUTE_MS)
-    const back = stores.start('b2', { types: [unlogged], logger })
-    back
-      .delegate()
-      .attach({ broadcast() {}, memberCount: () => 2, memberNames: () => ['a'], incarnationOf: () => incarnation })
-    back.restore(snapshot)
-    await stores.send(a, back)
-    await stores.system.advance(2 * MINUTE_MS)
-    const stored = () => unlogged.names(back.get('k', unlogged)!).toSorted()
-    expect([stored(), codes, back.hints().length]).toEqual([names, [code], 2 - names.length])
-    back.useHints()
-    expect(stored()).toEqual(['x', 'y'])
+  describe('with removable entries', () => {
+    const { removals: _, ...unlogged } = lastWriterMap
+    const names = (store: KvStore) => unlogged.names(store.get('k', unlogged)!).toSorted()
+
+    /** Both members have `x`, and are down for six minutes. The one that stops last has edited the value. */
+    async function restarted(last: 'a' | 'b', edit: (map: ReturnType<typeof unlogged.empty>) => typeof map) {
+      const stores = new Stores()
+      const { codes, logger } = warnings()
+      const start = (snapshot?: Uint8Array) => {
+        const store = stores.start('m', { types: [unlogged], logger })
+        if (snapshot) store.restore(snapshot)
+        return store
+      }
+      const store = start()
+      await store.update('k', unlogged, (map) => map.set('base', 1).set('x', 1))
+      const earlier = store.snapshot()
+      await stores.system.advance(1000)
+      await store.update('k', unlogged, edit)
+      const later = store.snapshot()
+      await stores.system.advance(6 * MINUTE_MS)
+      const a = start(last === 'a' ? later : earlier)
+      a.useHints()
+      return { stores, codes, start, a, b: start(last === 'b' ? later : earlier) }
+    }
+
+    it('is merged if the peer has just restored an earlier snapshot', async () => {
+      const { stores, codes, a, b } = await restarted('b', (map) => map.set('y', 1))
+      await stores.exchange(a, b)
+      expect([names(a), codes]).toEqual([['base', 'x', 'y'], []])
+    })
+
+    it('revives nothing that the peer removed before its own stop', async () => {
+      const { stores, a, b } = await restarted('a', (map) => map.delete('x'))
+      await stores.exchange(a, b)
+      expect([names(a), names(b)]).toEqual([['base'], ['base']])
+    })
+
+    it('is withheld, also after a restart, if the peer has run for longer than its tombstones last', async () => {
+      const { stores, codes, start, a, b } = await restarted('b', (map) => map.set('y', 1))
+      const snapshot = b.snapshot()
+      await a.update('k', unlogged, (map) => map.delete('x'))
+      await stores.system.advance(11 * MINUTE_MS)
+      const late = start(snapshot)
+      await stores.exchange(a, late)
+      const next = start(late.snapshot())
+      next.useHints()
+      expect([names(a), names(next), codes]).toEqual([['base'], ['base'], ['HEARSAY_SAVED_VALUE_WITHHELD']])
+      expect(next.hints().map(({ value }) => unlogged.names(value as never))).toEqual([['base', 'x', 'y']])
+      const saved = next.snapshot()
+      await stores.system.advance(31 * 24 * 60 * MINUTE_MS)
+      expect(start(saved).hints()).toMatchObject([{ value: { size: 1 } }])
+    })
   })
 
   it('survives a start without the type beside a newer value of the same key', async () => {

@@ -228,16 +228,16 @@ describe('a snapshot older than the tombstone retention, of a type that the dele
     expect(names(back)).toEqual(['stays', 'new'])
   })
 
-  it('is merged with the value that a peer sends, with a warning that removed entries may be back', async () => {
+  it('is withheld with a warning if it has an entry whose tombstone a peer may have purged', async () => {
     const { system, make, b, bytes, tell } = await old()
     await system.advance(2 * TOMBSTONES_MS)
     const warnings: unknown[] = []
     const back = make({ logger: { warn: (_: string, fields: unknown) => warnings.push(fields) } })
     back.restore(bytes)
     await tell(b, back)
-    expect(names(back).sort()).toEqual(['goes', 'new', 'stays'])
-    expect(back.hints()).toEqual([])
-    expect(warnings).toMatchObject([{ key: 'k', code: 'HEARSAY_DELETIONS_UNKNOWN' }])
+    expect(names(back).sort()).toEqual(['new', 'stays'])
+    expect(back.hints()).toMatchObject([{ key: 'k' }])
+    expect(warnings).toMatchObject([{ key: 'k', code: 'HEARSAY_SAVED_VALUE_WITHHELD' }])
   })
 
   it('is replaced by the value that a peer sends if it is a ring', async () => {

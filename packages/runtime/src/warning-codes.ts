@@ -87,7 +87,7 @@ export type WarningCode =
    */
   | 'HEARSAY_DATA_DIR_TAKEN'
   /**
-   * Deleted data may reappear, because the deletion log has overflowed, does not cover a custom type, or a member runs
+   * Deleted data may reappear, because the deletion log has overflowed or a member runs
    * a release without one. Fix: delete the data again. Empty any `dataDir` older than `logBeginsAt` before using it.
    */
   | 'HEARSAY_DELETIONS_UNKNOWN'
@@ -97,9 +97,8 @@ export type WarningCode =
    */
   | 'HEARSAY_CHANGES_DROPPED'
   /**
-   * A saved value of a custom type is older than the tombstones, and has entries that a member running since then
-   * lacks. Fix: nothing, if they were removed. Otherwise call `kv.useHints()` before this process ends; `kv.hints()`
-   * shows them.
+   * A saved value of a custom type is older than the tombstones, and has entries that the cluster lacks. Fix: nothing,
+   * if they were removed. Otherwise write them again from `kv.hints()`, which keeps the value for 30 days.
    */
   | 'HEARSAY_SAVED_VALUE_WITHHELD'
   /**

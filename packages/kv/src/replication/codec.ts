@@ -26,7 +26,7 @@ import { asUnixMs, type UnixMs } from '../contract/system.ts'
  * | 3 | codec | string | id of the codec |
  * | 4 | deleted | bool | marked for deletion |
  * | 5 | update time | int64 | Unix milliseconds of the deletion; 0: not set |
- * | 15 | saved at | int64 | hearsay extension, only in snapshots; other readers skip it |
+ * | 15 | saved at | int64 | hearsay extension, for a value from a stale snapshot; other readers skip it |
  * | 16 | deletion log | bytes | hearsay extension, in a separate pair; other readers skip it |
  */
 export interface KvPair {
@@ -37,7 +37,9 @@ export interface KvPair {
   readonly deleted: boolean
   /** When the key was deleted; 0 when it was not. A deletion without a time has no effect. */
   readonly updateTimeMs: UnixMs
-  /** For an unmerged pair that was carried over from an earlier snapshot, the time of that snapshot. */
+  /**
+   * The time of the stale snapshot that the value comes from: unmerged in a snapshot, recently merged in a full state.
+   */
   readonly savedAtMs?: UnixMs
   /** An encoded deletion log. The other fields of such a pair are ignored. */
   readonly deletionLog?: Uint8Array

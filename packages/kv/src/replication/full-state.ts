@@ -1,8 +1,9 @@
 /** Builds the local state for a push/pull from all entries that may be sent. */
 
-import { type EncodedPair, encodeFullState, fullStateBytes } from './codec.ts'
+import type { UnixMs } from '../contract/system.ts'
+import { type EncodedPair, encodeFullState, encodePair, fullStateBytes } from './codec.ts'
 import type { EntryTable } from './entries.ts'
-import type { Entry } from './entry.ts'
+import { type Entry, pairOf } from './entry.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
 import { RESERVED_SHARE, reserveOf } from './reserves.ts'
 
@@ -32,11 +33,18 @@ export class FullStates {
    * Encodes the full state. Entries that cannot be encoded are omitted and reported to `onSkipped`. Entries beyond the
    * size limit are omitted too, and the next state starts with them: concurrent writers can exceed the limit together,
    * and a peer would reject an oversized state entirely. Rings and published state are always included, so that a new
-   * member has them once it has joined.
+   * member has them once it has joined. `savedAtOf` gives the `savedAtMs` of a key's pair, if it has one.
    */
-  encode(onSkipped?: OnSkipped, wants?: (codecId: string) => boolean): Uint8Array {
+  encode(
+    onSkipped?: OnSkipped,
+    wants?: (codecId: string) => boolean,
+    savedAtOf?: (key: string) => UnixMs | undefined,
+  ): Uint8Array {
     const entries = this.encodable(onSkipped, wants)
-    const all = entries.map((entry) => entry.encoded)
+    const all = entries.map((entry) => {
+      const savedAtMs = savedAtOf?.(entry.key)
+      return savedAtMs ? encodePair({ ...pairOf(entry, entry.value), savedAtMs }) : entry.encoded
+    })
     const maxBytes = this.#maxBytes
     if (fullStateBytes(all) <= maxBytes) return encodeFullState(all)
     const fitting: EncodedPair[] = []

@@ -40,9 +40,6 @@ export interface RemotePair {
   readonly isPart?: boolean | undefined
 }
 
-/** Whether another member is known to have been running since a time. */
-export type HasPeerSince = (time: UnixMs) => boolean
-
 /** An input to the store's state machine. */
 export type KvInput =
   /** Registers a value type. */
@@ -62,7 +59,7 @@ export type KvInput =
   /** Marks a key as deleted. Produces one `settled` effect. */
   | { readonly kind: 'delete'; readonly key: string }
   /** A batch of pairs from peers. */
-  | { readonly kind: 'remote-pairs'; readonly pairs: readonly RemotePair[]; readonly hasPeerSince?: HasPeerSince }
+  | { readonly kind: 'remote-pairs'; readonly pairs: readonly RemotePair[] }
   /** A batch of one. */
   | ({ readonly kind: 'remote-pair' } & RemotePair)
   /**
@@ -182,10 +179,8 @@ export type KvEffect =
   | { readonly kind: 'deletions-unknown'; readonly reason: UnknownDeletions; readonly horizonMs: number }
   /** The wall clock or the cluster's time has stepped, so values that were rejected or had expired may be valid now. */
   | { readonly kind: 'clock-stepped'; readonly setBackMs: number }
-  /** A stale saved value has added entries to a peer's value, which may have been removed since. */
-  | { readonly kind: 'hint-merged'; readonly key: string }
-  /** A stale saved value has entries that a longer-running peer lacks, and has probably removed. */
-  | { readonly kind: 'hint-set-aside'; readonly key: string }
+  /** A stale saved value has entries that a peer lacks, and may have removed. */
+  | { readonly kind: 'hint-withheld'; readonly key: string }
   | { readonly kind: 'purged'; readonly key: string }
   /** A type threw when a value expired. */
   | { readonly kind: 'type-failed'; readonly failure: KvTypeFailure }

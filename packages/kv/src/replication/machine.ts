@@ -74,10 +74,8 @@ export class KvMachine {
         this.#settle(input.key, this.#writer.delete(input.key))
         break
       case 'remote-pair':
-        mergePairs(replica, this.#restorer, this.undeclared, [input])
-        break
       case 'remote-pairs':
-        mergePairs(replica, this.#restorer, this.undeclared, input.pairs, input.hasPeerSince)
+        mergePairs(replica, this.#restorer, this.undeclared, 'pairs' in input ? input.pairs : [input])
         break
       case 'restore':
         replica.clock.restored(input.takenAt)
@@ -97,7 +95,6 @@ export class KvMachine {
         if (input.key === undefined) this.staleData.release()
         else replica.expire(input.key)
         this.#restorer.useHints(input.key)
-        if (input.key === undefined) this.#restorer.useSetAside()
         break
       case 'deadline':
         this.#reachDeadline()
@@ -195,7 +192,7 @@ export class KvMachine {
 
   /** Pairs from a stale snapshot that have not been merged yet. */
   get hints(): readonly SavedPair[] {
-    return [...this.#restorer.unmerged.hints, ...this.#restorer.setAside]
+    return [...this.#restorer.unmerged.hints, ...this.#restorer.unmerged.withheld]
   }
 
   /** The declared type of a codec id. */
@@ -256,10 +253,16 @@ export class KvMachine {
   }
 
   /** See {@link FullStates.encode}. `isWithheld` leaves out the values that the deletion log covers. */
-  fullState(onSkipped?: (key: string, cause: unknown) => void, isWithheld = false): Uint8Array {
+  fullState(
+    onSkipped?: (key: string, cause: unknown) => void,
+    isWithheld = false,
+    now: number = this.#replica.now,
+  ): Uint8Array {
     const unlogged = (codecId: string): boolean =>
       this.#replica.maySend(codecId) && this.#replica.types.get(codecId)?.logs !== 'parts'
-    return this.#fullStates.encode(onSkipped, isWithheld ? unlogged : undefined)
+    return this.#fullStates.encode(onSkipped, isWithheld ? unlogged : undefined, (key) =>
+      this.#restorer.savedAtOf(key, now),
+    )
   }
 
   /** The entries of {@link fullState}. */

@@ -4,7 +4,7 @@ import { asUnixMs, isPlausible } from '../contract/system.ts'
 import type { TypeRules } from '../rules/type-rules.ts'
 import { NEVER } from '../rules/type-rules.ts'
 import { encodePair, valueBytes } from './codec.ts'
-import type { HasPeerSince, RemotePair } from './inputs-effects.ts'
+import type { RemotePair } from './inputs-effects.ts'
 import type { Replica, Result } from './replica.ts'
 import type { Restorer } from './restorer.ts'
 import type { Correction } from './stale-data.ts'
@@ -17,7 +17,6 @@ export function mergePairs(
   restorer: Restorer,
   undeclared: UndeclaredPairs,
   batch: readonly RemotePair[],
-  hasPeerSince?: HasPeerSince,
 ): void {
   for (const input of batch) {
     const { pair, channel, member } = input
@@ -31,7 +30,7 @@ export function mergePairs(
     }
     replica.expire(key)
     const { outcome, cause, state } = mergePair(replica, rules, input)
-    if (outcome === 'stored') restorer.peerHas(key, hasPeerSince)
+    if (outcome === 'stored') restorer.peerHas(pair)
     // A member with a stale snapshot omits types that the deletion log covers. Receiving one proves that the sender is
     // up to date.
     if (channel === 'full-state' && rules.logs === 'parts') replica.staleData.release()

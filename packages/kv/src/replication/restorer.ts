@@ -4,10 +4,11 @@ import type { UnixMs } from '../contract/system.ts'
 import { asUnixMs } from '../contract/system.ts'
 import { hasRemovableParts } from '../rules/states.ts'
 import type { NoMerge, TypeRules } from '../rules/type-rules.ts'
+import { END_OF_TIME } from '../rules/type-rules.ts'
 import type { KvPair } from './codec.ts'
 import { pairBytes, valueBytes } from './codec.ts'
 import type { Entry } from './entry.ts'
-import type { HasPeerSince, KvOutcome } from './inputs-effects.ts'
+import type { KvOutcome } from './inputs-effects.ts'
 import type { Merge } from './merge.ts'
 import { mergeEntry } from './merge.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
@@ -18,10 +19,10 @@ import { DEFAULT_HINT_GRACE_MS, SnapshotPairs } from './unmerged-pairs.ts'
 
 export class Restorer {
   readonly unmerged: SnapshotPairs
-  /** The hints that only an explicit request merges. They are not saved again, so that no later start merges them. */
-  readonly setAside: SavedPair[] = []
   readonly #replica: Replica
   readonly #graceMs: number
+  /** The keys whose hints were merged, until the monotonic time from which a later removal may have been purged. */
+  readonly #usedHints = new Map<string, { readonly savedAtMs: UnixMs; readonly until: number }>()
 
   constructor(replica: Replica, graceMs: number = DEFAULT_HINT_GRACE_MS) {
     this.#replica = replica
@@ -47,28 +48,35 @@ export class Restorer {
 
   /** Merges the hints of a key, or all hints. */
   useHints(key?: string): void {
-    for (const pair of this.unmerged.takeHints(key)) this.#restore(pair)
+    const { types, now, retentionMs } = this.#replica
+    for (const pair of this.unmerged.takeHints(key)) {
+      if (!this.#replica.entry(pair.key) && !types.get(pair.codecId)?.isSoftState)
+        this.#usedHints.set(pair.key, { savedAtMs: pair.savedAtMs, until: now + retentionMs })
+      this.#restore(pair)
+    }
   }
 
-  useSetAside(): void {
-    for (const pair of this.setAside.splice(0)) this.#restore(pair)
+  /** Returns the time of a key's stale snapshot, if the key still has the tombstones of all removals since then. */
+  savedAtOf(key: string, now: number): UnixMs | undefined {
+    const used = this.#usedHints.get(key)
+    if (used && now >= used.until) this.#usedHints.delete(key)
+    return used && now < used.until ? used.savedAtMs : undefined
   }
 
   /**
-   * Called when a peer's value of a key has been stored. That peer may be just as stale, so hints are merged too. The
-   * exception is a hint with removable entries that a member has outlived: that member has been sent them.
+   * Called when a peer's pair has been stored. The hints of its key are merged too, unless that could revive removed
+   * entries. It cannot if the peer has just restored a snapshot that is no newer, since nobody ran in between.
    */
-  peerHas(key: string, hasPeerSince: HasPeerSince | undefined): void {
-    const { types, effects } = this.#replica
+  peerHas({ key, savedAtMs: theirsAtMs = END_OF_TIME }: KvPair): void {
+    const { types, effects, wallNow } = this.#replica
     for (const pair of this.unmerged.takeHints(key)) {
       const rules = types.get(pair.codecId)
       // A sticky deletion this old would remove whatever has been written since its purge.
       if (rules?.isSoftState || (pair.deleted && rules?.isDeletionSticky)) continue // mutant: merge-hint
-      const mayRevive = rules !== undefined && this.#mayRevive(pair, rules)
-      const isOutlived = mayRevive && hasPeerSince?.(pair.savedAtMs)
-      if (isOutlived) this.setAside.push(pair)
-      else this.#restore(pair)
-      if (mayRevive) effects.push({ kind: isOutlived ? 'hint-set-aside' : 'hint-merged', key })
+      if (rules && theirsAtMs > pair.savedAtMs && this.#mayRevive(pair, rules)) {
+        this.unmerged.withhold(pair, wallNow)
+        effects.push({ kind: 'hint-withheld', key })
+      } else this.#restore(pair)
     }
   }
 

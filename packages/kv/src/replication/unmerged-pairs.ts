@@ -1,6 +1,6 @@
 /** Pairs that are kept without being merged: those of undeclared types, and those from a stale snapshot. */
 
-import type { UnixMs } from '../contract/system.ts'
+import { asUnixMs, type UnixMs } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
 import { type KvPair, valueBytes } from './codec.ts'
 
@@ -57,13 +57,16 @@ const sizeOf = ({ key, codecId, value }: Pick<KvPair, 'key' | 'codecId' | 'value
 /** Default time to wait for a peer's copy of a key before using a stale snapshot: two dskit push/pull intervals. */
 export const DEFAULT_HINT_GRACE_MS = 60_000
 
+/** How long a withheld value stays in snapshots, for an operator to act on the warning. */
+const WITHHELD_FOR_MS = 30 * 24 * 3_600_000
+
 /** A key from a stale snapshot that has not been merged yet. */
 export interface KvHint {
   readonly key: string
   readonly codecId: string
   /** The value without tombstones, or `undefined` if the key was deleted or cannot be decoded. */
   readonly value: unknown
-  /** Age of the snapshot in milliseconds. */
+  /** Age of the snapshot in milliseconds, or the time since the value was withheld. */
   readonly ageMs: number
 }
 
@@ -83,6 +86,8 @@ export class SnapshotPairs {
   readonly #hints = new Map<string, readonly SavedPair[]>()
   /** Pairs that cannot be merged, possibly several of one key and type. */
   #kept: SavedPair[] = []
+  /** Hints that are never merged. Their `savedAtMs` is the negated time at which they were withheld. */
+  readonly withheld: SavedPair[] = []
   /** Monotonic time at which the remaining pairs of a stale snapshot are merged. */
   useAt: number | undefined
   /** A counter that increases whenever {@link all} changes. */
@@ -106,7 +111,7 @@ export class SnapshotPairs {
 
   /** All unmerged pairs, for the next snapshot. */
   get all(): readonly SavedPair[] {
-    return [...this.#kept, ...this.hints]
+    return [...this.#kept, ...this.hints, ...this.withheld]
   }
 
   /**
@@ -123,7 +128,9 @@ export class SnapshotPairs {
     const recent: SavedPair[] = []
     for (const pair of pairs) {
       const saved = { ...pair, value: pair.value.slice(), savedAtMs: pair.savedAtMs ?? takenAt }
-      if (!this.isOld(saved, wallNow) || isLogged(pair.codecId)) recent.push(saved)
+      if (saved.savedAtMs < 0) {
+        if (wallNow + saved.savedAtMs < WITHHELD_FOR_MS) this.withheld.push(saved)
+      } else if (!this.isOld(saved, wallNow) || isLogged(pair.codecId)) recent.push(saved)
       else this.#hints.set(pair.key, [...(this.#hints.get(pair.key) ?? []), saved])
     }
     this.revision += pairs.length - recent.length
@@ -147,6 +154,12 @@ export class SnapshotPairs {
     this.revision += taken.length
     if (this.#hints.size === 0) this.useAt = undefined
     return taken
+  }
+
+  /** Keeps a hint for the application to inspect, and out of every merge, in later processes too. */
+  withhold(pair: SavedPair, wallNow: UnixMs): void {
+    this.withheld.push({ ...pair, savedAtMs: asUnixMs(-Math.floor(wallNow)) })
+    this.revision++
   }
 
   /** Keeps a pair that cannot be merged in this process, or not until its type is declared. */

@@ -1,7 +1,7 @@
 /** Connects a store to its cluster: passes what arrives to the state machine, and its changes to their routes. */
 
 import type { Driver } from '@hearsay/runtime'
-import { startedAtMs, watchClockJumps } from '@hearsay/runtime/internal'
+import { watchClockJumps } from '@hearsay/runtime/internal'
 import type { KvBroadcast, KvDelegate, KvHost, KvPeers } from '../contract/delegate.ts'
 import type { KvStoreOptions } from '../contract/options.ts'
 import { remediesOf } from '../contract/remedies.ts'
@@ -152,7 +152,11 @@ export class ClusterLink {
 
   #localState(join: boolean): Uint8Array {
     const isWithheld = this.#store.machine.staleData.isWithheld(this.#store.system.now())
-    const state = this.#store.machine.fullState(() => this.#store.counters.messagesToBroadcastDropped++, isWithheld)
+    const state = this.#store.machine.fullState(
+      () => this.#store.counters.messagesToBroadcastDropped++,
+      isWithheld,
+      this.#store.system.now(),
+    )
     this.#store.counters.statePulls++
     this.#store.counters.statePullsBytes += state.length
     if (this.#store.history.isOn)
@@ -241,7 +245,7 @@ export class ClusterLink {
       else pairs.push(item)
     }
     if (pairs.length === 0) return []
-    const effects = driver.handle({ kind: 'remote-pairs', pairs, hasPeerSince: this.#hasPeerSince })
+    const effects = driver.handle({ kind: 'remote-pairs', pairs })
     const rejected: QueuedPair[] = []
     let next = 0
     for (const item of pairs) {
@@ -260,12 +264,6 @@ export class ClusterLink {
       if (history.isOn && !item.isPart) history.received(item, effects.slice(first, next), system.wallNow())
     }
     return rejected
-  }
-
-  readonly #hasPeerSince = (time: number): boolean => {
-    const { host } = this.sent
-    const startOf = (name: string): number => startedAtMs(host?.incarnationOf?.(name) ?? 0) ?? Infinity
-    return host?.memberNames?.().some((name) => name !== host.name && startOf(name) < time) ?? false
   }
 
   /** Tells anti-entropy when a rejected value is worth fetching again. */

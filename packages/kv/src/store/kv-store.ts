@@ -403,8 +403,8 @@ export class KvStore {
    * Registers, maps, sets and counters are merged immediately, and the other members' deletion log removes whatever has
    * been deleted since. The log does not cover other types, such as rings. If the snapshot is older than the tombstone
    * retention, those values become {@link hints}, which are merged after `hintGraceMs`, or when the key is written
-   * locally or sent by a peer. A peer's value replaces the hint of a dskit type instead. If another member has run
-   * since before the snapshot, a hint that could revive removed entries waits for {@link useHints}.
+   * locally or sent by a peer. A peer's value replaces the hint of a dskit type instead. A hint that could revive
+   * entries that the peer has removed is withheld: it stays listed for 30 days, and is never merged.
    */
   restore(snapshot: Uint8Array): void {
     this.closing.throwIfAborted()
@@ -435,7 +435,9 @@ export class KvStore {
   /** Returns the keys from a stale snapshot that have not been merged yet. */
   hints(): readonly KvHint[] {
     const wallNow = this.#system.wallNow()
-    return this.#machine.hints.map((pair) => hintOf(pair, this.#machine.type(pair.codecId), wallNow - pair.savedAtMs))
+    return this.#machine.hints.map((pair) =>
+      hintOf(pair, this.#machine.type(pair.codecId), wallNow - Math.abs(pair.savedAtMs)),
+    )
   }
 
   /** Merges all hints now. Call it when there are no peers that could have newer data. */
@@ -589,7 +591,7 @@ export class KvStore {
     this.#subscribers.note(effect)
     this.#cluster.perform(effect)
     if (effect.kind === 'clock-stepped') logClockSetBack(this.#logger, effect.setBackMs)
-    else if (effect.kind === 'hint-merged' || effect.kind === 'hint-set-aside') this.#warn(effect.kind, effect.key)
+    else if (effect.kind === 'hint-withheld') this.#warn(effect.kind, effect.key)
     else if (effect.kind === 'deletions-unknown') logUnknownDeletions(this.#logger, effect)
   }
 }

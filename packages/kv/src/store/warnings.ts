@@ -83,14 +83,9 @@ const keyWarnings = {
       'a prefix watcher missed changes, because its buffer is full. Read it faster, or raise watchPrefixBufferSize',
     code: 'HEARSAY_CHANGES_DROPPED',
   },
-  'hint-merged': {
+  'hint-withheld': {
     message:
-      'a stale saved value was merged, and the deletion log does not cover its type, so entries removed since the save may have reappeared. Remove them again',
-    code: 'HEARSAY_DELETIONS_UNKNOWN',
-  },
-  'hint-set-aside': {
-    message:
-      'a stale saved value has entries that a member running since before the save lacks, so they count as removed. If they were never replicated, kv.useHints() restores them while this process runs',
+      'a stale saved value was not merged, because it has entries that the cluster lacks and may have removed. If they were never replicated, write them again from kv.hints(), which keeps the value for 30 days',
     code: 'HEARSAY_SAVED_VALUE_WITHHELD',
   },
 } as const

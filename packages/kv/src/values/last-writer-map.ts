@@ -41,7 +41,9 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
 
   /** Whether the map has an entry with this name. */
   has(name: string): boolean {
-    return this.parts.get(storedName(name))?.isVisible ?? false
+    const written = this.parts.get(storedName(name))
+    written?.noteRead?.()
+    return written?.isVisible ?? false
   }
 
   /** Names and values, in the order in which the names were added. */

@@ -66,9 +66,14 @@ export class Written<T> implements Part<Written<T>> {
   /** The frozen value, or `undefined` for a tombstone. Always the same object. */
   get value(): T | undefined {
     if (this.bytes === undefined) return undefined
-    this.#readAtCall = latestCallNumber()
+    this.noteRead()
     this.#value ??= { value: freeze(decodeValue(this.bytes)) as T }
     return this.#value.value
+  }
+
+  /** @internal */
+  noteRead(): void {
+    this.#readAtCall = latestCallNumber()
   }
 
   /** @internal The number of the latest update call at the last read of {@link value}. */
