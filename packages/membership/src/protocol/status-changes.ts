@@ -107,10 +107,13 @@ export class StatusChanges {
       if (table.status(peer) !== 'alive') this.#remind(peer, now)
       return out.ignored('stale-alive', from)
     }
-    // A successor repeats its takeover, which begins with an alive message for the old address. Applying that again
-    // would end in another leave, which closes the successor's connections.
-    if (table.status(peer) === 'left' && this.#parts.addressChanges.isMovingTo(message.node, from))
-      return out.ignored('address-change-pending', from)
+    // A successor repeats its takeover: an alive message for the old address, then a leave. This applies both at once,
+    // because the events of a revival and another leave would close the successor's connections.
+    if (table.status(peer) === 'left' && this.#parts.addressChanges.isMovingTo(message.node, from)) {
+      const { node, incarnation } = message
+      this.#context.queue.control(peer, new Part({ type: 'dead', incarnation, node, from: node }))
+      return this.#raise(peer, incarnation)
+    }
     this.#accept(peer, message, source, now)
   }
 
