@@ -87,7 +87,7 @@ export type WarningCode =
    */
   | 'HEARSAY_DATA_DIR_TAKEN'
   /**
-   * Deleted data may reappear, because the deletion log has overflowed or a member runs
+   * Deleted data may reappear, because the deletion log has overflowed, does not cover a custom type, or a member runs
    * a release without one. Fix: delete the data again. Empty any `dataDir` older than `logBeginsAt` before using it.
    */
   | 'HEARSAY_DELETIONS_UNKNOWN'

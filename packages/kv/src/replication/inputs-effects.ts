@@ -180,7 +180,7 @@ export type KvEffect =
   /** The wall clock or the cluster's time has stepped, so values that were rejected or had expired may be valid now. */
   | { readonly kind: 'clock-stepped'; readonly setBackMs: number }
   /** A stale saved value has entries that a peer lacks, and may have removed. */
-  | { readonly kind: 'hint-withheld'; readonly key: string }
+  | { readonly kind: 'hint-withheld' | 'hint-merged'; readonly key: string }
   | { readonly kind: 'purged'; readonly key: string }
   /** A type threw when a value expired. */
   | { readonly kind: 'type-failed'; readonly failure: KvTypeFailure }

@@ -71,6 +71,7 @@ export class KvMachine {
         this.#settle(input.key, this.#writer.write(input))
         break
       case 'delete':
+        this.#restorer.unmerged.dropWithheld(input.key)
         this.#settle(input.key, this.#writer.delete(input.key))
         break
       case 'remote-pair':

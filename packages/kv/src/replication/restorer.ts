@@ -64,8 +64,9 @@ export class Restorer {
   }
 
   /**
-   * Called when a peer's pair has been stored. The hints of its key are merged too, unless that could revive removed
-   * entries. It cannot if the peer has just restored a snapshot that is no newer, since nobody ran in between.
+   * Called when a peer's pair has been stored. The hints of its key are merged too. One that could revive removed
+   * entries is withheld, unless the peer has just restored a snapshot that is no newer, and so cannot have removed
+   * them.
    */
   peerHas({ key, savedAtMs: theirsAtMs = END_OF_TIME }: KvPair): void {
     const { types, effects, wallNow } = this.#replica
@@ -73,10 +74,11 @@ export class Restorer {
       const rules = types.get(pair.codecId)
       // A sticky deletion this old would remove whatever has been written since its purge.
       if (rules?.isSoftState || (pair.deleted && rules?.isDeletionSticky)) continue // mutant: merge-hint
-      if (rules && theirsAtMs > pair.savedAtMs && this.#mayRevive(pair, rules)) {
-        this.unmerged.withhold(pair, wallNow)
-        effects.push({ kind: 'hint-withheld', key })
-      } else this.#restore(pair)
+      const mayRevive = rules !== undefined && this.#mayRevive(pair, rules)
+      const isWithheld = mayRevive && theirsAtMs > pair.savedAtMs
+      if (isWithheld) this.unmerged.withhold(pair, wallNow)
+      else this.#restore(pair)
+      if (mayRevive) effects.push({ kind: isWithheld ? 'hint-withheld' : 'hint-merged', key })
     }
   }
 

@@ -60,6 +60,9 @@ export const DEFAULT_HINT_GRACE_MS = 60_000
 /** How long a withheld value stays in snapshots, for an operator to act on the warning. */
 const WITHHELD_FOR_MS = 30 * 24 * 3_600_000
 
+/** Marks the codec id of a withheld pair in a snapshot, so that no release can merge it. */
+const WITHHELD_PREFIX = 'hearsay.withheld/'
+
 /** A key from a stale snapshot that has not been merged yet. */
 export interface KvHint {
   readonly key: string
@@ -86,8 +89,8 @@ export class SnapshotPairs {
   readonly #hints = new Map<string, readonly SavedPair[]>()
   /** Pairs that cannot be merged, possibly several of one key and type. */
   #kept: SavedPair[] = []
-  /** Hints that are never merged. Their `savedAtMs` is the negated time at which they were withheld. */
-  readonly withheld: SavedPair[] = []
+  /** Hints that are never merged. Their `savedAtMs` is the time at which they were withheld. */
+  withheld: SavedPair[] = []
   /** Monotonic time at which the remaining pairs of a stale snapshot are merged. */
   useAt: number | undefined
   /** A counter that increases whenever {@link all} changes. */
@@ -111,7 +114,8 @@ export class SnapshotPairs {
 
   /** All unmerged pairs, for the next snapshot. */
   get all(): readonly SavedPair[] {
-    return [...this.#kept, ...this.hints, ...this.withheld]
+    const withheld = this.withheld.map((pair) => ({ ...pair, codecId: WITHHELD_PREFIX + pair.codecId }))
+    return [...this.#kept, ...this.hints, ...withheld]
   }
 
   /**
@@ -128,8 +132,9 @@ export class SnapshotPairs {
     const recent: SavedPair[] = []
     for (const pair of pairs) {
       const saved = { ...pair, value: pair.value.slice(), savedAtMs: pair.savedAtMs ?? takenAt }
-      if (saved.savedAtMs < 0) {
-        if (wallNow + saved.savedAtMs < WITHHELD_FOR_MS) this.withheld.push(saved)
+      if (pair.codecId.startsWith(WITHHELD_PREFIX)) {
+        const codecId = pair.codecId.slice(WITHHELD_PREFIX.length)
+        if (wallNow - saved.savedAtMs < WITHHELD_FOR_MS) this.withheld.push({ ...saved, codecId })
       } else if (!this.isOld(saved, wallNow) || isLogged(pair.codecId)) recent.push(saved)
       else this.#hints.set(pair.key, [...(this.#hints.get(pair.key) ?? []), saved])
     }
@@ -158,8 +163,15 @@ export class SnapshotPairs {
 
   /** Keeps a hint for the application to inspect, and out of every merge, in later processes too. */
   withhold(pair: SavedPair, wallNow: UnixMs): void {
-    this.withheld.push({ ...pair, savedAtMs: asUnixMs(-Math.floor(wallNow)) })
+    this.withheld.push({ ...pair, savedAtMs: asUnixMs(Math.floor(wallNow)) })
     this.revision++
+  }
+
+  /** Drops the withheld hints of a key that the application deletes. */
+  dropWithheld(key: string): void {
+    const rest = this.withheld.filter((pair) => pair.key !== key)
+    this.revision += this.withheld.length - rest.length
+    this.withheld = rest
   }
 
   /** Keeps a pair that cannot be merged in this process, or not until its type is declared. */

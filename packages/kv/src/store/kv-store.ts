@@ -435,12 +435,10 @@ export class KvStore {
   /** Returns the keys from a stale snapshot that have not been merged yet. */
   hints(): readonly KvHint[] {
     const wallNow = this.#system.wallNow()
-    return this.#machine.hints.map((pair) =>
-      hintOf(pair, this.#machine.type(pair.codecId), wallNow - Math.abs(pair.savedAtMs)),
-    )
+    return this.#machine.hints.map((pair) => hintOf(pair, this.#machine.type(pair.codecId), wallNow - pair.savedAtMs))
   }
 
-  /** Merges all hints now. Call it when there are no peers that could have newer data. */
+  /** Merges all hints now, except withheld ones. Call it when there are no peers that could have newer data. */
   useHints(): void {
     this.closing.throwIfAborted()
     this.#driver.handle({ kind: 'use-hints', key: undefined })
@@ -591,7 +589,7 @@ export class KvStore {
     this.#subscribers.note(effect)
     this.#cluster.perform(effect)
     if (effect.kind === 'clock-stepped') logClockSetBack(this.#logger, effect.setBackMs)
-    else if (effect.kind === 'hint-withheld') this.#warn(effect.kind, effect.key)
+    else if (effect.kind === 'hint-withheld' || effect.kind === 'hint-merged') this.#warn(effect.kind, effect.key)
     else if (effect.kind === 'deletions-unknown') logUnknownDeletions(this.#logger, effect)
   }
 }

@@ -83,6 +83,11 @@ const keyWarnings = {
       'a prefix watcher missed changes, because its buffer is full. Read it faster, or raise watchPrefixBufferSize',
     code: 'HEARSAY_CHANGES_DROPPED',
   },
+  'hint-merged': {
+    message:
+      'a stale saved value was merged with an older one. The deletion log does not cover its type, so if a third member has removed entries meanwhile, remove them again',
+    code: 'HEARSAY_DELETIONS_UNKNOWN',
+  },
   'hint-withheld': {
     message:
       'a stale saved value was not merged, because it has entries that the cluster lacks and may have removed. If they were never replicated, write them again from kv.hints(), which keeps the value for 30 days',

@@ -36,11 +36,10 @@ const origins = new WeakMap<object, Call>()
 function callEditing(value: object): Call | undefined {
   const call = running ?? origins.get(value)
   if (call) return call
+  // Concurrent updates share their input value. If the edit could belong to several of them, ignore it to avoid a false
+  // warning, or a write that another update has declined.
   const calls = suspended.get(value)
-  const first = calls?.values().next().value
-  // Concurrent updates share their input value. If the edit could belong to several of them, attribute it to none, to
-  // avoid a false warning.
-  return first && calls!.size > 1 ? { number: first.number, unusedCount: 0, rewrites: undefined } : first
+  return calls?.size === 1 ? calls.values().next().value : undefined
 }
 
 /**
@@ -77,7 +76,7 @@ export function editResult<Value extends object>(from: object, result: Value): V
 }
 
 /**
- * Notes a rewrite in the update that is editing `state`, and returns the result of `set`. A value that was read since
+ * Notes a rewrite in the update that is editing `state`, and returns `state`. A value that was read since
  * the update began is not rewritten: `set(Math.max(stored, 1))` only keeps what it found, and must not undo a
  * concurrent write.
  */
@@ -89,8 +88,6 @@ export function noteRewrite<State extends object>(
   const call = callEditing(state)
   // A value from another copy of this package has no `readAtCall`.
   if (call === undefined || !(readAtCall < call.number)) return state
-  // After an `await`, the caller is only guessed, so the rewrite goes into a result of its own.
-  if (running === undefined) return editResult(state, rewrite(state))
   call.rewrites ??= new Map()
   const rewrites = call.rewrites.get(state) ?? []
   call.rewrites.set(state, rewrites)
