@@ -26,7 +26,7 @@ import type { Presence } from '@hearsay/messaging'
 import type { Rpc, Topic, TopicDefinition } from '@hearsay/messaging/internal'
 import { bindRpc, isBytes, MessagingFacade, NodeListeners, nameOf, storePeers } from '@hearsay/messaging/internal'
 import { DataDir } from '@hearsay/persistence'
-import { type PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
+import type { PartitionRing, Ring } from '@hearsay/ring'
 import { DelayTracker, dskitCodecIds } from '@hearsay/ring/internal'
 import { shown } from '@hearsay/runtime'
 import {
@@ -300,8 +300,7 @@ class ClusterNode implements HearsayNode {
   }
 
   rings(): readonly string[] {
-    if (this.#rings.store !== this.kv) return this.#rings.store.ringKeys?.() ?? []
-    return this.kv.entries().flatMap(({ key, codecId }) => (codecId === ringDesc.codecId ? [key] : []))
+    return this.#rings.store.ringKeys?.() ?? []
   }
 
   partitionRing(key: string): PartitionRing {

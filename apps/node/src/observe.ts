@@ -128,7 +128,7 @@ export class Observation {
 
   /** Returns the keys of the hash rings in the store. */
   rings(): readonly string[] {
-    return this.kv.entries().flatMap(({ key, codecId }) => (codecId === ringDesc.codecId ? [key] : []))
+    return this.kv.ringKeys()
   }
 
   /**

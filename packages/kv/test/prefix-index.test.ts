@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { KvStore, register } from '../src/index.ts'
 import { PrefixIndex } from '../src/replication/prefix-index.ts'
 
 it('the prefix index finds the same keys, in the same order, as a scan of a Set', () => {
@@ -21,4 +22,15 @@ it('the prefix index finds the same keys, in the same order, as a scan of a Set'
         expect(index.find(prefix).join()).toBe([...model].filter((key) => key.startsWith(prefix)).join())
     }),
   )
+})
+
+it('ringKeys() keeps hash rings, partition rings and other values apart', async () => {
+  const types = ['ringDesc', 'partitionRingDesc', 'other'].map((codecId) => ({ ...register, codecId }))
+  const store = new KvStore({ types })
+  for (const type of types) await store.update(`key of ${type.codecId}`, type, (state) => state.set(1))
+  expect([store.ringKeys(), store.ringKeys('partitionRingDesc')]).toEqual([
+    ['key of ringDesc'],
+    ['key of partitionRingDesc'],
+  ])
+  store.close()
 })

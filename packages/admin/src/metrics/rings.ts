@@ -2,8 +2,9 @@
  * Hash ring and partition ring metrics under dskit's names. They are computed at each scrape, whereas dskit updates
  * them on change.
  */
+import type { KvStore } from '@hearsay/kv'
 import type { ParticipationMetrics, PartitionOwnerMetrics, PartitionRingDesc } from '@hearsay/ring'
-import type { AdminRingView } from '../admin-node.ts'
+import type { AdminKv, AdminRingView } from '../admin-node.ts'
 import {
   byLabel,
   counter,
@@ -60,6 +61,11 @@ const ofParticipation =
 /** Bucket bounds of the shutdown duration histogram in seconds, as in dskit. */
 const shutdownBucketsS = [10, 20, 40, 80, 160, 320, 640, 1280]
 
+/** The store of an earlier release, or a test double, has no index of its rings. */
+const partitionRingKeys = (kv: AdminKv & Partial<Pick<KvStore, 'ringKeys'>>): readonly string[] =>
+  kv.ringKeys?.('partitionRingDesc') ??
+  kv.entries().flatMap(({ key, codecId }) => (codecId === 'partitionRingDesc' ? [key] : []))
+
 /**
  * Reads two samples from each partition ring in which this node is an owner: for its own partitions and for unowned
  * ones.
@@ -67,8 +73,8 @@ const shutdownBucketsS = [10, 20, 40, 80, 160, 320, 640, 1280]
 const ofPartitions =
   (read: (metrics: PartitionOwnerMetrics) => readonly [owned: number, others: number]): Read =>
   ({ node }) =>
-    node.kv.entries().flatMap(({ key, codecId }): Sample[] => {
-      const owners = codecId === 'partitionRingDesc' ? node.partitionRing(key).owners() : []
+    partitionRingKeys(node.kv).flatMap((key): Sample[] => {
+      const owners = node.partitionRing(key).owners()
       if (owners.length === 0) return []
       const counts = owners.map(({ metrics }) => read(metrics))
       const sum = (at: 0 | 1): number => counts.reduce((total, count) => total + count[at], 0)
@@ -162,8 +168,7 @@ export const ringMetrics: readonly Definition[] = [
     ]),
   ),
   gauge('partition_ring_partitions', 'Partitions of a partition ring by state', ({ node }) =>
-    node.kv.entries().flatMap(({ key, codecId }): Sample[] => {
-      if (codecId !== 'partitionRingDesc') return []
+    partitionRingKeys(node.kv).flatMap((key): Sample[] => {
       const ring = node.kv.entry(key)?.state as PartitionRingDesc | undefined
       const states = Array.from(ring?.partitions.values() ?? [], ({ state }) => state)
       return Object.entries(partitionStates).map(([state, number]) => [
