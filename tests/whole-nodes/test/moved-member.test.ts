@@ -22,3 +22,18 @@ it.each([300, 800, 3000, 8000])(
     expect(heard).toEqual(['welcome'])
   },
 )
+
+it.each([0, 50, 150])('two members that move %i ms apart list each other after announce()', async (ms) => {
+  const { cluster, a } = await trio()
+  for (const name of ['b', 'c']) {
+    cluster.crash(name)
+    cluster.move(name)
+  }
+  await cluster.wait(500)
+  const starting = cluster.spawn('b', a)
+  await cluster.wait(ms)
+  const moved = await cluster.finish(Promise.all([starting, cluster.spawn('c', a)]))
+  await cluster.finish(Promise.all(moved.map(({ node }) => node.announce())))
+  const statuses = moved.flatMap(({ node }) => node.members().map(({ status }) => status))
+  expect(statuses).toEqual(Array(6).fill('alive'))
+})

@@ -4,7 +4,7 @@
  * sender has not listed yet.
  */
 import type { Member, MemberEvent, Memberlist } from '@hearsay/membership'
-import { withTimeout } from '@hearsay/runtime/internal'
+import { pause, withTimeout } from '@hearsay/runtime/internal'
 import { abortedBy } from '../calls/call-errors.ts'
 import type { BroadcastResult } from '../calls/call-types.ts'
 import type { RequestContext } from '../calls/handlers.ts'
@@ -14,10 +14,12 @@ import type { Presences } from '../presence/presences.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Body } from '../wire/bodies.ts'
 import { decodeBody, encodeBody } from '../wire/bodies.ts'
-import { type DepartureNotice, decodeNames, REFUTATION_MS, remember } from './departures.ts'
+import { type DepartureNotice, decodeNames, REFUTATION_MS, remember, TAKEOVER_MS } from './departures.ts'
 
 /** How long a member waits for gossip about an announced member before replying that the member is unknown. */
 const GOSSIP_WAIT_MS = 1000
+/** Interval at which an announcement checks whether a member's successor is listed. */
+const SUCCESSOR_POLL_MS = 50
 /** Timeout of an announcement request. */
 const ANNOUNCE_TIMEOUT_MS = 10_000
 /** Maximum number of concurrent announcement requests. */
@@ -306,7 +308,7 @@ export class Announcements {
 
   /** Announces this member to another, and adds that member to `owners` unless it has no presence entries. */
   async #announceTo(name: string, signal: AbortSignal | undefined, owners: PresenceOwners): Promise<boolean> {
-    const { memberlist } = this.#host
+    const { memberlist, messaging, system } = this.#host
     const ask = (): Promise<Reply> => this.#request(name, { digest: digestOf(this.#liveNames()) }, signal)
     const exchange = (): Promise<boolean> => memberlist.exchangeWith(name, { signal })
     const reply = await ask().catch((error: MessagingError) => {
@@ -323,6 +325,13 @@ export class Announcements {
       this.#exchanges = this.#exchanges.then(() => hasUnknownMembers() && exchange()).catch(() => {})
       await this.#exchanges
     }
+    // A member that restarts at a new address is listed as left for a moment, and must not be skipped meanwhile.
+    const isMoving = (other: string): boolean => {
+      const member = memberlist.member(other)
+      return member?.status === 'left' && system.now() - member.statusSinceMs < TAKEOVER_MS
+    }
+    while (Array.isArray(reply.members) && reply.members.some(isMoving) && !signal?.aborted && !messaging.isClosed)
+      await pause(system, SUCCESSOR_POLL_MS, signal)
     return true
   }
 

@@ -16,6 +16,7 @@ import {
   decodeNames,
   REFUTATION_MS,
   remember,
+  TAKEOVER_MS,
 } from './departures.ts'
 import { Witness, type WitnessHost } from './witness.ts'
 
@@ -39,8 +40,6 @@ const CLOSE_BEFORE_DEATH_MS = 60_000
 const CLOSE_TOLERANCE_MS = 1000
 /** How long the packets of a stopping process may lag behind the closing of its connections. */
 const LAST_PACKETS_MS = 100
-/** How long after a takeover's leave message the successor is listed: a probe timeout, and some rounds of gossip. */
-const TAKEOVER_MS = 2000
 /** Members that are pinged to test the local network when no connection is left. */
 const PINGED_WITNESSES = 8
 /** Connections that close within this time may have fallen to the same partition. */
