@@ -32,6 +32,9 @@ const NOTIFY_MS = 3000
 
 type Problem = readonly [checker: Invariant, what: string]
 
+/** The offset from the cluster's time beyond which a member does not stamp writes with its own clock. */
+const MAX_ORDER_SKEW_MS = 30 * 60_000
+
 const named = ({ value, member, atMs }: Operation): string =>
   `the ${value === undefined ? 'deletion' : 'write'} by m${member} at ${timeText(atMs)}`
 
@@ -47,6 +50,8 @@ export function judge(
   const compacted = new Set<Key>()
   const watcherLags = new Map<string, number>()
   const hasCorrectClocks = events.every(({ kind }) => kind !== 'clock')
+  // A member that is cut off takes a large step of all clocks for a fault of its own, and keeps the cluster's old time.
+  const steppedAtMs = events.find((event) => event.kind === 'skip' && event.ms > MAX_ORDER_SKEW_MS)?.atMs ?? Infinity
   for (const [index, event] of events.entries()) {
     const report = (key: Key, member: number | undefined, [checker, what]: Problem): void => {
       if (violations.some((known) => known.key === key)) return
@@ -74,7 +79,7 @@ export function judge(
           const isPartial = compacted.has(key) && at !== COMPACTOR && !knowledge.isSettled(event)
           const problem =
             (isWithheld || isPartial ? undefined : checkRead(model, key, parts, member, event)) ??
-            (hasCorrectClocks ? checkLastWriter(model, key, parts, member) : undefined) ??
+            (hasCorrectClocks ? checkLastWriter(model, key, parts, member, steppedAtMs) : undefined) ??
             checkWatcher(watcherLags, key, at, event)
           if (problem) report(key, at, problem)
         }
@@ -129,14 +134,18 @@ const hasOnlyPermanentWrites = (model: Model, key: Key): boolean => model.on(key
 const isPermanentWrite = ({ value, copy, deadline }: Operation): boolean =>
   value !== undefined && copy === undefined && deadline.earliestMs === Number.POSITIVE_INFINITY
 
-/** Checks that concurrent writes of a register or map entry are ordered by time. Requires correct clocks. */
-function checkLastWriter(model: Model, key: Key, parts: Parts, member: Member): Problem | undefined {
+/**
+ * Checks that concurrent writes of a register or map entry are ordered by time. Requires correct clocks, up to
+ * `untilMs`.
+ */
+function checkLastWriter(model: Model, key: Key, parts: Parts, member: Member, untilMs: number): Problem | undefined {
   if (typeOf(key) !== 'register' && typeOf(key) !== 'map') return undefined
   for (const [part, value] of Object.entries(parts)) {
     const all = model.on(key, part)
     const readAtMs = all.findLast((each) => each.value === value)?.atMs ?? 0
     const later = all.find(
-      (each) => each.atMs > readAtMs + CONCURRENT_MS && isPermanentWrite(each) && member.holds.has(each),
+      (each) =>
+        each.atMs > readAtMs + CONCURRENT_MS && each.atMs < untilMs && isPermanentWrite(each) && member.holds.has(each),
     )
     if (later) return ['last-writer-wins', `reads ${partsText(key, { [part]: value })}, older than ${named(later)}`]
   }
