@@ -33,8 +33,13 @@ export const newsQueued = kvLaw(
         )
         if (!isThere) return
         const [names, changed] = [new Set(queued.names), namesOf(change)]
+        // Watchers also learn of removals whose tombstones are too old to be replicated.
+        const removals = change.removals.filter(({ buriedAtMs }) =>
+          history.isKept(buriedAtMs, history.setting.tombstoneMs),
+        )
+        const replicated = namesOf({ ...change, removals })
         check(
-          names.size === changed.size && [...names].every((name) => changed.has(name)),
+          [...replicated].every((name) => names.has(name)) && [...names].every((name) => changed.has(name)),
           store,
           () => `${key}: queued as ${[...names].join(', ')}, and what changed is ${[...changed].join(', ')}`,
         )
