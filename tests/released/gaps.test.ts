@@ -72,3 +72,22 @@ it.each(['addca39', 'ac46a89'] as const)(
   },
   200_000,
 )
+
+it.each(['addca39', 'ac46a89'] as const)(
+  'a member that restarts at a new address publishes at once to subscribers of %s',
+  async (release) => {
+    const cluster = new MixedCluster()
+    const received: string[] = []
+    for (const name of ['a', 'b', 'c']) {
+      const node = await cluster.start(name, release)
+      await cluster.finish(node.topic<number>('news').subscribe((index) => void received.push(`${name}${index}`)))
+    }
+    await cluster.start('mover', 'today')
+    cluster.crash('mover')
+    await cluster.wait(100)
+    const mover = await cluster.start('mover', 'today')
+    for (let index = 0; index < 3; index++) await cluster.finish(mover.topic<number>('news').publish(index))
+    await cluster.wait(5000)
+    expect(received.sort()).toEqual(['a0', 'a1', 'a2', 'b0', 'b1', 'b2', 'c0', 'c1', 'c2'])
+  },
+)

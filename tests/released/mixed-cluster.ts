@@ -1,6 +1,6 @@
 /** Whole nodes of today and of releases in one cluster, on virtual time. */
 import * as today from '../../apps/node/src/index.ts'
-import { Host, World } from '../../packages/simulator/src/index.ts'
+import { Host, type HostProcess, World } from '../../packages/simulator/src/index.ts'
 import { advance, finish } from '../experiments/src/nodes/time.ts'
 import { importReleased, type Release } from './sources.ts'
 
@@ -11,6 +11,7 @@ export class MixedCluster {
   readonly #random = this.world.random('delays')
   readonly network = this.world.network({ delayMs: () => 0.2 + this.#random() })
   readonly #addresses: string[] = []
+  readonly #processes = new Map<string, HostProcess>()
 
   /** Starts a member, which joins the first one. */
   async start(name: string, version: Version): Promise<today.HearsayNode> {
@@ -18,8 +19,13 @@ export class MixedCluster {
     const join = this.#addresses.slice(0, 1)
     const address = `10.0.0.${this.#addresses.length + 1}:7946`
     this.#addresses.push(address)
-    const { options } = new Host(this.world, this.network, address).spawn()
-    return this.finish(createNode({ name, join, logger: false, ...options }))
+    const process = new Host(this.world, this.network, address).spawn()
+    this.#processes.set(name, process)
+    return this.finish(createNode({ name, join, logger: false, ...process.options }))
+  }
+
+  crash(name: string): void {
+    this.#processes.get(name)!.crash()
   }
 
   finish<T>(promise: Promise<T>): Promise<T> {

@@ -55,7 +55,10 @@ describe('the previous address of the local member', () => {
     expect(relayed[0]!.messages).toMatchObject([{ seqNo, node: 'me', target: ip(50), port: 7946, nack: false }])
     bench.runTo(timeoutMs)
     // The leave's incarnation is below the local member's, so peers that already know the new address ignore it.
-    expect(told(bench.take())).toEqual([2, 3].map((host) => ({ to: endpoint(host), messages: [goodbye(97)] })))
+    expect(told(bench.take())).toMatchObject([
+      ...[2, 3].map((host) => ({ to: endpoint(host), messages: [goodbye(97)] })),
+      { to: seed, messages: [goodbye(97), { type: 'alive', node: 'me', address: ip(1) }] },
+    ])
     expect(bench.piggyback()).toContainEqual(expect.objectContaining({ type: 'alive', node: 'me', incarnation: 100 }))
   })
 
@@ -138,12 +141,15 @@ describe('the previous address of the local member', () => {
     expect(types(bench.hear(seed, former(7)))).toEqual(['conflict me'])
   })
 
-  it('is ignored once reported as left, unless a message has a higher incarnation', () => {
+  it('is reported as left again to a member that still lists it, unless with a higher incarnation', () => {
     const bench = back()
     bench.hear(seed, former(7))
     bench.runTo(3 * timeoutMs)
     bench.take()
-    expect(types(bench.hear(seed, former(8), former(99, 51)))).toEqual([])
+    const late = bench.hear(endpoint(4), former(8))
+    expect(told(late)).toMatchObject([{ to: endpoint(4), messages: [goodbye(99), { type: 'alive', address: ip(1) }] }])
+    expect([...types(late), ...types(bench.hear(seed, former(99, 51)))]).toEqual([])
+    bench.take()
     expect(types(bench.hear(seed, former(101)))).toEqual(['conflict me'])
     bench.runTo(10 * timeoutMs)
     expect(told(bench.take())).toEqual([])

@@ -11,6 +11,7 @@ import { bytes } from '../calls.ts'
 import { callGuarded } from '../delegates.ts'
 import { aborted, closed, MemberlistError } from '../errors.ts'
 import type { EventListeners } from '../events.ts'
+import { startedAtMs } from '../protocol/clock-incarnation.ts'
 import type { Machine } from '../protocol/machine.ts'
 import type { Member } from '../protocol/members.ts'
 import type { Policy } from '../protocol/policy.ts'
@@ -153,6 +154,9 @@ export class Connections {
         network.counters.messagesIn.add(`stream-${message.type}`)
         if (message.type !== 'ack' || message.seqNo !== seqNo)
           return fail(failed(`${remote} answered with ${message.type === 'error' ? message.error : message.type}`))
+        // An older release declines like a Go program while it lists this member at a previous address.
+        if (!message.connection?.length && this.#members().isMoving(system.now()) && this.#isOfHearsay(member))
+          return fail(failed(`${remote} has not accepted this member's new address yet`))
         if (!settle()) return
         if (message.connection?.length) {
           following = this.#follow(stream, reader.rest)
@@ -221,6 +225,10 @@ export class Connections {
     const opened = { member, address: sourceOf(ping), hello, ownHello: answer, label, stream: following }
     callGuarded((handler) => handler?.opened(opened), this.#handler, this.#handlerFailed)
     return following
+  }
+
+  #isOfHearsay(member: string): boolean {
+    return startedAtMs(this.#live(member)?.incarnation ?? 0) !== undefined
   }
 
   /** Returns whether another member can have the name that the sender claims. */

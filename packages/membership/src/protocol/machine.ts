@@ -128,6 +128,11 @@ export class Machine {
     return snapshot(table, table.selfIndex)
   }
 
+  /** Whether the local member has restarted at a new address, and peers may still list the previous one. */
+  isMoving(now: number): boolean {
+    return this.#previousAddress.isMoving(now)
+  }
+
   /** Whether the local member has announced its leave. */
   get hasLeft(): boolean {
     return this.#localMember.hasLeft

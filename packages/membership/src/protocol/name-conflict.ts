@@ -175,8 +175,8 @@ const PING_ATTEMPTS = 3
  * record.
  */
 const LEAVE_MESSAGES = 3
-/** Other restarted members that are notified directly. */
-const MAX_RESTARTED_MEMBERS = 1024
+/** Members with an outdated record of the local member that are notified directly. */
+const MAX_OUTDATED_MEMBERS = 1024
 
 /** Receives the address of another live member with the local member's name, or `undefined` if there is none. */
 type HolderListener = (holder: string | undefined) => void
@@ -197,6 +197,8 @@ export class PreviousAddress {
   #seqNo = -1
   #pingsLeft = PING_ATTEMPTS
   #messagesLeft = LEAVE_MESSAGES
+  /** When the last leave message was sent. */
+  #announcedAtMs = Number.NEGATIVE_INFINITY
   /** Joins that wait for the result. */
   #listeners: HolderListener[] = []
   /**
@@ -206,8 +208,8 @@ export class PreviousAddress {
   #wasInUse = false
   /** A further address seen with the local member's name, and the ping that checks it. */
   #other = { endpoint: '', seqNo: -1, askAgainAt: Number.NEGATIVE_INFINITY }
-  /** Endpoints of other members that also came back at new addresses. */
-  readonly #restarted = new Set<string>()
+  /** Endpoints of members that may list the previous address, although they are not known to be alive. */
+  readonly #outdated = new Set<string>()
 
   constructor(context: Context, localMember: LocalMember, changes: AddressChanges) {
     this.#context = context
@@ -244,14 +246,24 @@ export class PreviousAddress {
     return false
   }
 
+  /** Handles an accusation of an earlier incarnation, which may be that of the previous process. */
+  onAccused(): void {
+    this.#isAccused = true
+  }
+
   /**
    * Records another member that was announced from a new address. If it crashed together with the local member, it was
    * unknown when the leave messages were sent, and still lists the local member at its previous address.
    */
   addRestarted(endpoint: string): void {
+    if (!this.#outdated.has(endpoint)) this.notify(endpoint, this.#incarnation)
+  }
+
+  /** Sends the takeover to a member that lists the previous address, once that address is known to be unused. */
+  notify(endpoint: string, listedIncarnation: number): void {
     if ((this.#state !== 'asked' && this.#state !== 'gone') || this.#localMember.hasLeft) return
-    if (this.#restarted.has(endpoint) || this.#restarted.size >= MAX_RESTARTED_MEMBERS) return
-    this.#restarted.add(endpoint)
+    if (listedIncarnation > this.#incarnation) return
+    if (this.#outdated.size < MAX_OUTDATED_MEMBERS) this.#outdated.add(endpoint)
     if (this.#state === 'gone') this.#sendTakeover(endpoint)
   }
 
@@ -280,6 +292,11 @@ export class PreviousAddress {
   /** Whether another address with the local member's name has responded, or is still being checked. */
   get mayBeInUse(): boolean {
     return this.#state === 'asked' || this.#state === 'in-use'
+  }
+
+  /** Whether peers may still list the previous address. They check it too before they accept the new one. */
+  isMoving(now: number): boolean {
+    return this.#state === 'asked' || now < this.#announcedAtMs + 2 * this.#context.tuning.probe.timeoutMs
   }
 
   /** Called when a join starts. Forgets a known conflict, since the other member may be gone by now. */
@@ -334,9 +351,10 @@ export class PreviousAddress {
   #sendLeaveMessages(now: number): void {
     // Raise the incarnation each time, because members that list the address as dead ignore a repeated one.
     this.#incarnation++
+    this.#announcedAtMs = now
     sendLeaveMessages(this.#context, this.#changes, ...this.#leaveMessages())
     this.#localMember.announceAbove(this.#incarnation)
-    for (const endpoint of this.#restarted) this.#sendTakeover(endpoint)
+    for (const endpoint of this.#outdated) this.#sendTakeover(endpoint)
     // Peers now accept the local member, so pending joins can continue.
     this.#settle(undefined)
     if (--this.#messagesLeft > 0) this.#wait(now)
@@ -366,7 +384,7 @@ export class PreviousAddress {
     this.#isAccused = false
     this.#pingsLeft = PING_ATTEMPTS
     this.#messagesLeft = LEAVE_MESSAGES
-    this.#restarted.clear()
+    this.#outdated.clear()
     this.stop()
     this.#settle(undefined)
   }

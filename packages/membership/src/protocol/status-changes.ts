@@ -76,6 +76,7 @@ export class StatusChanges {
    * message.
    */
   readonly #claimReminders: Reminders
+  readonly #claimantReminders: Reminders
   readonly #claims: NameClaims
   readonly #suspicionTimes: ReturnType<typeof suspicionTimetable>
 
@@ -84,6 +85,7 @@ export class StatusChanges {
     this.#parts = parts
     this.#reminders = new Reminders(context)
     this.#claimReminders = new Reminders(context)
+    this.#claimantReminders = new Reminders(context)
     this.#claims = new NameClaims(context)
     this.#suspicionTimes = suspicionTimetable(context.tuning, context.research)
   }
@@ -347,6 +349,7 @@ export class StatusChanges {
       else if (message.incarnation > table.incarnation(peer)) {
         this.#claims.add(message.node, endpoint)
         this.#parts.probeSoon(peer, now)
+        this.#requestTakeover(peer, message, endpoint, now) // mutant: request-takeover
       }
       if (message.incarnation >= table.incarnation(peer)) this.#forwardNameClaim(peer, message, now)
       return
@@ -388,6 +391,17 @@ export class StatusChanges {
     if (startedAtMs(table.incarnation(peer)) === undefined) return
     const copy = { ...message, address: message.address.slice(), meta: null }
     this.#claimReminders.send(copy, table.endpoint(peer), now)
+  }
+
+  /**
+   * Tells the claimant of a name where that name is listed here. A successor answers with its takeover, which this
+   * member may have missed. Go members would only log a conflict.
+   */
+  #requestTakeover(peer: PeerIndex, claim: CompleteAlive, endpoint: string, now: number): void {
+    const { table } = this.#context
+    if (startedAtMs(claim.incarnation) === undefined) return
+    const listed = { incarnation: table.incarnation(peer), address: this.#addressOf(peer), port: table.port(peer) }
+    this.#claimantReminders.send({ ...claim, ...listed, meta: null }, endpoint, now)
   }
 
   #mayMove(peer: PeerIndex, now: number): boolean {
@@ -477,6 +491,7 @@ export class StatusChanges {
         out.event('conflict', selfIndex, { source }, claimedBy)
         if (!policy.provenTakeover) reportNameConflict(this.#context, selfIndex, claimedBy)
       }
+      if (source === 'gossip' && from !== undefined) this.#parts.previousAddress.notify(from, message.incarnation)
       return out.ignored('address-conflict', from)
     }
     if (message.incarnation < incarnation) return out.ignored('stale-alive-of-self', from)
@@ -493,6 +508,8 @@ export class StatusChanges {
     // still be reported.
     const isVerdict = type === 'dead' && by !== self.name && !localMember.hasLeft
     if (isVerdict && localMember.isNewDeath(incarnation)) out.push({ kind: 'declared-dead', by, incarnation })
+    // mutant: note-accusation
+    if (incarnation < localMember.incarnation) this.#parts.previousAddress.onAccused()
     if (localMember.hasLeft || incarnation < localMember.incarnation)
       return out.ignored(type === 'suspect' ? 'stale-suspect' : 'stale-dead', from)
     reachability.missed(now)

@@ -103,12 +103,14 @@ export function longPartitionCase(between: (min: number, max: number) => number,
   }
 }
 
-interface Stage {
+export interface Stage {
   readonly world: World
   readonly proxies: Proxies
   readonly replicas: readonly Replica[]
   readonly goMembers: readonly GoMember[]
   addressOf(name: string): string
+  /** Gives the next process of this name a new address. */
+  move(name: string): void
   start(name: string, seed: string): Promise<Replica>
   trace(text: string): void
 }

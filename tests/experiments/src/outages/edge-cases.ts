@@ -179,7 +179,7 @@ export const movedCase = (between: Between): EdgeCase => ({
   outage: undefined,
   ending: 'crash',
   endingAfterMs: 0,
-  restartAfterMs: between(100, 900),
+  restartAfterMs: between(100, between(0, 1) === 1 ? 900 : 4000),
   movedEnding: between(0, 1) === 1 ? 'leave' : 'crash',
 })
 

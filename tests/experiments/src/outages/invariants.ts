@@ -3,6 +3,7 @@ import type { Violation } from '@hearsay/simulator'
 import { isBrief, type OutageCase } from './case.ts'
 import type { ChurnOutcome } from './churn.ts'
 import type { GoMember } from './go-member.ts'
+import type { MovesOutcome } from './moves.ts'
 import { Replica, type Sent } from './replica.ts'
 
 /** Time for a member to notice that its network has recovered. */
@@ -189,6 +190,31 @@ export function judgeChurn({ sender, near, far }: ChurnOutcome, { outage }: Outa
         !gaps.some((gap) => gap.channel === channel && gap.atMs >= atMs)
       )
         add('delivered-or-reported', [atMs, `${name} got neither the ${channel} message ${id} nor a gap`])
+  return violations
+}
+
+/** Checks the two main invariants for processes whose network never fails. Only their predecessors may be dead. */
+export function judgeMoves({ running, unaware }: MovesOutcome): OutageViolation[] {
+  const violations: OutageViolation[] = []
+  const add = (checker: OutageViolation['checker'], atMs: number, what: string): void =>
+    void violations.push({ checker, atMs, node: undefined, what })
+  for (const [observer, other] of pairs(running)) {
+    const sinceMs = Math.max(observer.startedAtMs, other.startedAtMs)
+    for (const { name, atMs } of observer.deaths)
+      if (name === other.name && atMs > sinceMs + RECOVERY_MS)
+        add('no-false-death', atMs, `${observer.name} declared ${name} dead`)
+    const lost = other.sent.find(
+      (message) => message.atMs >= sinceMs && !observer.received.has(message.id) && !hasGap(message, other, observer),
+    )
+    if (lost)
+      add(
+        'delivered-or-reported',
+        lost.atMs,
+        `${observer.name} got neither the ${lost.channel} message ${lost.id} nor a gap`,
+      )
+  }
+  for (const [observer, successor, atMs] of unaware)
+    add('converges', atMs, `${observer} does not list ${successor} at its new address`)
   return violations
 }
 

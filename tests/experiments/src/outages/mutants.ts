@@ -88,6 +88,20 @@ export const outageMutants: readonly (Mutant & { readonly invariant: OutageViola
     invariant: 'job-delivered-or-reported',
   },
   {
+    name: 'missed takeover not requested',
+    wrong: 'a member that has missed a takeover declares the successor dead',
+    at: 'request-takeover',
+    change: drop,
+    invariant: 'no-false-death',
+  },
+  {
+    name: 'accusation of a predecessor ignored',
+    wrong: 'a successor is rejected by the only member that had declared its predecessor dead',
+    at: 'note-accusation',
+    change: condition(false),
+    invariant: 'converges',
+  },
+  {
     name: 'crash of a suspect trusted',
     wrong: 'a sender that crashes while its packets are dropped causes no gap',
     at: 'doubt-suspect',

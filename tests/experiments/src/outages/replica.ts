@@ -34,6 +34,8 @@ export class Replica {
   /** Such a replica does not broadcast, because that would reveal the outage to it. */
   subscribesLate = false
   announces = true
+  /** When `start` resolved. */
+  startedAtMs = Number.POSITIVE_INFINITY
   subscribedAtMs = Number.POSITIVE_INFINITY
   stoppedAtMs = Number.POSITIVE_INFINITY
   state: 'starting' | 'running' | 'leaving' | 'left' | 'crashed' = 'starting'
@@ -77,6 +79,7 @@ export class Replica {
     if (!this.subscribesLate) await this.subscribe()
     if (this.announces) await node.announce()
     this.state = 'running'
+    this.startedAtMs = this.#world.now
   }
 
   async subscribe(): Promise<void> {

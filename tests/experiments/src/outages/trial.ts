@@ -6,7 +6,8 @@ import { advance, finish, runUntil } from '../nodes/time.ts'
 import { type Job, type OutageCase, SLOW_BYTES_PER_MS } from './case.ts'
 import { runChurn } from './churn.ts'
 import { GoMember } from './go-member.ts'
-import { judge, judgeChurn, type OutageViolation } from './invariants.ts'
+import { judge, judgeChurn, judgeMoves, type OutageViolation } from './invariants.ts'
+import { runMoves } from './moves.ts'
 import { Proxies } from './proxy.ts'
 import { Replica } from './replica.ts'
 
@@ -52,6 +53,8 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     hosts.set(name, host)
     return host
   }
+
+  const move = (name: string): void => void hosts.set(name, hostOf(`${name} moved`))
 
   /** Starts a replica, and starts it again, as an orchestrator would, if it could not join. */
   async function start(name: string, seed: string | undefined = replicas[0]?.address): Promise<Replica> {
@@ -126,7 +129,7 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     else if (ending !== 'stay') await replica.leave(each.leaveTimeoutMs, each.senderCount === 0)
     if (each.restartAfterMs !== undefined) await sleep(each.restartAfterMs)
     if (each.movedEnding) {
-      hosts.set(replica.name, hostOf('moved'))
+      move(replica.name)
       job = await start(replica.name)
       await (each.movedEnding === 'leave' ? job.leave(undefined) : job.publishAndCrash())
     } else successor = await (each.restartAfterMs === undefined ? starting : start(replica.name))
@@ -159,13 +162,10 @@ export async function outageTrial(each: OutageCase): Promise<OutageResult> {
     for (const replica of replicas.slice(Math.max(0, each.size - (each.senderCount ?? SENDERS)))) replica.work()
     if (each.afterHeal?.sender === 'member') await finish(world, 'a publish', affected.send('topic'))
     await settle(each.afterHeal ? 3 * CALM_MS : CALM_MS)
-    if (each.churn) {
-      const addressOf = (name: string): string => hostOf(name).address
-      return judgeChurn(
-        await runChurn(each, each.churn, { world, proxies, replicas, goMembers, addressOf, start, trace }),
-        each,
-      )
-    }
+    const addressOf = (name: string): string => hostOf(name).address
+    const stage = { world, proxies, replicas, goMembers, addressOf, move, start, trace }
+    if (each.churn) return judgeChurn(await runChurn(each, each.churn, stage), each)
+    if (each.moves) return judgeMoves(await runMoves(each.moves, stage))
 
     trace('OUTAGE BEGINS')
     const cutOff = replicas.slice(-(complication?.cutOffCount ?? 1))
