@@ -1,4 +1,5 @@
 /** A copy of a store that an application would build from the notifications of a watch. */
+import { isDeepStrictEqual } from 'node:util'
 import type { KvChange } from '@hearsay/kv'
 import type { HearsayNode } from '@hearsay/node'
 import { type Key, keys, typeOf } from './case.ts'
@@ -7,11 +8,17 @@ import { type Parts, valuesOf } from './values.ts'
 export class Watcher {
   readonly view: Record<Key, Parts>
   readonly #onRepeat: (key: Key) => void
+  /** The keys that have had other values than the view. A watch merges a change and its reversal into one. */
+  readonly #outdated = new Set<string>()
 
   /** `onRepeat` is called for a notification of a register or map entry whose value the view has already. */
   constructor({ kv }: HearsayNode, initial: Readonly<Record<Key, Parts>>, onRepeat: (key: Key) => void) {
     this.view = { ...initial }
     this.#onRepeat = onRepeat
+    kv.on('change', ({ key, value }) => {
+      if (!keys.includes(key as Key)) return
+      if (!isDeepStrictEqual(valuesOf[typeOf(key as Key)].parts(value), this.view[key as Key])) this.#outdated.add(key)
+    })
     void this.#follow(kv.watch(''))
   }
 
@@ -25,7 +32,8 @@ export class Watcher {
     const kind = typeOf(key)
     const { type, parts } = valuesOf[kind]
     const before = this.view[key]
-    if (kind === 'register' || kind === 'map') {
+    const isReverted = this.#outdated.delete(key) && isDeepStrictEqual(parts(value), before)
+    if ((kind === 'register' || kind === 'map') && !isReverted) {
       const written = Object.entries(parts(type.dropTombstones(change, undefined).state))
       if (written.some(([part, each]) => before[part] === each)) this.#onRepeat(key)
     }

@@ -88,13 +88,17 @@ export class RunHistory implements KvObserver {
     this.purgedKeys.add(key)
   }
 
+  /** Whether an edit has removed a mark. */
+  isRemoved(key: string, mark: Mark): boolean {
+    return (this.#removed.get(lineOf(key, mark)) ?? 0) >= mark.rank
+  }
+
   /** Whether a mark may be absent, because it or a later write on its line was explicitly removed or has expired. */
   mayBeGone(key: string, mark: Mark): boolean {
     if (mark.rank <= (this.#deletedAt.get(key) ?? 0)) return true
-    const line = lineOf(key, mark)
-    if ((this.#removed.get(line) ?? 0) >= mark.rank) return true
+    if (this.isRemoved(key, mark)) return true
     const { skewMs } = this.setting
-    const later = [mark, ...(this.#expiring.get(line) ?? [])].filter(({ rank }) => rank >= mark.rank)
+    const later = [mark, ...(this.#expiring.get(lineOf(key, mark)) ?? [])].filter(({ rank }) => rank >= mark.rank)
     return later.some(({ expiresAtMs = Number.POSITIVE_INFINITY }) => this.wallMs + skewMs >= expiresAtMs)
   }
 

@@ -1,4 +1,4 @@
-import { holds } from '../reading.ts'
+import { holds, lineOf, type Mark } from '../reading.ts'
 import { kvLaw } from './law.ts'
 
 /** `whenPropagated` reports only the members that are proven to have the value. */
@@ -35,10 +35,14 @@ export const honestProof = kvLaw(
             other,
             () => `${key}: it does not have ${mark.name} of ${mark.rank}, as ${store.member} was told`,
           )
+        // The tombstone of an expired entry is not replicated: each store expires the entry by its own clock.
+        const isExpiring = (mark: Mark, { rank }: Mark): boolean =>
+          mark.expiresAtMs !== undefined && mark.rank === rank && !history.isRemoved(key, mark)
         for (const removal of removals)
           check(
             !(reading?.marks ?? []).some(
-              ({ name, line, rank }) => name === removal.name && line === removal.line && rank <= removal.rank,
+              (mark) =>
+                lineOf(key, mark) === lineOf(key, removal) && mark.rank <= removal.rank && !isExpiring(mark, removal),
             ),
             other,
             () => `${key}: it still has ${removal.name}, removed as ${store.member} was told`,
