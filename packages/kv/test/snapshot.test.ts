@@ -236,7 +236,7 @@ describe('a snapshot older than the tombstone retention, of a type that the dele
     back.restore(bytes)
     await tell(b, back)
     expect(names(back).sort()).toEqual(['new', 'stays'])
-    expect(back.hints()).toMatchObject([{ key: 'k' }])
+    expect(back.withheld()).toMatchObject([{ key: 'k' }])
     expect(warnings).toMatchObject([{ key: 'k', code: 'HEARSAY_SAVED_VALUE_WITHHELD' }])
   })
 

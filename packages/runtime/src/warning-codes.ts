@@ -98,7 +98,7 @@ export type WarningCode =
   | 'HEARSAY_CHANGES_DROPPED'
   /**
    * A saved value of a custom type is older than the tombstones, and has entries that the cluster lacks. Fix: nothing,
-   * if they were removed. Otherwise write them again from `kv.hints()`, which keeps the value for 30 days.
+   * if they were removed. Otherwise write them again from `kv.withheld()`, which lists every such value.
    */
   | 'HEARSAY_SAVED_VALUE_WITHHELD'
   /**

@@ -166,7 +166,7 @@ export class KvMachine {
   }
 
   /** The restored pairs that have not been merged. */
-  get unmerged(): Pick<SnapshotPairs, 'all' | 'revision'> {
+  get unmerged(): Pick<SnapshotPairs, 'all' | 'revision' | 'withheld'> {
     return this.#restorer.unmerged
   }
 
@@ -193,7 +193,7 @@ export class KvMachine {
 
   /** Pairs from a stale snapshot that have not been merged yet. */
   get hints(): readonly SavedPair[] {
-    return [...this.#restorer.unmerged.hints, ...this.#restorer.unmerged.withheld]
+    return this.#restorer.unmerged.hints
   }
 
   /** The declared type of a codec id. */

@@ -56,7 +56,7 @@ function mergePair(replica: Replica, rules: TypeRules, input: RemotePair): Resul
   const deletedAt = isDeletionFar ? NEVER : updateTimeMs
   // Apply the deletion log first, because the key deletion alone would also remove concurrent local increments of a
   // counter.
-  if (type.changesInPlace && deletedAt > (replica.entry(key)?.deletedAt ?? deletedAt)) replica.applyLog(key)
+  if (rules.changesInPlace && deletedAt > (replica.entry(key)?.deletedAt ?? deletedAt)) replica.applyLog(key)
   let state: unknown
   let live: unknown
   let isWhole = !isDeletionFar && !input.isPart

@@ -208,7 +208,7 @@ export class Replica {
     const again = mergeEntry(key, current, later, times, this.tombstoneTimeoutOf(type))
     // Reject an edit that the log would still remove, unless the type is like a counter, whose entries can be removed
     // concurrently.
-    return type.changesInPlace || coveredAt(again) === undefined ? again : 'deleted'
+    return rules.changesInPlace || coveredAt(again) === undefined ? again : 'deleted'
   }
 
   purged(key: string): void {
@@ -232,9 +232,9 @@ export class Replica {
   }
 
   /** Logs the deletions in a local edit or a restored pair. */
-  record({ entry: { key, type, deletedAt }, change, watcherChange }: Merge, before: Entry | undefined): void {
+  record({ entry: { key, type, rules, deletedAt }, change, watcherChange }: Merge, before: Entry | undefined): void {
     try {
-      const state = type.changesInPlace ? watcherChange : change
+      const state = rules.changesInPlace ? watcherChange : change
       this.staleData.record(key, { type, state, deletedAt }, before, this.clock.times.plausibleNow)
     } catch (cause) {
       this.effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause } })

@@ -69,14 +69,14 @@ export class Restorer {
    * them.
    */
   peerHas({ key, savedAtMs: theirsAtMs = END_OF_TIME }: KvPair): void {
-    const { types, effects, wallNow } = this.#replica
+    const { types, effects } = this.#replica
     for (const pair of this.unmerged.takeHints(key)) {
       const rules = types.get(pair.codecId)
       // A sticky deletion this old would remove whatever has been written since its purge.
       if (rules?.isSoftState || (pair.deleted && rules?.isDeletionSticky)) continue // mutant: merge-hint
       const mayRevive = rules !== undefined && this.#mayRevive(pair, rules)
       const isWithheld = mayRevive && theirsAtMs > pair.savedAtMs
-      if (isWithheld) this.unmerged.withhold(pair, wallNow)
+      if (isWithheld) this.unmerged.withhold(pair)
       else this.#restore(pair)
       if (mayRevive) effects.push({ kind: isWithheld ? 'hint-withheld' : 'hint-merged', key })
     }

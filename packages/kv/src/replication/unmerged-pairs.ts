@@ -1,6 +1,6 @@
 /** Pairs that are kept without being merged: those of undeclared types, and those from a stale snapshot. */
 
-import { asUnixMs, type UnixMs } from '../contract/system.ts'
+import type { UnixMs } from '../contract/system.ts'
 import type { AnyValueType } from '../contract/value-type.ts'
 import { type KvPair, valueBytes } from './codec.ts'
 
@@ -57,9 +57,6 @@ const sizeOf = ({ key, codecId, value }: Pick<KvPair, 'key' | 'codecId' | 'value
 /** Default time to wait for a peer's copy of a key before using a stale snapshot: two dskit push/pull intervals. */
 export const DEFAULT_HINT_GRACE_MS = 60_000
 
-/** How long a withheld value stays in snapshots, for an operator to act on the warning. */
-const WITHHELD_FOR_MS = 30 * 24 * 3_600_000
-
 /** Marks the codec id of a withheld pair in a snapshot, so that no release can merge it. */
 const WITHHELD_PREFIX = 'hearsay.withheld/'
 
@@ -69,7 +66,7 @@ export interface KvHint {
   readonly codecId: string
   /** The value without tombstones, or `undefined` if the key was deleted or cannot be decoded. */
   readonly value: unknown
-  /** Age of the snapshot in milliseconds, or the time since the value was withheld. */
+  /** Age of the snapshot in milliseconds. */
   readonly ageMs: number
 }
 
@@ -89,7 +86,7 @@ export class SnapshotPairs {
   readonly #hints = new Map<string, readonly SavedPair[]>()
   /** Pairs that cannot be merged, possibly several of one key and type. */
   #kept: SavedPair[] = []
-  /** Hints that are never merged. Their `savedAtMs` is the time at which they were withheld. */
+  /** Former hints that are never merged. */
   withheld: SavedPair[] = []
   /** Monotonic time at which the remaining pairs of a stale snapshot are merged. */
   useAt: number | undefined
@@ -132,10 +129,9 @@ export class SnapshotPairs {
     const recent: SavedPair[] = []
     for (const pair of pairs) {
       const saved = { ...pair, value: pair.value.slice(), savedAtMs: pair.savedAtMs ?? takenAt }
-      if (pair.codecId.startsWith(WITHHELD_PREFIX)) {
-        const codecId = pair.codecId.slice(WITHHELD_PREFIX.length)
-        if (wallNow - saved.savedAtMs < WITHHELD_FOR_MS) this.withheld.push({ ...saved, codecId })
-      } else if (!this.isOld(saved, wallNow) || isLogged(pair.codecId)) recent.push(saved)
+      if (pair.codecId.startsWith(WITHHELD_PREFIX))
+        this.withheld.push({ ...saved, codecId: pair.codecId.slice(WITHHELD_PREFIX.length) })
+      else if (!this.isOld(saved, wallNow) || isLogged(pair.codecId)) recent.push(saved)
       else this.#hints.set(pair.key, [...(this.#hints.get(pair.key) ?? []), saved])
     }
     this.revision += pairs.length - recent.length
@@ -162,8 +158,8 @@ export class SnapshotPairs {
   }
 
   /** Keeps a hint for the application to inspect, and out of every merge, in later processes too. */
-  withhold(pair: SavedPair, wallNow: UnixMs): void {
-    this.withheld.push({ ...pair, savedAtMs: asUnixMs(Math.floor(wallNow)) })
+  withhold(pair: SavedPair): void {
+    this.withheld.push(pair)
     this.revision++
   }
 

@@ -37,6 +37,7 @@ function resolve(type: AnyValueType): TypeRules {
     type,
     logs: !type.writtenAfter ? 'nothing' : logsParts ? 'parts' : 'keys',
     usesMergeContext: origin('merge', 'replace') !== undefined,
+    changesInPlace: type.changesInPlace === true,
     isPackable,
     isSoftState: SOFT_STATE_CODECS.includes(type.codecId),
     stateClass: origin('empty')?.stateClass,

@@ -47,6 +47,8 @@ export interface TypeRules extends OrderingRules {
   readonly logs: 'nothing' | 'keys' | 'parts'
   /** Whether edits are known to be stamped after the deletions in their `MergeContext`. */
   readonly usesMergeContext: boolean
+  /** Whether a part can change without a newer timestamp, so that a deletion must spare concurrent changes. */
+  readonly changesInPlace: boolean
   /** Whether decoding is known to be fast and lossless, so that a state can be dropped in favor of its encoding. */
   readonly isPackable: boolean
   /** Whether running members keep rewriting their entries, so that an old copy can only add those of former ones. */

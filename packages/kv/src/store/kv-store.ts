@@ -19,7 +19,7 @@ import { decodeSnapshot, encodeSnapshot, type Snapshot } from '../replication/co
 import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from '../replication/entry.ts'
 import type { KvEffect, KvInput } from '../replication/inputs-effects.ts'
 import { KvMachine } from '../replication/machine.ts'
-import { hintOf, type KvHint, type UndeclaredPair } from '../replication/unmerged-pairs.ts'
+import { hintOf, type KvHint, type SavedPair, type UndeclaredPair } from '../replication/unmerged-pairs.ts'
 import { MessageHistory } from '../telemetry/message-history.ts'
 import { Counters, type KvMetrics, RequestTimes } from '../telemetry/metrics.ts'
 import { builtInTypes } from '../values/built-in-types.ts'
@@ -404,7 +404,7 @@ export class KvStore {
    * been deleted since. The log does not cover other types, such as rings. If the snapshot is older than the tombstone
    * retention, those values become {@link hints}, which are merged after `hintGraceMs`, or when the key is written
    * locally or sent by a peer. A peer's value replaces the hint of a dskit type instead. A hint that could revive
-   * entries that the peer has removed is withheld: it stays listed for 30 days, and is never merged.
+   * entries that the peer has removed is never merged: see {@link withheld}.
    */
   restore(snapshot: Uint8Array): void {
     this.closing.throwIfAborted()
@@ -434,11 +434,22 @@ export class KvStore {
 
   /** Returns the keys from a stale snapshot that have not been merged yet. */
   hints(): readonly KvHint[] {
-    const wallNow = this.#system.wallNow()
-    return this.#machine.hints.map((pair) => hintOf(pair, this.#machine.type(pair.codecId), wallNow - pair.savedAtMs))
+    return this.#machine.hints.map((pair) => this.#hintOf(pair))
   }
 
-  /** Merges all hints now, except withheld ones. Call it when there are no peers that could have newer data. */
+  /**
+   * Returns the saved values that HEARSAY_SAVED_VALUE_WITHHELD has reported. Each stays in snapshots until this member
+   * deletes its key.
+   */
+  withheld(): readonly KvHint[] {
+    return this.#machine.unmerged.withheld.map((pair) => this.#hintOf(pair))
+  }
+
+  #hintOf(pair: SavedPair): KvHint {
+    return hintOf(pair, this.#machine.type(pair.codecId), this.#system.wallNow() - pair.savedAtMs)
+  }
+
+  /** Merges all hints now. Call it when there are no peers that could have newer data. */
   useHints(): void {
     this.closing.throwIfAborted()
     this.#driver.handle({ kind: 'use-hints', key: undefined })

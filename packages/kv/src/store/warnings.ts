@@ -90,7 +90,7 @@ const keyWarnings = {
   },
   'hint-withheld': {
     message:
-      'a stale saved value was not merged, because it has entries that the cluster lacks and may have removed. If they were never replicated, write them again from kv.hints(), which keeps the value for 30 days',
+      'a stale saved value was not merged, because it has entries that the cluster lacks and may have removed. If they were never replicated, write them again from kv.withheld(), which lists every such value',
     code: 'HEARSAY_SAVED_VALUE_WITHHELD',
   },
 } as const
